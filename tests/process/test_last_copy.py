@@ -42,7 +42,13 @@ class DestroyedReplica(LastCopyTest):
         fleet.kill(2)
         fleet.destroy(1)
         fleet.start_node(2)
-        self.await_values([2])
+        cluster.wait_for("node 2 takes over", lambda: fleet.client(2).read("key-1").status == 200)
+        # Node 2 may have missed the commit of the last write, and needs a second replica to repeat it.
+        self.recover_node(3, through=2, cluster=fleet)
+        self.write_through(2, "after", "1")
+        for key in self.values:
+            cluster.wait_for(f"{key} is committed", lambda key=key: fleet.client(2).read(key).status == 200)
+        self.expect_kept([2])
 
     def test_recovery_keeps_the_newest_complete_copy_and_saves_the_other(self):
         fleet = self.fleet
