@@ -54,7 +54,7 @@ struct net_link {
     bool leads_to_own; // its connection has come out at this very node
     uv_timer_t retry;
     unsigned failures; // since the last handshake
-    bool was_refused;  // the last attempt to connect found nobody listening
+    bool was_refused;  // the last connection attempt was refused
     enum err reported; // the last state that was logged, ERR_COUNT for none
 };
 

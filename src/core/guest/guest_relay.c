@@ -12,14 +12,14 @@ struct control_access guest_relay_author(const struct guest_local *local,
                                          const struct replica *notes,
                                          const struct operation *operation)
 {
-    const struct control_access nobody = {.role = CHANNEL_ROLE_NONE};
+    const struct control_access no_access = {.role = CHANNEL_ROLE_NONE};
     if (operation->key.length < CONTROL_AUTHOR_BYTES)
-        return nobody;
+        return no_access;
     struct control_access author =
         control_access_of_author(control_of(local, notes), operation->key.bytes);
     return author.number == origin_person(operation->dot.origin) || !RULE(GUEST_RELAY_ORIGIN)
                ? author
-               : nobody;
+               : no_access;
 }
 
 static bool collect_revoked(void *context, const struct operation *operation,

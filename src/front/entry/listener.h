@@ -13,7 +13,7 @@
 WARN_UNUSED enum err listener_open(const char *address, int *fd, uint16_t *port,
                                    struct errmsg *detail);
 
-// Makes the listener refuse connections, and resets those that nobody has accepted yet.
+// Makes the listener refuse connections, and resets those in its accept queue.
 void listener_suspend(int fd);
 // Listens again on the same port. Returns false and sets errno if that fails.
 WARN_UNUSED bool listener_resume(int fd);

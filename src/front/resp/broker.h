@@ -7,7 +7,7 @@
 //     outrun the other nodes, and its messages arrive in order.
 //  2. The reply covers the connections of all members that answered. A member that has missed the
 //     timeout is not awaited again until it answers a query or the cluster map changes.
-//  3. A member that has not acknowledged a message is told so (announcements.h), unless the
+//  3. A member that has not acknowledged a message is notified (announcements.h), unless the
 //     publisher got an error. Publishing fails on a node that is cut off.
 //  4. The queries in flight are limited in number and size. Further queries wait.
 //

@@ -9,7 +9,7 @@
 
 enum {
     KEY_BYTES_TOTAL_MAX = 64 << 20,
-    // A client with more pending invalidations than this is told to flush its cache instead.
+    // A client with more pending invalidations than this gets a flush message instead.
     INVALIDATED_BYTES_MAX = 1 << 20
 };
 

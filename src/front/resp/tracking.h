@@ -5,7 +5,7 @@
 //
 // Guarantees
 //  1. An invalidation is never missed. If the feed may be incomplete, because the node has lost its
-//     lease, fallen out of sync or dropped commits, all clients are told to flush their caches.
+//     lease, fallen out of sync or dropped commits, all clients get a flush message.
 //  2. A key that the feed does not cover is invalidated as soon as it has been read. A client in
 //     broadcast mode is disconnected if the feed stops covering its database.
 //  3. A key is tracked from before it is read, and its invalidation is sent after the read's reply.

@@ -21,7 +21,7 @@
 // The log takes its room in parts of a table's size.
 enum { LOG_ROOM_SHARE = 64 };
 
-// LMDB's thread is told how much space the memtables need whenever that has changed by this much.
+// The memtables' space requirement is sent to LMDB's thread whenever it has changed by this much.
 enum { EXPECTED_STEP_BYTES = 1 << 20 };
 
 _Static_assert(LOG_FILES == LOG_SYNCER_FILES, "the syncer has all files");

@@ -27,7 +27,7 @@ void handle_session(struct exchange *exchange)
         return;
     struct access access;
     enum err error = browser_session_check(exchange, &access);
-    // The page deletes its offline copy when it is told that it is signed out.
+    // The page deletes its offline copy when the response reports a sign-out.
     if (error == ERR_UNAVAILABLE) {
         exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
         return;
