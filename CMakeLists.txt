@@ -77,6 +77,17 @@ pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
 pkg_search_module(LUA REQUIRED IMPORTED_TARGET lua5.1 lua-5.1)
 find_library(UNISTRING unistring REQUIRED)
 
+# src/adapter/lua/string_table.h explains why Lua is linked statically where the system has that library.
+list(GET LUA_LIBRARIES 0 lua_name)
+find_library(LUA_ARCHIVE lib${lua_name}.a HINTS ${LUA_LIBRARY_DIRS})
+if(LUA_ARCHIVE)
+  set_target_properties(PkgConfig::LUA PROPERTIES INTERFACE_LINK_LIBRARIES "${LUA_ARCHIVE};m"
+    INTERFACE_LINK_OPTIONS LINKER:--wrap=luaS_newlstr INTERFACE_COMPILE_DEFINITIONS BRUSIO_STATIC_LUA)
+else()
+  message(WARNING "Lua 5.1's static library was not found, so scripts will be slow on many similar long strings. "
+                  "Set LUA_ARCHIVE to its path.")
+endif()
+
 # Creates an include directory that contains only `folder`, and returns its path in `view`. A target can therefore
 # include "<folder>/<name>.h" only from its own folder and from the folders that it links.
 function(brusio_view target folder)

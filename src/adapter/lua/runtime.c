@@ -4,6 +4,7 @@
 #include "adapter/lua/registration.h"
 #include "adapter/lua/replies.h"
 #include "adapter/lua/sandbox.h"
+#include "adapter/lua/string_table.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/table.h"
@@ -279,6 +280,7 @@ struct runtime *runtime_new(struct clock clock, bool has_libraries)
     buf_init(&interpreter->encoded, ENCODED_BYTES_MAX);
     buf_init(&interpreter->words, WORDS_MAX * sizeof(struct slice));
     lua_State *lua = interpreter->lua = meter_open(&interpreter->meter, clock);
+    string_table_check(lua);
     sandbox_open(lua);
     sandbox_push_loading_globals(lua);
     // Keep the chunk name on the stack, because Lua 5.1's parser does not protect it from the
