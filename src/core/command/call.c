@@ -134,10 +134,10 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
     case ERR_TOO_LARGE:
         writer_error(out,
                      "ERR the command exceeds a size limit and was not executed: a key may have "
-                     "%u KiB and a value %u MiB; a transaction may write %u MiB, and read %u MiB "
-                     "or %u records",
+                     "%u KiB and a value %u MiB; a transaction may write %u MiB or %u records, "
+                     "and one command may load %u MiB",
                      LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20, TXN_WRITTEN_BYTES_MAX >> 20,
-                     TXN_READ_BYTES_MAX >> 20, TXN_READS_MAX);
+                     TXN_WRITES_MAX, TXN_READ_BYTES_MAX >> 20);
         break;
     case ERR_FORBIDDEN:
         writer_error(out,

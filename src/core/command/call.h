@@ -61,6 +61,8 @@ struct call {
     // Extra data sent with the request, such as script bodies, as length-prefixed names and values
     // (see call_attachment).
     struct slice attachments;
+    // The records that are read after this mark may be evicted when the command returns.
+    struct txn_mark mark;
 };
 
 // --- arguments

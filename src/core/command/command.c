@@ -203,4 +203,5 @@ void command_call(struct call *call, const struct command *command)
         run_counting_lookups(call);
     else
         command->run(call);
+    (void)txn_evict(call->txn, call->mark);
 }

@@ -162,8 +162,8 @@ static void find_lcs(struct call *call)
     fill_table(&lcs);
     write_result(&lcs, call->out);
     free(lcs.lengths);
-    // Count the LCS table toward the transaction's read limit, so that a pipeline or a script
-    // cannot run an unbounded number of expensive LCS commands.
+    // Count the LCS table as bytes read, so that a pipeline of expensive LCS commands is split into
+    // several requests.
     call->txn->read_bytes += cells * sizeof *lcs.lengths;
 }
 

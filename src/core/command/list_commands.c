@@ -21,7 +21,7 @@ static bool seek_end(struct tree *elements, enum end end, struct tree_cursor *at
 
 static bool step_away_from(enum end end, struct tree_cursor *at)
 {
-    return end == LEFT ? tree_next(at) : tree_previous(at);
+    return tree_stream(at, end == RIGHT);
 }
 
 // A negative index counts from the right end.
@@ -355,7 +355,7 @@ static void lrange(struct call *call)
         return;
     writer_array(call->out, range.count);
     for (bool more = range.count > 0 && tree_at(&list.trees[0], range.first, &at); more;
-         more = --range.count > 0 && tree_next(&at))
+         more = --range.count > 0 && step_away_from(LEFT, &at))
         writer_bytes(call->out, tree_value(&at));
     collection_close(&list);
 }

@@ -95,6 +95,7 @@ void script_call_run(struct call *call, const struct script_id *id, unsigned fla
     if (nested_out.bytes.max > SCRIPT_MEMORY_BYTES_MAX)
         nested_out.bytes.max = SCRIPT_MEMORY_BYTES_MAX;
     nested.out = &nested_out;
+    nested.mark = txn_mark(call->txn);
     nested.origin =
         is_read_only || (flags & SCRIPT_NO_WRITES) != 0 ? ORIGIN_READONLY_SCRIPT : ORIGIN_SCRIPT;
     const struct slice *keys = call->arguments.items + 3;

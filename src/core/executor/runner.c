@@ -4,6 +4,9 @@
 
 #include <stdlib.h>
 
+// Limits the pub/sub messages that one transaction publishes.
+enum { MESSAGES_BYTES_MAX = 32 << 20 };
+
 struct runner {
     struct cursor in;
     struct cursor resolved;
@@ -166,7 +169,7 @@ enum err runner_run(struct command_context *context, struct txn *txn, struct sli
                                 .context = context,
                                 .effects = &runner.effects,
                                 .attachments = header.attachments};
-    buf_init(&runner.effects.messages, TXN_WRITTEN_BYTES_MAX);
+    buf_init(&runner.effects.messages, MESSAGES_BYTES_MAX);
     buf_init(&runner.effects.retry, RUN_BYTES_MAX);
     txn->scope = header.caller.prefix;
     enum err error = run_transactions(&runner);

@@ -173,10 +173,21 @@ void bulk_push(struct tree *tree, const struct bulk *values, bool is_at_start)
     (is_at_start ? prepend : append)(&run);
 }
 
+static uint64_t least_bytes(const struct bulk *entries)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < entries->count; i++)
+        bytes += key_at(entries, i).length + value_at(entries, i).length + ENTRY_BYTES_MIN;
+    return bytes;
+}
+
 void bulk_fill(struct tree *tree, const struct bulk *entries)
 {
     struct hashed *order = NULL;
     CHECK(tree_count(tree) == 0);
+    txn_reserve(tree->pager->txn, least_bytes(entries));
+    if (pager_has_failed(tree->pager))
+        return;
     if (tree->order == TREE_HASHED && entries->count <= tree_small_entries_max(tree)) {
         for (size_t i = 0; i < entries->count; i++)
             (void)tree_put(tree, key_at(entries, i), value_at(entries, i));
@@ -230,6 +241,7 @@ uint64_t bulk_remove_if(struct tree *tree, uint64_t first, uint64_t limit, bulk_
         unsigned removed = filter_leaf(&cursor, limit - total, is_unwanted, context);
         first += examined - removed;
         total += removed;
+        (void)txn_evict(tree->pager->txn, tree->pager->opened);
     }
     return total;
 }

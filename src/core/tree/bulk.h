@@ -27,7 +27,7 @@ void bulk_fill(struct tree *tree, const struct bulk *entries);
 void bulk_remove_keys(struct tree *tree, const struct bulk *keys);
 
 // TREE_LIST and TREE_SORTED: removes up to `limit` entries for which `is_unwanted` returns true,
-// from the rank `first` on. Returns their number.
+// from the rank `first` on. Returns their number. It evicts records like tree_stream.
 typedef bool bulk_test(void *context, const struct tree_cursor *at);
 uint64_t bulk_remove_if(struct tree *tree, uint64_t first, uint64_t limit, bulk_test *is_unwanted,
                         void *context);

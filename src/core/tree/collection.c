@@ -36,7 +36,7 @@ static void init_empty(struct txn *txn, enum value_type type, struct collection 
     out->type = type;
     out->replaces = false;
     out->expiry_ms = 0;
-    out->pager = (struct pager){.txn = txn};
+    out->pager = (struct pager){.txn = txn, .opened = txn_mark(txn)};
     out->tree_count = layouts[type].tree_count;
     for (unsigned i = 0; i < out->tree_count; i++) {
         struct tree *tree = &out->trees[i];

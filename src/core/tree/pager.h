@@ -19,6 +19,7 @@ struct pager {
     uint16_t key_slot; // the slot of the collection's key, in which its first page is created
     bool is_changed;   // the collection has changed, so its key must be written
     size_t reads;
+    struct txn_mark opened; // taken after the collection's key was read
 };
 
 static inline bool pager_is_blob(uint64_t number)

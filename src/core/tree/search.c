@@ -111,6 +111,16 @@ bool tree_previous(struct tree_cursor *cursor)
     return move(cursor, true);
 }
 
+bool tree_stream(struct tree_cursor *cursor, bool is_backward)
+{
+    struct pager *pager = cursor->tree->pager;
+    if (cursor->is_valid && txn_evict(pager->txn, pager->opened)) {
+        const struct tree_bookmark bookmark = tree_bookmark(cursor);
+        (void)tree_resume(cursor->tree, &bookmark, cursor);
+    }
+    return move(cursor, is_backward);
+}
+
 struct tree_bookmark tree_bookmark(const struct tree_cursor *cursor)
 {
     struct tree_bookmark bookmark = {{0}};

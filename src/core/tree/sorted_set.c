@@ -131,14 +131,30 @@ static struct slice ordered_key_at(void *context, size_t index)
     return buf_slice(&filling->scratch);
 }
 
-void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count)
+// Fills the empty index, unless the members fit into the root of the score-ordered tree.
+static void fill_index(struct collection *set, const struct scored_member *members, size_t count)
 {
     struct filling filling = {.members = members};
-    buf_init(&filling.scratch, SIZE_MAX);
-    bulk_fill(sorted_set_tree(set), &(struct bulk){count, ordered_key_at, NULL, &filling});
+    buf_init(&filling.scratch, SCORE_BYTES);
     if (sorted_set_tree(set)->root.level > 0)
         bulk_fill(index_of(set), &(struct bulk){count, member_at, score_at, &filling});
     buf_release(&filling.scratch);
+}
+
+void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count)
+{
+    struct filling filling = {.members = members};
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < count; i++)
+        bytes += SCORE_BYTES + members[i].member.length;
+    bool needs_index = count > PAGE_SPLIT_BYTES / SCORE_BYTES;
+    txn_reserve(set->pager.txn, needs_index ? 2 * bytes : bytes);
+    if (pager_has_failed(&set->pager))
+        return;
+    buf_init(&filling.scratch, SIZE_MAX);
+    bulk_fill(sorted_set_tree(set), &(struct bulk){count, ordered_key_at, NULL, &filling});
+    buf_release(&filling.scratch);
+    fill_index(set, members, count);
 }
 
 static void remove_ordered(struct collection *set, struct slice member, uint64_t score)
@@ -166,29 +182,56 @@ bool sorted_set_remove(struct collection *set, struct slice member)
     return true;
 }
 
-static void unindex_range(struct collection *set, uint64_t first, uint64_t count)
+// Reads up to `*count` members from the rank `first` on, and sets `*count` to their number. The
+// caller frees the result.
+static struct scored_member *read_members(struct collection *set, uint64_t first, uint64_t *count)
 {
     struct tree_cursor cursor;
-    struct slice *members = NULL;
+    struct scored_member *members = NULL;
     size_t found = 0;
     size_t capacity = 0;
-    for (bool has_more = count > 0 && tree_at(sorted_set_tree(set), first, &cursor); has_more;
-         has_more = found < count && tree_next(&cursor)) {
+    for (bool has_more = *count > 0 && tree_at(sorted_set_tree(set), first, &cursor); has_more;
+         has_more = found < *count && tree_next(&cursor)) {
         if (found == capacity) {
             capacity = 2 * capacity + 1;
             members = memory_resize(members, capacity * sizeof *members);
         }
-        members[found++] = sorted_set_member(&cursor);
+        struct cursor key = cursor_of(tree_key(&cursor));
+        members[found].score = cursor_u64_be(&key);
+        members[found++].member = cursor_bytes(&key, cursor_left(&key));
     }
-    bulk_remove_keys(index_of(set), &(struct bulk){found, bulk_slice_at, NULL, members});
+    *count = found;
+    return members;
+}
+
+static void unindex_range(struct collection *set, uint64_t first, uint64_t count)
+{
+    struct scored_member *members = read_members(set, first, &count);
+    bulk_remove_keys(index_of(set),
+                     &(struct bulk){count, member_at, NULL, &(struct filling){.members = members}});
+    free(members);
+}
+
+static void rebuild_index(struct collection *set)
+{
+    uint64_t count = UINT64_MAX;
+    tree_clear(index_of(set));
+    struct scored_member *members = read_members(set, 0, &count);
+    fill_index(set, members, count);
     free(members);
 }
 
 void sorted_set_remove_range(struct collection *set, uint64_t first, uint64_t count)
 {
-    if (has_index(set))
+    struct tree *tree = sorted_set_tree(set);
+    uint64_t rest = first < tree->count ? tree->count - first : 0;
+    count = count < rest ? count : rest;
+    bool is_rebuilt = has_index(set) && count >= tree->count - count;
+    if (has_index(set) && !is_rebuilt)
         unindex_range(set, first, count);
-    tree_remove_range(sorted_set_tree(set), first, count);
+    tree_remove_range(tree, first, count);
+    if (is_rebuilt)
+        rebuild_index(set);
 }
 
 uint64_t sorted_set_scan(struct collection *set, uint64_t position, uint64_t count,

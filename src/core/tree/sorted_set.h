@@ -43,7 +43,8 @@ void sorted_set_fill(struct collection *set, const struct scored_member *members
 void sorted_set_update(struct collection *set, struct slice member, uint64_t old, uint64_t score);
 // Returns whether the member existed.
 bool sorted_set_remove(struct collection *set, struct slice member);
-// Removes up to `count` members from the rank `first` on. The cost is proportional to `count`.
+// Removes up to `count` members from the rank `first` on. The cost is proportional to `count` or
+// to the number of remaining members, whichever is less.
 void sorted_set_remove_range(struct collection *set, uint64_t first, uint64_t count);
 
 // One step of ZSCAN. See tree_scan.

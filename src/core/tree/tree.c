@@ -173,3 +173,16 @@ void tree_remove_range(struct tree *tree, uint64_t first, uint64_t count)
     garbage_add(tree->pager, &subtrees);
     buf_release(&subtrees);
 }
+
+void tree_clear(struct tree *tree)
+{
+    struct buf subtrees;
+    buf_init(&subtrees, VALUE_BYTES_MAX);
+    if (!page_list_references(&tree->root, 0, tree->root.count, &subtrees))
+        txn_fail(tree->pager->txn, ERR_CORRUPT);
+    garbage_add(tree->pager, &subtrees);
+    buf_release(&subtrees);
+    (void)balance_set_root(tree, slice_of(NULL, 0));
+    tree->count = 0;
+    tree->pager->is_changed = true;
+}

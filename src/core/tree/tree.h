@@ -78,6 +78,9 @@ bool tree_last(struct tree *tree, struct tree_cursor *out);
 // the cursor stays invalid.
 bool tree_next(struct tree_cursor *cursor);
 bool tree_previous(struct tree_cursor *cursor);
+// Like tree_next or tree_previous, but walks a tree of any size in constant memory. It may evict
+// (txn_evict) every record that the transaction has read since the collection was opened.
+bool tree_stream(struct tree_cursor *cursor, bool is_backward);
 // Chooses an entry uniformly at random.
 bool tree_random(struct tree *tree, struct tree_cursor *out);
 
@@ -126,6 +129,9 @@ void tree_insert(struct tree *tree, uint64_t rank, struct slice value);
 // TREE_LIST and TREE_SORTED: removes up to `count` entries from the rank `first` on, in logarithmic
 // time. A background task deletes the subtrees that it detaches.
 void tree_remove_range(struct tree *tree, uint64_t first, uint64_t count);
+
+// Removes all entries in constant time. A background task deletes their pages.
+void tree_clear(struct tree *tree);
 
 // Replace the value of the cursor's entry, or remove the entry. Both invalidate the cursor.
 void tree_replace_at(struct tree_cursor *cursor, struct slice value);

@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "core/txn/merged_scan.h"
 
 #include <stdlib.h>
 
@@ -10,6 +9,7 @@ enum {
     STAT_BYTES_MAX = 256, // txn_stat copies values up to this size, which saves a second lookup
     OUTPUT_KEPT_BYTES = 256 << 10,
     BUCKETS_KEPT = 1024,
+    CACHE_KEPT_BYTES = 1 << 20, // txn_evict frees nothing below this size
     WAITS_BYTES_MAX = 1 << 20
 };
 
@@ -18,8 +18,16 @@ struct entry {
     struct table_node node;
     struct list link; // links the entry into the list txn->read or txn->written
     struct txn_write write;
+    size_t read_number;  // the value of txn->reads after the record was loaded
+    size_t cached_bytes; // the entry's share of txn->cached_bytes; 0 if it is written
     bool is_written;
+    bool is_sorted; // the store key is in txn->sorted
     bool lacks_value;
+    uint8_t bytes[];
+};
+
+struct sorted_name {
+    struct ordered_node node;
     uint8_t bytes[];
 };
 
@@ -48,12 +56,11 @@ static int64_t stored_size(const struct txn_write *write)
 static struct entry *entry_new(const struct txn_write *write, bool with_value)
 {
     struct slice value = with_value ? write->record.value : slice_of(NULL, 0);
-    struct entry *entry = memory_new(sizeof *entry + write->name.length + value.length +
-                                     write->record.done.length + write->long_key.length);
+    size_t bytes = sizeof(struct entry) + write->name.length + value.length +
+                   write->record.done.length + write->long_key.length;
+    struct entry *entry = memory_new(bytes);
     uint8_t *at = entry->bytes;
-    entry->write = *write;
-    entry->is_written = false;
-    entry->lacks_value = !with_value;
+    *entry = (struct entry){.write = *write, .cached_bytes = bytes, .lacks_value = !with_value};
     entry->write.name = slice_copy_to(&at, write->name);
     entry->write.record.done = slice_copy_to(&at, write->record.done);
     entry->write.long_key = slice_copy_to(&at, write->long_key);
@@ -65,6 +72,7 @@ static void entry_free(struct txn *txn, struct entry *entry)
 {
     table_remove(&txn->entries, &entry->node);
     list_remove(&entry->link);
+    txn->cached_bytes -= entry->cached_bytes;
     free(entry);
 }
 
@@ -83,6 +91,7 @@ void txn_init(struct txn *txn)
     table_init(&txn->entries);
     list_init(&txn->read);
     list_init(&txn->written);
+    ordered_init(&txn->sorted);
 }
 
 void txn_release(struct txn *txn)
@@ -97,12 +106,17 @@ void txn_abort(struct txn *txn)
 {
     free_entries(txn, &txn->read);
     free_entries(txn, &txn->written);
+    while (txn->sorted.count > 0) {
+        struct ordered_node *node = ordered_seek(&txn->sorted, slice_of(NULL, 0));
+        ordered_remove(&txn->sorted, node);
+        free(LIST_ITEM(node, struct sorted_name, node));
+    }
     if (txn->entries.bucket_count > BUCKETS_KEPT) {
         table_release(&txn->entries);
         table_init(&txn->entries);
     }
     txn->request_bytes += txn->read_bytes + txn->written_bytes;
-    txn->reads = txn->read_bytes = txn->written_bytes = 0;
+    txn->reads = txn->read_bytes = txn->writes = txn->written_bytes = 0;
     txn->grown_bytes = 0;
     txn->flushed = (struct stamp){0};
     txn->error = ERR_OK;
@@ -140,9 +154,13 @@ enum err txn_commit(struct txn *txn)
         txn_fail(txn, ERR_FULL);
     enum err error = txn->error;
     if (error == ERR_OK && !list_empty(&txn->written)) {
-        for (struct list *link = txn->written.next; link != &txn->written; link = link->next)
-            txn->setting.ops->write(txn->setting.source,
-                                    &LIST_ITEM(link, struct entry, link)->write);
+        // The source copies each write, so freeing them one by one lowers the peak memory.
+        free_entries(txn, &txn->read);
+        for (struct list *link; (link = list_take_first(&txn->written)) != NULL;) {
+            struct entry *entry = LIST_ITEM(link, struct entry, link);
+            txn->setting.ops->write(txn->setting.source, &entry->write);
+            entry_free(txn, entry);
+        }
         txn->setting.stamp.counter++;
         txn->has_written = true;
     }
@@ -170,8 +188,7 @@ static void check_slot(struct txn *txn, struct slice name)
 static void count_read(struct txn *txn, size_t bytes)
 {
     txn->read_bytes += bytes;
-    if (++txn->reads > TXN_READS_MAX || txn->read_bytes > TXN_READ_BYTES_MAX)
-        txn_fail(txn, ERR_TOO_LARGE);
+    txn->reads++;
 }
 
 static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, bool wants_value)
@@ -189,9 +206,13 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
         found.former = (struct txn_former){true, found.record.stamp, found.record.expiry_ms};
     bool with_value = wants_value || found.record.value.length <= STAT_BYTES_MAX;
     count_read(txn, name.length + (with_value ? found.record.value.length : 0));
+    if (txn->cached_bytes > TXN_READ_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
     if (txn->error != ERR_OK)
         return NULL;
     struct entry *entry = entry_new(&found, with_value);
+    entry->read_number = txn->reads;
+    txn->cached_bytes += entry->cached_bytes;
     table_add(&txn->entries, &entry->node, hash);
     list_append(&txn->read, &entry->link);
     return entry;
@@ -229,6 +250,28 @@ bool txn_stat(struct txn *txn, struct slice name, struct record *out)
     return copy_record(look_up(txn, name, false), out);
 }
 
+bool txn_evict(struct txn *txn, struct txn_mark mark)
+{
+    if (txn->cached_bytes <= mark.cached_bytes + CACHE_KEPT_BYTES)
+        return false;
+    for (struct list *link = txn->read.previous; link != &txn->read;) {
+        struct entry *entry = LIST_ITEM(link, struct entry, link);
+        if (entry->read_number <= mark.reads)
+            break;
+        link = link->previous;
+        entry_free(txn, entry);
+    }
+    return true;
+}
+
+void txn_reserve(struct txn *txn, uint64_t bytes)
+{
+    size_t limit =
+        txn->setting.level >= LEVEL_0_2 ? TXN_WRITTEN_BYTES_MAX : TXN_WRITTEN_BYTES_MAX_0_1;
+    if (bytes > limit || txn->written_bytes + bytes > limit)
+        txn_fail(txn, ERR_TOO_LARGE);
+}
+
 struct stamp txn_flushed(struct txn *txn)
 {
     return stamp_is_zero(txn->flushed) ? txn->setting.ops->flushed(txn->setting.source)
@@ -245,7 +288,9 @@ static void replace(struct txn *txn, struct entry *old, const struct record *rec
     txn->written_bytes += written_size(&write);
     txn->grown_bytes += stored_size(&write) - stored_size(&old->write);
     txn->written_bytes -= old->is_written ? written_size(&old->write) : 0;
-    if (record->value.length > VALUE_BYTES_MAX || txn->written_bytes > TXN_WRITTEN_BYTES_MAX)
+    txn->writes += !old->is_written;
+    txn_reserve(txn, 0);
+    if (record->value.length > VALUE_BYTES_MAX || txn->writes > TXN_WRITES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
     if (!txn->setting.may_write)
         txn_fail(txn, ERR_RETRY);
@@ -253,6 +298,8 @@ static void replace(struct txn *txn, struct entry *old, const struct record *rec
         return;
     struct entry *entry = entry_new(&write, true);
     entry->is_written = true;
+    entry->is_sorted = old->is_sorted;
+    entry->cached_bytes = 0;
     // A record that is written again keeps its position in the list of writes, so that keyspace
     // events are reported in the order of the commands.
     list_append(old->is_written ? &old->link : &txn->written, &entry->link);
@@ -290,24 +337,64 @@ void txn_list_writes(const struct txn *txn, struct buf *out)
         buf_append_counted(out, LIST_ITEM(link, struct entry, link)->write.name);
 }
 
-struct counted_scan {
+// Adds the store keys of new writes to txn->sorted. A script that alternates between SCAN and
+// writes would otherwise sort all of its writes for every SCAN.
+static void sort_writes(struct txn *txn)
+{
+    for (struct list *link = txn->written.previous; link != &txn->written; link = link->previous) {
+        struct entry *entry = LIST_ITEM(link, struct entry, link);
+        if (entry->is_sorted)
+            return;
+        struct sorted_name *sorted = memory_new(sizeof *sorted + entry->write.name.length);
+        uint8_t *at = sorted->bytes;
+        ordered_add(&txn->sorted, &sorted->node, slice_copy_to(&at, entry->write.name));
+        entry->is_sorted = true;
+    }
+}
+
+struct scan {
     struct txn *txn;
+    const struct ordered_node *own; // the next of the transaction's own writes
     txn_visit *visit;
     void *context;
+    bool continues;
 };
 
-static bool visit_counted(void *context, struct slice name, const struct record *record)
+static void visit_record(struct scan *scan, struct slice name, const struct record *record)
 {
-    struct counted_scan *scan = context;
     count_read(scan->txn, name.length);
-    return scan->txn->error == ERR_OK && scan->visit(scan->context, name, record);
+    scan->continues =
+        scan->txn->error == ERR_OK && (record->dead || scan->visit(scan->context, name, record));
+}
+
+static void visit_own(struct scan *scan)
+{
+    struct slice name = scan->own->key;
+    struct table_node *node = table_find(&scan->txn->entries, hash64(name, 0), has_name, &name);
+    scan->own = ordered_next(scan->own);
+    visit_record(scan, name, &entry_of(node)->write.record);
+}
+
+static void visit_own_before(struct scan *scan, struct slice name)
+{
+    while (scan->continues && scan->own != NULL && slice_compare(scan->own->key, name) < 0)
+        visit_own(scan);
+}
+
+static bool visit_stored(void *context, struct slice name, const struct record *record)
+{
+    struct scan *scan = context;
+    visit_own_before(scan, name);
+    if (scan->continues && scan->own != NULL && slice_equal(scan->own->key, name))
+        visit_own(scan);
+    else if (scan->continues)
+        visit_record(scan, name, record);
+    return scan->continues;
 }
 
 void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *visit,
               void *context)
 {
-    struct counted_scan counted = {.txn = txn, .visit = visit, .context = context};
-    struct merged_scan scan;
     struct store_key slot_end;
     check_slot(txn, first);
     store_key_of(&slot_end, txn->setting.keyspace, store_key_kind(first),
@@ -319,14 +406,10 @@ void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *
     }
     if (txn->error != ERR_OK)
         return;
-    merged_scan_init(&scan, first, end, visit_counted, &counted);
-    for (struct list *link = txn->written.next; link != &txn->written; link = link->next) {
-        const struct txn_write *write = &LIST_ITEM(link, struct entry, link)->write;
-        merged_scan_add(&scan, write->name, &write->record);
-    }
-    enum err error =
-        txn->setting.ops->scan(txn->setting.source, first, end, merged_scan_visit, &scan);
+    sort_writes(txn);
+    struct scan scan = {txn, ordered_seek(&txn->sorted, first), visit, context, true};
+    enum err error = txn->setting.ops->scan(txn->setting.source, first, end, visit_stored, &scan);
     if (error != ERR_OK)
         txn_fail(txn, error);
-    merged_scan_finish(&scan);
+    visit_own_before(&scan, end);
 }

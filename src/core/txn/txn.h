@@ -11,20 +11,24 @@
 //  2. Errors are sticky. After the first error, reads find nothing, writes have no effect, and
 //     txn_commit discards all changes. A command therefore does not have to check each call.
 //  3. A transaction stays in one slot, unless the keyspace has a single primary (rule 43).
-//  4. The work and the memory of a transaction are bounded by the TXN_*_MAX limits.
+//  4. The memory of a transaction is bounded by the TXN_*_MAX limits. It may read any number of
+//     records if it lets txn_evict free those that it no longer needs.
 #ifndef BRUSIO_CORE_TXN_TXN_H
 #define BRUSIO_CORE_TXN_TXN_H
 
 #include "base/list.h"
+#include "base/ordered.h"
 #include "base/random.h"
 #include "base/table.h"
 #include "model/request.h"
 #include "model/store_key.h"
 
-#define TXN_WRITTEN_BYTES_MAX (32u << 20)
-#define TXN_READ_BYTES_MAX (128u << 20)
+#define TXN_WRITTEN_BYTES_MAX (256u << 20)
+#define TXN_WRITTEN_BYTES_MAX_0_1 (32u << 20) // applies while the cluster version is LEVEL_0_1
+#define TXN_WRITES_MAX (2u << 20)
+// Limits the memory of the records that a transaction has read and not evicted.
+#define TXN_READ_BYTES_MAX (256u << 20)
 #define TXN_EXPECTED_MAX 16u
-#define TXN_READS_MAX (256u << 10)
 // The reply to a request that writes is replicated, so it has a lower limit than other replies.
 #define TXN_WRITE_REPLY_BYTES_MAX (64u << 20)
 
@@ -89,6 +93,7 @@ struct txn_setting {
     uint32_t keyspace;
     uint16_t slot;
     enum txn_reach reach;
+    unsigned level; // the cluster version in effect (base/level.h)
     // if false, a write fails with ERR_RETRY, and the primary reruns the request
     bool may_write;
     bool may_wait; // a blocking command may call key_wait
@@ -106,6 +111,12 @@ struct lookups {
     uint64_t misses;
 };
 
+// A moment in a transaction, for txn_evict. A zeroed struct is the start of the transaction.
+struct txn_mark {
+    size_t reads;
+    size_t cached_bytes;
+};
+
 struct txn {
     struct txn_setting setting;
     // The first error of the current transaction. ERR_ILLEGAL: it used a second slot. ERR_BUSY and
@@ -116,6 +127,8 @@ struct txn {
     struct lookups lookups; // hits and misses of all key lookups since txn_init
     size_t reads;
     size_t read_bytes;
+    size_t cached_bytes; // the memory of the records in `read`
+    size_t writes;
     size_t written_bytes;
     int64_t grown_bytes;  // by how much the writes enlarge the records
     size_t request_bytes; // bytes that the request's earlier transactions have read and written
@@ -126,7 +139,8 @@ struct txn {
     struct table entries; // the records that the transaction has read or written
     struct list read;
     struct list written;
-    struct stamp flushed; // version of a FLUSHDB in this transaction, or zero
+    struct ordered sorted; // the store keys that were written before the last txn_scan
+    struct stamp flushed;  // version of a FLUSHDB in this transaction, or zero
     // If not 0, a page of a collection holds at most this many entries. Tests use 3 or 4.
     unsigned page_entries_max;
 };
@@ -161,10 +175,23 @@ void txn_abort(struct txn *txn);
 void txn_fail(struct txn *txn, enum err error);
 
 // Reads a record by its store key. Returns false if it is absent or the transaction has failed.
-// `out` stays valid until the same record is written or the transaction ends.
+// `out` stays valid until the same record is written or evicted, or the transaction ends.
 bool txn_get(struct txn *txn, struct slice name, struct record *out);
 // Like txn_get, but does not copy a large value: only `out->value.length` is valid.
 bool txn_stat(struct txn *txn, struct slice name, struct record *out);
+
+static inline struct txn_mark txn_mark(const struct txn *txn)
+{
+    return (struct txn_mark){txn->reads, txn->cached_bytes};
+}
+
+// Declares that the caller no longer uses the records that were first read after `mark`. If they
+// take much memory, frees them and returns true. They are loaded again when they are next read.
+bool txn_evict(struct txn *txn, struct txn_mark mark);
+
+// Fails the transaction if it cannot write `bytes` more. A command that knows the size of its
+// result calls this first, so that it fails before it does the work.
+void txn_reserve(struct txn *txn, uint64_t bytes);
 
 // Writes a copy of `record` with the transaction's version. `record` may point into the version
 // that it replaces.
@@ -176,8 +203,7 @@ void txn_remove(struct txn *txn, struct slice name, struct slice long_key);
 // Attaches a keyspace event to a record that this transaction has written.
 void txn_add_event(struct txn *txn, struct slice name, uint8_t event);
 
-// Visits the live records with first <= name < end, including the transaction's own writes. Each
-// visited record counts towards TXN_READS_MAX.
+// Visits the live records with first <= name < end, including the transaction's own writes.
 void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *visit,
               void *context);
 

@@ -86,6 +86,7 @@ COMMAND_TEST(test_hash_commands__a_write_over_the_limit_changes_nothing)
         words[2 + 2 * i] = slice_of(&names[i], 1);
         words[3 + 2 * i] = slice_of(large, VALUE_BYTES_MAX - 1024);
     }
+    fixture.source.txn.setting.level = LEVEL_0_1;
     EXPECT("hset h a 1", ":1");
     assert_non_null(strstr(run_arguments((struct arguments){words, 2 + 2 * PAIRS}), "size limit"));
     EXPECT("hgetall h", "[a, 1]");

@@ -77,19 +77,66 @@ static void check_sorted_set(size_t count)
     (void)fixture_open(&source, "k", VALUE_SORTED_SET, &opened);
     sorted_set_fill(&opened, members, count);
     close_and_verify();
-    (void)fixture_open(&source, "k", VALUE_SORTED_SET, &opened);
-    sorted_set_remove_range(&opened, count / 10, count / 2 + count / 3);
-    for (size_t i = 0; i < count; i++) {
-        bool is_kept = i < count / 10 || i >= count / 10 + count / 2 + count / 3;
-        assert_int_equal(sorted_set_find(&opened, elements[i], &score), is_kept);
-        assert_true(!is_kept || score == members[i].score);
+    // The first removal edits the index, and the second rebuilds it.
+    for (size_t removed = 0, step = count / 4; removed < count / 2; step = count / 2) {
+        (void)fixture_open(&source, "k", VALUE_SORTED_SET, &opened);
+        sorted_set_remove_range(&opened, count / 10, step);
+        removed += step;
+        for (size_t i = 0; i < count; i++) {
+            bool is_kept = i < count / 10 || i >= count / 10 + removed;
+            assert_int_equal(sorted_set_find(&opened, elements[i], &score), is_kept);
+            assert_true(!is_kept || score == members[i].score);
+        }
+        close_and_verify();
     }
-    close_and_verify();
 }
 
 TEST(test_bulk__fills_a_sorted_set_and_removes_most_of_it)
 {
     for_each_size(check_sorted_set);
+}
+
+static struct slice long_value_at(void *bytes, size_t index)
+{
+    *(size_t *)bytes = index;
+    return slice_of(bytes, 4096);
+}
+
+static bool has_index(void *index, const struct tree_cursor *at)
+{
+    assert_true(source.txn.cached_bytes < 3 << 20);
+    return memcmp(tree_value(at).bytes, index, sizeof(size_t)) == 0;
+}
+
+TEST(test_bulk__searches_a_long_list_in_constant_memory)
+{
+    static size_t bytes[4096 / sizeof(size_t)];
+    struct tree_cursor at;
+    size_t index = 2000;
+    memory_source_init(&source, 1);
+    bulk_push(fixture_open(&source, "k", VALUE_LIST, &opened),
+              &(struct bulk){index, NULL, long_value_at, bytes}, false);
+    close_and_verify();
+    fixture_commit(&source);
+    struct tree *list = fixture_open(&source, "k", VALUE_LIST, &opened);
+    for (bool more = tree_last(list, &at); more; more = tree_stream(&at, true))
+        assert_true(has_index(&(size_t){--index}, &at));
+    assert_int_equal(index, 0);
+    assert_int_equal(bulk_remove_if(list, 0, UINT64_MAX, has_index, &(size_t){1990}), 1);
+    close_and_verify();
+    memory_source_release(&source);
+}
+
+TEST(test_bulk__refuses_too_many_bytes_before_it_writes)
+{
+    static size_t bytes[4096 / sizeof(size_t)];
+    memory_source_init(&source, 1);
+    bulk_fill(fixture_open(&source, "k", VALUE_SET, &opened),
+              &(struct bulk){TXN_WRITTEN_BYTES_MAX / sizeof bytes, long_value_at, NULL, bytes});
+    assert_int_equal(source.txn.error, ERR_TOO_LARGE);
+    assert_int_equal(source.txn.writes, 0);
+    (void)collection_close(&opened);
+    memory_source_release(&source);
 }
 
 static struct slice number_at(void *context, size_t index)

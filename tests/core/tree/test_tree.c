@@ -238,7 +238,8 @@ TREE_TEST(test_tree__renaming_back_or_deleting_ends_a_relocation)
 TREE_TEST(test_tree__a_copy_beyond_the_transaction_limit_changes_nothing)
 {
     struct slice large = slice_of(test_calloc(1, VALUE_BYTES_MAX), VALUE_BYTES_MAX);
-    for (unsigned i = 0; i <= TXN_WRITTEN_BYTES_MAX / VALUE_BYTES_MAX; i++) {
+    source.txn.setting.level = LEVEL_0_1;
+    for (unsigned i = 0; i <= TXN_WRITTEN_BYTES_MAX_0_1 / VALUE_BYTES_MAX; i++) {
         tree_insert(fixture_open(&source, "list", VALUE_LIST, &opened), 0, large);
         close_and_commit();
     }

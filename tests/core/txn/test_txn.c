@@ -101,11 +101,35 @@ TXN_TEST(test_txn__refuses_a_second_slot_a_foreign_prefix_and_too_many_bytes)
     char *large = calloc(1, VALUE_BYTES_MAX + 1);
     assert_non_null(large);
     memset(large, 'x', VALUE_BYTES_MAX);
-    for (char name[] = "{a}0"; name[3] < '5'; name[3]++)
-        put(slice_of_text(name), large, 0);
+    for (unsigned level = LEVEL_0_1; level <= LEVEL_0_2; level++) {
+        assert_int_equal(source.writes, 0);
+        source.txn.setting.level = level;
+        for (char name[] = "{a}0"; name[3] < '5'; name[3]++)
+            put(slice_of_text(name), large, 0);
+        assert_int_equal(txn_commit(&source.txn), level == LEVEL_0_1 ? ERR_TOO_LARGE : ERR_OK);
+    }
     free(large);
+    txn_reserve(&source.txn, TXN_WRITTEN_BYTES_MAX + 1);
     assert_int_equal(txn_commit(&source.txn), ERR_TOO_LARGE);
-    assert_int_equal(source.writes, 0);
+}
+
+TXN_TEST(test_txn__eviction_spares_writes_and_earlier_reads)
+{
+    struct key first;
+    struct key other;
+    put(slice_of_text("first"), "1", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    assert_true(key_open(&source.txn, slice_of_text("first"), &first));
+    struct txn_mark mark = txn_mark(&source.txn);
+    put(slice_of_text("written"), "2", 0);
+    for (uint32_t i = 0; i < 300000; i++) {
+        assert_false(key_open(&source.txn, slice_of(&i, sizeof i), &other));
+        (void)txn_evict(&source.txn, mark);
+        assert_true(source.txn.cached_bytes < 2 << 20);
+    }
+    assert_true(slice_equal(first.value, slice_of_text("1")));
+    assert_true(has(slice_of_text("written"), "2"));
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
 }
 
 TXN_TEST(test_txn__long_keys_that_share_a_prefix_are_distinct)

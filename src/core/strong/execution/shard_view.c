@@ -124,6 +124,7 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
         .keyspace = shard->keyspace,
         .slot = slot,
         .reach = reach_of(&shard->placement->keyspace),
+        .level = execution->local->agreement->map.level,
         .may_write = may_write,
         .may_wait = may_wait,
         .is_full = may_write && ((shard->followers & execution->full) != 0 ||
