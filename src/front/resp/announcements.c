@@ -4,17 +4,35 @@
 
 enum { INTERVAL_US = 1000 * 1000, BODY_BYTES_MAX = ADDRESS_BYTES_MAX + 64 };
 
+void announcement_encode(struct buf *out, const struct announcement *announcement)
+{
+    buf_append_varint(out, announcement->incarnation);
+    buf_append_varint(out, announcement->missed_us);
+    buf_append_varint(out, announcement->missed_age_us);
+    buf_append_counted(out, slice_of_text(announcement->address));
+}
+
+bool announcement_decode(struct cursor *in, struct announcement *out)
+{
+    *out = (struct announcement){.incarnation = cursor_varint(in)};
+    out->missed_us = cursor_varint(in);
+    out->missed_age_us = cursor_varint(in);
+    struct slice address = cursor_counted(in);
+    return !in->failed && (address.length == 0 || address_copy(out->address, address));
+}
+
 static void send_to(struct resp *resp, const struct map_node *self, node_id to)
 {
     const struct announcements *announcements = &resp->announcements;
     uint64_t missed_us = announcements->missed_us[to];
+    struct announcement announcement = {.incarnation = self->incarnation,
+                                        .missed_us = missed_us,
+                                        .missed_age_us = resp_now_us(resp) - missed_us};
     struct buf body;
+    memcpy(announcement.address, announcements->address, sizeof announcement.address);
     buf_init(&body, BODY_BYTES_MAX);
     buf_append_u8(&body, QUERY_ANNOUNCEMENT);
-    buf_append_varint(&body, self->incarnation);
-    buf_append_varint(&body, missed_us);
-    buf_append_varint(&body, resp_now_us(resp) - missed_us);
-    buf_append_counted(&body, slice_of_text(announcements->address));
+    announcement_encode(&body, &announcement);
     (void)resp_send_to_members(
         resp, node_bit(to),
         &(struct message){.kind = MESSAGE_PUBSUB_QUERY, .pubsub_query.body = buf_slice(&body)});
@@ -40,18 +58,14 @@ void announcements_receive(struct resp *resp, node_id from, struct cursor *in)
 {
     const struct map_node *sender = cluster_map_node(host_map(resp->host), from);
     struct announcement *last = &resp->announcements.heard[from];
-    struct announcement heard = {.incarnation = cursor_varint(in)};
-    heard.missed_us = cursor_varint(in);
-    uint64_t age_us = cursor_varint(in);
-    struct slice address = cursor_counted(in);
-    if (sender == NULL || in->failed ||
-        (address.length > 0 && !address_copy(heard.address, address)))
+    struct announcement heard;
+    if (sender == NULL || !announcement_decode(in, &heard))
         return;
     heard.store_id = sender->store_id;
     // The announcement's time in transit only makes the missed message seem more recent.
     uint64_t now_us = resp_now_us(resp);
-    if (heard.missed_us != 0 && heard.missed_us != last->missed_us && age_us < now_us)
-        topics_disconnect_subscribed_before(&resp->topics, now_us - age_us);
+    if (heard.missed_us != 0 && heard.missed_us != last->missed_us && heard.missed_age_us < now_us)
+        topics_disconnect_subscribed_before(&resp->topics, now_us - heard.missed_age_us);
     // A process that has just started does not know this node's address yet.
     if (heard.store_id != last->store_id || heard.incarnation != last->incarnation)
         resp->announcements.due_us = 0;

@@ -17,13 +17,17 @@
 
 struct resp;
 
-// The latest announcement of a member.
 struct announcement {
-    uint64_t store_id;
+    uint64_t store_id; // of the sender; not encoded
     uint64_t incarnation;
     uint64_t missed_us;
+    uint64_t missed_age_us;
     char address[ADDRESS_BYTES_MAX + 1]; // empty if the member has no standalone Redis port
 };
+
+// The encoding leaves out the query's kind. announcement_decode returns false if it is malformed.
+void announcement_encode(struct buf *out, const struct announcement *announcement);
+bool announcement_decode(struct cursor *in, struct announcement *out);
 
 struct announcements {
     char address[ADDRESS_BYTES_MAX + 1]; // of this node; empty if it has no standalone Redis port
@@ -31,7 +35,7 @@ struct announcements {
     uint64_t due_us;
     // By node id: when the member last failed to acknowledge a message of this node, or 0.
     uint64_t missed_us[NODES_MAX + 1];
-    struct announcement heard[NODES_MAX + 1]; // by node id
+    struct announcement heard[NODES_MAX + 1]; // the latest, by node id
 };
 
 // Sends this node's announcements if they are due.

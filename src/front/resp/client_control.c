@@ -97,8 +97,10 @@ static void submit(struct client *client, const struct client_filter *filter, qu
 {
     bool is_list = filter->action == ACTION_LIST;
     struct buf encoded;
+    struct client_filter restricted = *filter;
+    client_filter_restrict(&restricted, client);
     buf_init(&encoded, 2 * (size_t)COMMAND_BYTES_MAX);
-    client_filter_encode(&encoded, client, filter);
+    client_filter_encode(&encoded, &restricted);
     query_begin(client, is_list ? QUERY_CLIENT_LIST : QUERY_CLIENT_CONTROL, finish);
     query_add_name(client->query, buf_slice(&encoded));
     client->query->is_local |=

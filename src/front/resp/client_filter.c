@@ -87,14 +87,13 @@ bool client_filter_may_control(const struct client *caller, const struct client 
     return has_owner(other, owner_for(caller, ACTION_KILL));
 }
 
-// --- encoding
+void client_filter_restrict(struct client_filter *filter, const struct client *caller)
+{
+    filter->caller_id = caller->id;
+    filter->owner = owner_for(caller, filter->action);
+}
 
-// A filter as a node applies it.
-struct order {
-    uint64_t caller_id;
-    struct slice owner;
-    struct client_filter filter;
-};
+// --- encoding
 
 static void append_optional(struct buf *out, struct slice text)
 {
@@ -109,11 +108,10 @@ static struct slice read_optional(struct cursor *in)
     return !is_present ? slice_of(NULL, 0) : text.length > 0 ? text : slice_of_text("");
 }
 
-void client_filter_encode(struct buf *out, const struct client *caller,
-                          const struct client_filter *filter)
+void client_filter_encode(struct buf *out, const struct client_filter *filter)
 {
-    buf_append_varint(out, caller->id);
-    append_optional(out, owner_for(caller, filter->action));
+    buf_append_varint(out, filter->caller_id);
+    append_optional(out, filter->owner);
     buf_append_varint(out, filter->action);
     buf_append_varint(out, filter->type);
     buf_append_varint(out, filter->min_age_s);
@@ -124,19 +122,19 @@ void client_filter_encode(struct buf *out, const struct client *caller,
     append_optional(out, filter->user);
 }
 
-static bool decode(struct slice encoded, struct order *out)
+bool client_filter_decode(struct slice encoded, struct client_filter *out)
 {
     struct cursor in = cursor_of(encoded);
     out->caller_id = cursor_varint(&in);
     out->owner = read_optional(&in);
-    out->filter.action = (enum filter_action)cursor_varint_max(&in, ACTION_UNBLOCK_WITH_ERROR);
-    out->filter.type = (enum client_type)cursor_varint_max(&in, TYPE_REPLICATION);
-    out->filter.min_age_s = cursor_varint(&in);
-    out->filter.skipped_id = cursor_varint(&in);
-    out->filter.ids = read_optional(&in);
-    out->filter.address = read_optional(&in);
-    out->filter.local_address = read_optional(&in);
-    out->filter.user = read_optional(&in);
+    out->action = (enum filter_action)cursor_varint_max(&in, ACTION_UNBLOCK_WITH_ERROR);
+    out->type = (enum client_type)cursor_varint_max(&in, TYPE_REPLICATION);
+    out->min_age_s = cursor_varint(&in);
+    out->skipped_id = cursor_varint(&in);
+    out->ids = read_optional(&in);
+    out->address = read_optional(&in);
+    out->local_address = read_optional(&in);
+    out->user = read_optional(&in);
     return cursor_finish(&in) == ERR_OK;
 }
 
@@ -180,11 +178,11 @@ static bool matches(const struct client_filter *filter, const struct client *cli
 }
 
 // Returns whether the connection was affected.
-static bool control(const struct order *order, struct client *client)
+static bool control(const struct client_filter *filter, struct client *client)
 {
-    if (order->filter.action != ACTION_KILL)
-        return batch_unblock(client, order->filter.action == ACTION_UNBLOCK_WITH_ERROR);
-    if (client->id == order->caller_id)
+    if (filter->action != ACTION_KILL)
+        return batch_unblock(client, filter->action == ACTION_UNBLOCK_WITH_ERROR);
+    if (client->id == filter->caller_id)
         client->ends_after_command = true;
     else
         client_disconnect(client);
@@ -193,19 +191,19 @@ static bool control(const struct order *order, struct client *client)
 
 void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *answer)
 {
-    struct order order;
+    struct client_filter filter;
     uint64_t count = 0;
-    if (!decode(encoded, &order))
+    if (!client_filter_decode(encoded, &filter))
         return;
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
         struct client *client = LIST_ITEM(at, struct client, link);
-        if (client->is_broken || !has_owner(client, order.owner) || !matches(&order.filter, client))
+        if (client->is_broken || !has_owner(client, filter.owner) || !matches(&filter, client))
             continue;
-        if (order.filter.action == ACTION_LIST)
+        if (filter.action == ACTION_LIST)
             client_filter_describe(answer, client);
         else
-            count += control(&order, client);
+            count += control(&filter, client);
     }
-    if (order.filter.action != ACTION_LIST)
+    if (filter.action != ACTION_LIST)
         buf_append_varint(answer, count);
 }

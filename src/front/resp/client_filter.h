@@ -23,14 +23,20 @@ struct client_filter {
     struct slice address;
     struct slice local_address;
     struct slice user;
+    // These two fields are set by client_filter_restrict.
+    uint64_t caller_id;
+    struct slice owner; // the name of the token with which the connection must have logged in
 };
 
 // Sorts a list of at least one id, as `ids` requires.
 void client_filter_sort_ids(struct buf *ids);
 
-// Appends the filter, restricted to the connections that the caller's token may see or control.
-void client_filter_encode(struct buf *out, const struct client *caller,
-                          const struct client_filter *filter);
+// Restricts the filter to the connections that the caller's token may see or control.
+void client_filter_restrict(struct client_filter *filter, const struct client *caller);
+
+void client_filter_encode(struct buf *out, const struct client_filter *filter);
+// Returns false if the filter is malformed. The slices of `out` point into `encoded`.
+bool client_filter_decode(struct slice encoded, struct client_filter *out);
 
 // Applies an encoded filter. Appends the lines of CLIENT LIST to `answer` for ACTION_LIST, and
 // otherwise the number of affected connections as a varint. Ignores a malformed filter.
