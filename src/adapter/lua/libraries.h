@@ -10,6 +10,7 @@ void redis_loading_library_push(lua_State *lua); // `redis` while a library is b
 void bit_library_push(lua_State *lua);
 void json_library_push(lua_State *lua);
 void msgpack_library_push(lua_State *lua);
+void os_library_push(lua_State *lua);
 void struct_library_push(lua_State *lua);
 
 // Opens Lua's standard libraries as globals. Replaces the functions that could exceed the

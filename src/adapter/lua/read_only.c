@@ -23,13 +23,28 @@ void read_only_wrap(lua_State *lua)
     lua_replace(lua, -2);
 }
 
-void read_only_refuse(lua_State *lua, int index)
+bool read_only_is_proxy(lua_State *lua, int index)
 {
     if (!luaL_getmetafield(lua, index, "__newindex"))
-        return;
-    if (lua_tocfunction(lua, -1) == refuse_write) {
-        lua_pushstring(lua, refusal); // like Redis, omit the script's line number from this error
-        (void)lua_error(lua);
-    }
+        return false;
+    bool is_proxy = lua_tocfunction(lua, -1) == refuse_write;
     lua_pop(lua, 1);
+    return is_proxy;
+}
+
+void read_only_refuse(lua_State *lua, int index)
+{
+    if (!read_only_is_proxy(lua, index))
+        return;
+    lua_pushstring(lua, refusal); // like Redis, omit the script's line number from this error
+    (void)lua_error(lua);
+}
+
+int read_only_next(lua_State *lua)
+{
+    luaL_argcheck(lua, read_only_is_proxy(lua, 1), 1, "library expected");
+    lua_settop(lua, 2);
+    (void)luaL_getmetafield(lua, 1, "__index");
+    lua_pushvalue(lua, 2);
+    return lua_next(lua, -2) != 0 ? 2 : 0;
 }

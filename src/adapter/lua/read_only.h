@@ -6,11 +6,18 @@
 #define BRUSIO_ADAPTER_LUA_READ_ONLY_H
 
 #include <lua.h>
+#include <stdbool.h>
 
 // Replaces the table on top of the stack with a read-only proxy.
 void read_only_wrap(lua_State *lua);
 
+// Returns whether the value at `index` is a read-only proxy.
+bool read_only_is_proxy(lua_State *lua, int index);
+
 // Raises an error if the value at `index` is a read-only proxy.
 void read_only_refuse(lua_State *lua, int index);
+
+// The iterator of `pairs` for a proxy. It does not reveal the real table.
+int read_only_next(lua_State *lua);
 
 #endif

@@ -12,11 +12,9 @@ static const char *const allowed_globals[] = {
 static const struct {
     const char *name;
     void (*push)(lua_State *lua);
-} libraries[] = {{"redis", redis_library_push},
-                 {"bit", bit_library_push},
-                 {"cjson", json_library_push},
-                 {"cmsgpack", msgpack_library_push},
-                 {"struct", struct_library_push}};
+} libraries[] = {{"redis", redis_library_push}, {"bit", bit_library_push},
+                 {"cjson", json_library_push},  {"cmsgpack", msgpack_library_push},
+                 {"os", os_library_push},       {"struct", struct_library_push}};
 
 static int refuse_unknown_global(lua_State *lua)
 {
@@ -46,6 +44,16 @@ static void hide_string_metatable(lua_State *lua, int globals)
     lua_pop(lua, 2);
 }
 
+// As in Redis, getmetatable(_G) returns a read-only table. The globals are on top of the stack.
+static void hide_globals_metatable(lua_State *lua)
+{
+    (void)lua_getmetatable(lua, -1);
+    lua_newtable(lua);
+    read_only_wrap(lua);
+    lua_setfield(lua, -2, "__metatable");
+    lua_pop(lua, 1);
+}
+
 void sandbox_open(lua_State *lua)
 {
     standard_library_open(lua);
@@ -69,6 +77,7 @@ void sandbox_open(lua_State *lua)
 
     lua_pushvalue(lua, globals);
     read_only_wrap(lua);
+    hide_globals_metatable(lua);
     lua_pushvalue(lua, -1);
     lua_setfield(lua, globals, "_G");
     lua_replace(lua, LUA_GLOBALSINDEX);

@@ -24,6 +24,19 @@ static int guard_write(lua_State *lua)
     return call_original(lua);
 }
 
+// The original `pairs` needs its own upvalue, so this replaces it. The upvalue is `next`.
+static int pairs(lua_State *lua)
+{
+    luaL_checktype(lua, 1, LUA_TTABLE);
+    if (read_only_is_proxy(lua, 1))
+        lua_pushcfunction(lua, read_only_next);
+    else
+        lua_pushvalue(lua, lua_upvalueindex(1));
+    lua_pushvalue(lua, 1);
+    lua_pushnil(lua);
+    return 3;
+}
+
 // Like Redis, returns the error of a failed redis.call as a string.
 static int guard_pcall(lua_State *lua)
 {
@@ -220,6 +233,21 @@ static int draw_random(lua_State *lua)
     return 1;
 }
 
+// Implements os.clock, the only function of `os`. Returns seconds since an arbitrary moment.
+static int read_clock(lua_State *lua)
+{
+    const struct clock *clock = &meter_of(lua)->clock;
+    lua_pushnumber(lua, clock->ops != NULL ? (lua_Number)clock->ops->now_us(clock->self) / 1e6 : 0);
+    return 1;
+}
+
+void os_library_push(lua_State *lua)
+{
+    lua_createtable(lua, 0, 1);
+    lua_pushcfunction(lua, read_clock);
+    lua_setfield(lua, -2, "clock");
+}
+
 // The library functions that are replaced. Each replacement receives the function named `original`,
 // from the same library, as its upvalue.
 static const struct {
@@ -229,6 +257,7 @@ static const struct {
     lua_CFunction function;
 } replacements[] = {
     {"_G", "collectgarbage", "collectgarbage", guard_collectgarbage},
+    {"_G", "pairs", "next", pairs},
     {"_G", "pcall", "pcall", guard_pcall},
     {"_G", "rawset", "rawset", guard_write},
     {"_G", "setmetatable", "setmetatable", guard_write},
