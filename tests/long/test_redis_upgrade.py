@@ -104,10 +104,18 @@ class RedisUpgrade(cluster.ClusterTest):
         cluster.wait_for("a blocked client", lambda: observer.info("clients")["blocked_clients"] == 1)
         return reply
 
+    def check_new_commands_wait(self, new: redis.Redis) -> None:
+        pipeline = new.pipeline(transaction=False).get("a")
+        for command in "GEOADD g 1 1 m", "GEOPOS g m", "FCALL f 0", "FUNCTION LIST", "SPUBLISH room hello":
+            pipeline.execute_command(*command.split())
+        for reply in pipeline.execute(raise_on_error=False)[1:]:
+            self.assertIn("is not available yet", str(reply))
+
     def check_mixed_cluster(self, new_node: int, old_node: int) -> None:
         new, old = self.connect(new_node), self.connect(old_node)
         self.assertTrue(new.flushdb())
         self.check_single_commands(new, old)
+        self.check_new_commands_wait(new)
         self.check_watch(new, old)
         self.check_concurrent_transactions()
         for one, other, other_node in ((new, old, old_node), (old, new, new_node)):
@@ -141,6 +149,7 @@ class RedisUpgrade(cluster.ClusterTest):
         self.connect(third).rpush("for-new", "job")
         self.assertEqual(on_new_node.result(), (b"for-new", b"job"))
         self.assertEqual(self.connect(second).incr("right"), WRITERS * ROUNDS + 1)
+        self.assertEqual(self.connect(second).geoadd("g", (1, 1, "m")), 1)
 
 
 if __name__ == "__main__":

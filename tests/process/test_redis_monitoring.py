@@ -117,6 +117,20 @@ class MonitoringTest(cluster.ClusterTest):
                                *["INCR n", "GET n", "PUBLISH c x", "NOTHING"] * 100, "CLIENT REPLY ON", "GET n")
         self.assertEqual([connection.read_response() for _ in range(4)], [b"OK", 2, b"OK", b"102"])
 
+    def test_client_reply_keeps_the_confirmations_of_subscriptions(self) -> None:
+        connection = self.send(1, "CLIENT REPLY OFF", "SUBSCRIBE a", "PING", "UNSUBSCRIBE", "CLIENT REPLY ON")
+        self.assertEqual([connection.read_response() for _ in range(3)],
+                         [[b"subscribe", b"a", 1], [b"unsubscribe", b"a", 0], b"OK"])
+
+    def test_missing_server_commands_look_unknown_and_give_advice(self) -> None:
+        connection = self.send(1, "WAITAOF 0 0 0", "bgsave")
+        self.assertRaisesRegex(redis.ResponseError, "^unknown command 'WAITAOF': .*commit", connection.read_response)
+        self.assertRaisesRegex(redis.ResponseError, "^unknown command 'bgsave': .*backup", connection.read_response)
+
+    def test_wait_returns_at_once_in_a_script(self) -> None:
+        self.assertEqual(self.connect().eval("return redis.call('wait', 1, 0)", 0), 0)
+        self.assertEqual(self.connect().wait(1, 0), 1)
+
     def test_command_getkeys_finds_fixed_and_counted_keys(self) -> None:
         for command, keys in ("MSET a 1 b 2", ["a", "b"]), ("EVAL x 2 a b c", ["a", "b"]), ("GET a", ["a"]):
             self.assertEqual(self.connect().command_getkeys(*command.split()), keys)

@@ -13,6 +13,7 @@
 #ifndef BRUSIO_CORE_COMMAND_COMMAND_H
 #define BRUSIO_CORE_COMMAND_COMMAND_H
 
+#include "base/level.h"
 #include "core/command/call.h"
 
 enum command_flag {
@@ -62,6 +63,8 @@ struct command {
     // Set instead of `run` for commands about a connection or a node, such as CLIENT. The Redis
     // protocol server (front/resp) implements those itself.
     void (*serve)(struct client *client);
+    // The cluster version from which all nodes have the command; 0 if every supported one has it.
+    enum level level;
 };
 
 // Converts one character of a command's name to upper case.

@@ -37,6 +37,15 @@ static void publish(struct call *call)
     writer_integer(call->out, 0);
 }
 
+// Implements WAIT inside a script. No replica receives the script's writes before it has ended.
+static void wait_in_script(struct call *call)
+{
+    int64_t replicas = 0;
+    int64_t timeout_ms = 0;
+    if (call_integer(call, 1, &replicas) && call_integer(call, 2, &timeout_ms))
+        writer_integer(call->out, 0);
+}
+
 static void flushdb(struct call *call)
 {
     if (call_count(call) > 2 ||
@@ -57,5 +66,6 @@ const struct command server_commands[] = {
     {"publish", publish, 3, PUBLISHES, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
     {"time", current_time, 1, PORTABLE, .syntax = "", .summary = "Return the node's time"},
+    {"wait", wait_in_script, 3, 0, .syntax = "count timeout", .summary = "Return 0 at once"},
     {0},
 };

@@ -8,16 +8,35 @@
 #include "front/resp/routes.h"
 #include "front/resp/transaction.h"
 
-// Redis commands that Brusio does not support, with the reason for each.
-static const struct {
+#define ALWAYS_SAVED "every write is already stored; `brusio backup` makes a copy"
+
+// Redis commands that Brusio does not support, with the reason for each. Libraries probe for
+// optional commands, and fall back only after "unknown command", as Redisson does with WAITAOF.
+static const struct refusal {
     const char *name;
+    bool is_optional;
     const char *why;
 } refusals[] = {
-    {"move", "commands cannot span databases"},
-    {"swapdb", "commands cannot span databases"},
-    {"waitaof",
+    {"bgrewriteaof", true, "the write-ahead log is truncated automatically"},
+    {"bgsave", true, ALWAYS_SAVED},
+    {"move", false, "commands cannot span databases"},
+    {"save", true, ALWAYS_SAVED},
+    {"shutdown", true, "stop brusiod with SIGTERM or its service manager"},
+    {"swapdb", false, "commands cannot span databases"},
+    {"waitaof", true,
      "with `durability = commit` on every node, a write is on disk before it is acknowledged"},
 };
+
+static void write_refusal(struct client *client, const struct refusal *refusal)
+{
+    struct slice typed = client_argument(client, 0);
+    if (refusal->is_optional)
+        writer_error(&client->out, "ERR unknown command '%.*s': %s", (int)typed.length,
+                     (const char *)typed.bytes, refusal->why);
+    else
+        writer_error(&client->out, "ERR '%s' is not supported yet: %s", refusal->name,
+                     refusal->why);
+}
 
 // --- checks
 
@@ -43,7 +62,7 @@ static const struct command *resolve(struct client *client)
         if (!client_argument_is(client, 0, refusals[i].name))
             continue;
         writer_rewind(out, mark);
-        writer_error(out, "ERR '%s' is not supported yet: %s", refusals[i].name, refusals[i].why);
+        write_refusal(client, &refusals[i]);
     }
     return command;
 }
@@ -68,6 +87,15 @@ static bool is_in_scope(const struct client *client, const struct command *comma
     return (command->flags & UNSCOPED) == 0;
 }
 
+// Returns whether a member of the cluster may still run a release that lacks the command.
+static bool awaits_upgrade(const struct client *client, const struct command *command)
+{
+    if (command->level <= LEVEL_OLDEST)
+        return false;
+    const struct cluster_map *map = host_map(client->resp->host);
+    return map != NULL && !cluster_map_speaks(map, command->level);
+}
+
 // Replies with an error and returns false if the client may not run the command on this node.
 static bool admit(struct client *client, const struct command *command)
 {
@@ -85,6 +113,11 @@ static bool admit(struct client *client, const struct command *command)
         return false;
     if (!is_in_scope(client, command)) {
         client_refuse_scope(client);
+        return false;
+    }
+    if (awaits_upgrade(client, command)) {
+        writer_error(&client->out, "ERR '%s' is not available yet: %s", command->name,
+                     err_sentence(ERR_NOT_YET));
         return false;
     }
     return !client->finds_nodes || !routes_redirect(client, command, &client->out);
@@ -246,7 +279,7 @@ static bool may_join(struct client *client, const struct command *command)
 {
     const struct batch *batch = &client->batch;
     uint16_t slot = batch->slot;
-    if (command->serve != NULL ||
+    if (command->serve != NULL || awaits_upgrade(client, command) ||
         !role_includes(client->access.permit.role, role_needed(command)) ||
         !is_in_scope(client, command) || batch->keyspace == KEYSPACE_NOT_CREATED)
         return false;

@@ -70,8 +70,12 @@ static void info_memory(struct buf *out, const struct client *client)
 
 static void info_persistence(struct buf *out, const struct client *client)
 {
-    buf_append_format(out, "loading:%d\r\nloading_eta_seconds:1\r\naof_enabled:1\r\n",
-                      host_map(client->resp->host) == NULL);
+    // As in LASTSAVE, a write counts as saved once it is in the write-ahead log.
+    buf_append_format(out,
+                      "loading:%d\r\nloading_eta_seconds:1\r\nrdb_changes_since_last_save:0\r\n"
+                      "rdb_bgsave_in_progress:0\r\nrdb_last_save_time:%" PRIu64
+                      "\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n",
+                      host_map(client->resp->host) == NULL, resp_utc_ms(client->resp) / 1000);
 }
 
 static void info_stats(struct buf *out, const struct client *client)

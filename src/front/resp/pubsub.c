@@ -27,6 +27,7 @@ static void reply_with_change(struct client *client, enum topic_kind kind, const
                               const struct slice *name)
 {
     const unsigned *counts = client->subscription_counts;
+    size_t mark = writer_mark(&client->out);
     writer_push(&client->out, 3);
     writer_text(&client->out, what);
     if (name != NULL)
@@ -36,6 +37,11 @@ static void reply_with_change(struct client *client, enum topic_kind kind, const
     writer_integer(&client->out, kind == TOPIC_SHARD_CHANNEL
                                      ? counts[kind]
                                      : counts[TOPIC_CHANNEL] + counts[TOPIC_PATTERN]);
+    if (client->reply_mode == REPLY_ON)
+        return;
+    // A confirmation is a push message, which CLIENT REPLY does not suppress.
+    client_push(client, slice_of(client->out.bytes.bytes + mark, client->out.bytes.length - mark));
+    writer_rewind(&client->out, mark);
 }
 
 static void subscribe(struct client *client, enum topic_kind kind, const char *what)
@@ -156,12 +162,7 @@ static void publish(struct client *client, enum query_kind kind)
         client_refuse_scope(client);
     } else if (error != ERR_OK) {
         client_fail(client, error);
-    } else if (!client_keyspace(client, &keyspace)) {
-        return;
-    } else if (kind == QUERY_SHARD_PUBLISH && !resp_has_level(client->resp, LEVEL_0_2)) {
-        writer_error(&client->out, "ERR 'spublish' is not available yet: %s",
-                     err_sentence(ERR_NOT_YET));
-    } else {
+    } else if (client_keyspace(client, &keyspace)) {
         query_begin(client, kind, finish_publish);
         query_add_message(client->query, post.key, post.value);
     }
@@ -330,7 +331,7 @@ const struct command pubsub_commands[] = {
     {"punsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_punsubscribe,
      .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
     {"spublish", NULL, 3, PUBLISHES, .serve = handle_spublish, .syntax = "channel text",
-     .summary = "Send a message to a shard channel's subscribers on all nodes"},
+     .summary = "Send a message to a shard channel's subscribers on all nodes", .level = LEVEL_0_2},
     {"ssubscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_ssubscribe,
      .syntax = "channel [channel ...]", .summary = "Subscribe to shard channels"},
     {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_subscribe_to,

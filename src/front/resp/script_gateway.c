@@ -39,12 +39,6 @@ static enum err read_result(const struct reply *reply, struct result *result)
     return result->kind == RESULT_FAILED ? (enum err)result->body.bytes[0] : ERR_OK;
 }
 
-static bool has_functions(const struct client *client)
-{
-    const struct cluster_map *map = host_map(client->resp->host);
-    return map != NULL && cluster_map_speaks(map, LEVEL_0_2);
-}
-
 // --- attachments
 
 // Returns the contents of a bulk string, or nothing for another reply.
@@ -71,10 +65,7 @@ static void respond_attachment(struct client *client, unsigned place, const stru
 static void supply_function(struct client *client, struct slice query)
 {
     const struct slice words[] = {slice_of_text("function"), slice_of_text("show"), query};
-    if (has_functions(client))
-        ask_store(client, (struct arguments){words, 3}, respond_attachment);
-    else
-        batch_attach(&client->batch, FUNCTION_LOOKUP_ABSENT);
+    ask_store(client, (struct arguments){words, 3}, respond_attachment);
 }
 
 static void supply_script(struct client *client, struct slice name)
@@ -118,18 +109,6 @@ static void handle_script(struct client *client)
         ask_store(client, client->arguments, respond_script);
 }
 
-static void handle_function(struct client *client)
-{
-    uint32_t keyspace = 0;
-    if (!client_keyspace(client, &keyspace))
-        return;
-    if (has_functions(client))
-        ask_store(client, client->arguments, respond_script);
-    else
-        writer_error(&client->out, "ERR 'function' is not available yet: %s",
-                     err_sentence(ERR_NOT_YET));
-}
-
 // KILL never finds a running script. Scripts are stopped automatically at their time limit,
 // and the node runs no other command while one is executing.
 static void handle_kill(struct client *client)
@@ -155,8 +134,8 @@ static const struct command subcommands[] = {
 // clang-format off
 static const struct command function_subcommands[] = {
 #define X(name, arity, flags, arguments, purpose) \
-    {"function|" #name, NULL, arity, flags, .serve = handle_function, .syntax = (arguments), \
-     .summary = (purpose)},
+    {"function|" #name, NULL, arity, flags, .serve = handle_script, .syntax = (arguments), \
+     .summary = (purpose), .level = LEVEL_0_2},
     FUNCTION_SUBCOMMANDS(X)
 #undef X
     {"function|kill", NULL, 2, SCRIPTED, .serve = handle_kill, .syntax = "",
