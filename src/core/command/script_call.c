@@ -9,10 +9,10 @@
 static bool is_front_command(struct slice name)
 {
     static const char *const names[] = {
-        "acl",          "auth",     "client", "cluster", "command", "config",    "discard",
-        "exec",         "flushall", "hello",  "info",    "multi",   "quit",      "psubscribe",
-        "punsubscribe", "reset",    "select", "slowlog", "unwatch", "subscribe", "unsubscribe",
-        "wait",         "watch",    "script", "function"};
+        "acl",     "auth",       "client",       "cluster", "command", "config",
+        "discard", "exec",       "flushall",     "hello",   "info",    "multi",
+        "quit",    "psubscribe", "punsubscribe", "reset",   "select",  "slowlog",
+        "unwatch", "subscribe",  "unsubscribe",  "watch",   "script",  "function"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (argument_is(name, names[i]))
             return true;
