@@ -121,14 +121,28 @@ bool guest_disaster_restore_next(struct guest_disaster *disaster)
     return true;
 }
 
+// A device can have the operation that replaced a write without ever having received that write.
+static bool has_replacement(const struct guest_disaster *disaster, struct space *space,
+                            const struct guest_oracle_write *write)
+{
+    uint8_t bytes[GUEST_WORLD_KEY_BYTES];
+    struct slice key = guest_world_key(disaster->oracle->world, write->person, write->note, bytes);
+    struct operation replacement;
+    enum operation_form form;
+    return space_find_coverer(space, key, write->dot, &replacement, &form) == ERR_OK &&
+           form != OPERATION_BARE;
+}
+
 static void record_device(struct guest_disaster *disaster, const struct guest_machine *guest)
 {
     struct space *space = guest_world_space(guest);
     for (uint32_t i = 0; i < disaster->oracle->count && space != NULL; i++) {
         const struct guest_oracle_write *write = &disaster->oracle->writes[i];
         struct guest_disaster_write *fate = &disaster->writes[i];
-        if (write->person != guest->guest_config.person ||
-            !knowledge_has(&space->known, write->dot))
+        if (write->person != guest->guest_config.person)
+            continue;
+        fate->is_obsolete |= has_replacement(disaster, space, write);
+        if (!knowledge_has(&space->known, write->dot))
             continue;
         struct shown shown = read_note(disaster, space, write);
         fate->is_held |= shows(&shown, i);

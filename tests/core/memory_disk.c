@@ -110,9 +110,15 @@ static enum store_room room(void *self)
     return disk->is_full ? STORE_ROOM_LOW : STORE_ROOM_PLENTY;
 }
 
+static uint64_t headroom(void *self)
+{
+    return ((const struct memory_disk *)self)->lacks_headroom ? 0 : UINT64_MAX;
+}
+
 struct store memory_disk_reader(struct memory_disk *disk)
 {
-    static const struct store_ops ops = {.get = get, .scan = scan, .room = room};
+    static const struct store_ops ops = {
+        .get = get, .scan = scan, .room = room, .headroom = headroom};
     return (struct store){.ops = &ops, .self = disk};
 }
 

@@ -28,6 +28,7 @@ struct memory_disk {
     uint64_t gets;                   // how often it was read
     const struct disk_pair *damaged; // cannot be read; NULL: all can
     bool is_full;                    // the reader reports that there is no room for new data
+    bool lacks_headroom;             // the reader reports a headroom of zero
     bool visiting;
     uint8_t *lent; // what the last get gave: gone with the next look, as the port may have it
 };

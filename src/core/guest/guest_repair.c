@@ -283,8 +283,10 @@ static bool on_versions(struct guest_repair *repair, struct guest_local *local,
         if (in.failed)
             return false;
         space_fingerprint(&operation.author, author);
-        if (is_excluded(local, replica, author))
-            space_revert(space, local->effects, operation.key, operation.dot);
+        // If the member knows the dot of an operation that supersedes its current version here, it
+        // has a different operation under that dot.
+        space_revert(space, local->effects, operation.key, operation.dot,
+                     is_excluded(local, replica, author) ? NULL : repair->known);
         enum space_outcome outcome =
             space_apply(space, local->effects, &operation, form, SPACE_FROM_AUDIT);
         repair->has_failed = outcome == SPACE_REFUSED || outcome == SPACE_BAD;

@@ -133,11 +133,20 @@ static void end_sync(struct guest_visit *visit)
     guest_sync_release(&visit->sync);
 }
 
+// The access records decide whose notes are relayed and whose are undone (rules R25 and R26), so a
+// channel is synchronized again whenever they change.
+static uint64_t access_revision(const struct guest_local *local, const struct replica *replica)
+{
+    const struct replica *control = control_find(local->gossip, slice_of_text(replica->channel));
+    return control != NULL && control != replica ? control->space.revision : 0;
+}
+
 static bool is_outdated(const struct guest_shared_space *shared, const struct guest_local *local)
 {
     const struct replica *replica = replica_find(local->gossip, shared->id);
     return replica != NULL && (!shared->is_synced || shared->synced_revision != shared->revision ||
-                               shared->synced_local_revision != replica->space.revision);
+                               shared->synced_local_revision != replica->space.revision ||
+                               shared->synced_access_revision != access_revision(local, replica));
 }
 
 // Appends the next synchronization request for the replicas that this guest shares with the server.
@@ -145,13 +154,16 @@ static bool is_outdated(const struct guest_shared_space *shared, const struct gu
 static bool ask_sync(struct guest_visit *visit, struct guest_local *local, struct buf *request)
 {
     while (visit->next < visit->space_count) {
-        const struct guest_shared_space *shared = &visit->spaces[visit->next];
+        struct guest_shared_space *shared = &visit->spaces[visit->next];
         bool has_begun = visit->sync.space != 0;
         if (!has_begun && !is_outdated(shared, local)) {
             visit->next++;
             continue;
         }
         struct guest_access server = guest_access_of(local, &visit->server, shared->id);
+        if (!has_begun)
+            shared->synced_access_revision =
+                access_revision(local, replica_find(local->gossip, shared->id));
         if (server.replica != NULL && !has_begun)
             guest_sync_begin(&visit->sync, &server.replica->space);
         if (server.replica == NULL)

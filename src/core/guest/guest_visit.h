@@ -17,7 +17,8 @@ struct guest_shared_space {
     bool is_synced;    // a sync has finished, at the server and local revisions below
     uint64_t synced_revision;
     uint64_t synced_local_revision;
-    enum guest_outcome outcome; // the result of the last sync
+    uint64_t synced_access_revision; // of the channel's access records when that sync began
+    enum guest_outcome outcome;      // the result of the last sync
 };
 
 struct guest_visit {

@@ -103,6 +103,21 @@ static bool encode_with_stored_value(struct space *space, const struct version *
     return true;
 }
 
+// Even a store without headroom takes headers, so that deletes work on a full disk.
+static bool fits_on_disk(const struct space *space, size_t value_bytes)
+{
+    return value_bytes == 0 ||
+           overlay_bytes(space->store) + value_bytes <= store_headroom(space->store->base);
+}
+
+// Retaining a superseded version for stable reads writes its value again. If the disk cannot take
+// that, the value is dropped instead (rule R15).
+static bool can_retain(const struct space *space, const struct operation *arrived)
+{
+    return fits_on_disk(space,
+                        space->scratch.length + (arrived != NULL ? arrived->value.length : 0));
+}
+
 static void put_version(struct space *space, struct effects *effects, struct version *version,
                         const struct operation *arrived)
 {
@@ -110,8 +125,11 @@ static void put_version(struct space *space, struct effects *effects, struct ver
     bool had_value = !version->is_new && state_has_value(version->was);
     buf_clear(&space->scratch);
     if (had_value && state_has_value(version->state)) {
-        if (!encode_with_stored_value(space, version))
+        if (!encode_with_stored_value(space, version) ||
+            (version->state == VERSION_KEPT && !can_retain(space, arrived))) {
             version->state = VERSION_BARE;
+            buf_clear(&space->scratch);
+        }
     } else if (state_has_value(version->state)) {
         CHECK(arrived != NULL && dot_equal(arrived->dot, version->header.dot));
         stored_encode(&space->scratch, arrived, version->state);
@@ -232,10 +250,16 @@ static void spare_stable(struct space *space)
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived)
 {
+    spare_stable(space);
+    space_hand_store_as_is(space, effects, key, arrived);
+}
+
+void space_hand_store_as_is(struct space *space, struct effects *effects, struct slice key,
+                            const struct operation *arrived)
+{
     uint16_t slot = slot_of_key(key);
     bool changed = false;
     bool live_changed = false;
-    spare_stable(space);
     space_hand_label(space, effects, key, arrived);
     for (uint32_t i = 0; i < space->versions.count; i++) {
         struct version *version = &space->versions.list[i];
@@ -394,28 +418,6 @@ static enum err check_author(const struct space *space, struct slice key,
         return ERR_DENIED;
     struct signing_key public = signing_key_of(author);
     return may_write(space, key, &public) ? ERR_OK : ERR_DENIED;
-}
-
-// Returns whether the disk can take an operation for the loaded key. The live versions that the
-// operation supersedes may be written again with their values, which stable reads still need.
-static bool fits_on_disk(const struct space *space, size_t value_bytes)
-{
-    enum { DELETE_BYTES_MAX = 64 << 10 }; // a store without headroom still takes this much
-    uint64_t headroom = store_headroom(space->store->base);
-    uint64_t needed = overlay_bytes(space->store) + value_bytes;
-    uint64_t rewritten = 0;
-    if (needed + (uint64_t)space->versions.count * STORE_VALUE_BYTES_MAX <= headroom)
-        return true;
-    for (uint32_t i = 0; i < space->versions.count; i++) {
-        const struct version *version = &space->versions.list[i];
-        struct space_key name;
-        struct slice stored;
-        name_of(space, version, &name);
-        if (!version->is_new && version->was == VERSION_LIVE &&
-            overlay_get(space->store, STORE_OPERATIONS, space_key_slice(&name), &stored) == ERR_OK)
-            rewritten += stored.length;
-    }
-    return needed + rewritten <= headroom || (value_bytes == 0 && rewritten <= DELETE_BYTES_MAX);
 }
 
 static enum err check_room(const struct space *space, const struct space_write *write)

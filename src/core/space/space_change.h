@@ -18,6 +18,9 @@ WARN_UNUSED enum err space_hand_load_tidy(struct space *space, struct slice key)
 // space_put_state.
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
+// Like space_hand_store, but also removes the headers that stable reads would need (rule R15).
+void space_hand_store_as_is(struct space *space, struct effects *effects, struct slice key,
+                            const struct operation *arrived);
 
 // Repeats a batch of this process's writes under a new origin (writer ID). These writes used an
 // origin that was abandoned because a clone also uses it (rule R1). Returns true if no such writes

@@ -5,9 +5,11 @@
 
 #include "core/space/space.h"
 
-// Removes every operation on `key` that supersedes the version with the ID `dot`, so that a repair
-// can restore that version. The IDs of the removed operations stay in the version vector.
-void space_revert(struct space *space, struct effects *effects, struct slice key, struct dot dot);
+// Removes the operations on `key` that supersede the version with the ID `dot`, so that a repair
+// can restore that version. Unless `among` is NULL, only operations with their ID in that set are
+// removed. The IDs of the removed operations stay in the version vector.
+void space_revert(struct space *space, struct effects *effects, struct slice key, struct dot dot,
+                  const struct knowledge *among);
 
 // Clears the replica's `damaged` flag after a repair (rule R17).
 void space_mark_repaired(struct space *space, struct effects *effects);

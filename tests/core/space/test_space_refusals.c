@@ -159,6 +159,32 @@ TEST(test_space__refuses_puts_when_room_is_low)
     bench_free(bench);
 }
 
+TEST(test_space__deletes_a_large_stable_value_on_a_disk_without_headroom)
+{
+    enum { LARGE_BYTES = 200 << 10, OTHER = A + 1 };
+    struct space_bench *bench = bench_new(2, NULL);
+    char *large = memory_zeroed(1, LARGE_BYTES + 1);
+    memset(large, 'x', LARGE_BYTES);
+    bench_put(bench, A, "key", large);
+    bench_send(bench, A, OTHER);
+    bench_publish(bench, A, NULL);
+    bench_tell(bench, A, OTHER);
+    for (unsigned i = A; i <= OTHER; i++) {
+        bench_sync(bench, i);
+        bench->replicas[i].disk.lacks_headroom = true;
+    }
+    bench_delete(bench, A, "key");
+    bench_send(bench, A, OTHER);
+    for (unsigned i = A; i <= OTHER; i++) {
+        assert_in_range(bench->replicas[i].disk.queue_bytes, 1, 4096);
+        assert_string_equal(bench_read(bench, i, "key"), "-");
+        assert_string_equal(bench_read_stable(bench, i, "key"), "?");
+        bench_check(bench, i);
+    }
+    free(large);
+    bench_free(bench);
+}
+
 TEST(test_space__refuses_what_cannot_wait_for_the_store)
 {
     struct space_bench *bench = bench_new(1, NULL);

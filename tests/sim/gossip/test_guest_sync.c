@@ -1,6 +1,8 @@
 #include "guest_bench.h"
 #include "testing.h"
 
+#include "core/causal/origin_range.h"
+
 enum { ANNA = 1, BEN = 2, CLEO = 3 };
 
 #define TEST_IN_WORLD(name) TEST_WITH(name, guest_bench_open, guest_bench_close)
@@ -185,4 +187,62 @@ TEST_IN_WORLD(test_guest_sync__the_note_of_a_revoked_device_is_not_relayed_and_c
     uint64_t bytes = world->links.bytes;
     guest_bench_run(world, 300);
     assert_in_range(world->links.bytes - bytes, 1, 1500);
+}
+
+TEST_IN_WORLD(test_guest_sync__a_note_that_no_member_takes_is_undone_when_its_author_loses_access)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    struct guest_machine *ben = carry_note_of_anna(world, anna);
+    assert_true(guest_world_set_device(world, GUEST_WORLD_CHANNEL, anna, false));
+    guest_bench_run(world, 3);
+    guest_world_set_side(world, ben, 0);
+    guest_bench_run(world, 60);
+    assert_true(guest_bench_shows(world, ben, ANNA, 0, "carried"));
+    assert_true(guest_world_grant(world, GUEST_WORLD_CHANNEL, ANNA, CHANNEL_ROLE_NONE));
+    guest_bench_run(world, 10);
+    assert_true(guest_bench_shows(world, ben, ANNA, 0, ""));
+}
+
+// Sends one put with the identity of the guest `author`, bypassing that guest's replica.
+static void push_put(struct guest_world *world, const struct guest_machine *author,
+                     const struct guest_machine *server, struct operation put, const char *text)
+{
+    struct guest_probe probe;
+    struct guest_message reply;
+    struct buf operations;
+    buf_init(&operations, GUEST_MESSAGE_BYTES_MAX);
+    put.space = guest_world_space(server)->id;
+    guest_probe_append_operation(&operations, put, slice_of_text(text),
+                                 &world->persons[author->guest_config.person].secret);
+    struct guest_message push = {
+        .kind = GUEST_PUSH, .push = {.space = put.space, .operations = buf_slice(&operations)}};
+    guest_probe_open(&probe, world, &author->guest_config.self, server);
+    assert_true(guest_probe_ask(&probe, &push, &reply) && reply.done.outcome == GUEST_ACCEPTED);
+    guest_probe_close(&probe);
+    buf_release(&operations);
+}
+
+TEST_IN_WORLD(test_guest_sync__an_edit_whose_dot_the_members_know_as_another_operation_is_undone)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    struct guest_machine *ben = guest_bench_invite(world, BEN, CHANNEL_ROLE_WRITE);
+    uint8_t keys[2][GUEST_WORLD_KEY_BYTES];
+    // The gap before this dot keeps the edit's header from being garbage-collected.
+    struct operation note = {.dot = {origin_of_person(BEN, 1), 2},
+                             .key = guest_world_key(world, BEN, 0, keys[0])};
+    struct operation edit = {.dot = {origin_of_person(BEN, 2), 1}, .key = note.key};
+    struct operation twin = {.dot = edit.dot, .key = guest_world_key(world, BEN, 1, keys[1])};
+    assert_int_equal(context_raise(&edit.context, note.dot), ERR_OK);
+    guest_machine_crash(ben);
+    guest_world_set_side(world, anna, 1);
+    push_put(world, ben, world->machines, note, "note");
+    push_put(world, ben, world->machines, twin, "twin");
+    push_put(world, ben, anna, edit, "edit");
+    guest_bench_run(world, 5);
+    guest_world_set_side(world, anna, 0);
+    guest_bench_run(world, 20);
+    assert_true(guest_bench_shows(world, anna, BEN, 0, "note"));
+    assert_true(guest_bench_shows(world, anna, BEN, 1, "twin"));
 }
