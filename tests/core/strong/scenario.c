@@ -267,6 +267,11 @@ void scenario_set_full(struct strong_bench *bench, node_id id, bool is_full)
             strong_on_room(strong_of(bench, other), id, is_full);
 }
 
+void scenario_set_headroom(struct strong_bench *bench, node_id id, bool has_headroom)
+{
+    bench->nodes[id]->memory.lacks_headroom = !has_headroom;
+}
+
 void scenario_fail_store(struct strong_bench *bench, node_id id)
 {
     strong_on_data_failed(strong_of(bench, id), effects_of(bench, id));

@@ -85,6 +85,7 @@ uint64_t scenario_poll_feed(struct strong_bench *bench, node_id id, uint64_t pos
 void scenario_set_clocks(struct strong_bench *bench, node_set nodes, uint64_t utc_ms);
 // Makes a node's store report that it is full, or that it has room again, and tells all members.
 void scenario_set_full(struct strong_bench *bench, node_id id, bool is_full);
+void scenario_set_headroom(struct strong_bench *bench, node_id id, bool has_headroom);
 void scenario_fail_store(struct strong_bench *bench, node_id id);
 // The node stops ordering writes, as it does before a planned stop.
 void scenario_drain(struct strong_bench *bench, node_id id);

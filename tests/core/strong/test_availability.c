@@ -141,6 +141,31 @@ TEST(test_availability__a_replica_that_does_not_answer_a_takeover_is_asked_again
 
 // --- disks
 
+TEST(test_availability__a_replica_takes_deletes_but_no_batch_that_exceeds_its_disk)
+{
+    static char large[4096];
+    struct strong_bench *bench = shard_bench_new();
+    memset(large, 'x', sizeof large - 1);
+    scenario_put(bench, KEY, large);
+    scenario_set_headroom(bench, Q, false);
+    scenario_put(bench, KEY, large);
+    scenario_delete(bench, KEY);
+    uint64_t put = bench_put(bench, P, OTHER, large);
+    bench_run(bench);
+    bench_pass(bench, SECOND_US);
+    scenario_deliver(bench, P, Q, MESSAGE_BATCH); // a probe, which must not cause a retransmission
+    scenario_deliver(bench, Q, P, MESSAGE_BATCH_ACK);
+    assert_int_equal(bench_count(bench, P, Q, MESSAGE_BATCH), 0);
+    bench_live(bench, 1, SECOND_US);
+    assert_false(bench_holds(bench, Q, OTHER, large));
+    assert_int_equal(bench_error(bench, put), ERR_COUNT);
+    assert_int_equal(scenario_stuck(bench, P), node_bit(Q));
+    scenario_set_headroom(bench, Q, true);
+    bench_live(bench, 2, SECOND_US);
+    assert_int_equal(bench_error(bench, put), ERR_OK);
+    bench_free(bench);
+}
+
 TEST(test_availability__a_full_replica_stops_puts_but_not_deletes)
 {
     for (node_id full = P; full <= (node_id)B; full++) {

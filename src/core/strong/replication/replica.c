@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/strong/replication/batch_room.h"
 
 static void send_ack(struct replication *replication, struct effects *effects,
                      const struct shard *shard, bool has_gap, uint64_t round)
@@ -88,6 +89,17 @@ static void take_commit(struct replication *replication, struct effects *effects
         shard_commit(replication, effects, shard, committed);
 }
 
+// Returns whether the store can take the batch. If not, the batch counts as lost (rule 12).
+static bool check_room(const struct storage *storage, struct shard *shard,
+                       const struct message_batch *batch)
+{
+    uint64_t growth = batch_room_suffices(storage, batch->writes.length)
+                          ? 0
+                          : batch_room_growth(storage, batch->writes);
+    shard->refused_bytes = batch_room_suffices(storage, growth) ? 0 : growth;
+    return shard->refused_bytes == 0;
+}
+
 void replica_on_batch(struct replication *replication, struct effects *effects, node_id from,
                       const struct message_batch *batch)
 {
@@ -96,15 +108,19 @@ void replica_on_batch(struct replication *replication, struct effects *effects, 
         return;
     bool is_probe = batch->first > batch->last;
     bool has_gap = batch->first > shard->applied + 1 && (is_probe || RULE(NO_GAPS));
-    bool applies =
-        !has_gap && !is_probe && batch->last > shard->applied && is_well_formed(shard, batch);
+    bool applies = !has_gap && !is_probe && batch->last > shard->applied &&
+                   is_well_formed(shard, batch) && check_room(replication->storage, shard, batch);
     take_commit(replication, effects, shard, batch->committed);
     if (applies)
         apply(replication, effects, shard, batch);
     if (applies && batch->last <= shard->committed)
         shard_commit(replication, effects, shard, shard->committed);
+    // Asking again for a batch that does not fit would hide that this node is stuck, because the
+    // primary does not count the time of a transfer.
     if (!applies)
-        send_ack(replication, effects, shard, has_gap, batch->round);
+        send_ack(replication, effects, shard,
+                 has_gap && batch_room_suffices(replication->storage, shard->refused_bytes),
+                 batch->round);
 }
 
 void replica_on_commit(struct replication *replication, struct effects *effects, node_id from,

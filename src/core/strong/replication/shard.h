@@ -56,11 +56,12 @@ struct shard {
     bool has_min_in_sync;
     node_set awaited; // down replicas that cannot be removed, so nothing commits (rule 27)
 
-    uint64_t applied;   // the last batch written to the store; new writes go into the next one
-    uint64_t durable;   // the last batch that is durable here
-    uint64_t committed; // the last batch known to be committed
-    uint64_t announced; // the last batch that the primary has announced as committed
-    uint64_t spanned;   // the last batch with a transaction that used several slots (rule 43)
+    uint64_t applied;       // the last batch written to the store; new writes go into the next one
+    uint64_t durable;       // the last batch that is durable here
+    uint64_t committed;     // the last batch known to be committed
+    uint64_t announced;     // the last batch that the primary has announced as committed
+    uint64_t spanned;       // the last batch with a transaction that used several slots (rule 43)
+    uint64_t refused_bytes; // the growth of a batch that this replica had no room for, or 0
     uint64_t touched_us;
     bool may_part;
 
