@@ -49,7 +49,7 @@ export function rememberNote(change, note) {
 }
 
 /**
- * Returns the part of a listing's checksum that `notes` do not account for. docs/annotations.md defines the checksum.
+ * Returns the part of a listing's checksum that `notes` do not account for. docs/openapi.json defines the checksum.
  * @param {string} checksum
  * @param {Annotation[]} notes
  */
