@@ -355,6 +355,19 @@ class CommandsTest(RedisTest):
         self.assertEqual(client.info("keyspace")["db0"]["keys"], client.dbsize())
         client.delete(*names, *tagged)
 
+    def test_a_scan_of_one_large_slot_can_change_nodes(self) -> None:
+        clients = [self.new_client(node) for node in self.cluster.numbers()]
+        names = [f"jobs:{{mail}}:{number}".encode() for number in range(3500)]
+        clients[0].mset(dict.fromkeys(names, ""))
+        self.addCleanup(clients[0].delete, *names)
+        cursor, found = 0, []
+        for client in itertools.islice(itertools.cycle(clients), 50):
+            cursor, keys = client.scan(cursor, match="jobs:*", count=100)
+            found += keys
+            if cursor == 0:
+                break
+        self.assertEqual((cursor, len(found), set(found)), (0, len(names), set(names)))
+
     def test_what_monitors_read(self) -> None:
         self.cluster.settle()
         client = self.new_client(2)

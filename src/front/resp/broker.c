@@ -65,6 +65,8 @@ static void execute_item(struct resp *resp, enum query_kind kind, struct cursor 
         buf_append_varint(answer, topics_publish(topics, topic_kind, name, text));
     else if (kind == QUERY_CLIENT_LIST || kind == QUERY_CLIENT_CONTROL)
         client_filter_apply(resp, name, answer);
+    else if (kind == QUERY_SCAN_POSITION)
+        scan_positions_add(&resp->scan_positions, name);
     else if (kinds[kind].answers_with_text)
         append_names(&topics->tables[topic_kind], name, answer);
     else
@@ -78,7 +80,7 @@ static struct buf execute(struct resp *resp, struct slice body)
     uint8_t kind = cursor_u8(&in);
     struct buf answer;
     buf_init(&answer, TEXT_BYTES_MAX);
-    while (kind < QUERY_ANNOUNCEMENT && cursor_left(&in) > 0)
+    while (kind < QUERY_KINDS && cursor_left(&in) > 0)
         execute_item(resp, kind, &in, &answer);
     return answer;
 }

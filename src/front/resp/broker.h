@@ -20,6 +20,7 @@
 //   QUERY_PATTERNS            pattern              the length-prefixed patterns that match
 //   QUERY_CLIENT_LIST         client_filter.h      the lines of CLIENT LIST
 //   QUERY_CLIENT_CONTROL      client_filter.h      the number of affected connections
+//   QUERY_SCAN_POSITION       scan_positions.h     empty
 //
 // Numbers are varints.
 #ifndef BRUSIO_FRONT_RESP_BROKER_H
@@ -46,6 +47,7 @@ enum query_kind {
     QUERY_CLIENT_LIST,
     QUERY_CLIENT_CONTROL,
     QUERY_ANNOUNCEMENT, // see announcements.h
+    QUERY_SCAN_POSITION,
     QUERY_KINDS
 };
 

@@ -14,6 +14,7 @@
 #include "front/resp/announcements.h"
 #include "front/resp/broker.h"
 #include "front/resp/databases.h"
+#include "front/resp/scan_positions.h"
 #include "front/resp/sentinel.h"
 #include "front/resp/slowlog.h"
 #include "front/resp/stats.h"
@@ -68,16 +69,6 @@ void spares_borrow(struct spares *spares, struct buf *buf);
 // Empties `buf` and moves its memory to the pool of spare buffers.
 void spares_return(struct spares *spares, struct buf *buf);
 
-#define SCAN_POSITIONS 256
-
-// The key at which a SCAN call stopped inside a very large hash slot, so that the next call can
-// resume there (walk.c).
-struct scan_position {
-    uint64_t id;
-    size_t length;
-    uint8_t name[LONG_NAME_BYTES];
-};
-
 struct resp {
     struct host *host; // executes the clients' requests; not owned
     struct clock clock;
@@ -131,9 +122,7 @@ struct resp {
     struct slowlog slowlog;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
     uint64_t expiring_counts[DATABASES_COUNTED];
-    // Saved SCAN positions, indexed by ID; new ones overwrite old ones.
-    struct scan_position scan_positions[SCAN_POSITIONS];
-    uint64_t last_position_id;
+    struct scan_positions scan_positions;
 };
 
 static inline uint64_t resp_now_us(const struct resp *resp)

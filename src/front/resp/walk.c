@@ -2,11 +2,10 @@
 //
 // The low bits of a SCAN cursor are a slot number, so the cursor is valid on every node and
 // connection. A reply normally ends at the end of a slot, even if that exceeds COUNT. In a very
-// large slot it ends earlier, and the cursor's high bits name a position that this node remembers.
-// A node that does not know the position starts the slot again, which only repeats keys. A full
-// scan therefore returns every key that existed throughout the scan.
+// large slot it ends earlier, and the cursor's high bits name a position (scan_positions.h). A node
+// that does not know the position, for example after a restart, starts the slot again, which only
+// repeats keys. A full scan therefore returns every key that existed throughout the scan.
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/integer.h"
 #include "core/command/glob.h"
 #include "core/command/scan_commands.h"
@@ -17,9 +16,6 @@
 #include <stdlib.h>
 
 enum { COUNT_STANDARD = 10, FOUND_BYTES_MAX = 64 << 20 };
-
-// A cursor stays below 2^53, because some clients hold it in a floating-point number.
-#define POSITION_IDS (UINT64_C(1) << 39)
 
 struct walk {
     // The command is SCAN, which replies once it has listed at least the whole hash slot `from`.
@@ -33,7 +29,6 @@ struct walk {
     // 1 + the type of the keys to list (the TYPE option), or 0 for all types.
     uint8_t only_type;
     size_t listed;             // the total number of keys requested in all pages so far
-    bool resumes;              // this SCAN call resumed in the middle of the hash slot `from`
     struct slot_set uncounted; // for DBSIZE: the hash slots whose key counts have not arrived yet
     uint64_t count;
     struct writer found;
@@ -66,22 +61,6 @@ static void take_key(struct walk *walk, struct slice key)
         writer_bytes(&walk->found, key);
 }
 
-// Saves the key at which SCAN stopped in the middle of a hash slot. Returns an ID for that
-// position, which becomes part of the cursor.
-static uint64_t remember_position(struct resp *resp, const struct list_cursor *cursor)
-{
-    // Derive the first ID from the clock, so that a cursor from another node or process is unlikely
-    // to match a position saved here.
-    if (resp->last_position_id == 0)
-        resp->last_position_id = hash64(cursor->key, resp->run_us);
-    uint64_t id = ++resp->last_position_id % (POSITION_IDS - 1) + 1;
-    struct scan_position *position = &resp->scan_positions[id % SCAN_POSITIONS];
-    position->id = id;
-    position->length = cursor->key.length;
-    memcpy(position->name, cursor->key.bytes, cursor->key.length);
-    return id;
-}
-
 static void answer_scan(struct client *client)
 {
     struct walk *walk = client->work;
@@ -95,11 +74,24 @@ static void answer_scan(struct client *client)
     }
     int64_t next = walk->cursor.slot < SLOTS ? walk->cursor.slot : 0;
     if (is_in_first)
-        next += (int64_t)remember_position(client->resp, &walk->cursor) * SLOTS;
+        next += (int64_t)scan_position_id(walk->cursor.key) * SLOTS;
     writer_array(&client->out, 2);
     writer_integer_text(&client->out, next);
     writer_array(&client->out, walk->count);
     buf_append_slice(&client->out.bytes, buf_slice(&walk->found.bytes));
+}
+
+static void answer_after_query(struct client *client, const struct query *query)
+{
+    (void)query;
+    answer_scan(client);
+}
+
+static void share_position(struct client *client)
+{
+    const struct walk *walk = client->work;
+    query_begin(client, QUERY_SCAN_POSITION, answer_after_query);
+    query_add_name(client->query, walk->cursor.key);
 }
 
 static void answer_all(struct client *client)
@@ -140,9 +132,10 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     if (walk->found.bytes.length > FOUND_BYTES_MAX)
         writer_error(&client->out,
                      "ERR the matching keys exceed the reply limit of 64 MiB: use SCAN");
-    else if (walk->is_scan && (is_over || reply->cursor.slot != walk->from || walk->resumes ||
-                               walk->listed >= LIST_LIMIT_MAX))
+    else if (walk->is_scan && reply->cursor.slot != walk->from)
         answer_scan(client);
+    else if (walk->is_scan && walk->listed >= LIST_LIMIT_MAX)
+        client_then(client, share_position);
     else if (is_over)
         answer_all(client);
     else
@@ -239,11 +232,8 @@ static bool take_type(const struct client *client, size_t i, struct walk *walk)
 
 static void resume(const struct resp *resp, struct walk *walk, uint64_t id)
 {
-    const struct scan_position *position = &resp->scan_positions[id % SCAN_POSITIONS];
     uint8_t *at = walk->cursor_bytes;
-    walk->resumes = id != 0 && position->id == id;
-    if (walk->resumes)
-        walk->cursor.key = slice_copy_to(&at, slice_of(position->name, position->length));
+    walk->cursor.key = slice_copy_to(&at, scan_positions_find(&resp->scan_positions, id));
 }
 
 static void handle_scan(struct client *client)
