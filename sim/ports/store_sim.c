@@ -23,6 +23,12 @@ struct batch {
     uint64_t put_bytes;
 };
 
+struct fetch {
+    struct list node;
+    uint64_t event;
+    uint64_t tag;
+};
+
 struct store_sim {
     struct timeline *timeline;
     struct rng rng;
@@ -63,6 +69,11 @@ struct store_sim {
     bool hides_damage;
     bool scanning;
     uint8_t *lent; // to the caller of get
+    store_value_limit *value_limit;
+    store_fetched *fetched; // NULL unless misses are simulated
+    unsigned miss_one_in;
+    struct delay fetch_delay;
+    struct list fetches;
 };
 
 static struct batch *batch_new(void)
@@ -275,6 +286,15 @@ static bool is_damaged(const struct store_sim *store, enum store_table table, st
            store->damaged.length > 0 && slice_equal(buf_slice(&store->damaged), key);
 }
 
+static uint8_t *copy_value(const struct store_sim *store, const struct pair *pair)
+{
+    uint8_t *value = memory_copy(pair->value.bytes, pair->value.length);
+    size_t limit = store->value_limit != NULL ? store->value_limit(pair->key) : SIZE_MAX;
+    if (limit < pair->value.length)
+        memset(value + limit, UINT8_MAX, pair->value.length - limit);
+    return value;
+}
+
 static enum err store_get(void *self, enum store_table table, struct slice key, struct slice *out)
 {
     struct store_sim *store = self;
@@ -288,16 +308,17 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
         return ERR_NOT_FOUND;
     if (is_damaged(store, table, key))
         return ERR_CORRUPT;
-    store->lent = memory_copy(pair->value.bytes, pair->value.length);
+    store->lent = copy_value(store, pair);
     *out = slice_of(store->lent, pair->value.length);
     return ERR_OK;
 }
 
 // Hands out copies that end with the visit.
-static bool visit_copy(const struct pair *pair, store_visit *visit, void *context)
+static bool visit_copy(const struct store_sim *store, const struct pair *pair, store_visit *visit,
+                       void *context)
 {
     uint8_t *key = memory_copy(pair->key.bytes, pair->key.length);
-    uint8_t *value = memory_copy(pair->value.bytes, pair->value.length);
+    uint8_t *value = copy_value(store, pair);
     bool more =
         visit(context, slice_of(key, pair->key.length), slice_of(value, pair->value.length));
     free(key);
@@ -322,11 +343,68 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
             break;
         if (is_damaged(store, table, pairs->items[i]->key))
             error = ERR_CORRUPT;
-        if (error != ERR_OK || !visit_copy(pairs->items[i], visit, context))
+        if (error != ERR_OK || !visit_copy(store, pairs->items[i], visit, context))
             break;
     }
     store->scanning = false;
     return error;
+}
+
+static void limit_values(void *self, store_value_limit *limit)
+{
+    struct store_sim *store = self;
+    store->value_limit = limit;
+}
+
+static bool is_cached(void *self, const struct store_span *span)
+{
+    struct store_sim *store = self;
+    CHECK(store->open && !store->scanning);
+    return store->fetched == NULL || (span != NULL && !rng_one_in(&store->rng, store->miss_one_in));
+}
+
+static void on_fetched(void *context, void *argument)
+{
+    struct store_sim *store = context;
+    struct fetch *fetch = argument;
+    uint64_t tag = fetch->tag;
+    list_remove(&fetch->node);
+    free(fetch);
+    end_loan(store);
+    store->fetched(store->context, tag);
+}
+
+static void start_fetch(void *self, const struct store_span *span, uint64_t tag)
+{
+    struct store_sim *store = self;
+    CHECK(store->open && !store->scanning && store->fetched != NULL);
+    CHECK(span->count > 0 ||
+          (span->first.length >= 1 && span->first.length <= STORE_KEY_BYTES_MAX));
+    struct fetch *fetch = memory_new(sizeof *fetch);
+    uint64_t at_us =
+        timeline_now_us(store->timeline) + delay_draw_us(&store->fetch_delay, &store->rng);
+    fetch->tag = tag;
+    fetch->event = timeline_add(store->timeline, at_us, on_fetched, store, fetch);
+    list_append(&store->fetches, &fetch->node);
+}
+
+static void drop_fetches(struct store_sim *store)
+{
+    for (struct list *node; (node = list_take_first(&store->fetches)) != NULL;) {
+        struct fetch *fetch = LIST_ITEM(node, struct fetch, node);
+        timeline_cancel(store->timeline, fetch->event);
+        free(fetch);
+    }
+    store->fetched = NULL;
+}
+
+void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
+                               const struct delay *delay, store_fetched *fetched)
+{
+    CHECK(store->open && miss_one_in > 0);
+    store->miss_one_in = miss_one_in;
+    store->fetch_delay = *delay;
+    store->fetched = fetched;
 }
 
 static enum store_room store_room(void *self)
@@ -352,6 +430,9 @@ static const struct store_ops store_sim_ops = {
     .commit = store_commit,
     .get = store_get,
     .scan = store_scan,
+    .limit_values = limit_values,
+    .is_cached = is_cached,
+    .fetch = start_fetch,
     .room = store_room,
     .headroom = store_headroom_bytes,
 };
@@ -370,6 +451,7 @@ struct store_sim *store_sim_new(struct timeline *timeline, uint64_t seed, const 
     }
     list_init(&store->unreported);
     list_init(&store->unsynced);
+    list_init(&store->fetches);
     buf_init(&store->damaged, STORE_KEY_BYTES_MAX);
     store->steady_event = TIMELINE_NO_EVENT;
     return store;
@@ -424,6 +506,7 @@ void store_sim_crash(struct store_sim *store, uint64_t survivors)
     timeline_cancel(store->timeline, store->sync_event);
     store->sync_event = TIMELINE_NO_EVENT;
     end_loan(store);
+    drop_fetches(store);
     uint64_t unreported = store_sim_unreported(store);
     settle(store, store->reported + (survivors < unreported ? survivors : unreported));
     while (!list_empty(&store->unreported))

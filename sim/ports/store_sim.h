@@ -10,7 +10,8 @@
 //     sees whoever keeps them.
 //  4. After a crash the store holds the reported batches and as many of the unreported ones, from
 //     the oldest on, as the caller says.
-//  5. The same calls with the same seed give the same reports at the same times.
+//  5. With `limit_values`, the bytes beyond the limit are garbage.
+//  6. The same calls with the same seed give the same reports at the same times.
 //
 // Invariants
 //  1. Visible batches are a prefix of the committed ones, which holds every reported one that did
@@ -50,6 +51,11 @@ void store_sim_free(struct store_sim *store);
 // from the timeline only.
 struct store store_sim_open(struct store_sim *store, store_done *done, void *context);
 bool store_sim_is_open(const struct store_sim *store);
+
+// Until the store is closed, `is_cached` reports a miss with a probability of one in `miss_one_in`.
+// A fetch takes `delay`, and is reported to `fetched` from the timeline.
+void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
+                               const struct delay *delay, store_fetched *fetched);
 
 // How many batches were committed since it was opened, and how many of them are not reported yet.
 uint64_t store_sim_committed(const struct store_sim *store);

@@ -46,6 +46,24 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
                 watched->inner.ops->scan(watched->inner.self, table, first, end, visit, context));
 }
 
+static void limit_values(void *self, store_value_limit *limit)
+{
+    struct watched_store *watched = self;
+    store_limit_values(&watched->inner, limit);
+}
+
+static bool is_cached(void *self, const struct store_span *span)
+{
+    struct watched_store *watched = self;
+    return store_is_cached(&watched->inner, span);
+}
+
+static void fetch(void *self, const struct store_span *span, uint64_t tag)
+{
+    struct watched_store *watched = self;
+    watched->inner.ops->fetch(watched->inner.self, span, tag);
+}
+
 static enum store_room room(void *self)
 {
     struct watched_store *watched = self;
@@ -66,6 +84,9 @@ struct store watched_store_port(struct watched_store *watched)
                                          .get = get,
                                          .expect = expect,
                                          .scan = scan,
+                                         .limit_values = limit_values,
+                                         .is_cached = is_cached,
+                                         .fetch = fetch,
                                          .room = room,
                                          .headroom = headroom};
     return (struct store){.ops = &ops, .self = watched};

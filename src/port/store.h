@@ -8,7 +8,7 @@
 //  3. get and scan see every batch that was reported, and may see later ones.
 //  4. After a failed batch nothing more is applied: the store stays failed until it is opened
 //     again.
-//  5. A value is returned as it was put, or as ERR_CORRUPT.
+//  5. A value is returned as it was put, or as ERR_CORRUPT, unless `limit_values` is in effect.
 //  6. A batch that adds no more than `headroom` does not fail with ERR_FULL, unless another program
 //     has just filled the file system.
 //
@@ -70,6 +70,22 @@ typedef bool store_visit(void *context, struct slice key, struct slice value);
 // ERR_FULL, ERR_IO, ERR_CORRUPT). Numbers are those that `commit` gave.
 typedef void store_done(void *context, uint64_t batch, enum err error);
 
+// Returns how many bytes at the start of this key's value the reader needs. It may be called on any
+// thread.
+typedef size_t store_value_limit(struct slice key);
+
+// The pairs that a get or a scan is about to read.
+struct store_span {
+    enum store_table table;
+    struct slice first;       // the key of a get, or the start of a scan
+    struct slice end;         // as for scan
+    uint32_t count;           // how many pairs a scan visits at most; 0 for a get
+    store_value_limit *limit; // as for limit_values; may be NULL
+};
+
+// Reports that the `fetch` with this tag has ended.
+typedef void store_fetched(void *context, uint64_t tag);
+
 struct store_ops {
     // Adds to the open batch. Bytes are copied. Key 1 to STORE_KEY_BYTES_MAX bytes. Deleting an
     // absent key is fine.
@@ -95,6 +111,20 @@ struct store_ops {
     enum err (*scan)(void *store, enum store_table table, struct slice first, struct slice end,
                      store_visit *visit, void *context);
 
+    // Until it is called with NULL, get and scan need not read large values to their end. A value
+    // then has its true length, but only its first `limit` bytes are defined, and damage to it may
+    // go unnoticed. NULL: the store always reads whole values.
+    void (*limit_values)(void *store, store_value_limit *limit);
+
+    // Returns false if reading the span would probably wait for the disk. The answer is an
+    // estimate, and never affects what a read returns. A NULL span stands for everything.
+    // NULL: the store is in memory.
+    bool (*is_cached)(void *store, const struct store_span *span);
+
+    // Brings the span into memory in the background, and then reports `tag` to the `store_fetched`
+    // of the store's maker. Errors are left for the read to find. NULL if `is_cached` is.
+    void (*fetch)(void *store, const struct store_span *span, uint64_t tag);
+
     // For admission: cheap enough to be asked for each write, for it makes no system call. What
     // others do to the file system shows within about STORE_ROOM_STALE_MS.
     enum store_room (*room)(void *store);
@@ -115,6 +145,22 @@ struct store {
 static inline uint64_t store_headroom(const struct store *store)
 {
     return store->ops->headroom != NULL ? store->ops->headroom(store->self) : UINT64_MAX;
+}
+
+static inline void store_limit_values(const struct store *store, store_value_limit *limit)
+{
+    if (store->ops->limit_values != NULL)
+        store->ops->limit_values(store->self, limit);
+}
+
+static inline bool store_is_cached(const struct store *store, const struct store_span *span)
+{
+    return store->ops->is_cached == NULL || store->ops->is_cached(store->self, span);
+}
+
+static inline bool store_may_miss(const struct store *store)
+{
+    return !store_is_cached(store, NULL);
 }
 
 #endif

@@ -16,6 +16,13 @@ static void done(void *context, uint64_t batch, enum err error)
         (struct store_report){.batch = batch, .error = error};
 }
 
+static void fetched(void *context, uint64_t tag)
+{
+    struct store_fixture *fixture = context;
+    fixture->fetched_count++;
+    fixture->fetched_tag_sum += tag;
+}
+
 enum err store_fixture_open(struct store_fixture *fixture, enum store_kind kind,
                             const char *directory, uint64_t size_bytes_max, struct errmsg *detail)
 {
@@ -24,6 +31,8 @@ enum err store_fixture_open(struct store_fixture *fixture, enum store_kind kind,
     fixture->memory = NULL;
     fixture->logged = NULL;
     fixture->report_count = 0;
+    fixture->fetched_count = 0;
+    fixture->fetched_tag_sum = 0;
     CHECK(sem_init(&fixture->notified, 0, 0) == 0);
     if (kind == KIND_MEMORY) {
         struct store_memory_config config = {
@@ -39,6 +48,7 @@ enum err store_fixture_open(struct store_fixture *fixture, enum store_kind kind,
                                                                                : DURABILITY_COMMIT,
                                              .notify = notify,
                                              .done = done,
+                                             .fetched = fetched,
                                              .context = fixture};
         enum err error = store_logged_open(&config, &fixture->logged, detail);
         if (error == ERR_OK)

@@ -26,6 +26,8 @@ struct store_fixture {
     sem_t notified;
     struct store_report reports[REPORTS_MAX];
     size_t report_count;
+    size_t fetched_count;
+    uint64_t fetched_tag_sum;
 };
 
 // Opens; `directory` is not used in memory. 0 stands for the default size. The error of opening.

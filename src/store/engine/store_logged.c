@@ -3,9 +3,11 @@
 #include "adapter/os/boot_id.h"
 #include "adapter/os/file_os.h"
 #include "store/engine/hot_store.h"
+#include "store/engine/miss_predictor.h"
 #include "store/wal/log_syncer.h"
 #include "store/lmdb/store_disk.h"
 #include "store/lmdb/store_env.h"
+#include "store/lmdb/store_fetcher.h"
 #include "store/lmdb/store_lmdb.h"
 #include "base/check.h"
 
@@ -34,6 +36,8 @@ struct store_logged {
     struct file_os directory;
     struct hot_store *hot;
     struct log_syncer *syncer;
+    struct store_fetcher *fetcher;
+    struct miss_predictor predictor;
     _Atomic bool ticked;
     uint64_t last_at_tick; // record
     unsigned idle_ticks;
@@ -76,6 +80,21 @@ static void on_hot_done(void *context, uint64_t batch, enum err error)
 {
     struct store_logged *store = context;
     store->config.done(store->config.context, batch, error);
+}
+
+// On a thread of the fetcher.
+static void on_fetch_ended(void *context)
+{
+    const struct store_logged *store = context;
+    store->config.notify(store->config.context);
+}
+
+// Within store_fetcher_poll.
+static void on_fetched(void *context, const struct store_span *span, uint64_t tag, uint64_t faults)
+{
+    struct store_logged *store = context;
+    miss_predictor_on_fetched(&store->predictor, span, faults);
+    store->config.fetched(store->config.context, tag);
 }
 
 static bool covers(void *context, enum store_table table, struct slice key)
@@ -192,6 +211,28 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     return hot.ops->scan(hot.self, table, first, end, visit, context);
 }
 
+static void limit_values(void *self, store_value_limit *limit)
+{
+    const struct store_logged *store = self;
+    struct store base = store_lmdb_port(store->lmdb);
+    store_limit_values(&base, limit);
+}
+
+static bool is_cached(void *self, const struct store_span *span)
+{
+    struct store_logged *store = self;
+    return store->config.fetched == NULL || !miss_predictor_expects_miss(&store->predictor, span) ||
+           (span != NULL && span->count == 0 &&
+            hot_store_has(store->hot, span->table, span->first));
+}
+
+static void fetch(void *self, const struct store_span *span, uint64_t tag)
+{
+    struct store_logged *store = self;
+    CHECK(store->config.fetched != NULL);
+    store_fetcher_add(store->fetcher, store_lmdb_env(store->lmdb), span, tag);
+}
+
 static enum store_room room(void *self)
 {
     struct store hot = hot_of(self);
@@ -216,6 +257,9 @@ static const struct store_ops ops = {.put = put,
                                      .get = get,
                                      .expect = expect,
                                      .scan = scan,
+                                     .limit_values = limit_values,
+                                     .is_cached = is_cached,
+                                     .fetch = fetch,
                                      .room = room,
                                      .headroom = headroom,
                                      .lack = lack};
@@ -296,6 +340,7 @@ enum err store_logged_open(const struct store_logged_config *config, struct stor
     store->config = *config;
     store->directory.directory_fd = -1;
     CHECK(sem_init(&store->news, 0, 0) == 0);
+    store->fetcher = store_fetcher_new(on_fetch_ended, store);
     enum err error = open_base(store, detail);
     if (error == ERR_OK)
         error = open_hot(store, detail);
@@ -389,6 +434,7 @@ void store_logged_poll(struct store_logged *store)
         tick(store);
     continue_trim(store);
     hot_store_poll(store->hot);
+    store_fetcher_poll(store->fetcher, on_fetched);
     hurry(store);
     preallocate(store);
 }
@@ -423,6 +469,8 @@ void store_logged_close(struct store_logged *store)
 {
     if (store == NULL)
         return;
+    store_fetcher_free(store->fetcher);
+    miss_predictor_release(&store->predictor);
     if (store->syncer != NULL)
         catch_up(store);
     enum err synced = log_syncer_stop(store->syncer);

@@ -50,7 +50,9 @@ struct store_logged_config {
     void (*notify)(void *context);
 
     store_done *done; // called by store_logged_poll
-    void *context;    // given to both
+    // Called by store_logged_poll. If it is NULL, every span counts as cached.
+    store_fetched *fetched;
+    void *context; // given to all three
 };
 
 struct store_logged;

@@ -26,11 +26,13 @@ struct slice store_chunk_of(struct slice value, uint32_t number)
 }
 
 enum err store_chunks_read(MDB_cursor *chunks, enum store_table table, struct slice key,
-                           struct store_head head, struct buf *out)
+                           struct store_head head, size_t wanted_bytes, struct buf *out)
 {
     uint32_t count = store_chunks_count(head.length);
     buf_clear(out);
     for (uint32_t number = 0; number < count; number++) {
+        if (out->length >= wanted_bytes)
+            return buf_extend(out, head.length - out->length) != NULL ? ERR_OK : ERR_CORRUPT;
         struct store_chunk_key name = store_chunk_key_of(table, key, number);
         MDB_val wanted = {.mv_size = name.length, .mv_data = name.bytes};
         MDB_val chunk;

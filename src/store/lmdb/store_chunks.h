@@ -43,8 +43,10 @@ struct store_chunk_key store_chunk_key_of(enum store_table table, struct slice k
 struct slice store_chunk_of(struct slice value, uint32_t number);
 
 // Replaces the contents of `out` with the reassembled value. `chunks` is a cursor on the chunk
-// table. Fails with ERR_CORRUPT or a translated LMDB error.
+// table. Fails with ERR_CORRUPT or a translated LMDB error. The chunks after `wanted_bytes` are not
+// read: their bytes in `out` are undefined, and the checksum cannot be verified.
 WARN_UNUSED enum err store_chunks_read(MDB_cursor *chunks, enum store_table table, struct slice key,
-                                       struct store_head head, struct buf *out);
+                                       struct store_head head, size_t wanted_bytes,
+                                       struct buf *out);
 
 #endif

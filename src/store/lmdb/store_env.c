@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 // How much shorter than its highest page number says the data file may be: LMDB never writes a page
@@ -23,6 +24,8 @@
 #define FREE_LIST ((MDB_dbi)0)
 #define TABLE_LIST ((MDB_dbi)1)
 #define ROOT_PAGES 2u
+
+#define FETCH_POLL_NS 1000000L
 
 struct lengths {
     off_t present;
@@ -314,6 +317,8 @@ void store_env_lost_page(struct store_env *env)
 
 void store_env_close(struct store_env *env)
 {
+    while (atomic_load(&env->fetches) > 0)
+        (void)!nanosleep(&(struct timespec){.tv_nsec = FETCH_POLL_NS}, NULL);
     if (env->lmdb != NULL)
         mdb_env_close(env->lmdb);
     env->lmdb = NULL;

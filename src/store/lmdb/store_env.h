@@ -32,6 +32,7 @@ struct store_env {
     int fd; // LMDB's, of the data file
     uint64_t file_bytes_max;
     _Atomic bool lost_page;
+    _Atomic unsigned fetches; // that are queued or running (store_fetcher.h)
 };
 
 // Opens the environment in `directory`; `fresh` says that no store was ever completed there.
@@ -40,6 +41,7 @@ struct store_env {
 WARN_UNUSED enum err store_env_open(const struct store_directory *directory, bool fresh,
                                     uint64_t size_bytes_max, struct store_env *out,
                                     struct errmsg *detail);
+// Waits for the environment's fetches first.
 void store_env_close(struct store_env *env);
 
 // Counts the pages that are in use as `txn` sees them; a result of LMDB.

@@ -84,6 +84,17 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     return error;
 }
 
+static void limit_values(void *self, store_value_limit *limit)
+{
+    struct store_lmdb *store = self;
+    store->reader->limit = limit;
+}
+
+struct store_env *store_lmdb_env(const struct store_lmdb *store)
+{
+    return store->reader->env;
+}
+
 struct store_budget store_lmdb_budget(const struct store_lmdb *store)
 {
     return store_writer_room(store->writer).budget;
@@ -115,6 +126,7 @@ static const struct store_ops ops = {.put = put,
                                      .commit = commit,
                                      .get = get,
                                      .scan = scan,
+                                     .limit_values = limit_values,
                                      .room = room,
                                      .lack = lack};
 

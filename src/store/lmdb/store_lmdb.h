@@ -53,6 +53,7 @@ struct store_lmdb_config {
 };
 
 struct hot_table;
+struct store_env;
 struct store_lmdb;
 
 // Gives a store, to be ended by store_lmdb_close. ERR_LOCKED, ERR_VERSION, ERR_CORRUPT, ERR_FULL,
@@ -62,6 +63,9 @@ WARN_UNUSED enum err store_lmdb_open(const struct store_lmdb_config *config,
 
 // The port; it lives as long as the store.
 struct store store_lmdb_port(struct store_lmdb *store);
+
+// Returns the current environment, which is borrowed until the next store_lmdb_poll.
+struct store_env *store_lmdb_env(const struct store_lmdb *store);
 
 // Begins to write all entries of `table`, and the note `key` -> `value` of STORE_META in the last
 // transaction, after which everything is synced; returns the number that `done` will name, one of

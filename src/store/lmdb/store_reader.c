@@ -63,6 +63,14 @@ static enum err open_value(struct store_reader *reader, enum store_table table, 
     struct slice value;
     struct slice sealed = slice_of(stored.mv_data, stored.mv_size);
     buf_clear(&reader->value);
+    size_t wanted_bytes = reader->limit != NULL ? reader->limit(key) : SIZE_MAX;
+    // A store of format 2 has large values that are not split into chunks.
+    if (sealed.length > STORE_CHUNK_BYTES && sealed.length - STORE_SUM_BYTES > wanted_bytes) {
+        uint8_t *bytes = buf_extend(&reader->value, sealed.length - STORE_SUM_BYTES);
+        if (bytes != NULL)
+            memcpy(bytes, sealed.bytes, wanted_bytes);
+        return bytes != NULL ? ERR_OK : ERR_CORRUPT;
+    }
     enum err error = store_sum_open(table, key, sealed, &value);
     if (error == ERR_OK) {
         buf_append_slice(&reader->value, value);
@@ -72,8 +80,9 @@ static enum err open_value(struct store_reader *reader, enum store_table table, 
         return error;
     MDB_cursor *chunks = NULL;
     int result = renew_cursor(reader, STORE_ENV_PIECES, &chunks);
-    return result == MDB_SUCCESS ? store_chunks_read(chunks, table, key, head, &reader->value)
-                                 : store_env_error(result);
+    if (result != MDB_SUCCESS)
+        return store_env_error(result);
+    return store_chunks_read(chunks, table, key, head, wanted_bytes, &reader->value);
 }
 
 static int find(struct reading *reading, MDB_val *key, MDB_val *stored)

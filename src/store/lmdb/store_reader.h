@@ -1,10 +1,10 @@
-// The event loop's read transaction on an LMDB store.
+// One thread's read transaction on an LMDB store.
 //
 // Guarantees
 //  1. Reads see one snapshot, taken at the first read after store_reader_reset. The snapshot's
 //     pages cannot be reused until the next reset.
 //  2. A read returns a verified copy of the value. Otherwise it fails with ERR_CORRUPT or ERR_IO;
-//     an unreadable page gives ERR_IO.
+//     an unreadable page gives ERR_IO. A value that `limit` cuts short is not verified.
 #ifndef BRUSIO_STORE_LMDB_STORE_READER_H
 #define BRUSIO_STORE_LMDB_STORE_READER_H
 
@@ -18,6 +18,7 @@ struct store_reader {
     // corruption in the stored value (see store_lmdb.h).
     bool (*covers)(void *context, enum store_table table, struct slice key);
     void *context;
+    store_value_limit *limit; // see `limit_values` in port/store.h; may be NULL
     MDB_txn *txn;
     bool live; // if false, `txn` must be renewed before use
     MDB_cursor *cursors[STORE_ENV_TABLES];

@@ -1,6 +1,7 @@
 #include "core/strong/execution/shard_view.h"
 
 #include "base/rule.h"
+#include "core/strong/storage/record_header.h"
 #include "core/strong/storage/record_store.h"
 #include "core/strong/storage/repeats.h"
 #include "core/strong/execution/fast_read.h"
@@ -32,8 +33,12 @@ static enum err scan(void *source, struct slice first, struct slice end, txn_vis
                      void *context)
 {
     struct shard_view *view = source;
+    const struct tail *tail = &view->execution->storage->tail;
     depend_on(view, shard_newest_batch(view->shard));
-    return tail_scan(&view->execution->storage->tail, first, end, visit, context);
+    store_limit_values(tail->store, record_header_bytes);
+    enum err error = tail_scan(tail, first, end, visit, context);
+    store_limit_values(tail->store, NULL);
+    return error;
 }
 
 static void expect(void *source, const struct slice *keys, size_t count)

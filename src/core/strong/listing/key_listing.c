@@ -4,6 +4,7 @@
 #include "core/strong/listing/feed_page.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
+#include "core/strong/storage/record_header.h"
 #include "core/strong/replication/primary.h"
 #include "core/strong/listing/range_page.h"
 #include "core/strong/listing/range_reader.h"
@@ -39,7 +40,7 @@ static bool visit(void *context, struct slice name, const struct record *record)
         list_entry_append(&page->entries, &entry);
         page->count++;
     }
-    page->visited_bytes += record->value.length;
+    page->visited_bytes += record_header_bytes(name);
     page->is_full = page->count >= page->request->list.limit || ++page->visits >= VISITS_MAX ||
                     page->visited_bytes >= VISITED_BYTES_MAX ||
                     page->entries.length >= PAGE_BYTES_MAX;
@@ -96,9 +97,11 @@ static struct reply read_page(const struct listings *listings, struct page *page
     if (request->list.cursor.key.length > 0)
         store_key_after(&first, store_key_slice(&first));
     store_key_make(&end, request->keyspace, end_slot, slice_of(NULL, 0));
+    store_limit_values(listings->storage->data, record_header_bytes);
     struct reply reply = {.error = tail_scan(&listings->storage->tail, store_key_slice(&first),
                                              store_key_slice(&end), visit, page),
                           .cursor.slot = (uint16_t)end_slot};
+    store_limit_values(listings->storage->data, NULL);
     reply.entries = buf_slice(&page->entries);
     if (page->is_full) {
         reply.cursor.slot = store_key_slot(store_key_slice(&page->last));

@@ -1,6 +1,7 @@
 #include "core/strong/listing/range_reader.h"
 
 #include "core/strong/storage/key_index.h"
+#include "core/strong/storage/record_header.h"
 #include "core/strong/listing/key_iterator.h"
 #include "core/strong/listing/range_page.h"
 #include "core/txn/keys.h"
@@ -81,12 +82,15 @@ static bool read_key(struct reader *reader, struct slice name, struct range_entr
     const struct tail *tail = &reader->listings->storage->tail;
     struct record record;
     struct slice value;
+    store_limit_values(tail->store, reader->query.with_values ? NULL : record_header_bytes);
     enum err error = tail_read(tail, tail_find(tail, name), name, &record);
+    store_limit_values(tail->store, NULL);
     if (error != ERR_OK) {
         reader->error = error == ERR_NOT_FOUND ? ERR_OK : error;
         return false;
     }
-    reader->visited_bytes += record.value.length;
+    reader->visited_bytes +=
+        reader->query.with_values ? record.value.length : record_header_bytes(name);
     // An expired key stays in listings until the primary has deleted it (rule 40).
     if (!key_is_visible(&record, reader->flushed, 0) ||
         !store_key_unpack(name, &record, &out->key, &value) || !is_requested(reader, out->key))

@@ -1,0 +1,39 @@
+// Reads spans of an LMDB store on worker threads, so that those threads take the page faults. What
+// they read is discarded: the event loop reads it again from the page cache.
+//
+// Guarantees
+//  1. Every fetch is reported exactly once by store_fetcher_poll, unless the fetcher is freed.
+//  2. A fetch holds a read transaction only while it runs.
+//  3. Threads are started on demand, so a store that fits into memory has none.
+//
+// All functions must be called on the event loop's thread.
+#ifndef BRUSIO_STORE_LMDB_STORE_FETCHER_H
+#define BRUSIO_STORE_LMDB_STORE_FETCHER_H
+
+#include "port/store.h"
+
+// The number of disk reads that can be in flight. Each needs a slot in LMDB's table of readers.
+#define STORE_FETCHER_THREADS_MAX 32u
+
+struct store_env;
+struct store_fetcher;
+
+// Receives a finished fetch, and the number of pages that it read from the disk. `span` is borrowed
+// for the call.
+typedef void store_fetcher_report(void *context, const struct store_span *span, uint64_t tag,
+                                  uint64_t faults);
+
+// `notify` is called on any thread, and must arrange a call of store_fetcher_poll.
+struct store_fetcher *store_fetcher_new(void (*notify)(void *context), void *context);
+// Waits for the running fetches and drops the others. Accepts NULL.
+void store_fetcher_free(struct store_fetcher *fetcher);
+
+// Queues a copy of `span`. store_env_close waits for the fetch.
+void store_fetcher_add(struct store_fetcher *fetcher, struct store_env *env,
+                       const struct store_span *span, uint64_t tag);
+void store_fetcher_poll(struct store_fetcher *fetcher, store_fetcher_report *report);
+
+// Returns how many page faults of the calling thread have waited for the disk.
+uint64_t store_fetcher_thread_faults(void);
+
+#endif
