@@ -10,6 +10,8 @@
 //     library share its local variables, for as long as it is cached.
 //  3. The cache is only an optimization. `load` and `run` may evict any script when they return.
 //  4. The engine never interrupts a callback.
+//  5. A call may be suspended in a callback (port/fiber.h) while other calls are made. Its scripts
+//     may be missing from the cache until it returns.
 #ifndef BRUSIO_PORT_SCRIPT_H
 #define BRUSIO_PORT_SCRIPT_H
 

@@ -2,107 +2,154 @@
 
 #include "adapter/lua/runtime.h"
 #include "base/check.h"
+#include "base/list.h"
 
 #include <stdlib.h>
 
-// An owner has one interpreter for its scripts, and one for libraries.
-enum { PLACES_MAX = 32 };
+// An owner has one interpreter for its scripts, and one for libraries. It gets a further one while
+// those that it has are in use by suspended calls.
+enum { IDLE_PLACES_MAX = 32 };
 
 struct place {
+    struct list link;
     uint64_t owner;
     bool has_libraries;
-    uint64_t last_use;       // 0 if this cache entry is free
-    struct runtime *runtime; // NULL if this cache entry is free
+    uint64_t clearings; // of the engine, when the interpreter was created
+    struct runtime *runtime;
 };
 
 struct engine {
     struct clock clock;
-    uint64_t uses;
-    struct place places[PLACES_MAX];
+    struct list idle; // the places that no call is using, least recently used first
+    size_t idle_count;
+    uint64_t clearings;
 };
 
-static struct place *find_place(struct engine *engine, const struct script_id *id)
+static struct place *place_of(struct list *link)
 {
-    for (size_t i = 0; i < PLACES_MAX; i++) {
-        struct place *place = &engine->places[i];
-        if (place->runtime != NULL && place->owner == id->owner &&
-            place->has_libraries == id->is_library) {
-            place->last_use = ++engine->uses;
-            return place;
-        }
-    }
+    return LIST_ITEM(link, struct place, link);
+}
+
+static bool suits(const struct place *place, const struct script_id *id)
+{
+    return place->owner == id->owner && place->has_libraries == id->is_library;
+}
+
+// Returns an idle place that has the script and sets `flags`, or returns NULL.
+static struct place *find_script(struct engine *engine, const struct script_id *id, unsigned *flags)
+{
+    for (struct list *link = engine->idle.previous; link != &engine->idle; link = link->previous)
+        if (suits(place_of(link), id) && runtime_find(place_of(link)->runtime, &id->digest, flags))
+            return place_of(link);
     return NULL;
 }
 
-static void clear_place(struct place *place)
+static struct place *take_place(struct engine *engine, struct place *place)
 {
-    if (place->runtime != NULL)
-        runtime_free(place->runtime);
-    *place = (struct place){0};
+    list_remove(&place->link);
+    engine->idle_count--;
+    return place;
 }
 
-// Creates an interpreter for the script in a free cache entry, or in place of the least recently
-// used interpreter.
-static struct place *add_place(struct engine *engine, const struct script_id *id)
+static void free_place(struct place *place)
 {
-    struct place *place = &engine->places[0];
-    for (size_t i = 1; i < PLACES_MAX; i++)
-        if (engine->places[i].last_use < place->last_use)
-            place = &engine->places[i];
-    clear_place(place);
-    *place = (struct place){id->owner, id->is_library, ++engine->uses,
-                            runtime_new(engine->clock, id->is_library)};
+    runtime_free(place->runtime);
+    free(place);
+}
+
+static void free_oldest(struct engine *engine)
+{
+    engine->idle_count--;
+    free_place(place_of(list_take_first(&engine->idle)));
+}
+
+static void return_place(struct engine *engine, struct place *place)
+{
+    list_append(&engine->idle, &place->link);
+    if (++engine->idle_count > IDLE_PLACES_MAX)
+        free_oldest(engine);
+}
+
+static void recycle_place(struct engine *engine, struct place *place)
+{
+    if (place->clearings == engine->clearings && runtime_recycle(place->runtime))
+        return_place(engine, place);
+    else
+        free_place(place);
+}
+
+// Takes an idle interpreter in which the script can be compiled, or creates one. An oversized or
+// unusable one is discarded now, because doing so afterwards would also discard the new script.
+static struct place *take_place_for(struct engine *engine, const struct script_id *id)
+{
+    struct list *link = engine->idle.previous;
+    while (link != &engine->idle && !suits(place_of(link), id))
+        link = link->previous;
+    if (link != &engine->idle) {
+        struct place *place = take_place(engine, place_of(link));
+        if (runtime_recycle(place->runtime))
+            return place;
+        free_place(place);
+    }
+    struct place *place = memory_new(sizeof *place);
+    *place = (struct place){.owner = id->owner,
+                            .has_libraries = id->is_library,
+                            .clearings = engine->clearings,
+                            .runtime = runtime_new(engine->clock, id->is_library)};
     return place;
 }
 
 static bool find(void *self, const struct script_id *id, unsigned *flags)
 {
-    const struct place *place = find_place(self, id);
-    return place != NULL && runtime_find(place->runtime, &id->digest, flags);
+    struct place *place = find_script(self, id, flags);
+    if (place != NULL)
+        return_place(self, take_place(self, place));
+    return place != NULL;
 }
 
 static enum script_outcome load(void *self, const struct script_id *id, struct slice source,
                                 unsigned flags, struct script_budget *budget, struct buf *reply)
 {
-    struct place *place = find_place(self, id);
-    // Discard an oversized or unusable interpreter before compiling. Doing so afterwards would also
-    // discard the newly compiled script.
-    if (place != NULL && !runtime_recycle(place->runtime))
-        clear_place(place);
-    if (place == NULL || place->runtime == NULL)
-        place = add_place(self, id);
+    struct place *place = take_place_for(self, id);
     enum script_outcome outcome =
         runtime_load(place->runtime, &id->digest, source, flags, budget, reply);
-    if (outcome != SCRIPT_DONE && !runtime_recycle(place->runtime))
-        clear_place(place);
+    if (outcome == SCRIPT_DONE)
+        return_place(self, place);
+    else
+        recycle_place(self, place);
     return outcome;
+}
+
+static struct place *find_loaded(struct engine *engine, const struct script_id *id)
+{
+    unsigned flags;
+    struct place *place = find_script(engine, id, &flags);
+    CHECK(place != NULL);
+    return place;
 }
 
 static void list(void *self, const struct script_id *id, script_function_visit *visit,
                  void *context)
 {
-    struct place *place = find_place(self, id);
-    CHECK(place != NULL);
-    runtime_list(place->runtime, &id->digest, visit, context);
+    runtime_list(find_loaded(self, id)->runtime, &id->digest, visit, context);
 }
 
 static enum script_outcome run(void *self, const struct script_id *id,
                                const struct script_call *call, struct script_budget *budget,
                                struct buf *reply)
 {
-    struct place *place = find_place(self, id);
-    CHECK(place != NULL);
+    struct place *place = take_place(self, find_loaded(self, id));
     enum script_outcome outcome = runtime_run(place->runtime, &id->digest, call, budget, reply);
-    if (!runtime_recycle(place->runtime))
-        clear_place(place);
+    recycle_place(self, place);
     return outcome;
 }
 
 static void clear(void *self)
 {
     struct engine *engine = self;
-    for (size_t i = 0; i < PLACES_MAX; i++)
-        clear_place(&engine->places[i]);
+    engine->clearings++;
+    while (engine->idle_count > 0)
+        free_oldest(engine);
 }
 
 struct script_engine script_lua_open(struct clock clock)
@@ -111,6 +158,7 @@ struct script_engine script_lua_open(struct clock clock)
         .find = find, .load = load, .list = list, .run = run, .clear = clear};
     struct engine *engine = memory_zeroed(1, sizeof *engine);
     engine->clock = clock;
+    list_init(&engine->idle);
     return (struct script_engine){.ops = &ops, .self = engine};
 }
 

@@ -41,3 +41,34 @@ SCRIPT_TEST(test_script_lua__keeps_the_cache_after_a_script_that_needed_much_mem
     EXPECT("return #('x'):rep(20000000)", ":20000000|");
     assert_true(is_cached(0, "return #('x'):rep(20000000)"));
 }
+
+// Stands for the calls that other requests make while this one is suspended.
+static bool run_others(void *context, const struct script_command *command, struct slice *reply)
+{
+    (void)command;
+    EXPECT("return 2", ":2|");
+    if (context != NULL)
+        fixture.engine.ops->clear(fixture.engine.self);
+    *reply = slice_of_text(":1\r\n");
+    return true;
+}
+
+SCRIPT_TEST(test_script_lua__runs_and_clears_scripts_during_a_callback)
+{
+    const char *source = "return redis.call('raw', ':1\\r\\n') + 6";
+    const struct script_id id = {.digest = sha1_hex_of(slice_of_text(source))};
+    struct buf reply;
+    buf_init(&reply, 100);
+    for (int clears = 0; clears < 2; clears++) {
+        struct script_budget budget = {.limit_us = fixture.limit_us};
+        const struct script_call call = {.execute = run_others, .context = clears ? &reply : NULL};
+        EXPECT(source, ":7|");
+        buf_clear(&reply);
+        assert_int_equal(fixture.engine.ops->run(fixture.engine.self, &id, &call, &budget, &reply),
+                         SCRIPT_DONE);
+        assert_true(slice_equal(buf_slice(&reply), slice_of_text(":7\r\n")));
+        assert_int_equal(is_cached(0, source), !clears);
+        assert_int_equal(is_cached(0, "return 2"), !clears);
+    }
+    buf_release(&reply);
+}
