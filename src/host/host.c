@@ -54,6 +54,7 @@ struct host {
     struct snapshots snapshots;
     uint64_t held_until_us; // writes of clients; 0: they are not held
     struct request_stats stats;
+    struct turn_timer timer;
     struct waiter *waiters;
     unsigned waiter_count;
     unsigned waiter_free; // index + 1; 0: none
@@ -78,6 +79,53 @@ static const struct store *store_of(const struct host *host, enum effect_store s
     return store == EFFECT_DATA ? &host->ports.data : &host->ports.voter;
 }
 
+// --- long turns (rule 56)
+
+// Returns the cluster map if this node may send BUSY, and otherwise NULL.
+static const struct cluster_map *map_with_busy(const struct host *host)
+{
+    const struct cluster_map *map = host_map(host);
+    return map != NULL && cluster_map_speaks(map, LEVEL_0_2) && !host->config.roams &&
+                   host->failure == ERR_OK
+               ? map
+               : NULL;
+}
+
+// This runs in the middle of a step, so it bypasses the effects.
+static void send_busy(struct host *host, const struct cluster_map *map)
+{
+    enum { BUSY_BYTES_MAX = 128 };
+    struct message message = {
+        .kind = MESSAGE_BUSY, .epoch = map->epoch, .from_incarnation = host->effects.incarnation};
+    struct buf bytes;
+    buf_init(&bytes, BUSY_BYTES_MAX);
+    message_encode(&bytes, &message);
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].store_id != host->identity.store_id && host->net.ops->send_now != NULL)
+            host->net.ops->send_now(host->net.self, map->nodes[i].store_id, buf_slice(&bytes));
+    buf_release(&bytes);
+    if (host->ports.on_busy != NULL)
+        host->ports.on_busy();
+}
+
+static void on_progress(struct progress_hook *progress)
+{
+    struct host *host = LIST_ITEM(progress, struct host, timer.progress);
+    const struct cluster_map *map = map_with_busy(host);
+    if (turn_timer_report(&host->timer, map, now_us(host)))
+        send_busy(host, map);
+}
+
+struct progress_hook *host_progress(struct host *host)
+{
+    return &host->timer.progress;
+}
+
+struct long_turns host_long_turns(const struct host *host)
+{
+    return host->timer.long_turns;
+}
+
 // --- carrying effects out
 
 static void carry_writes(struct host *host, const struct effects *effects)
@@ -86,6 +134,7 @@ static void carry_writes(struct host *host, const struct effects *effects)
         const struct effect_write *write = &effects->writes[i];
         const struct store *store = store_of(host, write->store);
         struct slice key = effects_bytes(effects, write->key);
+        progress_count(host_progress(host));
         if (write->store == EFFECT_DATA && host->data_failed)
             continue;
         if (write->store == EFFECT_DATA && write->table == STORE_RECORDS)
@@ -159,7 +208,9 @@ static void carry_replies(struct host *host, const struct effects *effects)
 // A step that could not read what it had to is not believed: the data has failed.
 static void step(struct host *host, struct node_event *event)
 {
-    event->now_us = host->stepped_us = now_us(host);
+    progress_report(host_progress(host));
+    event->now_us = host->stepped_us = host->timer.reported_us;
+    event->busy_us = turn_timer_take_busy_us(&host->timer);
     event->utc_ms = host->ports.clock.ops->wall_ms(host->ports.clock.self);
     node_step(host->node, event, &host->effects);
     if (host->data.error == ERR_OK || host->failure != ERR_OK)
@@ -286,6 +337,11 @@ void host_turn_end(struct host *host)
         commit_open(host, EFFECT_DATA);
     host->commit_all = false;
     host->net.ops->flush(host->net.self);
+    progress_report(host_progress(host));
+    // Requests that have only run out of their share of this turn continue without a delay.
+    if (host->wake_us <= host->timer.reported_us && progress_has_used_share(host_progress(host)))
+        host->ports.clock.ops->wake_at(host->ports.clock.self, host->wake_us);
+    turn_timer_end_turn(&host->timer, map_with_busy(host));
 }
 
 // What was written since is not known to be anywhere: nothing is acknowledged from here on.
@@ -361,6 +417,8 @@ enum err host_new(const struct node_config *config, const struct host_ports *por
     struct cluster_map map;
     cluster_map_init(&map);
     host->config = *config;
+    host->config.progress = host_progress(host);
+    host->timer.progress.report = on_progress;
     host->ports = *ports;
     host->data.inner = ports->data;
     host->data_port = watched_store_port(&host->data);

@@ -9,6 +9,7 @@
 #include "core/node/node.h"
 #include "host/snapshots.h"
 #include "host/request_stats.h"
+#include "host/turn_timer.h"
 #include "port/clock.h"
 #include "port/net.h"
 #include "port/store.h"
@@ -23,6 +24,7 @@ struct host_ports {
     struct store data;
     struct store voter;
     struct clock clock;
+    void (*on_busy)(void); // called with each BUSY message of a long turn; may be NULL
 };
 
 // Gives a host to be ended by host_free, or an error with detail: ERR_FOREIGN (the stores are not
@@ -94,6 +96,10 @@ struct store_lack host_lack(const struct host *host);
 // the clock. Whoever hands requests on compares it with before: what had come in by then must not
 // be asked any more, for its clients may have given up, and written elsewhere.
 uint64_t host_pauses(struct host *host);
+
+// Returns the hook through which work outside the node, such as the store's, reports its progress.
+struct progress_hook *host_progress(struct host *host);
+struct long_turns host_long_turns(const struct host *host);
 
 // Begins a snapshot of strong keyspaces, by their ids: of the slots of which this node has every
 // acknowledged write, but for those that a node of `without` has, too. ERR_UNAVAILABLE while the

@@ -32,6 +32,9 @@ enum err change_check(const struct change *change)
     if (change->kind == CHANGE_LEASE &&
         (change->lease_ms < LEASE_MS_LEAST || change->lease_ms > LEASE_MS_MOST))
         return ERR_INVALID;
+    if (change->kind == CHANGE_TIME_LIMIT &&
+        (change->time_limit_ms < TIME_LIMIT_MS_LEAST || change->time_limit_ms > TIME_LIMIT_MS_MOST))
+        return ERR_INVALID;
     if (change->epoch > RAISED_EPOCH_MAX || change->next_keyspace_id > RAISED_KEYSPACE_ID_MAX)
         return ERR_INVALID;
     if (is_of_permit(change) && !permit_is_valid(&change->permit))
@@ -56,6 +59,8 @@ void change_encode(struct buf *out, const struct change *change)
         optimistic_keyspace_encode(out, &change->optimistic);
     if (change->kind == CHANGE_LEASE)
         buf_append_varint(out, change->lease_ms);
+    if (change->kind == CHANGE_TIME_LIMIT)
+        buf_append_varint(out, change->time_limit_ms);
     if (is_of_permit(change))
         permit_encode(out, &change->permit);
     if (change->kind == CHANGE_COUNTERS) {
@@ -93,6 +98,8 @@ static void decode_fields(struct cursor *in, struct change *out)
         optimistic_keyspace_decode(in, &out->optimistic);
     if (out->kind == CHANGE_LEASE)
         out->lease_ms = (uint32_t)cursor_varint_max(in, LEASE_MS_MOST);
+    if (out->kind == CHANGE_TIME_LIMIT)
+        out->time_limit_ms = (uint32_t)cursor_varint_max(in, TIME_LIMIT_MS_MOST);
     if (is_of_permit(out))
         permit_decode(in, &out->permit);
     if (out->kind == CHANGE_COUNTERS) {

@@ -20,6 +20,7 @@ enum change_kind {
     CHANGE_PERMIT_REVOKE,     // permit, as the map has it
     CHANGE_KEYSPACE_DELETE,   // keyspace, of either kind
     CHANGE_COUNTERS,          // epoch, next_keyspace_id: raises the map's values to at least these
+    CHANGE_TIME_LIMIT,        // time_limit_ms; needs LEVEL_0_2
     CHANGE_KIND_COUNT
 };
 
@@ -40,6 +41,7 @@ struct change {
     bool sets_primaries; // otherwise they are spread, and stay as they are in CHANGE_STRATEGY
     enum primaries primaries;
     uint32_t lease_ms;         // LEASE_MS_LEAST to LEASE_MS_MOST
+    uint32_t time_limit_ms;    // TIME_LIMIT_MS_LEAST to TIME_LIMIT_MS_MOST
     uint64_t epoch;            // at most RAISED_EPOCH_MAX
     uint32_t next_keyspace_id; // at most RAISED_KEYSPACE_ID_MAX
     struct optimistic_keyspace optimistic;

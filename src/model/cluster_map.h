@@ -31,6 +31,9 @@
 #define LEASE_MS_DEFAULT 1000
 #define LEASE_MS_LEAST 200
 #define LEASE_MS_MOST 60000
+#define TIME_LIMIT_MS_DEFAULT 10000
+#define TIME_LIMIT_MS_LEAST 200
+#define TIME_LIMIT_MS_MOST 600000
 #define KEYSPACES_MAX 64
 #define OPTIMISTIC_MAX 64
 #define PERMITS_MAX 64
@@ -134,7 +137,8 @@ struct cluster_map {
     uint64_t epoch;      // 1 for the first map
     node_set voters;
     uint32_t lease_ms;
-    uint32_t level; // what members say to each other by now; it never sinks
+    uint32_t time_limit_ms; // of a transaction; 0 stands for the default, and below LEVEL_0_2
+    uint32_t level;         // what members say to each other by now; it never sinks
     uint32_t next_keyspace_id;
     uint8_t node_count;
     struct map_node nodes[NODES_MAX];
@@ -184,6 +188,12 @@ static inline bool cluster_map_speaks(const struct cluster_map *map, enum level 
 static inline uint64_t cluster_map_paced_us(const struct cluster_map *map, uint64_t us)
 {
     return map->lease_ms == 0 ? us : us * map->lease_ms / LEASE_MS_DEFAULT;
+}
+
+// Returns for how long one command, transaction or script may run (rule 57).
+static inline uint32_t cluster_map_time_limit_ms(const struct cluster_map *map)
+{
+    return map->time_limit_ms != 0 ? map->time_limit_ms : TIME_LIMIT_MS_DEFAULT;
 }
 
 static inline const struct replica_set *map_keyspace_slot(const struct map_keyspace *keyspace,

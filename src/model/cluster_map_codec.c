@@ -83,6 +83,8 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_varint(out, map->lease_ms);
     buf_append_varint(out, map->next_keyspace_id);
     buf_append_varint(out, map->level);
+    if (cluster_map_speaks(map, LEVEL_0_2))
+        buf_append_varint(out, map->time_limit_ms);
     buf_append_u8(out, map->node_count);
     for (unsigned i = 0; i < map->node_count; i++) {
         encode_node(out, &map->nodes[i]);
@@ -227,6 +229,8 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
         cluster_map_release(out);
         return ERR_VERSION;
     }
+    if (cluster_map_speaks(out, LEVEL_0_2))
+        out->time_limit_ms = (uint32_t)cursor_varint_max(&in, TIME_LIMIT_MS_MOST);
     unsigned nodes = cursor_u8(&in);
     in.failed |= nodes > NODES_MAX;
     for (unsigned i = 0; i < nodes && !in.failed; i++) {

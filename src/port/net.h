@@ -48,6 +48,10 @@ struct net_ops {
     // Writes what was queued since the last flush; called once at the end of each turn of the event
     // loop.
     void (*flush)(void *net);
+
+    // Writes an urgent message at once, if there is a connection to the peer. It may be called at
+    // any point of a turn, and neither connects nor calls back. May be NULL.
+    void (*send_now)(void *net, uint64_t peer, struct slice message);
 };
 
 struct net {

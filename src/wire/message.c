@@ -34,6 +34,7 @@ bool message_is_urgent(enum message_kind kind)
     case MESSAGE_HALT_CHOICE:
     case MESSAGE_CLOCK_ASK:
     case MESSAGE_CLOCK:
+    case MESSAGE_BUSY:
         return true;
     default:
         return false;

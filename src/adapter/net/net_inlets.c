@@ -182,6 +182,15 @@ bool net_inlets_send(struct net_inlets *inlets, uint64_t peer, enum net_lane lan
     return true;
 }
 
+void net_inlets_send_now(struct net_inlets *inlets, uint64_t peer, struct slice message)
+{
+    struct inlet *inlet = find_proven(inlets, peer, NET_LANE_URGENT);
+    if (inlet == NULL)
+        return;
+    net_connection_queue(inlet->connection, message);
+    net_connection_flush(inlet->connection);
+}
+
 void net_inlets_flush(struct net_inlets *inlets)
 {
     struct list *node;

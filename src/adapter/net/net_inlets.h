@@ -46,6 +46,9 @@ void net_inlets_accept(struct net_inlets *inlets, uv_stream_t *listener);
 bool net_inlets_send(struct net_inlets *inlets, uint64_t peer, enum net_lane lane,
                      struct slice message);
 
+// Writes an urgent message at once, if the peer has made a connection for that lane.
+void net_inlets_send_now(struct net_inlets *inlets, uint64_t peer, struct slice message);
+
 // Writes what is queued, urgent messages first.
 void net_inlets_flush(struct net_inlets *inlets);
 

@@ -195,10 +195,25 @@ static void net_tcp_flush(void *self)
     net_inlets_flush(&net->inlets);
 }
 
+static void net_tcp_send_now(void *self, uint64_t peer, struct slice message)
+{
+    struct net_tcp *net = self;
+    struct net_route *route = find_route(net, peer);
+    // Otherwise the timers that start later in this turn would be due at once.
+    uv_update_time(net->context.loop);
+    if (route == NULL || !net_route_is_ready(route, NET_LANE_URGENT)) {
+        net_inlets_send_now(&net->inlets, peer, message);
+        return;
+    }
+    net_route_send(route, NET_LANE_URGENT, message);
+    net_link_flush(route->links[NET_LANE_URGENT]);
+}
+
 static const struct net_ops net_tcp_ops = {
     .send = net_tcp_send,
     .route = net_tcp_route,
     .flush = net_tcp_flush,
+    .send_now = net_tcp_send_now,
 };
 
 struct net net_tcp_port_ops(struct net_tcp *net)

@@ -192,6 +192,15 @@ void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects)
     }
 }
 
+void parcel_queue_excuse(struct parcel_queue *queue, uint64_t now_us)
+{
+    if (list_empty(&queue->parcels))
+        return;
+    queue->moved_us = now_us;
+    queue->again_us = now_us + patience_us(queue);
+    queue->timed_to = 0;
+}
+
 bool parcel_queue_has(const struct parcel_queue *queue, uint64_t sequence)
 {
     return !list_empty(&queue->parcels) && parcel_of(queue->parcels.next)->sequence <= sequence;

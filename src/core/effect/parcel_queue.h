@@ -65,6 +65,8 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
                            const struct message_pieces_taken *taken);
 
 void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects);
+// Restarts the timeouts, and discards the current measurement of the delay.
+void parcel_queue_excuse(struct parcel_queue *queue, uint64_t now_us);
 
 // These search the send queue. The first looks for a message numbered `sequence` or lower, and the
 // second for a message of type `kind`.

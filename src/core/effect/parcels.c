@@ -130,6 +130,15 @@ void parcels_tick(struct parcels *parcels, struct effects *effects)
     }
 }
 
+void parcels_excuse(struct parcels *parcels, uint64_t store_id, uint64_t now_us)
+{
+    struct parcel_peer *peer = find(parcels, store_id);
+    if (peer == NULL)
+        return;
+    peer->used_us = now_us;
+    parcel_queue_excuse(&peer->queue, now_us);
+}
+
 bool parcels_has(const struct parcels *parcels, uint64_t store_id, uint64_t sequence)
 {
     const struct parcel_peer *peer = find(parcels, store_id);

@@ -48,6 +48,9 @@ struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *
 void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t peer,
                       const struct message_pieces_taken *taken);
 void parcels_tick(struct parcels *parcels, struct effects *effects);
+// Restarts the timeouts of the transfer to the peer, because one of the two nodes is busy (rule
+// 56).
+void parcels_excuse(struct parcels *parcels, uint64_t peer, uint64_t now_us);
 
 // Returns whether a fragmented message numbered `sequence` or lower is still in transit to the
 // peer.

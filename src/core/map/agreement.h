@@ -25,6 +25,7 @@
 #define BRUSIO_CORE_MAP_AGREEMENT_H
 
 #include "base/random.h"
+#include "core/map/busy_members.h"
 #include "core/map/grants.h"
 #include "core/map/lease.h"
 #include "core/map/voter_store.h"
@@ -63,6 +64,7 @@ struct agreement {
     uint64_t renamed_token;        // of this process' new incarnation, until it is synced; 0: it is
     struct lease lease;            // of this node
     struct grants grants;          // of this node as a voter
+    struct busy_members busy;
 
     struct ballot promised;
     struct ballot accepted;

@@ -234,6 +234,9 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
             next_members_set_state(map, change, progress);
     } else if (change->kind == CHANGE_LEASE) {
         set_lease(map, change->lease_ms, spared, progress);
+    } else if (change->kind == CHANGE_TIME_LIMIT) {
+        progress->changed |= cluster_map_time_limit_ms(map) != change->time_limit_ms;
+        map->time_limit_ms = change->time_limit_ms;
     } else if (change->kind == CHANGE_REMOVE) {
         next_members_begin_removal(map, change->node, progress);
     } else if (change->kind == CHANGE_KEYSPACE_CREATE) {
@@ -429,6 +432,8 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
     if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE ||
         change->kind == CHANGE_COUNTERS)
         return ERR_OK;
+    if (change->kind == CHANGE_TIME_LIMIT)
+        return cluster_map_speaks(map, LEVEL_0_2) ? ERR_OK : ERR_NOT_YET;
     if (change->kind == CHANGE_PERMIT_MAKE)
         return check_permit(map, &change->permit);
     if (change->kind == CHANGE_KEYSPACE_DELETE)
@@ -481,6 +486,8 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
         return cluster_map_optimistic_named(map, slice_of_text(change->optimistic.name)) != NULL;
     case CHANGE_LEASE:
         return map->lease_ms == change->lease_ms;
+    case CHANGE_TIME_LIMIT:
+        return cluster_map_time_limit_ms(map) == change->time_limit_ms;
     case CHANGE_PERMIT_MAKE:
         return has_permit(map, &change->permit);
     case CHANGE_PERMIT_REVOKE:

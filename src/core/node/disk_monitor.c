@@ -28,6 +28,13 @@ void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint6
         monitor->latency_us = latency_us;
 }
 
+void disk_monitor_excuse(struct disk_monitor *monitor, uint64_t from_us, uint64_t to_us)
+{
+    uint64_t waited_us = from_us > monitor->started_us ? from_us - monitor->started_us : 0;
+    if (monitor->token != 0 && to_us > monitor->started_us + waited_us)
+        monitor->started_us = to_us - waited_us;
+}
+
 static void judge(struct disk_monitor *monitor, uint64_t now_us)
 {
     if (monitor->slow_for_us >= DISK_SLOW_AFTER_US) {

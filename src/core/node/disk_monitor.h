@@ -37,4 +37,7 @@ void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint6
 // Call this several times per second.
 void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects);
 
+// The node was busy during this interval, which therefore does not count as disk latency.
+void disk_monitor_excuse(struct disk_monitor *monitor, uint64_t from_us, uint64_t to_us);
+
 #endif

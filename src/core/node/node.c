@@ -6,6 +6,7 @@
 #include "core/map/next_map.h"
 #include "core/node/redis_addresses.h"
 #include "core/node/bootstrap.h"
+#include "core/node/busy.h"
 #include "core/node/cluster_clock.h"
 #include "core/node/health_reporter.h"
 #include "core/node/message_order.h"
@@ -37,6 +38,7 @@ struct node {
     struct peering peering;
     struct cluster_clock clock;
     struct message_order order;
+    struct busy busy;
     uint64_t epoch_seen; // the last map that every core heard of
     // When each member was last heard, also by a process that no map names yet.
     uint64_t heard_us[NODES_MAX + 1];
@@ -78,6 +80,14 @@ static void receive_post(struct node *node, struct slice channel, struct slice t
         posts_add(&node->posts, &(struct post){.channel = channel, .text = text});
 }
 
+// The process's clients may have given up and written elsewhere (rule 37).
+static void note_pause(struct node *node, struct effects *effects)
+{
+    node->pauses++;
+    node->busy.lacks_lease = false;
+    router_on_woken(&node->router, effects);
+}
+
 // Every core hears of a newer map, once.
 static void hear_of_map(struct node *node, struct effects *effects)
 {
@@ -92,6 +102,9 @@ static void hear_of_map(struct node *node, struct effects *effects)
     bool named = agreement_is_named(&node->agreement);
     watermarks_on_map(&node->watermarks, effects, named ? node->agreement.identity.incarnation : 0);
     node_id self = named ? agreement_self(&node->agreement) : NODE_NONE;
+    // If the other nodes have not received its BUSY messages, a long turn was a pause for them.
+    if (node->busy.lacks_lease && !node_set_has(cluster_map_live(&node->agreement.map), self))
+        note_pause(node, effects);
     node->has_caught_up =
         !readiness_is_catching_up(&node->agreement.map, self, !node->has_caught_up);
     membership_on_map(&node->membership, effects);
@@ -161,7 +174,8 @@ static void settle(struct node *node, struct effects *effects)
     if (!node->agreement.releasing && strong_has_settled(&node->strong, effects))
         agreement_release_epoch(&node->agreement, effects);
     tell_wants(node, effects);
-    coordinator_tick(&node->coordinator, &node->agreement, effects);
+    if (!node->busy.is_reading)
+        coordinator_tick(&node->coordinator, &node->agreement, effects);
     hear_of_map(node, effects);
 }
 
@@ -169,6 +183,7 @@ static void configure_strong(struct node *node, const struct node_config *config
 {
     node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
     node->strong.execution.executor = executor_open();
+    node->strong.local.progress = config->progress;
     if (config->sync_range_items != 0)
         node->strong.catch_up.sync_range_items = config->sync_range_items;
     node->strong.execution.txn.page_entries_max = config->page_entries_max;
@@ -217,6 +232,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     rollback_check_init(&node->rollback_check, config, &node->agreement, &node->watermarks.own);
     node->halt =
         (struct rollback_halt){.agreement = &node->agreement, .watermarks = &node->watermarks};
+    node->busy = (struct busy){.agreement = &node->agreement, .health = &node->coordinator.health};
     coordinator_init(&node->coordinator, config->repair_delay_ms);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     membership_init(&node->membership, config, &node->agreement);
@@ -359,7 +375,8 @@ static void hear(struct node *node, struct effects *effects, uint64_t peer,
         return;
     strong_on_room(&node->strong, from->id, message->ping.full);
     coordinator_on_lapsed(&node->coordinator, from->id, message->ping.lapsed, effects->now_us);
-    coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
+    if (!node->busy.is_reading)
+        coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
 }
 
 // Who may lack the end of what it had reported tells a member what it has, until a map names it.
@@ -478,6 +495,12 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         cluster_clock_on_message(&node->clock, effects, peer, message);
         return;
     }
+    if (message->kind == MESSAGE_BUSY) {
+        node_id from = busy_on_message(&node->busy, effects, peer, message);
+        if (from != NODE_NONE)
+            node->heard_us[from] = effects->now_us;
+        return;
+    }
     if (!passes_halt(node, effects, peer, message))
         return;
     hear(node, effects, peer, message);
@@ -583,11 +606,15 @@ static void tick_member(struct node *node, struct effects *effects)
     node->strong.execution.time = node_time(node, effects->now_us);
     health_reporter_tick(&node->health_reporter, effects);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
+    node->strong.execution.is_resuming = busy_is_resuming(&node->busy, effects->now_us);
+    busy_report_backlog(&node->busy, effects, node->strong.execution.backlog_us);
     strong_tick(&node->strong, effects);
 }
 
 static void tick(struct node *node, struct effects *effects)
 {
+    if (busy_skips_tick(&node->busy, effects))
+        return;
     parcels_tick(&node->parcels, effects);
     if (rollback_halt_is_active(&node->halt))
         rollback_halt_tick(&node->halt, effects);
@@ -638,26 +665,30 @@ static void post(struct node *node, struct effects *effects, const struct node_e
 
 // Was this process stopped since its last step? If its lease ran out meanwhile, others may have
 // taken over, and what it was asked before must not be done over what they wrote.
-static bool has_slept(struct node *node, struct effects *effects)
+static bool has_slept(struct node *node, const struct node_event *event, struct effects *effects)
 {
     struct agreement *agreement = &node->agreement;
     uint64_t last_us = agreement->lease.now_us;
     agreement->lease.now_us = effects->now_us;
+    if (busy_begin_step(&node->busy, effects, event->busy_us)) {
+        disk_monitor_excuse(&node->health_reporter.disk, last_us, event->busy_us);
+        last_us = event->busy_us > last_us ? event->busy_us : last_us;
+    }
+    node->strong.execution.is_resuming = busy_is_resuming(&node->busy, effects->now_us);
     if (effects->now_us < last_us + NODE_AWAY_US)
         return false;
     grants_forgive(&agreement->grants, last_us, effects->now_us);
     if (lease_is_held(&agreement->lease) ||
         (agreement->roams && effects->now_us < last_us + NODE_ROAMING_AWAY_US))
         return false;
-    node->pauses++;
-    router_on_woken(&node->router, effects);
+    note_pause(node, effects);
     return true;
 }
 
 void node_step(struct node *node, const struct node_event *event, struct effects *effects)
 {
     effects->now_us = event->now_us;
-    bool slept = has_slept(node, effects);
+    bool slept = has_slept(node, event, effects);
     if (event->utc_ms != 0)
         peering_tell_utc(&node->peering, event->now_us, event->utc_ms);
     cluster_clock_observe(&node->clock, event->now_us);

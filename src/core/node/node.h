@@ -12,6 +12,7 @@
 #ifndef BRUSIO_CORE_NODE_NODE_H
 #define BRUSIO_CORE_NODE_NODE_H
 
+#include "base/progress.h"
 #include "core/gossip/gossip.h"
 #include "core/map/coordinator.h"
 #include "core/map/voter_store.h"
@@ -53,6 +54,7 @@ struct node_config {
     uint32_t page_entries_max;
     uint64_t seed; // random; of everything that this run draws
     // Runs Lua scripts; borrowed. If it is zeroed, the node refuses scripts.
+    struct progress_hook *progress; // set by the host; may be NULL
     struct script_engine script_engine;
     // Fresh from the operating system: what a new node signs with from now on.
     struct signing_secret fresh_secret;
@@ -133,9 +135,10 @@ enum node_event_kind {
 
 struct node_event {
     enum node_event_kind kind;
-    uint64_t now_us; // monotonic
-    uint64_t utc_ms; // the time of day; 0: not known
-    uint64_t peer;   // of a message or a beacon
+    uint64_t now_us;  // monotonic
+    uint64_t utc_ms;  // the time of day; 0: not known
+    uint64_t busy_us; // when the host last sent BUSY; 0 if never, or if it has paused since
+    uint64_t peer;    // of a message or a beacon
     struct slice message;
     struct slice address; // of a beacon: "host:port"
     uint64_t token;       // durable up to here

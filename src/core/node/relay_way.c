@@ -45,7 +45,16 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, relay->request.keyspace);
     if (relay->state != RELAY_SENT || keyspace == NULL)
         return false;
-    if (!request_is_write(&relay->request)) {
+    // A read that is sent to another node could make that one busy too, and a busy node answers no
+    // questions about a write.
+    const struct busy_members *busy = &router->agreement->busy;
+    bool is_write = request_is_write(&relay->request);
+    if (router->now_us <
+        (is_write ? busy->turn_us : busy->delay_us)[relay->sent_to] + READ_AGAIN_US) {
+        relay->retry_us = router->now_us + READ_AGAIN_US;
+        return true;
+    }
+    if (!is_write) {
         relay->retry_us = relay_moved_us(router, effects, relay) + READ_AGAIN_US;
         return router->now_us < relay->retry_us;
     }

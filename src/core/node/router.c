@@ -12,6 +12,7 @@ enum {
     ASTRAY_AGAIN_US = 250 * 1000,
     LEFT_AGAIN_US = 50 * 1000,
     RELAY_AGE_MAX_US = 5 * 1000 * 1000,
+    BUSY_TURNS_MAX = 4, // a request waits for at most this many of the longest turns
     CHANGE_CUT_OFF_US = 2 * 1000 * 1000,
     CHANGE_AGE_MAX_US = 30 * 1000 * 1000,
     PEER_CHANGE_AGE_MAX_US = 8 * 1000 * 1000 // of a roaming peer, which may be away
@@ -36,6 +37,9 @@ static void look_at_time(struct router *router, uint64_t now_us)
     uint64_t held_until_us = router->agreement->lease.held_until_us;
     uint64_t held_us = held_until_us < now_us ? held_until_us : now_us;
     router->now_us = now_us;
+    // A lease that is missing because this node or a voter is busy will come back.
+    if (router->agreement->busy.any_turn_us > held_us)
+        held_us = router->agreement->busy.any_turn_us;
     if (held_us > router->leased_us || router->leased_us == 0)
         router->leased_us = held_us > 0 ? held_us : now_us;
 }
@@ -173,12 +177,18 @@ static bool can_here(const struct router *router, const struct request *request)
         cluster_map_keyspace(&router->agreement->map, request->keyspace);
     if (request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL)
         return true;
+    // Requests keep their order while the node renews its lease after a long turn.
+    bool is_resuming =
+        keyspace != NULL && strong_is_resuming(strong) && !request_kinds[request->kind].is_listing;
     if (!is_for_primary(request))
-        return strong_serves(strong, request->keyspace, request_slot(request));
+        return strong_serves(strong, request->keyspace, request_slot(request)) ||
+               (is_resuming &&
+                node_set_has(map_keyspace_slot(keyspace, request_slot(request))->in_sync,
+                             agreement_self(router->agreement)));
     // A node that has released its epoch queues writes for the next one, unless it is cut off.
     bool awaits_map = router->agreement->releasing && router_cut_off_us(router) == 0;
     return keyspace != NULL && strong_takes_writes(strong) &&
-           (agreement_serves(router->agreement) || awaits_map) &&
+           (agreement_serves(router->agreement) || awaits_map || is_resuming) &&
            strong_is_primary(strong, request->keyspace, request_slot(request));
 }
 
@@ -670,6 +680,21 @@ static void hasten_astray(const struct router *router, struct relay *relay)
         relay->retry_us = again_us;
 }
 
+static uint64_t deadline_us(const struct router *router, const struct effects *effects,
+                            const struct relay *relay)
+{
+    const struct agreement *agreement = router->agreement;
+    uint64_t age_max_us = relay->request.kind != REQUEST_CHANGE ? RELAY_AGE_MAX_US
+                          : agreement->roams                    ? PEER_CHANGE_AGE_MAX_US
+                                                                : CHANGE_AGE_MAX_US;
+    uint64_t due_us =
+        parcels_deadline_us(relay->since_us, age_max_us, relay_moved_us(router, effects, relay));
+    // Any member can delay a request: as its primary, as a replica or as a voter (rule 56).
+    uint64_t excused_us = busy_excuse_us(relay->since_us, agreement->busy.any_delay_us,
+                                         BUSY_TURNS_MAX * busy_turn_max_us(&agreement->map));
+    return excused_us + age_max_us > due_us ? excused_us + age_max_us : due_us;
+}
+
 // Looks at every relay; those that have an answer now are gone afterwards.
 static void look_at_all(struct router *router, struct effects *effects, bool new_map)
 {
@@ -684,11 +709,7 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
         const struct change *wished = change ? relay->request.change : NULL;
         enum err refused =
             change && new_map ? next_map_check_change(&router->agreement->map, wished) : ERR_OK;
-        uint64_t age_max_us = !change                    ? RELAY_AGE_MAX_US
-                              : router->agreement->roams ? PEER_CHANGE_AGE_MAX_US
-                                                         : CHANGE_AGE_MAX_US;
-        uint64_t due_us = parcels_deadline_us(relay->since_us, age_max_us,
-                                              relay_moved_us(router, effects, relay));
+        uint64_t due_us = deadline_us(router, effects, relay);
         bool hopeless = relay->state == RELAY_CHANGE && !needs_no_lease(router, relay) &&
                         router_cut_off_us(router) >= CHANGE_CUT_OFF_US;
         if (new_map)

@@ -295,6 +295,11 @@ bool strong_takes_writes(const struct strong *strong)
     return strong->local.live && !strong->replication.draining;
 }
 
+bool strong_is_resuming(const struct strong *strong)
+{
+    return strong->execution.is_resuming;
+}
+
 void strong_follow(struct strong *strong)
 {
     commits_follow(&strong->replication.commits);

@@ -118,6 +118,8 @@ bool strong_has_all(const struct strong *strong, uint32_t keyspace);
 bool strong_is_primary(const struct strong *strong, uint32_t keyspace, uint16_t slot);
 // Returns whether this node is up and is not about to stop.
 bool strong_takes_writes(const struct strong *strong);
+// Returns whether the node queues requests until it has resumed after a long turn (rule 56).
+bool strong_is_resuming(const struct strong *strong);
 
 // From now on `commits` are kept, for readers who follow.
 void strong_follow(struct strong *strong);

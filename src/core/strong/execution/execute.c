@@ -292,6 +292,20 @@ static void serve_blocked(struct execution *execution, struct effects *effects)
     }
 }
 
+// Returns whether the next request must wait for a later turn of the event loop (rule 56).
+static bool must_yield(const struct execution *execution)
+{
+    return execution->is_resuming || progress_has_used_share(execution->local->progress);
+}
+
+static void note_backlog(struct execution *execution, struct effects *effects)
+{
+    if (execution->backlog_us == 0)
+        execution->backlog_us = effects->now_us;
+    execution->waiting.may_proceed = true;
+    effects_wake(effects, effects->now_us);
+}
+
 void execute_request(struct execution *execution, struct effects *effects, uint64_t handle,
                      const struct request *request)
 {
@@ -307,7 +321,10 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
         waiting_on_confirmed(&execution->waiting, &request->identity);
     // Read now, because sending the reply frees `request`.
     bool is_listing = request->kind == REQUEST_LIST;
-    enum outcome outcome = try_call(&call);
+    bool is_queued = !is_listing && (execution->backlog_us != 0 || must_yield(execution));
+    enum outcome outcome = is_queued ? PARKED : try_call(&call);
+    if (is_queued)
+        note_backlog(execution, effects);
     if (outcome != ANSWERED) {
         struct queued_request *waiter =
             waiting_add(&execution->waiting, handle, request, effects->now_us, call.deadline_us);
@@ -320,24 +337,39 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
         execute_waiting(execution, effects);
 }
 
+// Refuses a request that has waited for too long in a backlog, before its outcome becomes unknown.
+static void try_parked(struct execution *execution, struct effects *effects,
+                       struct queued_request *waiter)
+{
+    uint64_t age_max_us = busy_turn_max_us(&execution->local->agreement->map);
+    if (waiter->has_blocked || effects->now_us < waiter->since_us + age_max_us) {
+        (void)try_waiter(execution, effects, waiter);
+        return;
+    }
+    replication_answer(execution->replication, effects, waiter->handle,
+                       &(struct reply){.error = ERR_BUSY});
+    waiting_remove(&execution->waiting, waiter);
+}
+
 void execute_waiting(struct execution *execution, struct effects *effects)
 {
     struct waiting *waiting = &execution->waiting;
     struct list parked;
-    struct list *link;
     list_init(&parked);
     if (waiting->may_proceed || execution->replication->has_advanced)
         list_move_all(&parked, &waiting->parked);
     waiting->may_proceed = execution->replication->has_advanced = false;
     serve_blocked(execution, effects);
-    while (!effects_over_budget(effects) && (link = list_take_first(&parked)) != NULL) {
-        (void)try_waiter(execution, effects, LIST_ITEM(link, struct queued_request, link));
+    while (!list_empty(&parked) && !effects_over_budget(effects) && !must_yield(execution)) {
+        try_parked(execution, effects,
+                   LIST_ITEM(list_take_first(&parked), struct queued_request, link));
         serve_blocked(execution, effects);
     }
-    if (!list_empty(&parked)) {
+    if (list_empty(&parked)) {
+        execution->backlog_us = 0;
+    } else {
         list_move_all(&waiting->parked, &parked);
-        waiting->may_proceed = true;
-        effects_wake(effects, effects->now_us);
+        note_backlog(execution, effects);
     }
     effects_wake(effects, waiting->deadline_us);
 }

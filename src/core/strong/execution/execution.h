@@ -18,6 +18,8 @@ struct execution {
     struct waiting waiting;
     node_set full;            // the members that have reported a full store
     struct cluster_time time; // set by the node
+    bool is_resuming;         // set by the node: requests wait after a long turn (rule 56)
+    uint64_t backlog_us;      // since when requests have waited for their turn; 0 if none does
 };
 
 // `listings` is borrowed until execution_release.

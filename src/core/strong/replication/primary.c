@@ -228,7 +228,7 @@ void primary_on_timeout(struct replication *replication, struct effects *effects
     for (node_id id = node_set_first(all); id != NODE_NONE; id = node_set_after(all, id))
         owing |= shard->progress[id].acknowledged < batch->number ? node_bit(id) : 0;
     for (node_id id = node_set_first(owing); id != NODE_NONE; id = node_set_after(owing, id))
-        if (stuck_is_overdue(replication, owed_since_us(replication, effects, shard, batch, id),
+        if (stuck_is_overdue(replication, id, owed_since_us(replication, effects, shard, batch, id),
                              effects->now_us))
             stuck |= node_bit(id);
     stuck_report(replication, stuck, effects->now_us);

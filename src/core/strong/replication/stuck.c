@@ -7,8 +7,13 @@ static uint64_t paced(const struct replication *replication, uint64_t us)
     return cluster_map_paced_us(&replication->local->agreement->map, us);
 }
 
-bool stuck_is_overdue(const struct replication *replication, uint64_t since_us, uint64_t now_us)
+bool stuck_is_overdue(const struct replication *replication, node_id id, uint64_t since_us,
+                      uint64_t now_us)
 {
+    const struct agreement *agreement = replication->local->agreement;
+    const uint64_t *turn_us = agreement->busy.turn_us;
+    uint64_t busy_us = latest_us(turn_us[id], turn_us[replication->local->self], 0);
+    since_us = busy_excuse_us(since_us, busy_us, 2 * busy_turn_max_us(&agreement->map));
     return now_us >= since_us + paced(replication, ACK_TIMEOUT_US);
 }
 
@@ -30,7 +35,8 @@ void stuck_look(struct replication *replication, const struct effects *effects, 
     for (node_id id = node_set_first(wanted); id != NODE_NONE; id = node_set_after(wanted, id)) {
         uint64_t heard_us =
             parcels_heard_us(effects->parcels, local_peer_store(replication->local, id));
-        if (stuck_is_overdue(replication, latest_us(replication->takeover_us, heard_us, 0), now_us))
+        if (stuck_is_overdue(replication, id, latest_us(replication->takeover_us, heard_us, 0),
+                             now_us))
             stuck |= node_bit(id);
     }
     stuck_report(replication, stuck, now_us);

@@ -1,14 +1,16 @@
 // Detects members that block a commit or a new primary's recovery (takeover): they renew their
 // leases but do not acknowledge. This node reports itself if its own disk is stalled.
 //
-// A member that is still receiving data over a slow link is not reported.
+// A member that is still receiving data over a slow link is not reported, and the timeout waits
+// while either node is busy (rule 56).
 #ifndef BRUSIO_CORE_STRONG_REPLICATION_STUCK_H
 #define BRUSIO_CORE_STRONG_REPLICATION_STUCK_H
 
 #include "core/strong/replication/replication.h"
 
-// Returns whether an acknowledgment that has been owed since `since_us` is overdue (rule 12).
-bool stuck_is_overdue(const struct replication *replication, uint64_t since_us, uint64_t now_us);
+// Returns whether an acknowledgment that a member has owed since `since_us` is overdue (rule 12).
+bool stuck_is_overdue(const struct replication *replication, node_id id, uint64_t since_us,
+                      uint64_t now_us);
 void stuck_report(struct replication *replication, node_set nodes, uint64_t now_us);
 // Reports the members that do not answer this primary's takeover.
 void stuck_look(struct replication *replication, const struct effects *effects, uint64_t now_us);
