@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/tree/chunk_reader.h"
 #include "core/txn/flush.h"
+#include "core/txn/paged_string.h"
 #include "host/snapshot_view.h"
 #include "model/snapshot_entry.h"
 
@@ -25,7 +26,7 @@ struct covered {
     uint8_t slots[SLOT_BYTES]; // a bitmap of the slots in the snapshot
 };
 
-// The collection that is being read. It can span many snapshot pages.
+// The collection or paged string that is being read. A collection can span many snapshot pages.
 struct open_collection {
     bool is_open;
     uint8_t type;
@@ -194,6 +195,19 @@ static enum err read_flush(struct reading *reading)
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 
+// Puts the next chunk of the open collection, or a whole paged string, into `txn->output`. Returns
+// true if nothing more follows.
+static bool read_part(struct reading *reading, struct txn *txn)
+{
+    struct open_collection *open = &reading->snapshot->collection;
+    struct slice head = buf_slice(&open->head);
+    const struct page_source source = {get_record, reading, reading->keyspace};
+    if (open->type != VALUE_PAGED_STRING)
+        return chunk_reader_next(&open->reader, txn, open->type, head, &txn->output);
+    txn_fail(txn, paged_string_append(head, &source, &txn->output));
+    return true;
+}
+
 static enum err read_chunk(struct reading *reading)
 {
     static const struct txn_source_ops ops = {.get = get_record};
@@ -205,11 +219,10 @@ static enum err read_chunk(struct reading *reading)
                                           .source = reading,
                                           .keyspace = reading->keyspace,
                                           .reach = TXN_ALL_SLOTS});
-    open->is_open =
-        !chunk_reader_next(&open->reader, &txn, open->type, buf_slice(&open->head), &txn.output);
+    open->is_open = !read_part(reading, &txn);
     snapshot_entry_append(&snapshot->bytes,
                           &(struct snapshot_entry){.keyspace = reading->keyspace,
-                                                   .type = open->type,
+                                                   .type = value_type_visible(open->type),
                                                    .expiry_ms = open->expiry_ms,
                                                    .key = buf_slice(&open->key),
                                                    .value = buf_slice(&txn.output)});
@@ -264,7 +277,7 @@ static bool take_key(struct reading *reading, struct slice name, struct slice va
         .keyspace = reading->keyspace, .type = record.type, .expiry_ms = record.expiry_ms};
     if (!store_key_unpack(name, &record, &entry.key, &entry.value))
         return false;
-    if (value_type_is_collection(record.type))
+    if (value_type_has_pages(record.type))
         open_collection(&snapshot->collection, &entry);
     else
         snapshot_entry_append(&snapshot->bytes, &entry);

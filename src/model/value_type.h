@@ -15,15 +15,31 @@ enum value_type {
     VALUE_TYPE_COUNT
 };
 
+// The record of a string that is stored in pages (core/txn/paged_string.h). It needs LEVEL_0_2.
+#define VALUE_PAGED_STRING 64
+
+// Returns the type that clients see for a record's type.
+static inline uint8_t value_type_visible(uint8_t type)
+{
+    return type == VALUE_PAGED_STRING ? VALUE_STRING : type;
+}
+
 static inline bool value_type_is_collection(uint8_t type)
 {
     return type != VALUE_STRING && type < VALUE_TYPE_COUNT;
+}
+
+// Returns whether the record's value is a head, which refers to pages.
+static inline bool value_type_has_pages(uint8_t type)
+{
+    return value_type_is_collection(type) || type == VALUE_PAGED_STRING;
 }
 
 // Returns the name that the Redis command TYPE reports, or "unknown" for a type of a later release.
 static inline const char *value_type_name(uint8_t type)
 {
     static const char *const names[] = {"string", "list", "set", "zset", "hash", "stream"};
+    type = value_type_visible(type);
     return type < VALUE_TYPE_COUNT ? names[type] : "unknown";
 }
 

@@ -3,37 +3,36 @@
 #include "base/integer.h"
 #include "core/command/bits.h"
 #include "core/command/command.h"
+#include "core/txn/key_part.h"
 
 #include <stdlib.h>
 
 // Redis accepts offsets below this limit. Writing beyond VALUE_BYTES_MAX fails the transaction.
 #define OFFSET_END (INT64_C(1) << 32)
 
-// A private copy of a string that a command changes.
-struct bitmap {
-    uint8_t *bytes;
-    size_t length;
-};
+// BITCOUNT and BITPOS read the string in parts of this size.
+enum { SCAN_BITS = 8 * 16 * PAGED_STRING_PAGE_BYTES };
 
-// Copies the key's value and pads it to at least `length` bytes. The caller frees `out->bytes`.
-static bool bitmap_copy(struct call *call, const struct key *key, uint64_t length,
-                        struct bitmap *out)
+// Returns the bytes that hold `width` bits from `offset` on, as far as they exist.
+static struct slice read_bytes(struct txn *txn, const struct key *key, uint64_t offset,
+                               uint64_t width)
 {
-    if (length > VALUE_BYTES_MAX) {
-        txn_fail(call->txn, ERR_TOO_LARGE);
-        return false;
-    }
-    out->length = length > key->value.length ? length : key->value.length;
-    out->bytes = memory_new(out->length);
-    uint8_t *end = out->bytes;
-    slice_copy_to(&end, key->value);
-    memset(end, 0, out->length - key->value.length);
-    return true;
+    return key_read_part(txn, key, offset / 8, (offset % 8 + width + 7) / 8);
 }
 
-static void bitmap_store(struct call *call, struct key *key, const struct bitmap *bitmap)
+static uint64_t read_bits(struct txn *txn, const struct key *key, uint64_t offset, unsigned width)
 {
-    key_put(call->txn, key, VALUE_STRING, slice_of(bitmap->bytes, bitmap->length), key->expiry_ms);
+    return bits_get(read_bytes(txn, key, offset, width), offset % 8, width);
+}
+
+static void write_bits(struct txn *txn, struct key *key, uint64_t offset, unsigned width,
+                       uint64_t value)
+{
+    uint8_t bytes[sizeof value + 1] = {0};
+    uint8_t *at = bytes;
+    (void)slice_copy_to(&at, read_bytes(txn, key, offset, width));
+    bits_set(bytes, offset % 8, width, value);
+    key_write_part(txn, key, offset / 8, slice_of(bytes, (offset % 8 + width + 7) / 8));
 }
 
 // Parses a bit offset. If `width` is not 0, "#n" stands for n times `width`.
@@ -55,8 +54,8 @@ static void getbit(struct call *call)
 {
     uint64_t offset = 0;
     struct key key;
-    if (read_offset(call, 2, 0, &offset) && call_open(call, 1, VALUE_STRING, &key))
-        writer_integer(call->out, (int64_t)bits_get(key.value, offset, 1));
+    if (read_offset(call, 2, 0, &offset) && call_open_parts(call, 1, &key))
+        writer_integer(call->out, (int64_t)read_bits(call->txn, &key, offset, 1));
 }
 
 static void setbit(struct call *call)
@@ -64,18 +63,14 @@ static void setbit(struct call *call)
     uint64_t offset = 0;
     int64_t bit = 0;
     struct key key;
-    struct bitmap bitmap;
     if (!read_offset(call, 2, 0, &offset) ||
         !call_integer_in(call, 3, 0, 1, "bit is not an integer or out of range", &bit) ||
-        !call_open(call, 1, VALUE_STRING, &key))
+        !call_open_parts(call, 1, &key))
         return;
-    int64_t former = (int64_t)bits_get(key.value, offset, 1);
-    bool changes = former != bit || offset / 8 >= key.value.length;
-    if (changes && bitmap_copy(call, &key, offset / 8 + 1, &bitmap)) {
-        bits_set(bitmap.bytes, offset, 1, (uint64_t)bit);
-        bitmap_store(call, &key, &bitmap);
+    int64_t former = (int64_t)read_bits(call->txn, &key, offset, 1);
+    if (former != bit || offset / 8 >= key.value.length) {
+        write_bits(call->txn, &key, offset, 1, (uint64_t)bit);
         key_notify(call->txn, &key, EVENT_SETBIT);
-        free(bitmap.bytes);
     }
     writer_integer(call->out, former);
 }
@@ -103,10 +98,10 @@ static int64_t from_start(int64_t position, int64_t size)
 }
 
 // Converts a range to bit offsets within the string. Returns false if it is empty.
-static bool resolve(struct range range, struct slice string, uint64_t *start, uint64_t *end)
+static bool resolve(struct range range, size_t length, uint64_t *start, uint64_t *end)
 {
     int64_t unit = range.is_in_bits ? 1 : 8;
-    int64_t size = (int64_t)string.length * 8 / unit;
+    int64_t size = (int64_t)length * 8 / unit;
     int64_t first = from_start(range.first, size);
     int64_t last = from_start(range.last, size);
     last = last < size ? last : size - 1;
@@ -117,6 +112,57 @@ static bool resolve(struct range range, struct slice string, uint64_t *start, ui
     return true;
 }
 
+// A walk through the bits from `next` up to `end`. The current part consists of the bits of `bytes`
+// from `first` up to `limit`, and `bytes` starts at bit `base` of the string.
+struct walk {
+    struct txn *txn;
+    const struct key *key;
+    struct txn_mark mark;
+    uint64_t next;
+    uint64_t end;
+    struct slice bytes;
+    uint64_t base;
+    uint64_t first;
+    uint64_t limit;
+};
+
+static bool next_part(struct walk *walk)
+{
+    if (walk->next == walk->end)
+        return false;
+    uint64_t stop = walk->next - walk->next % SCAN_BITS + SCAN_BITS;
+    stop = stop < walk->end ? stop : walk->end;
+    (void)txn_evict(walk->txn, walk->mark);
+    walk->bytes = read_bytes(walk->txn, walk->key, walk->next, stop - walk->next);
+    walk->first = walk->next % 8;
+    walk->base = walk->next - walk->first;
+    walk->limit = stop - walk->base;
+    walk->next = stop;
+    return walk->txn->error == ERR_OK;
+}
+
+static uint64_t count_bits(struct txn *txn, const struct key *key, uint64_t start, uint64_t end)
+{
+    struct walk walk = {.txn = txn, .key = key, .mark = txn_mark(txn), .next = start, .end = end};
+    uint64_t count = 0;
+    while (next_part(&walk))
+        count += bits_count(walk.bytes, walk.first, walk.limit);
+    return count;
+}
+
+// Returns `end` if no bit equals `wanted`.
+static uint64_t find_bit(struct txn *txn, const struct key *key, uint64_t start, uint64_t end,
+                         bool wanted)
+{
+    struct walk walk = {.txn = txn, .key = key, .mark = txn_mark(txn), .next = start, .end = end};
+    while (next_part(&walk)) {
+        uint64_t found = bits_find(walk.bytes, walk.first, walk.limit, wanted);
+        if (found < walk.limit)
+            return walk.base + found;
+    }
+    return end;
+}
+
 // BITCOUNT and BITPOS validate their range arguments only if the key exists, as in Redis 7.2.
 static void bitcount(struct call *call)
 {
@@ -124,7 +170,7 @@ static void bitcount(struct call *call)
     struct key key;
     uint64_t start = 0;
     uint64_t end = 0;
-    if (!call_open(call, 1, VALUE_STRING, &key))
+    if (!call_open_parts(call, 1, &key))
         return;
     if (key.exists && (call_count(call) == 3 || call_count(call) > 5)) {
         call_syntax_error(call);
@@ -136,8 +182,8 @@ static void bitcount(struct call *call)
     bool is_empty = !key.exists || (range.first < 0 && range.first > range.last);
     if (!is_empty && !read_unit(call, 4, &range))
         return;
-    is_empty = is_empty || !resolve(range, key.value, &start, &end);
-    writer_integer(call->out, is_empty ? 0 : (int64_t)bits_count(key.value, start, end));
+    is_empty = is_empty || !resolve(range, key.value.length, &start, &end);
+    writer_integer(call->out, is_empty ? 0 : (int64_t)count_bits(call->txn, &key, start, end));
 }
 
 static bool read_bitpos_range(struct call *call, struct range *range)
@@ -157,16 +203,16 @@ static void bitpos(struct call *call)
     uint64_t end = 0;
     if (!call_integer(call, 2, &bit) ||
         !call_integer_in(call, 2, 0, 1, "The bit argument must be 1 or 0.", &bit) ||
-        !call_open(call, 1, VALUE_STRING, &key) || (key.exists && !read_bitpos_range(call, &range)))
+        !call_open_parts(call, 1, &key) || (key.exists && !read_bitpos_range(call, &range)))
         return;
-    if (!resolve(range, key.value, &start, &end)) {
+    if (!resolve(range, key.value.length, &start, &end)) {
         writer_integer(call->out, !key.exists && bit == 0 ? 0 : -1);
         return;
     }
     // A search for a 0 bit without an explicit end treats the string as padded with zeros, so it
     // finds the first bit after the string.
     bool includes_padding = bit == 0 && call_count(call) < 5;
-    uint64_t found = bits_find(key.value, start, end, bit == 1);
+    uint64_t found = find_bit(call->txn, &key, start, end, bit == 1);
     writer_integer(call->out, found < end || includes_padding ? (int64_t)found : -1);
 }
 
@@ -206,16 +252,18 @@ static void combine(struct buf *result, enum bit_operation operation, struct sli
 static bool combine_sources(struct call *call, enum bit_operation operation, struct buf *result)
 {
     struct key source;
-    size_t read_bytes = 0;
+    struct txn_mark mark = txn_mark(call->txn);
+    size_t processed_bytes = 0;
     for (size_t i = 3; i < call_count(call); i++) {
         if (!call_open(call, i, VALUE_STRING, &source))
             return false;
         combine(result, i == 3 && operation == BIT_AND ? BIT_OR : operation, source.value);
         // Limit the total bytes processed here. The transaction's own read limit counts each key
         // only once, but BITOP can name the same key many times.
-        read_bytes += operation == BIT_AND ? result->length : source.value.length;
-        if (read_bytes > TXN_READ_BYTES_MAX)
+        processed_bytes += operation == BIT_AND ? result->length : source.value.length;
+        if (processed_bytes > TXN_READ_BYTES_MAX)
             txn_fail(call->txn, ERR_TOO_LARGE);
+        (void)txn_evict(call->txn, mark);
     }
     return true;
 }
@@ -225,7 +273,7 @@ static void store_result(struct call *call, struct slice result)
     struct key destination;
     (void)key_stat(call->txn, call_argument(call, 2), &destination);
     if (result.length > 0) {
-        key_put(call->txn, &destination, VALUE_STRING, result, 0);
+        key_put_in_parts(call->txn, &destination, result, 0);
         key_notify(call->txn, &destination, EVENT_SET);
     } else if (key_remove(call->txn, &destination)) {
         key_notify(call->txn, &destination, EVENT_DEL);
@@ -323,57 +371,60 @@ static bool read_fields(struct call *call, struct fields *fields)
     return true;
 }
 
-static int64_t field_get(const struct field *field, struct slice string)
+// Returns the integer in the lowest bits of `bits`.
+static int64_t field_value(const struct field *field, uint64_t bits)
 {
-    uint64_t sign = field->is_signed ? UINT64_C(1) << (field->width - 1) : 0;
-    return (int64_t)((bits_get(string, field->offset, field->width) ^ sign) - sign);
+    uint64_t top = UINT64_C(1) << (field->width - 1);
+    uint64_t sign = field->is_signed ? top : 0;
+    return (int64_t)(((bits & (top | (top - 1))) ^ sign) - sign);
 }
 
-// Applies SET or INCRBY and writes its reply. Returns false if it overflows with OVERFLOW FAIL.
-static bool field_write(const struct field *field, struct bitmap *bitmap, struct writer *out)
+// Applies SET or INCRBY to `*value` and writes its reply. Returns false if it overflows with
+// OVERFLOW FAIL.
+static bool field_update(const struct field *field, int64_t *value, struct writer *out)
 {
-    struct slice string = slice_of(bitmap->bytes, bitmap->length);
     wide_integer most = ((wide_integer)1 << (field->width - field->is_signed)) - 1;
     wide_integer least = field->is_signed ? -most - 1 : 0;
-    int64_t former = field_get(field, string);
-    wide_integer value = field->operand;
+    int64_t former = *value;
+    wide_integer result = field->operand;
     if (field->action == FIELD_INCRBY)
-        value += former;
+        result += former;
     else if (!field->is_signed)
-        value = (uint64_t)field->operand; // as in Redis, a negative value counts as too large
-    bool overflows = value < least || value > most;
+        result = (uint64_t)field->operand; // as in Redis, a negative value counts as too large
+    bool overflows = result < least || result > most;
     if (overflows && field->overflow == OVERFLOW_FAIL) {
         writer_null(out);
         return false;
     }
     if (overflows && field->overflow == OVERFLOW_SATURATE)
-        value = value < least ? least : most;
-    bits_set(bitmap->bytes, field->offset, field->width, (uint64_t)value);
-    writer_integer(out, field->action == FIELD_SET ? former : field_get(field, string));
+        result = result < least ? least : most;
+    *value = field_value(field, (uint64_t)result);
+    writer_integer(out, field->action == FIELD_SET ? former : *value);
     return true;
 }
 
-static void write_fields(struct call *call, struct key *key, const struct fields *fields)
+static void apply_fields(struct call *call, struct key *key, const struct fields *fields)
 {
-    struct bitmap bitmap;
-    if (!bitmap_copy(call, key, fields->written_length, &bitmap))
-        return;
-    struct slice string = slice_of(bitmap.bytes, bitmap.length);
-    bool has_grown = bitmap.length > key->value.length;
+    struct txn *txn = call->txn;
+    struct txn_mark mark = txn_mark(txn);
+    bool has_grown = fields->written_length > key->value.length;
     bool has_changed = false;
+    if (has_grown)
+        key_write_part(txn, key, fields->written_length, slice_of(NULL, 0));
     for (size_t i = 0; i < fields->count; i++) {
         const struct field *field = &fields->items[i];
-        int64_t former = field_get(field, string);
+        int64_t former = field_value(field, read_bits(txn, key, field->offset, field->width));
+        int64_t value = former;
         if (field->action == FIELD_GET)
             writer_integer(call->out, former);
-        else if (field_write(field, &bitmap, call->out))
-            has_changed |= has_grown || field_get(field, string) != former;
+        else if (field_update(field, &value, call->out))
+            has_changed |= has_grown || value != former;
+        if (value != former)
+            write_bits(txn, key, field->offset, field->width, (uint64_t)value);
+        (void)txn_evict(txn, mark);
     }
-    if (has_grown || has_changed) {
-        bitmap_store(call, key, &bitmap);
-        key_notify(call->txn, key, has_changed ? EVENT_SETBIT : KEY_EVENT_SILENT);
-    }
-    free(bitmap.bytes);
+    if (has_grown || has_changed)
+        key_notify(txn, key, has_changed ? EVENT_SETBIT : KEY_EVENT_SILENT);
 }
 
 static void run_fields(struct call *call, const struct fields *fields)
@@ -383,15 +434,10 @@ static void run_fields(struct call *call, const struct fields *fields)
         call_error(call, "BITFIELD_RO only supports the GET subcommand");
         return;
     }
-    if (!call_open(call, 1, VALUE_STRING, &key))
+    if (!call_open_parts(call, 1, &key))
         return;
     writer_array(call->out, fields->count);
-    if (fields->written_length > 0) {
-        write_fields(call, &key, fields);
-        return;
-    }
-    for (size_t i = 0; i < fields->count; i++)
-        writer_integer(call->out, field_get(&fields->items[i], key.value));
+    apply_fields(call, &key, fields);
 }
 
 static void bitfield(struct call *call)

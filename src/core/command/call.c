@@ -82,6 +82,13 @@ bool call_open(struct call *call, size_t i, enum value_type type, struct key *ke
     return call->txn->error == ERR_OK;
 }
 
+bool call_open_parts(struct call *call, size_t i, struct key *key)
+{
+    if (key_open_lazily(call->txn, call_argument(call, i), key) && key->type != VALUE_STRING)
+        return call_fail(call, ERR_TYPE);
+    return call->txn->error == ERR_OK;
+}
+
 void call_ok(struct call *call)
 {
     buf_append_slice(&call->out->bytes, slice_of_text("+OK\r\n"));

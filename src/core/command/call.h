@@ -103,6 +103,8 @@ bool call_timeout(struct call *call, size_t i, uint64_t *timeout_ms);
 // Opens the key in argument `i`. Fails with WRONGTYPE if it exists and has another type. Also
 // returns false if the transaction has failed.
 bool call_open(struct call *call, size_t i, enum value_type type, struct key *key);
+// Like call_open, for a string that the command uses through key_part.h.
+bool call_open_parts(struct call *call, size_t i, struct key *key);
 
 // --- replies
 

@@ -51,7 +51,7 @@ static void expire_in_form(struct call *call, enum time_form form)
     int64_t at_ms = 0;
     if (!parse_conditions(call, &conditions) || !expiry_time_parse(call, 2, form, &at_ms))
         return;
-    bool applies = key_open(call->txn, call_argument(call, 1), &key) &&
+    bool applies = key_open_lazily(call->txn, call_argument(call, 1), &key) &&
                    conditions_hold(&conditions, key.expiry_ms, at_ms);
     if (applies)
         expiry_time_set(call->txn, &key, at_ms);
@@ -81,7 +81,7 @@ static void pexpireat(struct call *call)
 static void persist(struct call *call)
 {
     struct key key;
-    (void)key_open(call->txn, call_argument(call, 1), &key);
+    (void)key_open_lazily(call->txn, call_argument(call, 1), &key);
     writer_integer(call->out, expiry_time_remove(call->txn, &key));
 }
 

@@ -52,7 +52,7 @@ void expiry_time_set(struct txn *txn, struct key *key, int64_t at_ms)
         (void)key_remove(txn, key);
         key_notify(txn, key, EVENT_DEL);
     } else {
-        key_put(txn, key, key->type, key->value, expiry_time_clamp(at_ms));
+        key_set_expiry(txn, key, expiry_time_clamp(at_ms));
         key_notify(txn, key, EVENT_EXPIRE);
     }
 }
@@ -61,7 +61,7 @@ bool expiry_time_remove(struct txn *txn, struct key *key)
 {
     if (key->expiry_ms == 0)
         return false;
-    key_put(txn, key, key->type, key->value, 0);
+    key_set_expiry(txn, key, 0);
     key_notify(txn, key, EVENT_PERSIST);
     return true;
 }

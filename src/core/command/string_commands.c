@@ -2,6 +2,7 @@
 #include "base/integer.h"
 #include "core/command/command.h"
 #include "core/command/expiry_time.h"
+#include "core/txn/key_part.h"
 #include "core/txn/key_write.h"
 #include "model/decimal.h"
 
@@ -75,7 +76,7 @@ static void getrange(struct call *call)
     int64_t first = 0;
     int64_t last = 0;
     if (!call_integer(call, 2, &first) || !call_integer(call, 3, &last) ||
-        !call_open(call, 1, VALUE_STRING, &key))
+        !call_open_parts(call, 1, &key))
         return;
     int64_t length = (int64_t)key.value.length;
     bool is_reversed = first < 0 && last < 0 && first > last;
@@ -85,7 +86,8 @@ static void getrange(struct call *call)
     if (is_reversed || first > last)
         writer_text(call->out, "");
     else
-        writer_bytes(call->out, slice_of(key.value.bytes + first, (size_t)(last - first + 1)));
+        writer_bytes(call->out,
+                     key_read_part(call->txn, &key, (uint64_t)first, (uint64_t)(last - first + 1)));
 }
 
 // --- SET and its variants
@@ -382,28 +384,17 @@ static void incrbyfloat(struct call *call)
 static void overwrite(struct call *call, struct key *key, uint64_t offset, struct slice bytes,
                       enum event event)
 {
-    struct buf value;
     if (!check_length(call, offset + bytes.length))
         return;
-    buf_init(&value, VALUE_BYTES_MAX);
-    struct slice former = key->value;
-    size_t kept = former.length < offset ? former.length : offset;
-    size_t end = offset + bytes.length;
-    buf_append(&value, former.bytes, kept);
-    if (kept < offset)
-        memset(buf_extend(&value, offset - kept), 0, offset - kept);
-    buf_append_slice(&value, bytes);
-    if (former.length > end)
-        buf_append(&value, former.bytes + end, former.length - end);
-    update_value(call->txn, key, buf_slice(&value), event);
-    writer_integer(call->out, (int64_t)value.length);
-    buf_release(&value);
+    key_write_part(call->txn, key, offset, bytes);
+    key_notify(call->txn, key, (uint8_t)event);
+    writer_integer(call->out, (int64_t)key->value.length);
 }
 
 static void append(struct call *call)
 {
     struct key key;
-    if (call_open(call, 1, VALUE_STRING, &key))
+    if (call_open_parts(call, 1, &key))
         overwrite(call, &key, key.value.length, call_argument(call, 2), EVENT_APPEND);
 }
 
@@ -417,7 +408,7 @@ static void setrange(struct call *call)
         call_error(call, "offset is out of range");
     else if (call_argument(call, 3).length == 0)
         string_length(call); // an empty write must not create the key
-    else if (call_open(call, 1, VALUE_STRING, &key))
+    else if (call_open_parts(call, 1, &key))
         overwrite(call, &key, (uint64_t)offset, call_argument(call, 3), EVENT_SETRANGE);
 }
 

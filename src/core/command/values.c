@@ -2,6 +2,7 @@
 
 #include "base/integer.h"
 #include "core/tree/collection.h"
+#include "core/txn/key_part.h"
 
 enum { EMBEDDED_BYTES_MAX = 44 };
 
@@ -28,6 +29,8 @@ void values_copy(struct txn *txn, const struct key *source, struct key *target)
 {
     if (is_collection(txn, source))
         collection_copy(txn, source, target);
+    else if (source->is_paged)
+        key_put_in_parts(txn, target, source->value, source->expiry_ms);
     else
         key_put(txn, target, VALUE_STRING, source->value, source->expiry_ms);
 }

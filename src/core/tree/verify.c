@@ -41,7 +41,7 @@ static bool list_record(void *context, struct slice name, const struct record *r
         require(check, name.length == PAGE_NAME_BYTES, "a page has a malformed name");
         buf_append_slice(&check->stored, name);
     } else if (kind == RECORD_KEY
-                   ? value_type_is_collection(record->type)
+                   ? value_type_has_pages(record->type)
                    : has_tag(name, SYSTEM_GARBAGE) || has_tag(name, SYSTEM_STAGING)) {
         buf_append_counted(&check->owners, name);
     }
@@ -181,12 +181,34 @@ static void check_collection(struct check *check, struct slice owner, enum value
     (void)collection_close(&collection);
 }
 
+static void reach_range(struct check *check, const struct extent *extent, uint16_t slot,
+                        uint64_t first, uint64_t end)
+{
+    struct store_key from;
+    struct store_key to;
+    extent_page_name_in(&from, check->txn->setting.keyspace, extent, slot, first);
+    extent_page_name_in(&to, check->txn->setting.keyspace, extent, slot, end);
+    txn_scan(check->txn, store_key_slice(&from), store_key_slice(&to), reach_record, check);
+}
+
+static void check_string(struct check *check, struct slice owner, struct slice head)
+{
+    struct paged_string string;
+    require(check, paged_string_decode(head, &string), "a paged string is malformed");
+    if (!has_stopped(check))
+        reach_range(check, &string.extent, store_key_slot(owner), EXTENT_NUMBER_FIRST,
+                    string.extent.end);
+}
+
 static void check_head(struct check *check, struct slice name, const struct record *record)
 {
     struct slice key;
     struct slice head = slice_of(NULL, 0);
     require(check, store_key_unpack(name, record, &key, &head), "a long key is malformed");
-    check_collection(check, name, record->type, head);
+    if (record->type == VALUE_PAGED_STRING)
+        check_string(check, name, head);
+    else
+        check_collection(check, name, record->type, head);
 }
 
 static void check_staging(struct check *check, struct slice name, const struct record *record)
@@ -195,16 +217,6 @@ static void check_staging(struct check *check, struct slice name, const struct r
     require(check, staging_decode(record->value, &staging), "a staging record is malformed");
     if (!has_stopped(check) && staging.head.length > 0)
         check_collection(check, name, staging.type, staging.head);
-}
-
-static void reach_range(struct check *check, const struct extent *extent, uint16_t slot,
-                        uint64_t first)
-{
-    struct store_key start;
-    struct store_key end;
-    extent_page_name_in(&start, check->txn->setting.keyspace, extent, slot, first);
-    extent_page_name_in(&end, check->txn->setting.keyspace, extent, slot, UINT64_MAX);
-    txn_scan(check->txn, store_key_slice(&start), store_key_slice(&end), reach_record, check);
 }
 
 static void check_garbage(struct check *check, struct slice name, const struct record *record)
@@ -217,9 +229,10 @@ static void check_garbage(struct check *check, struct slice name, const struct r
     check_relocation(check, &garbage.extent, name);
     if (garbage.kind == GARBAGE_EXTENT) {
         struct cursor in = cursor_of(garbage.numbers);
-        reach_range(check, &garbage.extent, garbage.extent.slot, cursor_u64_be(&in));
+        reach_range(check, &garbage.extent, garbage.extent.slot, cursor_u64_be(&in), UINT64_MAX);
         if (extent_is_relocating(&garbage.extent))
-            reach_range(check, &garbage.extent, garbage.extent.old_slot, garbage.extent.old_first);
+            reach_range(check, &garbage.extent, garbage.extent.old_slot, garbage.extent.old_first,
+                        UINT64_MAX);
         return;
     }
     struct pager pager = {.txn = check->txn, .extent = garbage.extent};

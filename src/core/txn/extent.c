@@ -57,7 +57,7 @@ struct extent extent_decode(struct cursor *in)
 struct extent extent_of_value(uint8_t type, struct slice value)
 {
     struct cursor in = cursor_of(value);
-    return value_type_is_collection(type) ? extent_decode(&in) : (struct extent){.end = 0};
+    return value_type_has_pages(type) ? extent_decode(&in) : (struct extent){.end = 0};
 }
 
 void extent_page_name_in(struct store_key *out, uint32_t keyspace, const struct extent *extent,

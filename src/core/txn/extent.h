@@ -1,4 +1,5 @@
-// Locates and deletes the pages of a collection (a list, set, hash, sorted set or stream).
+// Locates and deletes the pages of a collection (a list, set, hash, sorted set or stream) or of a
+// paged string.
 //
 // The value of a collection's key is called its head. A head starts with an extent, which says
 // where the collection's pages are stored. This module does not know what the pages contain; that
@@ -66,8 +67,8 @@ void extent_create(struct txn *txn, uint16_t slot, struct extent *out);
 void extent_encode(struct buf *out, const struct extent *extent);
 // Sets `in->failed` if the bytes are malformed.
 struct extent extent_decode(struct cursor *in);
-// Decodes the location of a collection's pages from its key's value. The result's `end` is 0 for a
-// string and for a malformed value.
+// Decodes the location of a collection's pages from its key's value. The result's `end` is 0 for an
+// unpaged string and for a malformed value.
 struct extent extent_of_value(uint8_t type, struct slice value);
 
 static inline bool extent_is_same(const struct extent *a, const struct extent *b)

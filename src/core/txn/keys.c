@@ -12,7 +12,7 @@ static struct slice name_of(const struct key *key)
 
 static void set_absent(struct key *key)
 {
-    key->exists = false;
+    key->exists = key->is_paged = false;
     key->type = 0;
     key->expiry_ms = 0;
     key->stamp = (struct stamp){0};
@@ -64,6 +64,22 @@ static bool is_expired(const struct txn *txn, const struct record *record)
     return record->expiry_ms != 0 && record->expiry_ms <= txn->setting.now_ms;
 }
 
+static void set_present(struct txn *txn, struct key *key, const struct record *record,
+                        struct slice value)
+{
+    key->is_paged = record->type == VALUE_PAGED_STRING;
+    if (key->is_paged && !paged_string_decode(value, &key->paged)) {
+        txn_fail(txn, ERR_CORRUPT);
+        set_absent(key);
+        return;
+    }
+    key->exists = true;
+    key->type = value_type_visible(record->type);
+    key->expiry_ms = record->expiry_ms;
+    key->stamp = record->stamp;
+    key->value = key->is_paged ? (struct slice){.length = key->paged.length} : value;
+}
+
 static bool read_key(struct txn *txn, struct key *key, bool wants_value)
 {
     struct record record;
@@ -79,14 +95,11 @@ static bool read_key(struct txn *txn, struct key *key, bool wants_value)
     }
     if ((record.type != 0 || store_key_is_long(name)) && !txn_get(txn, name, &record))
         return false;
-    key->value = record.value;
-    if (store_key_is_long(name) && !store_key_unpack(name, &record, &text, &key->value))
+    struct slice value = record.value;
+    if (store_key_is_long(name) && !store_key_unpack(name, &record, &text, &value))
         txn_fail(txn, ERR_CORRUPT);
-    key->exists = true;
-    key->type = record.type;
-    key->expiry_ms = record.expiry_ms;
-    key->stamp = record.stamp;
-    return true;
+    set_present(txn, key, &record, value);
+    return key->exists;
 }
 
 static bool open_key(struct txn *txn, struct slice text, struct key *key, bool wants_value)
@@ -104,6 +117,14 @@ static bool open_key(struct txn *txn, struct slice text, struct key *key, bool w
 }
 
 bool key_open(struct txn *txn, struct slice text, struct key *key)
+{
+    bool exists = open_key(txn, text, key, true);
+    if (key->is_paged)
+        key->value = paged_string_read(txn, &key->paged, 0, key->paged.length);
+    return exists;
+}
+
+bool key_open_lazily(struct txn *txn, struct slice text, struct key *key)
 {
     return open_key(txn, text, key, true);
 }
@@ -136,13 +157,9 @@ static void put_record(struct txn *txn, struct key *key, struct record record)
     txn_put(txn, name, &record);
     buf_release(&packed);
     set_absent(key);
-    if (!txn_get(txn, name, &record))
-        return;
-    key->exists = true;
-    key->type = record.type;
-    key->expiry_ms = record.expiry_ms;
-    key->stamp = record.stamp;
-    key->value = slice_of(record.value.bytes + record.value.length - length, length);
+    if (txn_get(txn, name, &record))
+        set_present(txn, key, &record,
+                    slice_of(record.value.bytes + record.value.length - length, length));
 }
 
 void key_put(struct txn *txn, struct key *key, uint8_t type, struct slice value, uint64_t expiry_ms)
@@ -157,6 +174,16 @@ void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t
         txn, key,
         (struct record){
             .value = value, .expiry_ms = expiry_ms, .operation = operation, .repeatable = true});
+}
+
+void key_set_expiry(struct txn *txn, struct key *key, uint64_t expiry_ms)
+{
+    struct record record;
+    struct slice text;
+    struct slice value;
+    if (txn_get(txn, name_of(key), &record) &&
+        store_key_unpack(name_of(key), &record, &text, &value))
+        key_put(txn, key, record.type, value, expiry_ms);
 }
 
 bool key_remove(struct txn *txn, struct key *key)

@@ -1,12 +1,12 @@
-// User keys in a transaction. This layer hides long keys, expiry, FLUSHDB and token scopes from
-// commands.
+// User keys in a transaction. This layer hides long keys, paged strings, expiry, FLUSHDB and token
+// scopes from commands.
 //
 // A key whose expiry time has passed is deleted when it is opened. On a replica that delete fails
 // the transaction with ERR_RETRY, and the primary runs the request instead (rule 40).
 #ifndef BRUSIO_CORE_TXN_KEYS_H
 #define BRUSIO_CORE_TXN_KEYS_H
 
-#include "core/txn/txn.h"
+#include "core/txn/paged_string.h"
 
 // Keyspace events that this layer produces. Commands number their own from KEY_EVENT_FIRST_FREE.
 enum key_event {
@@ -25,6 +25,8 @@ struct key {
     uint64_t expiry_ms; // UTC; 0 if the key has no TTL
     struct stamp stamp;
     struct slice value; // valid until the key is written or the transaction ends
+    bool is_paged;      // the value is a string that is stored as `paged` describes
+    struct paged_string paged;
     struct store_key name;
 };
 
@@ -32,6 +34,8 @@ struct key {
 bool key_open(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but does not copy a large string: only `key->value.length` is valid.
 bool key_stat(struct txn *txn, struct slice text, struct key *key);
+// Like key_open, but treats a paged string like key_stat. See key_part.h.
+bool key_open_lazily(struct txn *txn, struct slice text, struct key *key);
 
 // Writes an opened key. `value` may point into the key's old value. A long key and its value may
 // together have at most VALUE_BYTES_MAX bytes.
@@ -40,6 +44,8 @@ void key_put(struct txn *txn, struct key *key, uint8_t type, struct slice value,
 // Like key_put, and remembers the client's idempotency key `operation` in the record.
 void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms,
                   struct operation_id operation);
+// Changes only the expiry time of a key that exists.
+void key_set_expiry(struct txn *txn, struct key *key, uint64_t expiry_ms);
 // Deletes an opened key and returns whether it existed.
 bool key_remove(struct txn *txn, struct key *key);
 // Deletes an opened key like key_remove, but does not free the pages of a collection (extent.h).

@@ -189,6 +189,28 @@ static void count_read(struct txn *txn, size_t bytes)
 {
     txn->read_bytes += bytes;
     txn->reads++;
+    if (txn->cached_bytes > TXN_READ_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+}
+
+static struct entry *cache_entry(struct txn *txn, struct entry *entry, uint64_t hash)
+{
+    entry->read_number = txn->reads;
+    txn->cached_bytes += entry->cached_bytes;
+    table_add(&txn->entries, &entry->node, hash);
+    list_append(&txn->read, &entry->link);
+    return entry;
+}
+
+// The memory is an entry with an empty name, which no lookup finds.
+uint8_t *txn_allocate(struct txn *txn, size_t length)
+{
+    count_read(txn, 0);
+    if (txn->error != ERR_OK)
+        return NULL;
+    struct entry *entry = memory_new(sizeof *entry + length);
+    *entry = (struct entry){.cached_bytes = sizeof *entry + length};
+    return cache_entry(txn, entry, txn->reads)->bytes;
 }
 
 static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, bool wants_value)
@@ -206,16 +228,7 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
         found.former = (struct txn_former){true, found.record.stamp, found.record.expiry_ms};
     bool with_value = wants_value || found.record.value.length <= STAT_BYTES_MAX;
     count_read(txn, name.length + (with_value ? found.record.value.length : 0));
-    if (txn->cached_bytes > TXN_READ_BYTES_MAX)
-        txn_fail(txn, ERR_TOO_LARGE);
-    if (txn->error != ERR_OK)
-        return NULL;
-    struct entry *entry = entry_new(&found, with_value);
-    entry->read_number = txn->reads;
-    txn->cached_bytes += entry->cached_bytes;
-    table_add(&txn->entries, &entry->node, hash);
-    list_append(&txn->read, &entry->link);
-    return entry;
+    return txn->error == ERR_OK ? cache_entry(txn, entry_new(&found, with_value), hash) : NULL;
 }
 
 // Returns the transaction's cached entry for a store key, and loads it if necessary. Returns NULL

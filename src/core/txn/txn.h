@@ -189,6 +189,9 @@ static inline struct txn_mark txn_mark(const struct txn *txn)
 // take much memory, frees them and returns true. They are loaded again when they are next read.
 bool txn_evict(struct txn *txn, struct txn_mark mark);
 
+// Returns memory that lives as long as a record that is read now, or NULL after an error.
+uint8_t *txn_allocate(struct txn *txn, size_t length);
+
 // Fails the transaction if it cannot write `bytes` more. A command that knows the size of its
 // result calls this first, so that it fails before it does the work.
 void txn_reserve(struct txn *txn, uint64_t bytes);

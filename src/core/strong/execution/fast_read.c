@@ -1,6 +1,7 @@
 #include "core/strong/execution/fast_read.h"
 
 #include "base/rule.h"
+#include "model/value_type.h"
 
 static struct reply reply_of(const struct record *record)
 {
@@ -57,6 +58,8 @@ bool fast_read(const struct execution *execution, const struct request *request,
     *reply = (struct reply){
         .error = tail_read(&execution->storage->tail, entry, store_key_slice(&name), &record)};
     if (reply->error == ERR_OK && shard != NULL && record.stamp.counter < shard->flushed.counter)
+        return false;
+    if (reply->error == ERR_OK && record.type == VALUE_PAGED_STRING)
         return false;
     if (reply->error == ERR_OK)
         *reply = reply_of(&record);

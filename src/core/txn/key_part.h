@@ -1,0 +1,23 @@
+// Reads and writes parts of a string, for commands such as SETBIT, GETRANGE and APPEND.
+//
+// A partial write turns a long string into a paged one (paged_string.h). From then on, the cost of
+// these functions depends only on the size of the part. The key must have been opened with
+// key_open_lazily or key_open, and must be a string or absent.
+#ifndef BRUSIO_CORE_TXN_KEY_PART_H
+#define BRUSIO_CORE_TXN_KEY_PART_H
+
+#include "core/txn/keys.h"
+
+// Returns up to `length` bytes from `offset` on. The result is shorter at the end of the string or
+// after an error. It is valid until the key is written.
+struct slice key_read_part(struct txn *txn, const struct key *key, uint64_t offset,
+                           uint64_t length);
+
+// Overwrites or appends bytes and keeps the TTL. A shorter string is first padded with zeros up to
+// `offset`. Afterwards, `key` is as if it had been opened with key_open_lazily.
+void key_write_part(struct txn *txn, struct key *key, uint64_t offset, struct slice bytes);
+
+// Replaces a value of any type with a string that is probably read in parts, such as a bitmap.
+void key_put_in_parts(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms);
+
+#endif

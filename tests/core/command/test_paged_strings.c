@@ -1,0 +1,122 @@
+#include "base/hash.h"
+#include "command_test.h"
+#include "core/tree/verify.h"
+
+enum { STEPS = 3000 };
+
+static size_t pages(void)
+{
+    return fixture.source.counts[RECORD_PAGE];
+}
+
+static void verify(void)
+{
+    assert_null(verify_collections(memory_source_begin(&fixture.source)));
+}
+
+static void expect_cheap(const char *line, const char *reply)
+{
+    size_t before = fixture.source.reads + fixture.source.writes;
+    EXPECT(line, reply);
+    assert_in_range(fixture.source.reads + fixture.source.writes - before, 1, 6);
+    assert_true(fixture.source.txn.request_bytes < 5 * PAGED_STRING_PAGE_BYTES);
+}
+
+COMMAND_TEST(test_paged_strings__the_cost_of_a_part_does_not_depend_on_the_length)
+{
+    EXPECT("setbit zeros 7999999 0", ":0");
+    assert_int_equal(pages(), 0);
+    EXPECT("bitop not ones zeros", ":1000000");
+    EXPECT("rename ones k", "+OK");
+    expect_cheap("setbit k 4000000 0", ":1");
+    expect_cheap("getbit k 4000000", ":0");
+    expect_cheap("bitfield k incrby u8 31996 1", "[:0]");
+    expect_cheap("setrange k 3999 ab", ":1000000");
+    expect_cheap("getrange k 3999 4000", "ab");
+    expect_cheap("append k tail", ":1000004");
+    expect_cheap("strlen k", ":1000004");
+    expect_cheap("bitcount k 500000 500001", ":15");
+    expect_cheap("expire k 100", ":1");
+    expect_cheap("type k", "+string");
+    EXPECT("bitpos k 0 4001", ":4000000");
+    EXPECT("bitcount k 4001 999999", ":7967991");
+    verify();
+    fixture.source.txn.setting.now_ms += 100000;
+    memory_source_run_due(&fixture.source, &fixture.executor);
+    assert_int_equal(pages(), 0);
+}
+
+COMMAND_TEST(test_paged_strings__need_all_nodes_on_the_new_release)
+{
+    fixture.source.txn.setting.level = LEVEL_0_1;
+    EXPECT("setrange k 100000 x", ":100001");
+    assert_int_equal(pages(), 0);
+    fixture.source.txn.setting.level = LEVEL_0_2;
+    EXPECT("setrange k 0 y", ":100001");
+    assert_int_equal(pages(), 2);
+    EXPECT("getrange k -1 -1", "x");
+}
+
+// Each format takes a key, two offsets and a small number, and may ignore the later ones.
+static const char *const formats[] = {"setbit %s %u 1",
+                                      "setbit %s %u 0",
+                                      "getbit %s %u",
+                                      "setrange %s %u v%u",
+                                      "append %s %u",
+                                      "getrange %s %u %u",
+                                      "bitcount %s %u %u bit",
+                                      "bitpos %s 1 %u %u bit",
+                                      "bitpos %s 0 %u",
+                                      "bitfield %s incrby i64 %u %u get u%u 3",
+                                      "bitop xor a a %s",
+                                      "copy %s b replace",
+                                      "rename %s a",
+                                      "expire %s 1%u",
+                                      "persist %s",
+                                      "getex %s ex 1%u",
+                                      "set %s %u get",
+                                      "strlen %s",
+                                      "ttl %s",
+                                      "dump %s",
+                                      "getdel %s",
+                                      "scan 0 match %s count 99 type string"};
+
+// Returns the checksum of each reply to a fixed series of random commands.
+static void run_series(unsigned level, uint64_t *replies)
+{
+    struct rng rng;
+    char long_key[KEY_BYTES_MAX + 2] = {0};
+    memset(long_key, 'k', KEY_BYTES_MAX + 1);
+    const char *const keys[] = {"a", "b", long_key};
+    size_t most_pages = 0;
+    rng_init(&rng, 1);
+    fixture.source.txn.setting.level = level;
+    fixture.source.txn.page_entries_max = 3;
+    for (size_t i = 0; i < STEPS; i++) {
+        const char *format = formats[rng_below(&rng, sizeof formats / sizeof *formats)];
+        const char *key = keys[rng_below(&rng, 3)];
+        unsigned first = (unsigned)rng_below(&rng, 200);
+        unsigned second = (unsigned)rng_below(&rng, 400);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+        (void)run_line(format, key, first, second, 1 + first % 63);
+#pragma GCC diagnostic pop
+        replies[i] = hash64(buf_slice(&fixture.text), 0);
+        most_pages = pages() > most_pages ? pages() : most_pages;
+        if (i % 100 == 0)
+            verify();
+    }
+    assert_int_equal(most_pages > 0, level == LEVEL_0_2);
+    (void)run_line("del a b %s", long_key);
+    memory_source_run_due(&fixture.source, &fixture.executor);
+    assert_int_equal(pages(), 0);
+}
+
+COMMAND_TEST(test_paged_strings__behave_like_whole_strings)
+{
+    static uint64_t whole[STEPS];
+    static uint64_t paged[STEPS];
+    run_series(LEVEL_0_1, whole);
+    run_series(LEVEL_0_2, paged);
+    assert_memory_equal(whole, paged, sizeof whole);
+}
