@@ -125,9 +125,9 @@ void guest_restore_load(struct guest_restore *restore, const struct daemon_optio
     buf_init(&pattern, 3 * PATH_MAX);
     for (const char *at = options->data_directory; *at != '\0'; at++)
         buf_append_format(&pattern, "%s%c", strchr("\\*?[", *at) != NULL ? "\\" : "", *at);
-    buf_append_format(&pattern, "/" GUEST_FORMER_PREFIX "*%c", '\0');
+    buf_append_format(&pattern, "/" GUEST_FORMER_PREFIX "*/%c", '\0'); // only directories
     if (!pattern.overflown)
-        (void)glob((const char *)pattern.bytes, GLOB_ONLYDIR, NULL, &restore->directories);
+        (void)glob((const char *)pattern.bytes, 0, NULL, &restore->directories);
     buf_release(&pattern);
     for (size_t i = 0; i < restore->directories.gl_pathc; i++)
         load_directory(restore, restore->directories.gl_pathv[i], options, config);
