@@ -61,6 +61,18 @@ class CollectionBackupTest(test_redis.RedisTest):
             client.rename("elsewhere", "list")
             self.expect_filled(client, LARGE)
 
+    def test_a_backup_holds_a_paged_string_as_a_whole_one(self) -> None:
+        for key in b"bitmap", LONG_KEY:
+            self.client.setrange(key, 3998, "across")
+            self.client.setbit(key, 8 * 1_000_000 - 1, 1)
+        digest = self.digest(self.cluster)
+        self.cluster.succeed("backup", self.path, "--keyspace", "default")
+        self.client.flushdb()
+        self.cluster.succeed("restore", self.path, "--keyspace", "default")
+        self.assertEqual(self.digest(self.cluster), digest)
+        value = bytes(3998) + b"across" + bytes(1_000_000 - 4005) + b"\x01"
+        self.assertEqual(self.client.mget(b"bitmap", LONG_KEY), [value, value])
+
     def test_replace_deletes_collections_and_long_keys_that_the_backup_lacks(self) -> None:
         fill(self.client, 20)
         self.cluster.succeed("backup", self.path, "--keyspace", "default")

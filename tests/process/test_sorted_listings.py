@@ -37,6 +37,21 @@ class SortedListingsTest(test_redis.RedisTest):
         self.assertEqual(self.keys(start="b", end="a"), [])
         self.assertIsNone(self.page(prefix="a", limit=3)["cursor"])
 
+    def test_a_paged_string_looks_like_any_other(self) -> None:
+        value = "a" * 30000
+        for key in "k", "k" * 600:
+            self.redis.append(key, value)
+        self.assertEqual([(entry["key"], entry["type"], entry["size"], entry["value"])
+                          for entry in self.http.pages(values="true")],
+                         [(key, "string", len(value), value) for key in ("k", "k" * 600)])
+        self.assertEqual([entry["size"] for entry in self.http.pages()], [len(value)] * 2)
+        self.assertEqual(len(list(self.redis.scan_iter(_type="string"))), 2)
+        before = self.http.get("k")
+        self.redis.setrange("k", 0, "b")
+        after = self.http.get("k")
+        self.assertEqual((before.body, after.body), (value.encode(), b"b" + value[1:].encode()))
+        self.assertNotEqual(before.etag, after.etag)
+
     def test_a_delimiter_groups_keys_like_directories(self) -> None:
         self.redis.mset(TREE)
         page = self.page(prefix="app/", delimiter="/", limit=2)

@@ -32,11 +32,12 @@ static bool visit(void *context, struct slice name, const struct record *record)
     struct page *page = context;
     struct list_entry entry = {.stamp = record->stamp};
     struct slice value;
+    uint8_t type = value_type_visible(record->type);
     if (key_is_visible(record, page->flushed, 0) &&
-        (page->request->list.only_type == 0 || page->request->list.only_type == record->type + 1) &&
+        (page->request->list.only_type == 0 || page->request->list.only_type == type + 1) &&
         store_key_unpack(name, record, &entry.key, &value) &&
         slice_begins(entry.key, page->request->list.prefix)) {
-        entry.value_bytes = listed_size_pack(record->type, value.length);
+        entry.value_bytes = listed_size_pack(type, paged_string_listed_bytes(record->type, value));
         list_entry_append(&page->entries, &entry);
         page->count++;
     }

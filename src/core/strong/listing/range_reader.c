@@ -19,6 +19,7 @@ struct reader {
     size_t visited_bytes;
     enum err error;
     struct buf entries;
+    struct buf assembled; // the key and the value of a paged string
     uint32_t count;
     struct range_page page;
 };
@@ -75,6 +76,27 @@ static bool is_requested(const struct reader *reader, struct slice key)
            (query->end.length == 0 || slice_compare(key, query->end) < 0);
 }
 
+static enum err read_page(void *context, struct slice name, struct record *out)
+{
+    const struct tail *tail = &((const struct reader *)context)->listings->storage->tail;
+    return tail_read(tail, tail_find(tail, name), name, out);
+}
+
+// Reads the value of a paged string. The key is copied first, because it may point into the store.
+static bool assemble(struct reader *reader, struct slice head, struct range_entry *entry)
+{
+    const struct page_source source = {read_page, reader, reader->request->keyspace};
+    struct buf *bytes = &reader->assembled;
+    buf_clear(bytes);
+    buf_append_slice(bytes, entry->key);
+    reader->error = paged_string_append(head, &source, bytes);
+    reader->visited_bytes += bytes->length;
+    struct cursor parts = cursor_of(buf_slice(bytes));
+    entry->key = cursor_bytes(&parts, entry->key.length);
+    entry->value = cursor_bytes(&parts, cursor_left(&parts));
+    return reader->error == ERR_OK;
+}
+
 // Reads a key's record, and returns false if the listing must not show it. `out` borrows from
 // `name` and from the store.
 static bool read_key(struct reader *reader, struct slice name, struct range_entry *out)
@@ -96,11 +118,13 @@ static bool read_key(struct reader *reader, struct slice name, struct range_entr
         !store_key_unpack(name, &record, &out->key, &value) || !is_requested(reader, out->key))
         return false;
     out->stamp = record.stamp;
-    out->type = record.type;
-    out->value_bytes = value.length;
+    out->type = value_type_visible(record.type);
+    out->value_bytes = paged_string_listed_bytes(record.type, value);
     out->expiry_ms = record.expiry_ms;
     if (reader->query.with_values && record.type == VALUE_STRING)
         out->value = value;
+    if (reader->query.with_values && record.type == VALUE_PAGED_STRING)
+        return assemble(reader, value, out);
     return true;
 }
 
@@ -179,7 +203,9 @@ struct reply range_read(const struct listings *listings, const struct request *r
     set_bounds(&reader);
     find_missing_slots(listings, request->keyspace, &reader.page.missing);
     buf_init(&reader.entries, RANGE_PAGE_BYTES_MAX);
+    buf_init(&reader.assembled, LONG_KEY_BYTES_MAX + VALUE_BYTES_MAX);
     read_entries(&reader);
+    buf_release(&reader.assembled);
     reader.page.entries = buf_slice(&reader.entries);
     range_page_encode(out, &reader.page);
     buf_release(&reader.entries);
