@@ -5,7 +5,7 @@
 // An absent field matches every connection and an empty one does not, so they must stay distinct.
 static bool is_same(struct slice a, struct slice b)
 {
-    return (a.bytes == NULL) == (b.bytes == NULL) && slice_equal(a, b);
+    return a.bytes == NULL || b.bytes == NULL ? a.bytes == b.bytes : slice_equal(a, b);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
