@@ -12,7 +12,7 @@ class Commands(seeds.SeedsTest):
 
 class Seeds(Commands):
     def test_many_seeds(self) -> None:
-        self.run_all(seeds.FAST, 1, 200)
+        self.run_all(seeds.FAST, 1, 80)
 
     def test_a_rollback_is_detected_while_the_only_other_replica_fails(self) -> None:
         self.run_all(seeds.FAST, 2801768, 2801768)

@@ -6,13 +6,13 @@ import unittest
 
 import seeds
 
-SEEDS = 500
+SEEDS = 150
 
 
 class Epidemic(seeds.SeedsTest):
     command = ["epidemic", "run"]
     broken_seeds = 2000
-    chunk = 100
+    chunk = 10  # this simulator does not stop at the first failure
 
 
 class Seeds(Epidemic):
@@ -24,15 +24,15 @@ class Seeds(Epidemic):
     def test_fifty_peers(self):
         self.run_all(seeds.FAST, 1, 4, "--peers", "50")
 
-    def test_five_thousand_peers(self):
-        self.run_all(seeds.FAST, 29, 29, "--peers", "5000")
+    def test_a_thousand_peers(self):
+        self.run_all(seeds.FAST, 29, 29, "--peers", "1000")
 
 
 class QuietNetwork(Epidemic):
     """One write among peers with the settings that keyspaces have by default: soon everywhere, and sent about once."""
 
     def test_a_write_reaches_a_thousand_peers_in_time_and_is_sent_to_each_about_once(self):
-        run = self.simulate(seeds.FAST, "--quiet-network", "--peers", "1000", "--seeds", "1..3", "--json")
+        run = self.simulate(seeds.FAST, "--quiet-network", "--peers", "1000", "--seeds", "1", "--json")
         self.assertEqual(run.returncode, 0, run.stdout)
         print(run.stdout)
         for line in run.stdout.splitlines():

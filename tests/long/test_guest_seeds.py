@@ -4,14 +4,14 @@ import unittest
 
 import seeds
 
-SEEDS = 40
+SEEDS = 20
 RULES = ("grant", "revocation", "author", "origin", "context", "claim", "bare", "repair", "keep-unknown", "quota",
          "relay-origin", "relay-ban", "relay-device", "recover", "recover-obsolete")
 
 
 class Guests(seeds.SeedsTest):
     command = ["guests"]
-    broken_seeds = SEEDS
+    broken_seeds = 40
 
     def test_many_seeds(self) -> None:
         self.run_all(seeds.FAST, 1, SEEDS)

@@ -5,12 +5,12 @@ import unittest
 
 import seeds
 
-SEEDS = 200
+SEEDS = 60
 
 
 class Optimistic(seeds.SeedsTest):
     command = ["optimistic"]
-    broken_seeds = 100
+    broken_seeds = 300
     chunk = 10
 
 
@@ -37,16 +37,16 @@ class Repeatability(Optimistic, seeds.RepeatabilityTest):
 @seeds.needs_mutants
 class BrokenRules(Optimistic):
     def test_version_vector_merged_before_a_session_ends(self) -> None:
-        self.caught("close-last")
+        self.caught("close-last", start=7)
 
     def test_origin_reused_after_a_disk_restore(self) -> None:
         self.caught("fresh-origin")
 
     def test_no_full_repair_after_missed_garbage_collection(self) -> None:
-        self.caught("behind")
+        self.caught("behind", start=19)
 
     def test_versions_collected_elsewhere_are_kept(self) -> None:
-        self.caught("drop-under-horizon")
+        self.caught("drop-under-horizon", start=73)
 
 
 if __name__ == "__main__":

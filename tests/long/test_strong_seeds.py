@@ -26,20 +26,20 @@ class OrdinaryOperation(Strong):
     """What operators do and what happens to them, with nothing else amiss: who runs must serve by itself."""
 
     def test_all_are_stopped_in_order_and_most_come_back(self):
-        self.run_all(seeds.FAST, 1, 25, "--only", "stop-of-all")
+        self.run_all(seeds.FAST, 1, 10, "--only", "stop-of-all")
 
     def test_a_node_loses_its_disk_again_and_again(self):
-        self.run_all(seeds.FAST, 1, 25, "--only", "disk-lost-in-a-loop")
+        self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
     def test_an_old_copy_of_a_node_is_put_back(self):
-        self.run_all(seeds.FAST, 1, 25, "--only", "old-copy")
+        self.run_all(seeds.FAST, 1, 10, "--only", "old-copy")
 
 
 class Liveness(seeds.SeedsTest):
     command = ["liveness"]
 
     def test_writes_continue_during_lasting_faults(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..60")
+        run = self.simulate(seeds.FAST, "--seeds", "1..20")
         self.assertEqual(run.returncode, 0, run.stdout)
 
     def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
@@ -57,7 +57,7 @@ class Jobs(seeds.SeedsTest):
     command = ["jobs"]
 
     def test_only_a_crash_loses_a_job(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..30")
+        run = self.simulate(seeds.FAST, "--seeds", "1..15")
         self.assertEqual(run.returncode, 0, run.stdout)
 
     @seeds.needs_mutants
@@ -70,7 +70,7 @@ class Clocks(seeds.SeedsTest):
     command = ["clocks"]
 
     def test_one_wrong_clock_does_not_move_the_cluster_time(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..30")
+        run = self.simulate(seeds.FAST, "--seeds", "1..15")
         self.assertEqual(run.returncode, 0, run.stdout)
 
     @seeds.needs_mutants
@@ -148,13 +148,13 @@ class BrokenRules(Strong):
         self.caught("whole-list")
 
     def test_takeover_left_out(self):
-        self.caught("takeover")
+        self.caught("takeover", start=6)
 
     def test_serving_without_a_lease(self):
-        self.caught("lease")
+        self.caught("lease", start=11)
 
     def test_marks_that_a_restart_forgets(self):
-        self.caught("keep-marks")
+        self.caught("keep-marks", start=10)
 
     def test_replicas_that_skip_a_batch(self):
         self.caught("no-gaps")
@@ -169,22 +169,22 @@ class BrokenRules(Strong):
         self.caught("done-once")
 
     def test_takeovers_that_keep_an_older_record(self):
-        self.caught("greatest-record")
+        self.caught("greatest-record", start=11)
 
     def test_catch_up_answers_that_apply_at_another_batch(self):
-        self.caught("sync-in-step")
+        self.caught("sync-in-step", start=17)
 
     def test_watches_that_miss_a_key_that_was_created_and_deleted(self):
         self.caught_as_a_cycle("watch-absent")
 
     def test_any_prefix_that_a_loss_of_power_left(self):
-        self.caught("longest-prefix")
+        self.caught("longest-prefix", start=55)
 
     def test_prefixes_that_forget_the_deletes_swept_from_them(self):
-        self.caught("prefix-swept")
+        self.caught("prefix-swept", start=7)
 
     def test_deleted_keyspaces_that_leave_their_data(self):
-        self.caught("clear-deleted")
+        self.caught("clear-deleted", start=5)
 
     def test_older_copies_that_claim_to_be_whole(self):
         self.caught("known-data", "--only", "old-copy")

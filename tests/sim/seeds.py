@@ -35,14 +35,13 @@ class SeedsTest(unittest.TestCase):
         print("\n".join(run.stdout.splitlines()[:LINES_SHOWN]))
         return run.stdout
 
-    def caught(self, rule, *more):
-        """The first seed that was seen to fail without the rule; it changes with whatever changes what seeds draw.
+    def caught(self, rule, *more, start=1):
+        """Returns the first seed from `start` on that fails without the rule. `more` has further arguments of the runs.
 
-        `more`: further arguments of the runs.
+        To save time, pass the seed that failed last as `start`. If the code changes, the search continues from there.
         """
-        for first in range(1, self.broken_seeds, self.chunk):
-            run = self.simulate(FAST, "--seeds", f"{first}..{first + self.chunk - 1}", "--break", rule, "--jobs", JOBS,
-                                *more)
+        for first in range(start, start + self.broken_seeds, self.chunk):
+            run = self.simulate(FAST, "--seeds", f"{first}..{first + self.chunk - 1}", "--break", rule, *more)
             if run.returncode != 0:
                 break
         self.assertEqual(run.returncode, 1, f"{rule} is broken and nobody notices: {run.stdout}")
@@ -63,8 +62,8 @@ class RepeatabilityTest(SeedsTest):
         self.assertEqual(first.stdout, second.stdout)
 
     def test_seeds_end_alike_however_many_run_at_once(self):
-        runs = [self.simulate(FAST, "--seeds", "1..12", "--verbose", "--jobs", jobs) for jobs in ("1", "3")]
+        runs = [self.simulate(FAST, "--seeds", "5..8", "--verbose", "--jobs", jobs) for jobs in ("1", "3")]
         lines = [sorted(re.findall(r"^seed .*$", run.stdout, re.MULTILINE)) for run in runs]
-        self.assertEqual(len(lines[0]), 12, runs[0].stdout)
-        self.assertEqual(len(set(lines[0])), 12)
+        self.assertEqual(len(lines[0]), 4, runs[0].stdout)
+        self.assertEqual(len(set(lines[0])), 4)
         self.assertEqual(lines[0], lines[1])

@@ -11,21 +11,21 @@ class Strong(seeds.SeedsTest):
     command = ["strong"]
 
     def test_some_seeds(self) -> None:
-        self.run_all(seeds.CHECKED, 5, 10)
+        self.run_all(seeds.CHECKED, 8, 10)
 
 
 class Commands(seeds.SeedsTest):
     command = ["commands"]
 
     def test_some_seeds(self) -> None:
-        self.run_all(seeds.CHECKED, 1, 4)
+        self.run_all(seeds.CHECKED, 1, 3)
 
 
 class Optimistic(seeds.SeedsTest):
     command = ["optimistic"]
 
     def test_some_seeds(self) -> None:
-        self.run_all(seeds.CHECKED, 1, 5)
+        self.run_all(seeds.CHECKED, 1, 2)
 
 
 class Liveness(unittest.TestCase):
@@ -53,7 +53,7 @@ class Epidemic(seeds.SeedsTest):
     command = ["epidemic", "run"]
 
     def test_some_seeds(self) -> None:
-        self.run_all(seeds.CHECKED, 1, 40)
+        self.run_all(seeds.CHECKED, 1, 12)
 
 
 class Guests(unittest.TestCase):

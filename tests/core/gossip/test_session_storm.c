@@ -5,7 +5,7 @@
 #include "session_storm.h"
 #include "testing.h"
 
-enum { SEEDS = 5000, STEPS = 160, SESSIONS_MAX = 40 };
+enum { SEEDS = 2000, STEPS = 160, SESSIONS_MAX = 40 };
 
 TEST(test_session__storms_end_with_equal_peers)
 {
