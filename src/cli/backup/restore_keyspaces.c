@@ -264,7 +264,7 @@ static enum err apply(struct plan *plan, const struct needed *needed, struct err
     struct keyspace_settings settings = settings_of(plan, needed);
     if (existing == NULL)
         return keyspace_create(plan->client, needed->name, &settings, NULL, detail);
-    if (needed->holds_keys || !is_strong(existing))
+    if (needed->holds_keys || !is_strong(existing) || settings.strategy == NULL)
         return ERR_OK;
     bool is_same = strcmp(text_of(existing, "strategy"), settings.strategy) == 0 &&
                    members_number(existing, "replication_factor") == settings.replication_factor &&

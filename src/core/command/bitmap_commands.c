@@ -374,6 +374,7 @@ static bool read_fields(struct call *call, struct fields *fields)
 // Returns the integer in the lowest bits of `bits`.
 static int64_t field_value(const struct field *field, uint64_t bits)
 {
+    CHECK(field->width >= 1);
     uint64_t top = UINT64_C(1) << (field->width - 1);
     uint64_t sign = field->is_signed ? top : 0;
     return (int64_t)(((bits & (top | (top - 1))) ^ sign) - sign);
