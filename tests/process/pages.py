@@ -12,11 +12,13 @@ import fleet
 SCRIPTS = os.path.join(cluster.ROOT, "tests", "page")
 LIBRARIES = os.path.join(cluster.ROOT, "tools", "npm", "node_modules", "playwright-core")
 SCRIPT_SECONDS = 1800
+# The headless shell has the same engine, but does not build a browser window for every test.
+BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 
 def browser() -> str:
     """Where it is; without one, or what drives it, the test is skipped."""
-    found = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
+    found = next(filter(None, map(shutil.which, BROWSERS)), None)
     if found is None or shutil.which("node") is None or not os.path.isdir(LIBRARIES):
         raise unittest.SkipTest("chromium, node or tools/npm/node_modules is missing: run tools/install-deps test-long")
     return found
