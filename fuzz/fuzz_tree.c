@@ -1,5 +1,5 @@
-// Runs a script that changes a collection, damages its records and loads arbitrary chunks. No
-// operation may crash. Unless a record was damaged, the collections must also stay intact.
+// Runs a script that changes a collection or a paged string, damages its records and loads
+// arbitrary chunks. No operation may crash. Unless a record was damaged, all must stay intact.
 #include "base/check.h"
 #include "base/score.h"
 #include "core/executor/executor.h"
@@ -7,6 +7,7 @@
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
 #include "core/tree/verify.h"
+#include "core/txn/key_part.h"
 #include "input.h"
 #include "memory_source.h"
 
@@ -80,6 +81,25 @@ static void use(struct txn *txn, enum value_type type, unsigned action, struct c
     (void)collection_close(&collection);
 }
 
+static void use_string(struct txn *txn, unsigned action, struct cursor *input)
+{
+    struct key string;
+    uint64_t offset = (uint64_t)cursor_u8(input) * (txn->page_entries_max != 0 ? 1 : 250);
+    struct slice bytes = input_run(input, UINT8_MAX);
+    if (action == 0) {
+        (void)key_open(txn, key, &string);
+        return;
+    }
+    (void)key_open_lazily(txn, key, &string);
+    if (action == 1) {
+        (void)key_remove(txn, &string);
+        return;
+    }
+    key_write_part(txn, &string, offset, bytes);
+    struct slice read = key_read_part(txn, &string, offset, bytes.length);
+    CHECK(txn->error != ERR_OK || slice_equal(read, bytes));
+}
+
 // Selects any record. Returns false if there are none.
 static bool choose(struct memory_source *source, struct cursor *input, struct store_key *out)
 {
@@ -123,14 +143,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     struct memory_source source;
     struct executor executor = executor_open();
     struct store_key name;
-    enum value_type type = VALUE_LIST + input_below(&input, VALUE_TYPE_COUNT - VALUE_LIST);
+    enum value_type type = (VALUE_LIST + input_below(&input, VALUE_TYPE_COUNT)) % VALUE_TYPE_COUNT;
     bool is_damaged = false;
     memory_source_init(&source, 1);
     source.txn.page_entries_max = input_below(&input, 2) * 3;
     for (unsigned step = 0; step < STEPS_MAX && input_more(&input); step++) {
         struct txn *txn = memory_source_begin(&source);
         unsigned action = input_below(&input, 8);
-        if (action < 3) {
+        if (type == VALUE_STRING && action < 6) {
+            use_string(txn, action, &input);
+        } else if (action < 3) {
             use(txn, type, action, &input);
         } else if (action < 5) {
             move_away_and_back(txn, action == 3);

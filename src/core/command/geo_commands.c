@@ -51,13 +51,13 @@ static void geoadd(struct call *call)
          i += PLACE_ARGUMENTS) {
         struct slice member = call_argument(call, i + 2);
         uint64_t score = geo_encode(point);
-        uint64_t old;
-        bool exists = sorted_set_find(&set, member, &old);
+        struct tree_cursor place;
+        bool exists = sorted_set_locate(&set, member, &place);
         if (!exists && !addition.only_existing) {
-            sorted_set_add(&set, member, score);
+            sorted_set_put(&set, &place, member, score);
             added++;
-        } else if (exists && !addition.only_new && score != old) {
-            sorted_set_update(&set, member, old, score);
+        } else if (exists && !addition.only_new && score != sorted_set_score(&place)) {
+            sorted_set_put(&set, &place, member, score);
             updated++;
         }
     }

@@ -1,6 +1,7 @@
 // Commands for hashes. A hash is one tree that maps fields to values.
 #include "base/integer.h"
 #include "core/command/collection_call.h"
+#include "core/tree/bulk.h"
 #include "model/decimal.h"
 
 static void write_value(struct writer *out, const struct tree_cursor *at)
@@ -18,6 +19,17 @@ static bool find_field(struct call *call, struct collection *hash, size_t i, str
 
 // --- writing
 
+static struct slice field_argument(void *call, size_t index)
+{
+    return call_argument(call, 2 + 2 * index);
+}
+
+static bool put_field(struct tree *hash, const struct bulk *names, size_t index)
+{
+    return tree_put(hash, field_argument(names->context, index),
+                    call_argument(names->context, 3 + 2 * index));
+}
+
 static bool put_fields(struct call *call, int64_t *added)
 {
     struct collection hash;
@@ -25,8 +37,8 @@ static bool put_fields(struct call *call, int64_t *added)
         return call_arity_error(call);
     if (!call_open_collection(call, 1, VALUE_HASH, &hash))
         return false;
-    for (size_t i = 2; i < call_count(call); i += 2)
-        *added += tree_put(&hash.trees[0], call_argument(call, i), call_argument(call, i + 1));
+    const struct bulk names = {call_count(call) / 2 - 1, field_argument, NULL, call};
+    *added = (int64_t)bulk_apply(&hash.trees[0], &names, put_field);
     close_and_notify(&hash, true, EVENT_HSET);
     return true;
 }

@@ -11,14 +11,18 @@
 enum { OPERANDS_MAX = 1 << 16, STEPS_MAX = 8 << 20 };
 // Redis keeps a set of up to this many integers in ascending order.
 enum { SORTED_INTEGERS_MAX = 512 };
+// Reading this many members of a set costs about as much as looking up one.
+enum { MEMBERS_PER_LOOKUP = 4 };
 
 static const struct member_index members = {.type = VALUE_SET};
 
-static bool add_member(struct collection *set, struct slice member)
+static bool add_member(struct tree *set, struct slice member)
 {
     struct tree_cursor at;
-    return !tree_find(&set->trees[0], member, &at) &&
-           tree_put(&set->trees[0], member, slice_of(NULL, 0));
+    bool is_new = !tree_find(set, member, &at);
+    if (is_new)
+        tree_add_at(&at, member, slice_of(NULL, 0));
+    return is_new;
 }
 
 static bool has_member(struct collection *set, struct slice member)
@@ -63,28 +67,40 @@ static void write_set(struct writer *out, struct collection *set)
 
 // --- single sets
 
-static void sadd(struct call *call)
+static struct slice member_argument(void *call, size_t index)
 {
+    return call_argument(call, 2 + index);
+}
+
+static bool add_argument(struct tree *set, const struct bulk *arguments, size_t index)
+{
+    return add_member(set, member_argument(arguments->context, index));
+}
+
+static bool remove_argument(struct tree *set, const struct bulk *arguments, size_t index)
+{
+    return tree_remove(set, member_argument(arguments->context, index));
+}
+
+static void change_members(struct call *call, bulk_action *change, enum event event)
+{
+    const struct bulk arguments = {call_count(call) - 2, member_argument, NULL, call};
     struct collection set;
-    int64_t added = 0;
     if (!call_open_collection(call, 1, VALUE_SET, &set))
         return;
-    for (size_t i = 2; i < call_count(call); i++)
-        added += add_member(&set, call_argument(call, i));
-    close_and_notify(&set, added > 0, EVENT_SADD);
-    writer_integer(call->out, added);
+    uint64_t changed = bulk_apply(&set.trees[0], &arguments, change);
+    close_and_notify(&set, changed > 0, event);
+    writer_integer(call->out, (int64_t)changed);
+}
+
+static void sadd(struct call *call)
+{
+    change_members(call, add_argument, EVENT_SADD);
 }
 
 static void srem(struct call *call)
 {
-    struct collection set;
-    int64_t removed = 0;
-    if (!call_open_collection(call, 1, VALUE_SET, &set))
-        return;
-    for (size_t i = 2; i < call_count(call); i++)
-        removed += tree_remove(&set.trees[0], call_argument(call, i));
-    close_and_notify(&set, removed > 0, EVENT_SREM);
-    writer_integer(call->out, removed);
+    change_members(call, remove_argument, EVENT_SREM);
 }
 
 static void smove(struct call *call)
@@ -99,7 +115,8 @@ static void smove(struct call *call)
         writer_integer(call->out, has_member(&source, member));
     } else if (call_open_collection(call, 2, VALUE_SET, &destination)) {
         is_moved = tree_remove(&source.trees[0], member);
-        close_and_notify(&destination, is_moved && add_member(&destination, member), EVENT_SADD);
+        close_and_notify(&destination, is_moved && add_member(&destination.trees[0], member),
+                         EVENT_SADD);
         writer_integer(call->out, is_moved);
     }
     close_and_notify(&source, is_moved, EVENT_SREM);
@@ -240,13 +257,35 @@ static void unite(struct operation *operation)
         add_operand(operation, i, &operation->result);
 }
 
-static void intersect(struct operation *operation)
+// Keeps those members of the result that are in the set `i`, whose members are all read.
+static void intersect_by_reading(struct operation *operation, size_t i)
+{
+    struct slices candidates = operation->result;
+    struct tree_cursor at;
+    operation->result = (struct slices){.seed = candidates.seed};
+    for (bool more = tree_first(&operation->operands[i].trees[0], &at); more;
+         more = tree_next(&at)) {
+        count_step(operation);
+        if (slices_contain(&candidates, tree_key(&at)))
+            slices_add(&operation->result, tree_key(&at));
+    }
+    slices_release(&candidates);
+}
+
+// Returns whether all sets are large and of similar size, in which case reading
+// them is cheaper than looking members up.
+static bool are_similar(const struct operation *operation, size_t smallest)
+{
+    for (size_t i = 0; i < operation->count; i++)
+        if (operation->operands[i].trees[0].is_small ||
+            operand_size(operation, i) / MEMBERS_PER_LOOKUP > operand_size(operation, smallest))
+            return false;
+    return true;
+}
+
+static void intersect_by_lookups(struct operation *operation, size_t smallest)
 {
     struct tree_cursor at;
-    size_t smallest = 0;
-    for (size_t i = 1; i < operation->count; i++)
-        if (operand_size(operation, i) < operand_size(operation, smallest))
-            smallest = i;
     for (bool more = tree_first(&operation->operands[smallest].trees[0], &at); more;
          more = tree_next(&at)) {
         struct slice member = tree_key(&at);
@@ -261,9 +300,25 @@ static void intersect(struct operation *operation)
     }
 }
 
-// Computes SDIFF. Sets that are smaller than the first set are loaded into a hash table. In larger
-// sets, each member of the first set is looked up instead. The cost per set is therefore the
-// smaller of its own size and the size of the first set.
+static void intersect(struct operation *operation)
+{
+    size_t smallest = 0;
+    for (size_t i = 1; i < operation->count; i++)
+        if (operand_size(operation, i) < operand_size(operation, smallest))
+            smallest = i;
+    if (operation->limit != 0 || !are_similar(operation, smallest)) {
+        intersect_by_lookups(operation, smallest);
+        return;
+    }
+    add_operand(operation, smallest, &operation->result);
+    for (size_t i = 0; i < operation->count && operation->result.count > 0; i++)
+        if (i != smallest)
+            intersect_by_reading(operation, i);
+}
+
+// Computes SDIFF. Sets that are not much larger than the first set are loaded into a hash table. In
+// the others, each member of the first set is looked up instead. The cost per set therefore depends
+// on the smaller of its own size and the size of the first set.
 static void subtract(struct operation *operation)
 {
     struct slices excluded = {.seed = operation->result.seed};
@@ -271,7 +326,7 @@ static void subtract(struct operation *operation)
     size_t large_count = 0;
     struct tree_cursor at;
     for (size_t i = 1; i < operation->count; i++) {
-        if (operand_size(operation, i) < operand_size(operation, 0))
+        if (operand_size(operation, i) / MEMBERS_PER_LOOKUP < operand_size(operation, 0))
             add_operand(operation, i, &excluded);
         else
             large[large_count++] = i;

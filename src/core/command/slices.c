@@ -7,6 +7,12 @@
 
 enum { FIRST_CAPACITY = 16 };
 
+// The hash saves reading the item, which is usually a cache miss.
+struct slices_bucket {
+    uint32_t hash;
+    uint32_t position; // the item's index plus 1, or 0 if the bucket is free
+};
+
 void slices_release(struct slices *slices)
 {
     free(slices->items);
@@ -24,37 +30,50 @@ void slices_append(struct slices *slices, struct slice item)
 }
 
 // Returns the bucket that refers to `item`, or the free bucket where it belongs.
-static uint32_t *find_bucket(const struct slices *slices, struct slice item)
+static struct slices_bucket *find_bucket(const struct slices *slices, struct slice item,
+                                         uint32_t hash)
 {
     size_t mask = slices->bucket_count - 1;
-    size_t at = hash64(item, slices->seed) & mask;
-    while (slices->buckets[at] != 0 && !slice_equal(slices->items[slices->buckets[at] - 1], item))
-        at = (at + 1) & mask;
-    return &slices->buckets[at];
+    for (size_t at = hash & mask;; at = (at + 1) & mask) {
+        struct slices_bucket *bucket = &slices->buckets[at];
+        if (bucket->position == 0 ||
+            (bucket->hash == hash && slice_equal(slices->items[bucket->position - 1], item)))
+            return bucket;
+    }
 }
 
 static void grow_buckets(struct slices *slices)
 {
+    size_t count = slices->bucket_count > 0 ? 2 * slices->bucket_count : FIRST_CAPACITY;
+    struct slices_bucket *buckets = memory_zeroed(count, sizeof *buckets);
+    for (size_t i = 0; i < slices->bucket_count; i++) {
+        size_t at = slices->buckets[i].hash & (count - 1);
+        if (slices->buckets[i].position == 0)
+            continue;
+        while (buckets[at].position != 0)
+            at = (at + 1) & (count - 1);
+        buckets[at] = slices->buckets[i];
+    }
     free(slices->buckets);
-    slices->bucket_count = slices->bucket_count > 0 ? 2 * slices->bucket_count : FIRST_CAPACITY;
-    slices->buckets = memory_zeroed(slices->bucket_count, sizeof *slices->buckets);
-    for (size_t i = 0; i < slices->count; i++)
-        *find_bucket(slices, slices->items[i]) = (uint32_t)i + 1;
+    slices->buckets = buckets;
+    slices->bucket_count = count;
 }
 
 bool slices_contain(const struct slices *slices, struct slice item)
 {
-    return slices->count > 0 && *find_bucket(slices, item) != 0;
+    return slices->count > 0 &&
+           find_bucket(slices, item, (uint32_t)hash64(item, slices->seed))->position != 0;
 }
 
 bool slices_add(struct slices *slices, struct slice item)
 {
+    uint32_t hash = (uint32_t)hash64(item, slices->seed);
     if (2 * slices->count >= slices->bucket_count)
         grow_buckets(slices);
-    uint32_t *bucket = find_bucket(slices, item);
-    if (*bucket != 0)
+    struct slices_bucket *bucket = find_bucket(slices, item, hash);
+    if (bucket->position != 0)
         return false;
     slices_append(slices, item);
-    *bucket = (uint32_t)slices->count;
+    *bucket = (struct slices_bucket){hash, (uint32_t)slices->count};
     return true;
 }

@@ -10,8 +10,8 @@ struct slices {
     struct slice *items; // in the order in which they were added
     size_t count;
     size_t capacity;
-    uint64_t seed;     // the key of the hash function; a set should have a random one
-    uint32_t *buckets; // open addressing; each bucket holds an item's index plus 1, or 0
+    uint64_t seed;                 // the key of the hash function; a set should have a random one
+    struct slices_bucket *buckets; // open addressing
     size_t bucket_count;
 };
 

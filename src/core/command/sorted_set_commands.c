@@ -56,22 +56,23 @@ static bool parse_addition(struct call *call, struct addition *out)
 // NaN.
 static bool add_member(struct collection *set, struct slice member, struct addition *addition)
 {
-    uint64_t old;
-    bool exists = sorted_set_find(set, member, &old);
+    struct tree_cursor place;
+    bool exists = sorted_set_locate(set, member, &place);
     addition->is_applied = exists ? !addition->only_new : !addition->only_existing;
     if (!addition->is_applied)
         return true;
     if (!exists) {
-        sorted_set_add(set, member, addition->score);
+        sorted_set_put(set, &place, member, addition->score);
         addition->added++;
         return true;
     }
+    uint64_t old = sorted_set_score(&place);
     if (addition->increments && !score_add(old, addition->score, &addition->score))
         return false;
     addition->is_applied = !(addition->only_greater && addition->score <= old) &&
                            !(addition->only_less && addition->score >= old);
     if (addition->is_applied && addition->score != old) {
-        sorted_set_update(set, member, old, addition->score);
+        sorted_set_put(set, &place, member, addition->score);
         addition->updated++;
     }
     return true;

@@ -8,7 +8,9 @@
 #include <stdlib.h>
 
 // With fewer keys, sorting them by their hash costs more than it saves.
-enum { SORTED_KEYS_MIN = 16, RADIX_BITS = 8, RADIX = 1 << RADIX_BITS };
+enum { SORTED_KEYS_MIN = 64, RADIX_BITS = 8, RADIX = 1 << RADIX_BITS };
+// In hash order, each key is a cache miss. Those of this many keys overlap.
+enum { PREFETCHED_KEYS = 16 };
 
 struct slice bulk_slice_at(void *slices, size_t index)
 {
@@ -102,9 +104,18 @@ static size_t next_index(const struct run *run)
     return run->order != NULL ? run->order[run->done].index : run->done;
 }
 
+static void prefetch_keys(const struct run *run)
+{
+    if (run->order == NULL || run->done % PREFETCHED_KEYS != 0)
+        return;
+    for (size_t i = run->done; i < run->done + PREFETCHED_KEYS && i < run->bulk->count; i++)
+        __builtin_prefetch(key_at(run->bulk, run->order[i].index).bytes);
+}
+
 static void draft_next(struct run *run, struct page_draft *draft)
 {
     struct pager *pager = run->tree->pager;
+    prefetch_keys(run);
     struct slice key = key_at(run->bulk, next_index(run));
     struct slice value = value_at(run->bulk, next_index(run));
     struct stored_key stored;
@@ -199,6 +210,26 @@ void bulk_fill(struct tree *tree, const struct bulk *entries)
     }
     append(&(struct run){.tree = tree, .bulk = entries, .order = order});
     free(order);
+}
+
+uint64_t bulk_apply(struct tree *tree, const struct bulk *keys, bulk_action *apply)
+{
+    struct run run = {.tree = tree, .bulk = keys};
+    uint64_t total = 0;
+    CHECK(tree->order == TREE_HASHED);
+    for (; has_more(&run) && (tree->is_small || keys->count < SORTED_KEYS_MIN); run.done++)
+        total += apply(tree, keys, run.done);
+    if (!has_more(&run))
+        return total;
+    size_t applied = run.done;
+    struct hashed *order = sort_by_hash(tree, keys);
+    run.order = order;
+    for (run.done = 0; has_more(&run); run.done++) {
+        prefetch_keys(&run);
+        total += next_index(&run) >= applied && apply(tree, keys, next_index(&run));
+    }
+    free(order);
+    return total;
 }
 
 // --- removing

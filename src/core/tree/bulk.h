@@ -23,6 +23,12 @@ void bulk_push(struct tree *tree, const struct bulk *values, bool is_at_start);
 // Fills an empty tree. The keys are distinct, and for TREE_SORTED in ascending order.
 void bulk_fill(struct tree *tree, const struct bulk *entries);
 
+// TREE_HASHED: calls `apply` with the index of each key, in an order that visits each page of a
+// large tree only once. `apply` may change the tree. Equal keys keep their order, and so do all
+// keys while the tree is in insertion order. Returns how many calls returned true.
+typedef bool bulk_action(struct tree *tree, const struct bulk *keys, size_t index);
+uint64_t bulk_apply(struct tree *tree, const struct bulk *keys, bulk_action *apply);
+
 // TREE_HASHED: removes distinct keys, which must all exist.
 void bulk_remove_keys(struct tree *tree, const struct bulk *keys);
 

@@ -22,6 +22,39 @@ static void store_u16(uint8_t *at, size_t value)
     at[1] = (uint8_t)(value >> 8);
 }
 
+// Returns whether the entries have valid sizes and end within `length` bytes.
+static bool check_each_end(const uint8_t *ends, size_t count, size_t length)
+{
+    size_t start = 0;
+    bool is_valid = true;
+    for (size_t i = 0; i < count; i++) {
+        size_t end = load_u16(ends + i * END_BYTES);
+        is_valid &= end - start - ENTRY_BYTES_MIN <= ENTRY_BYTES_MAX - ENTRY_BYTES_MIN;
+        start = end;
+    }
+    return is_valid && start <= length;
+}
+
+// Every visit of a page runs this check, so it compares eight offsets at a time.
+static bool has_valid_ends(const uint8_t *ends, size_t count, size_t length)
+{
+    enum { LANES = 8 };
+    uint16_t __attribute__((vector_size(LANES * END_BYTES))) starts, stops;
+    int16_t __attribute__((vector_size(LANES * END_BYTES))) invalid = {0};
+    uint64_t halves[2];
+    if (count <= LANES || __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__)
+        return check_each_end(ends, count, length);
+    for (size_t i = 1; i < count; i += LANES) {
+        size_t at = (i + LANES <= count ? i : count - LANES) * END_BYTES;
+        memcpy(&starts, ends + at - END_BYTES, sizeof starts);
+        memcpy(&stops, ends + at, sizeof stops);
+        invalid |= (stops - starts - ENTRY_BYTES_MIN > ENTRY_BYTES_MAX - ENTRY_BYTES_MIN) |
+                   (stops > (uint16_t)length);
+    }
+    memcpy(halves, &invalid, sizeof halves);
+    return (halves[0] | halves[1]) == 0 && check_each_end(ends, 1, length);
+}
+
 bool page_decode(struct slice bytes, struct page *out)
 {
     *out = (struct page){.count = 0};
@@ -34,14 +67,7 @@ bool page_decode(struct slice bytes, struct page *out)
         return false;
     length -= count * END_BYTES;
     const uint8_t *ends = bytes.bytes + length;
-    size_t start = 0;
-    bool is_valid = true;
-    for (size_t i = 0; i < count; i++) {
-        size_t end = load_u16(ends + i * END_BYTES);
-        is_valid &= end - start - ENTRY_BYTES_MIN <= ENTRY_BYTES_MAX - ENTRY_BYTES_MIN;
-        start = end;
-    }
-    if (!is_valid || start != length)
+    if (load_u16(ends + (count - 1) * END_BYTES) != length || !has_valid_ends(ends, count, length))
         return false;
     *out = (struct page){bytes.bytes, ends, (unsigned)count, level};
     return true;
@@ -67,6 +93,8 @@ static inline struct reader reader_of(const struct page *page, unsigned index)
 static inline uint64_t read_varint(struct reader *in)
 {
     uint64_t value = 0;
+    if (in->next < in->end && *in->next < 0x80)
+        return *in->next++;
     for (unsigned shift = 0; in->next < in->end && shift <= VARINT_BITS_MAX; shift += 7) {
         uint8_t byte = *in->next++;
         value |= (uint64_t)(byte & 0x7f) << shift;
@@ -105,6 +133,64 @@ bool page_key(const struct page *page, unsigned index, struct cell *out)
     }
     *out = read_cell(&in, CELL_KEY_BYTES_MAX, CELL_PREFIX_BYTES);
     return !in.failed;
+}
+
+uint64_t page_child(const struct page *page, unsigned index)
+{
+    struct reader in = reader_of(page, index);
+    (void)read_varint(&in);
+    uint64_t child = read_varint(&in);
+    return child % 2 == 0 ? child : 0;
+}
+
+// Like slice_compare. Keys start with a hash or a score, so their first bytes usually decide, which
+// makes this loop faster than a call of memcmp.
+static inline int compare_keys(struct slice left, struct slice right)
+{
+    enum { LOOPED_BYTES_MAX = 8 };
+    size_t shared = left.length < right.length ? left.length : right.length;
+    for (size_t i = 0; i < shared && i < LOOPED_BYTES_MAX; i++)
+        if (left.bytes[i] != right.bytes[i])
+            return left.bytes[i] - right.bytes[i];
+    return slice_compare(left, right);
+}
+
+static inline void skip_varint(struct reader *in)
+{
+    while (in->next < in->end && *in->next++ >= 0x80)
+        continue;
+}
+
+enum page_match page_search(const struct page *page, struct slice key, unsigned *low,
+                            unsigned *high)
+{
+    unsigned first = *low;
+    unsigned end = *high;
+    enum page_match match = PAGE_ABSENT;
+    while (first < end) {
+        unsigned middle = (first + end) / 2;
+        struct reader in = reader_of(page, middle);
+        if (page->level > 0) {
+            skip_varint(&in);
+            skip_varint(&in);
+        }
+        uint64_t tag = read_varint(&in);
+        if (in.failed || tag % 2 == 1 || tag / 2 > (size_t)(in.end - in.next)) {
+            match = PAGE_UNSURE;
+            break;
+        }
+        int order = compare_keys(slice_of(in.next, tag / 2), key);
+        if (order == 0) {
+            first = middle;
+            match = PAGE_FOUND;
+            break;
+        }
+        first = order < 0 ? middle + 1 : first;
+        end = order < 0 ? end : middle;
+    }
+    *low = first;
+    *high = end;
+    return match;
 }
 
 bool page_entry(const struct page *page, unsigned index, struct entry *out)

@@ -73,6 +73,20 @@ size_t page_offset(const struct page *page, unsigned index);
 bool page_entry(const struct page *page, unsigned index, struct entry *out);
 // Like page_entry, but decodes only the key or the separator.
 bool page_key(const struct page *page, unsigned index, struct cell *out);
+// Returns the child of an inner entry, or 0 if the entry is malformed.
+uint64_t page_child(const struct page *page, unsigned index);
+
+enum page_match {
+    PAGE_ABSENT, // `*low` is the first entry with a greater key
+    PAGE_FOUND,  // `*low` has the key
+    PAGE_UNSURE  // the key of the entry between `*low` and `*high` is in a blob, or is malformed
+};
+
+// Narrows the range from `*low` up to `*high` by binary search, for as long as the keys that it
+// meets are stored inline. The entry "between" them has the index (*low + *high) / 2.
+enum page_match page_search(const struct page *page, struct slice key, unsigned *low,
+                            unsigned *high);
+
 // Returns the weight of one entry: the number of leaf entries below it, or an upper bound on that
 // number (tree.h). Every entry of a leaf has the weight 1.
 uint64_t page_weight(const struct page *page, unsigned index);

@@ -15,7 +15,7 @@ uint64_t pager_allocate(struct pager *pager, bool is_blob)
 // transaction as corrupt, because a new page could later overwrite that record.
 static struct slice name_of(struct pager *pager, uint64_t number, struct store_key *name)
 {
-    if (number >= pager->extent.end)
+    if (number < EXTENT_NUMBER_FIRST || number >= pager->extent.end)
         txn_fail(pager->txn, ERR_CORRUPT);
     extent_page_name(name, pager->txn->setting.keyspace, &pager->extent, number);
     return store_key_slice(name);

@@ -52,7 +52,7 @@ static bool descend(struct tree_cursor *cursor)
     struct pager *pager = cursor->tree->pager;
     const struct tree_step *parent = search_leaf(cursor);
     struct tree_step *step = &cursor->path[cursor->height];
-    step->number = pager_entry(pager, &parent->page, parent->index).child;
+    step->number = page_child(&parent->page, parent->index);
     step->index = 0;
     if (!pager_read_page(pager, step->number, parent->page.level - 1, &step->page))
         return false;
@@ -216,8 +216,9 @@ static struct cell key_at(struct pager *pager, const struct page *page, unsigned
 static bool search_page(struct pager *pager, struct tree_step *step, unsigned low, struct slice key)
 {
     unsigned high = step->page.count;
-    while (low < high) {
-        step->index = low + (high - low) / 2;
+    enum page_match match;
+    while ((match = page_search(&step->page, key, &low, &high)) == PAGE_UNSURE) {
+        step->index = (low + high) / 2;
         struct cell cell = key_at(pager, &step->page, step->index);
         int order = pager_compare(pager, &cell, key);
         if (order == 0)
@@ -228,7 +229,7 @@ static bool search_page(struct pager *pager, struct tree_step *step, unsigned lo
             high = step->index;
     }
     step->index = low;
-    return false;
+    return match == PAGE_FOUND;
 }
 
 static bool search_unordered(struct pager *pager, struct tree_step *step, struct slice key)

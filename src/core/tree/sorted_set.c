@@ -42,7 +42,7 @@ uint64_t sorted_set_score(const struct tree_cursor *cursor)
 }
 
 // Finds a member through the member index. A small set has no index, and is searched linearly.
-static bool find(struct collection *set, struct slice member, struct tree_cursor *out)
+bool sorted_set_locate(struct collection *set, struct slice member, struct tree_cursor *out)
 {
     if (has_index(set))
         return tree_find(index_of(set), member, out);
@@ -56,7 +56,7 @@ static bool find(struct collection *set, struct slice member, struct tree_cursor
 bool sorted_set_find(struct collection *set, struct slice member, uint64_t *score)
 {
     struct tree_cursor cursor;
-    bool exists = find(set, member, &cursor);
+    bool exists = sorted_set_locate(set, member, &cursor);
     *score = exists ? sorted_set_score(&cursor) : 0;
     return exists;
 }
@@ -165,16 +165,28 @@ static void remove_ordered(struct collection *set, struct slice member, uint64_t
     buf_release(&key);
 }
 
-void sorted_set_update(struct collection *set, struct slice member, uint64_t old, uint64_t score)
+void sorted_set_put(struct collection *set, struct tree_cursor *place, struct slice member,
+                    uint64_t score)
 {
-    remove_ordered(set, member, old);
-    sorted_set_add(set, member, score);
+    struct buf key;
+    if (place->is_valid)
+        remove_ordered(set, member, sorted_set_score(place));
+    if (place->tree != index_of(set)) {
+        sorted_set_add(set, member, score);
+        return;
+    }
+    (void)tree_put(sorted_set_tree(set), make_key(&key, score, member), slice_of(NULL, 0));
+    if (place->is_valid)
+        tree_replace_at(place, slice_of(key.bytes, SCORE_BYTES));
+    else
+        tree_add_at(place, member, slice_of(key.bytes, SCORE_BYTES));
+    buf_release(&key);
 }
 
 bool sorted_set_remove(struct collection *set, struct slice member)
 {
     struct tree_cursor cursor;
-    if (!find(set, member, &cursor))
+    if (!sorted_set_locate(set, member, &cursor))
         return false;
     if (has_index(set))
         remove_ordered(set, member, sorted_set_score(&cursor));

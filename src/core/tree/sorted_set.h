@@ -19,6 +19,8 @@ static inline struct tree *sorted_set_tree(struct collection *set)
 struct slice sorted_set_member(const struct tree_cursor *cursor);
 uint64_t sorted_set_score(const struct tree_cursor *cursor);
 
+// Moves the cursor to a member, and returns whether it exists.
+bool sorted_set_locate(struct collection *set, struct slice member, struct tree_cursor *out);
 // Returns whether the member exists, and sets `score` to its score.
 bool sorted_set_find(struct collection *set, struct slice member, uint64_t *score);
 
@@ -39,8 +41,9 @@ void sorted_set_sort(struct scored_member *members, size_t count);
 // Fills an empty set with distinct members, which are in the order of a sorted set.
 void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count);
 
-// Changes the score of a member whose score is `old`.
-void sorted_set_update(struct collection *set, struct slice member, uint64_t old, uint64_t score);
+// Adds a member or changes its score. `place` is the result of sorted_set_locate for the member.
+void sorted_set_put(struct collection *set, struct tree_cursor *place, struct slice member,
+                    uint64_t score);
 // Returns whether the member existed.
 bool sorted_set_remove(struct collection *set, struct slice member);
 // Removes up to `count` members from the rank `first` on. The cost is proportional to `count` or

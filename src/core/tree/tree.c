@@ -78,22 +78,27 @@ void tree_replace_at(struct tree_cursor *cursor, struct slice value)
     pager_free_cell(pager, &old);
 }
 
+void tree_add_at(struct tree_cursor *place, struct slice key, struct slice value)
+{
+    struct pager *pager = place->tree->pager;
+    struct stored_key stored;
+    if (key.length + value.length > CHUNK_ITEM_BYTES_MAX)
+        txn_fail(pager->txn, ERR_TOO_LARGE);
+    stored_key_init(&stored, place->tree, key);
+    struct entry entry = {.key = pager_new_key(pager, stored.bytes)};
+    entry.value = pager_new_value(pager, value);
+    write_entry(place, &entry, false);
+    stored_key_release(&stored);
+}
+
 bool tree_put(struct tree *tree, struct slice key, struct slice value)
 {
     struct tree_cursor cursor;
-    struct stored_key stored;
-    if (key.length + value.length > CHUNK_ITEM_BYTES_MAX)
-        txn_fail(tree->pager->txn, ERR_TOO_LARGE);
-    stored_key_init(&stored, tree, key);
-    bool exists = search_key(tree, stored.bytes, &cursor);
-    if (exists) {
+    bool exists = tree_find(tree, key, &cursor);
+    if (exists)
         tree_replace_at(&cursor, value);
-    } else {
-        struct entry entry = {.key = pager_new_key(tree->pager, stored.bytes)};
-        entry.value = pager_new_value(tree->pager, value);
-        write_entry(&cursor, &entry, false);
-    }
-    stored_key_release(&stored);
+    else
+        tree_add_at(&cursor, key, value);
     return !exists;
 }
 

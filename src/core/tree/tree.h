@@ -120,6 +120,9 @@ uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_vi
 // TREE_SORTED and TREE_HASHED: adds an entry or replaces its value. Returns true if it was added.
 // The key and the value may together have at most CHUNK_ITEM_BYTES_MAX bytes (model/chunk.h).
 bool tree_put(struct tree *tree, struct slice key, struct slice value);
+// Adds an entry without a second search. `place` is the result of a tree_find for `key` that has
+// returned false.
+void tree_add_at(struct tree_cursor *place, struct slice key, struct slice value);
 // TREE_SORTED and TREE_HASHED: returns whether the entry existed.
 bool tree_remove(struct tree *tree, struct slice key);
 

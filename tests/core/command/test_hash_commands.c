@@ -99,3 +99,14 @@ COMMAND_TEST(test_hash_commands__hscan_can_omit_the_values)
     EXPECT("hscan h 0 novalues count 5", "[0, [a, b]]");
     EXPECT("hscan h 0 noscores", "-ERR NOSCORES option can only be used in ZSCAN");
 }
+
+COMMAND_TEST(test_hash_commands__the_last_value_of_a_repeated_field_wins)
+{
+    struct buf line;
+    buf_init(&line, SIZE_MAX);
+    for (int i = 0; i < 900; i++)
+        buf_append_format(&line, " f%d %d", i % 300, i);
+    assert_string_equal(run_line("hset h%.*s", (int)line.length, line.bytes), ":300");
+    EXPECT("hmget h f0 f150 f299", "[600, 750, 899]");
+    buf_release(&line);
+}

@@ -59,3 +59,28 @@ COMMAND_TEST(test_set_commands__a_large_destination_may_be_an_operand)
     EXPECT("sdiffstore s s t", ":1999");
     assert_null(verify_collections(memory_source_begin(&fixture.source)));
 }
+
+// Runs `command key` with the members m<i * step> for each i below `count`, each of them twice.
+static const char *run_with_members(const char *command, const char *key, int count, int step)
+{
+    struct buf line;
+    buf_init(&line, SIZE_MAX);
+    for (int i = 0; i < 2 * count; i++)
+        buf_append_format(&line, " m%d", i % count * step);
+    const char *reply = run_line("%s %s%.*s", command, key, (int)line.length, line.bytes);
+    buf_release(&line);
+    return reply;
+}
+
+COMMAND_TEST(test_set_commands__large_sets_count_each_member_once)
+{
+    assert_string_equal(run_with_members("sadd", "twos", 900, 2), ":900");
+    assert_string_equal(run_with_members("sadd", "threes", 600, 3), ":600");
+    assert_string_equal(run_with_members("sadd", "fives", 360, 5), ":360");
+    EXPECT("sinterstore result twos threes fives", ":60");
+    EXPECT("smismember result m30 m6 m10 m15", "[:1, :0, :0, :0]");
+    EXPECT("sdiffstore result fives twos threes", ":120");
+    assert_string_equal(run_with_members("srem", "twos", 600, 3), ":300");
+    EXPECT("sintercard 2 twos threes", ":0");
+    assert_null(verify_collections(memory_source_begin(&fixture.source)));
+}

@@ -272,3 +272,21 @@ TREE_TEST(test_tree__the_checker_finds_lost_and_missing_pages)
     txn_remove(&source.txn, store_key_slice(&name), slice_of(NULL, 0));
     assert_string_equal(verify_collections(&source.txn), err_sentence(ERR_CORRUPT));
 }
+
+TEST(test_tree__a_page_with_any_wrong_offset_is_refused)
+{
+    struct page_draft draft;
+    struct page page;
+    for (unsigned count = 1; count <= 26; count++) {
+        page_draft_init(&draft, 0);
+        for (unsigned i = 0; i < count; i++)
+            page_draft_add(&draft, &(struct entry){.weight = 1});
+        struct slice bytes = page_draft_encode(&draft);
+        assert_true(page_decode(bytes, &page));
+        for (size_t i = 0; i < 2 * (size_t)count; i++) {
+            draft.entries[draft.length + i] ^= 1;
+            assert_false(page_decode(bytes, &page));
+            draft.entries[draft.length + i] ^= 1;
+        }
+    }
+}

@@ -121,15 +121,13 @@ static void add_by_key(struct world *world, struct twin *twin, struct collection
     struct slice key = world->texts[item.key];
     unsigned index = find_item(twin, item.key);
     bool exists = index < twin->count;
-    uint64_t old;
+    struct tree_cursor place;
     if (!has_scores) {
         assert_int_equal(tree_put(&collection->trees[0], key, world->texts[item.value]), !exists);
-    } else if (sorted_set_find(collection, key, &old)) {
-        assert_true(exists && old == twin->items[index].value);
-        sorted_set_update(collection, key, old, item.value);
     } else {
-        assert_false(exists);
-        sorted_set_add(collection, key, item.value);
+        assert_int_equal(sorted_set_locate(collection, key, &place), exists);
+        assert_true(!exists || sorted_set_score(&place) == twin->items[index].value);
+        sorted_set_put(collection, &place, key, item.value);
     }
     remove_items(twin, index, exists);
     insert_item(twin, twin->type == VALUE_HASH ? index : place_of(world, twin, item), item);
