@@ -22,6 +22,12 @@ set_target_properties(drive PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_D
 target_link_libraries(drive PRIVATE base m)
 add_dependencies(benches drive)
 
+# The compiler must not turn its functions into calls of themselves.
+add_library(copy_counter MODULE copy_counter.c)
+target_compile_options(copy_counter PRIVATE -fno-builtin -fno-lto)
+target_link_libraries(copy_counter PRIVATE ${CMAKE_DL_LIBS})
+add_dependencies(benches copy_counter)
+
 add_executable(bare_http bare_http.c)
 set_target_properties(bare_http PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 target_link_libraries(bare_http PRIVATE base PkgConfig::MICROHTTPD)

@@ -6,11 +6,19 @@
 
 enum {
     WIDE_BYTES = 16000,
+    HUGE_BYTES = 1000 * 1000,
     LARGE_BYTES = 8 * 1000 * 1000,
     LARGE_ONE_IN = 10000,
     FRACTION_STEPS = 1 << 30,
-    COMMANDS_MAX = 100
+    COMMANDS_MAX = 100,
+    // A member is removed this many additions after it was added, when it has surely arrived.
+    REMOVAL_LAG = 1000,
+    // A prime. Its multiples visit all members in a scattered order.
+    MEMBER_STRIDE = 7919
 };
+
+static const char LIMITER[] = "local n = redis.call('INCR', KEYS[1]) "
+                              "if n == 1 then redis.call('EXPIRE', KEYS[1], 60) end return n";
 
 struct batch_kind {
     const char *name;
@@ -21,6 +29,8 @@ struct batch_kind {
 static uint64_t choose(struct batch *batch)
 {
     struct workload *workload = batch->workload;
+    if (batch->fills)
+        return batch->sent % workload->keys;
     if (batch->keys != 0)
         return rng_below(&workload->rng, batch->keys);
     double fraction = (double)rng_below(&workload->rng, FRACTION_STEPS) / FRACTION_STEPS;
@@ -44,9 +54,12 @@ static void add_name(struct batch *batch, struct buf *out, const char *prefix)
                       choose(batch));
 }
 
+// Each value begins with a random number, so that a write never repeats what is stored.
 static void add_value(const struct batch *batch, struct buf *out, size_t length)
 {
     buf_append_format(out, "$%zu\r\n", length);
+    buf_append_u64_be(out, rng_u64(&batch->workload->rng));
+    length -= sizeof(uint64_t);
     while (length > 0) {
         size_t part = length < WORKLOAD_VALUE_BYTES_MAX ? length : WORKLOAD_VALUE_BYTES_MAX;
         buf_append_slice(out, slice_of(batch->workload->value, part));
@@ -62,14 +75,18 @@ static void set(struct batch *batch, struct buf *out)
     add_value(batch, out, WORKLOAD_VALUE_BYTES);
 }
 
-static void half_reads(struct batch *batch, struct buf *out)
+static void get(struct batch *batch, struct buf *out)
 {
-    if (rng_below(&batch->workload->rng, 2) == 0) {
-        set(batch, out);
-        return;
-    }
     begin(out, 2, "GET");
     add_name(batch, out, "key-");
+}
+
+static void half_reads(struct batch *batch, struct buf *out)
+{
+    if (rng_below(&batch->workload->rng, 2) == 0)
+        set(batch, out);
+    else
+        get(batch, out);
 }
 
 static void set_wide(struct batch *batch, struct buf *out)
@@ -79,9 +96,16 @@ static void set_wide(struct batch *batch, struct buf *out)
     add_value(batch, out, WIDE_BYTES);
 }
 
+static void set_huge(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "SET");
+    add_name(batch, out, "huge-");
+    add_value(batch, out, HUGE_BYTES);
+}
+
 static void set_beside_large(struct batch *batch, struct buf *out)
 {
-    if (batch->sent % LARGE_ONE_IN != 0) {
+    if (batch->sent % LARGE_ONE_IN != LARGE_ONE_IN / 2) {
         set(batch, out);
         return;
     }
@@ -91,8 +115,8 @@ static void set_beside_large(struct batch *batch, struct buf *out)
 
 static void push_or_pop(struct batch *batch, struct buf *out)
 {
-    if (batch->sent % 2 == 1) {
-        begin(out, 2, "LPOP list");
+    if (!batch->fills && batch->sent % 2 == 1) {
+        begin(out, 2, "RPOP list");
         return;
     }
     begin(out, 3, "LPUSH list");
@@ -106,10 +130,19 @@ static void hset(struct batch *batch, struct buf *out)
     add_value(batch, out, WORKLOAD_VALUE_BYTES);
 }
 
-static void sadd(struct batch *batch, struct buf *out)
+// Adds a member that is not in the set, or removes one that is, so that each command writes.
+static void add_or_remove(struct batch *batch, struct buf *out)
 {
-    begin(out, 3, "SADD set");
-    add_name(batch, out, "member-");
+    uint64_t step = batch->sent / 2;
+    bool removes = !batch->fills && batch->sent % 2 == 1;
+    begin(out, 3, removes ? "SREM set" : "SADD set");
+    if (batch->fills) {
+        add_name(batch, out, "member-");
+        return;
+    }
+    uint64_t number = batch->first_member + step + (removes ? 0 : REMOVAL_LAG);
+    buf_append_format(out, "$16\r\nmember-%08" PRIu64 "+\r\n",
+                      number * MEMBER_STRIDE % batch->workload->keys);
 }
 
 static void xadd(struct batch *batch, struct buf *out)
@@ -121,29 +154,38 @@ static void xadd(struct batch *batch, struct buf *out)
 static void zadd(struct batch *batch, struct buf *out)
 {
     begin(out, 4, "ZADD scores");
-    add_name(batch, out, "");
+    buf_append_format(out, "$8\r\n%08" PRIu64 "\r\n",
+                      rng_below(&batch->workload->rng, WORKLOAD_KEYS_MAX));
     add_name(batch, out, "member-");
+}
+
+static void load_script(struct batch *batch, struct buf *out)
+{
+    (void)batch;
+    begin(out, 3, "SCRIPT LOAD");
+    buf_append_format(out, "$%zu\r\n%s\r\n", strlen(LIMITER), LIMITER);
 }
 
 static void limit_rate(struct batch *batch, struct buf *out)
 {
-    static const char SCRIPT[] = "local n = redis.call('INCR', KEYS[1]) "
-                                 "if n == 1 then redis.call('EXPIRE', KEYS[1], 60) end return n";
-    begin(out, 4, "EVAL");
-    buf_append_format(out, "$%zu\r\n%s\r\n$1\r\n1\r\n", strlen(SCRIPT), SCRIPT);
+    begin(out, 4, "EVALSHA");
+    buf_append_format(out, "$%d\r\n%s\r\n$1\r\n1\r\n", SHA1_HEX_BYTES, batch->limiter.text);
     add_name(batch, out, "limit-");
 }
 
 static const struct batch_kind KINDS[] = {
-    {"set", set},          {"half", half_reads}, {"wide", set_wide}, {"large", set_beside_large},
-    {"list", push_or_pop}, {"hset", hset},       {"sadd", sadd},     {"xadd", xadd},
-    {"zadd", zadd},        {"limit", limit_rate}};
+    {"set", set},          {"get", get},       {"half", half_reads},
+    {"wide", set_wide},    {"huge", set_huge}, {"large", set_beside_large},
+    {"list", push_or_pop}, {"hset", hset},     {"members", add_or_remove},
+    {"xadd", xadd},        {"zadd", zadd},     {"script", load_script},
+    {"limit", limit_rate}};
 
 bool batch_init(struct batch *batch, struct workload *workload, const char *name)
 {
-    if (strncmp(name, BATCH_PREFIX, strlen(BATCH_PREFIX)) != 0)
+    bool fills = strncmp(name, FILL_PREFIX, strlen(FILL_PREFIX)) == 0;
+    if (!fills && strncmp(name, BATCH_PREFIX, strlen(BATCH_PREFIX)) != 0)
         return false;
-    name += strlen(BATCH_PREFIX);
+    name += strlen(fills ? FILL_PREFIX : BATCH_PREFIX);
     size_t length = strcspn(name, ":");
     uint64_t numbers[3];
     const char *rest = name + length;
@@ -157,7 +199,9 @@ bool batch_init(struct batch *batch, struct workload *workload, const char *name
     *batch = (struct batch){.workload = workload,
                             .commands = (unsigned)numbers[0],
                             .keys = numbers[1],
-                            .waits = numbers[2] != 0};
+                            .waits = numbers[2] != 0,
+                            .fills = fills,
+                            .limiter = sha1_hex_of(slice_of_text(LIMITER))};
     for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++)
         if (slice_equal(slice_of(name, length), slice_of_text(KINDS[i].name)))
             batch->kind = &KINDS[i];
@@ -168,6 +212,8 @@ bool batch_init(struct batch *batch, struct workload *workload, const char *name
 void batch_next(void *context, struct buf *out)
 {
     struct batch *batch = context;
+    if (batch->sent == 0)
+        batch->first_member = rng_below(&batch->workload->rng, batch->workload->keys);
     for (unsigned i = 0; i < batch->commands; i++, batch->sent++)
         batch->kind->append(batch, out);
     if (batch->waits)

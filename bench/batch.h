@@ -3,9 +3,12 @@
 #ifndef BRUSIO_BENCH_BATCH_H
 #define BRUSIO_BENCH_BATCH_H
 
+#include "base/sha1.h"
 #include "workload.h"
 
 #define BATCH_PREFIX "redis-batch:"
+// The same workloads, but they add each of the workload's keys or elements in turn.
+#define FILL_PREFIX "redis-fill:"
 
 struct batch_kind;
 
@@ -15,10 +18,13 @@ struct batch {
     unsigned commands; // per pipeline
     uint64_t keys;     // chosen uniformly; 0 means all keys, with a Zipf distribution
     bool waits;
+    bool fills;
     uint64_t sent;
+    uint64_t first_member;
+    struct sha1_hex limiter; // names the rate-limiter script
 };
 
-// Parses BATCH_PREFIX "KIND:COMMANDS:KEYS:WAITS". Returns false if `name` has another form.
+// Parses a prefix and "KIND:COMMANDS:KEYS:WAITS". Returns false if `name` has another form.
 bool batch_init(struct batch *batch, struct workload *workload, const char *name);
 
 // A load_next with a batch as its context. It causes `commands` replies, and one more if `waits`.

@@ -23,66 +23,80 @@ def side(name: str, load: str, reads: bool = False, depth: int = 1) -> servers.S
 
 INTERVAL = "brusio, interval"
 COMMIT = "brusio, commit"
-REDIS = servers.redis_name()
-SYNCED = f"{REDIS}, synced"
+FILE = f"{servers.redis_name()}, file"
+MEMORY = f"{servers.redis_name()}, memory"
+SYNCED = f"{servers.redis_name()}, synced"
 ZIPF = 0
+FILLS = {"hset": "hset", "members": "members", "zadd": "zadd", "list": "list", "limit": "script"}
+TRIALS = {"wide": 500, "huge": 16, "large": 10000}
 
 
 def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsync: bool = False,
           connections: int = servers.CONNECTIONS) -> Case:
-    """Returns a case from batch.c. Redis gets one WAIT per pipeline."""
-    pair = (COMMIT, SYNCED) if fsync else (INTERVAL, REDIS)
-    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{waits}", commands=commands,
-                                    connections=connections) for waits, group in enumerate(pair)])
+    """Returns a case from batch.c. Redis gets one WAIT per pipeline that writes."""
+    groups = (COMMIT, SYNCED) if fsync else (INTERVAL, MEMORY) if kind == "get" else (INTERVAL, FILE, MEMORY)
+    trial = TRIALS.get(kind, 40 * connections * min(commands, 4))
+    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{int(place > 0 and kind != 'get')}",
+                                    commands=commands, connections=connections, fill=FILLS.get(kind, ""),
+                                    trial=max(trial, 10 * commands, 0 if kind in TRIALS else 200))
+                       for place, group in enumerate(groups)])
 
 
 CASES = [
-    Case("read", [side(INTERVAL, "redis-get", True), side(REDIS, "redis-get", True)]),
-    Case("read, pipeline of 16", [side(INTERVAL, "redis-get", True, 16), side(REDIS, "redis-get", True, 16)]),
-    Case("replicated write", [side(INTERVAL, "redis-set"), side(REDIS, "redis-set-wait")]),
-    batch("replicated write, pipeline of 16", "set", 16),
+    batch("GET", "get"),
+    batch("GET, pipeline of 16", "get", 16),
+    batch("SET", "set"),
+    batch("SET, pipeline of 16", "set", 16),
     batch("pipeline of 16, Zipf keys", "set", 16, ZIPF),
-    batch("pipeline of 16, 10 keys", "set", 16, 10),
     batch("pipeline of 16, half reads", "half", 16),
-    Case("replicated write, fsync", [side(COMMIT, "redis-set"), side(SYNCED, "redis-set-wait")]),
-    Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)]),
+    batch("SET, fsync", "set", fsync=True),
     batch("fsync, pipeline of 16, Zipf keys", "set", 16, ZIPF, fsync=True),
     batch("fsync, one client", "set", fsync=True, connections=1),
     batch("fsync, one client, 100 mixed", "half", 100, fsync=True, connections=1),
-    Case("95% reads, 5% writes", [side(INTERVAL, "redis-mixed"), side(REDIS, "redis-mixed")]),
-    Case("linearizable read", [side(INTERVAL, "redis-get", True), side("etcd", "etcd-get", True)]),
-    Case("read over HTTP", [side(INTERVAL, "http-get", True), side(servers.BARE, "http-get")]),
-    batch("LPUSH and LPOP, one key", "list"),
-    batch("HSET, one key", "hset"),
-    batch("SADD, one key", "sadd"),
-    batch("XADD, one key", "xadd"),
-    batch("ZADD, one key", "zadd"),
+    batch("HSET", "hset"),
+    batch("HSET, pipeline of 16", "hset", 16),
+    batch("SADD and SREM", "members"),
+    batch("ZADD", "zadd"),
+    batch("ZADD, pipeline of 16", "zadd", 16),
+    batch("XADD", "xadd"),
+    batch("LPUSH and RPOP", "list"),
     batch("rate-limiter script", "limit"),
-    Case("BullMQ jobs", [side(INTERVAL, f"{servers.BULLMQ}0"), side(REDIS, f"{servers.BULLMQ}2")]),
-    batch("write of 16 KB", "wide", keys=5000),
+    batch("SET of 16 KB", "wide", keys=5000),
+    batch("SET of 1 MB", "huge", keys=100, connections=8),
     batch("small writes beside 8 MB ones", "large"),
+    Case("BullMQ jobs", [side(INTERVAL, f"{servers.BULLMQ}0"), side(FILE, f"{servers.BULLMQ}2"),
+                         side(MEMORY, f"{servers.BULLMQ}2")]),
+    Case("read over HTTP", [side(INTERVAL, "http-get", True), side(servers.BARE, "http-get")]),
+    Case("write beside etcd", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)]),
+    Case("read beside etcd", [side(INTERVAL, "redis-get", True), side("etcd", "etcd-get", True)]),
 ]
+# The cases of the table of bytes, with their numbers of commands.
+COUNTED = {"SET": 30000, "HSET": 30000, "ZADD": 30000, "XADD": 30000, "LPUSH and RPOP": 30000, "SET of 16 KB": 10000,
+           "SET of 1 MB": 200}
 
 
 def run_case(bench: servers.Bench, case: Case, rounds: int, seconds: float) -> list[Result]:
-    """Returns each side's medians over all rounds."""
-    results: list[list[Result]] = [[] for _ in case.sides]
-    counts = [0] * len(case.sides)
-    for place, each in enumerate(case.sides):
-        trial = bench.drive(bench.servers(each.servers), each, 2000 * each.depth * min(each.commands, 16))
-        counts[place] = max(2000, int(trial["per_second"] * seconds))
-    for _ in range(rounds):
-        for place, each in enumerate(case.sides):
-            results[place].append(bench.drive(bench.servers(each.servers), each, counts[place]))
-    return [{key: statistics.median(one[key] for one in of_side) for key in of_side[0]} for of_side in results]
+    """Returns each side's medians over all rounds. Its CPU time includes the work that it does after them."""
+    groups = [bench.prepare(each) for each in case.sides]
+    bench.settle()
+    worked = [group.cpu_seconds() for group in groups]
+    counts = [max(each.trial, int(bench.drive(group, each, each.trial)["per_second"] * seconds))
+              for group, each in zip(groups, case.sides)]
+    measured = [[bench.drive(*turn) for turn in zip(groups, case.sides, counts)] for _ in range(rounds)]
+    bench.settle()
+    results = [{key: statistics.median(one[key] for one in of_side) for key in of_side[0]}
+               for of_side in zip(*measured)]
+    for result, group, each, count, before in zip(results, groups, case.sides, counts, worked):
+        result["cpu_us"] = (group.cpu_seconds() - before) * 1e6 / (each.trial + rounds * count)
+    return results
 
 
-def ratio(results: list[Result]) -> float:
-    return results[0]["per_second"] / results[1]["per_second"]
+def ratio(results: list[Result], other: int = 1) -> float:
+    return results[0]["per_second"] / results[other]["per_second"]
 
 
 def table(rows: list[tuple[Case, list[Result]]]) -> list[str]:
-    lines = ["| Workload | Server | Requests/s | CPU per request | p50 | p99 | p99.9 | Ratio |",
+    lines = ["| Workload | Server | Requests/s | CPU per request | p50 | p99 | p99.9 | Brusio's ratio |",
              "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |"]
     for case, results in rows:
         for place, (each, result) in enumerate(zip(case.sides, results)):
@@ -90,5 +104,26 @@ def table(rows: list[tuple[Case, list[Result]]]) -> list[str]:
             lines.append(f"| {case.name if first else ''} | {each.servers} | {result['per_second']:,.0f} "
                          f"| {result['cpu_us']:.1f} µs | {result['p50_us'] / 1000:.2f} ms "
                          f"| {result['p99_us'] / 1000:.2f} ms | {result['p999_us'] / 1000:.2f} ms "
-                         f"| {f'**{ratio(results):.2f}**' if first else ''} |")
+                         f"| {'' if first else f'**{ratio(results, place):.2f}**'} |")
+    return lines
+
+
+def count_bytes(bench: servers.Bench, each: servers.Side, commands: int) -> tuple[float, float]:
+    """Returns the bytes that one command copies in memory and writes to disk, over all servers."""
+    group = bench.prepare(each)
+    bench.settle()
+    copied, written = bench.copied_bytes(group), group.written_bytes()
+    bench.drive(group, each, commands)
+    bench.settle()
+    return (bench.copied_bytes(group) - copied) / commands, (group.written_bytes() - written) / commands
+
+
+def bytes_table(bench: servers.Bench) -> list[str]:
+    """`bench` must count copies."""
+    lines = [f"| Command | Copied, Brusio | Copied, {servers.redis_name()} | Written, Brusio "
+             f"| Written, {servers.redis_name()} |", "| --- | ---: | ---: | ---: | ---: |"]
+    for case in CASES:
+        if case.name in COUNTED:
+            copied, written = zip(*(count_bytes(bench, each, COUNTED[case.name]) for each in case.sides[:2]))
+            lines.append(f"| {case.name} | {' | '.join(f'{count:,.0f}' for count in copied + written)} |")
     return lines

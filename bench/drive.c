@@ -30,8 +30,6 @@ static const struct sort sorts[] = {
     {"redis-fill", workload_redis_fill, answer_read_resp, 1},
     {"redis-get", workload_redis_get, answer_read_resp, 1},
     {"redis-set", workload_redis_set, answer_read_resp, 1},
-    {"redis-set-wait", workload_redis_set_wait, answer_read_resp, 2},
-    {"redis-mixed", workload_redis_mixed, answer_read_resp, 1},
     {"etcd-fill", workload_etcd_fill, answer_read_http, 1},
     {"etcd-get", workload_etcd_get, answer_read_http, 1},
     {"etcd-put", workload_etcd_put, answer_read_http, 1},

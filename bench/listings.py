@@ -9,7 +9,6 @@ import socket
 import sys
 import tempfile
 import typing
-import urllib.request
 
 import servers
 
@@ -36,14 +35,6 @@ def cpu_us(group: servers.Servers, count: int, work: typing.Callable[[], None]) 
     return (group.cpu_seconds() - before) * 1e6 / count
 
 
-def backlog_bytes(group: servers.Servers, port: int) -> float:
-    """Returns how many bytes the node has not flushed to LMDB yet."""
-    request = urllib.request.Request(f"http://127.0.0.1:{port}/metrics",
-                                     headers={"Authorization": "Bearer " + group.token})
-    with urllib.request.urlopen(request, timeout=60) as response:
-        return next(float(line.split()[-1]) for line in response if line.startswith(b"brusio_store_backlog_bytes"))
-
-
 def write(group: servers.Servers, numbers: range) -> None:
     with socket.create_connection(("127.0.0.1", group.ports["redis"][0])) as connection:
         replies = connection.makefile("rb")
@@ -55,7 +46,7 @@ def write(group: servers.Servers, numbers: range) -> None:
                                         % (len(key), key, len(VALUE), VALUE) for key in keys))
             received = replies.read(5 * len(keys))
             assert received == b"+OK\r\n" * len(keys), received
-    servers.wait_until("the flush to LMDB", lambda: not any(backlog_bytes(group, port) for port in group.ports["http"]))
+    servers.wait_until("the flush to LMDB", group.is_flushed)
 
 
 def list_pages(group: servers.Servers, kind: str) -> None:

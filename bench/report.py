@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Runs the benchmarks of docs/performance.md, and prints the results as Markdown tables.
 
-usage: bench/report.py [--only compare nodes sizes rate growth] [--rounds 5] [--seconds 3] [--records 1000 10000 ...]
-                       [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE] [--bench build/bench] [--cases WORD ...]
+usage: bench/report.py [--only compare bytes nodes sizes rate growth] [--rounds 5] [--seconds 3] [--cases WORD ...]
+                       [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE]
+                       [--bench build/release]
 
---out (default build/bench/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
+--out (default build/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
 replaces the marked tables in a page such as docs/performance.md, and the chart next to it. --growth keeps the filled
 stores for later runs. --cases limits the comparison to the workloads whose names contain one of the words.
 
@@ -21,13 +22,14 @@ import re
 import shutil
 import sys
 import tempfile
+import typing
 
 import chart
 import compare
 import scale
 import servers
 
-PARTS = ("compare", "nodes", "sizes", "rate", "growth")
+PARTS = ("compare", "bytes", "nodes", "sizes", "rate", "growth")
 RECORDS = (1000, 10000, 100000, 1000000)
 
 
@@ -38,9 +40,27 @@ def machine() -> str:
             f"Linux {platform.release().partition('-')[0]}")
 
 
-def missing_programs() -> list[str]:
-    wanted = (servers.redis_program(), os.environ.get("ETCD", "etcd"), "node")
-    return [name for name in wanted if shutil.which(name) is None]
+def chosen_cases(arguments: argparse.Namespace) -> list[compare.Case]:
+    return [case for case in compare.CASES
+            if "compare" in arguments.only and any(word in case.name for word in arguments.cases)]
+
+
+def missing_programs(arguments: argparse.Namespace) -> list[str]:
+    sides = [side for case in chosen_cases(arguments) for side in case.sides]
+    wanted = {servers.redis_program(): bool(sides) or "bytes" in arguments.only,
+              os.environ.get("ETCD", "etcd"): any(side.servers == "etcd" for side in sides),
+              "node": any(side.load.startswith(servers.BULLMQ) for side in sides)}
+    return [name for name, is_wanted in wanted.items() if is_wanted and shutil.which(name) is None]
+
+
+@contextlib.contextmanager
+def open_bench(arguments: argparse.Namespace, counts_copies: bool = False) -> typing.Iterator[servers.Bench]:
+    with tempfile.TemporaryDirectory(prefix="brusio-bench-") as directory:
+        bench = servers.Bench(os.path.abspath(arguments.bench), directory, counts_copies)
+        try:
+            yield bench
+        finally:
+            bench.end()
 
 
 class Report:
@@ -56,9 +76,7 @@ class Report:
 
     def compare(self, bench: servers.Bench) -> None:
         rows = []
-        for case in compare.CASES:
-            if not any(word in case.name for word in self.arguments.cases):
-                continue
+        for case in chosen_cases(self.arguments):
             results = compare.run_case(bench, case, self.arguments.rounds, self.arguments.seconds)
             rows.append((case, results))
             print(f"{case.name}: {compare.ratio(results):.2f}", file=sys.stderr, flush=True)
@@ -111,25 +129,25 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=3)
     parser.add_argument("--records", type=int, nargs="+", default=list(RECORDS))
     parser.add_argument("--growth")
-    parser.add_argument("--out", default="build/bench/report")
+    parser.add_argument("--out", default="build/report")
     parser.add_argument("--into")
-    parser.add_argument("--bench", default="build/bench")
+    parser.add_argument("--bench", default="build/release")
     return parser.parse_args()
 
 
 def main() -> None:
     arguments = read_arguments()
-    if "compare" in arguments.only and missing_programs():
-        raise SystemExit(f"cannot find {' and '.join(missing_programs())}: run `tools/install-deps bench`, or skip "
+    if missing := missing_programs(arguments):
+        raise SystemExit(f"cannot find {' and '.join(missing)}: run `tools/install-deps bench`, or skip "
                          "the comparison with --only nodes sizes rate growth")
     report = Report(arguments)
-    with contextlib.ExitStack() as stack:
-        directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="brusio-bench-"))
-        bench = servers.Bench(os.path.abspath(arguments.bench), directory)
-        stack.callback(bench.end)
+    with open_bench(arguments) as bench:
         if "compare" in arguments.only:
             report.compare(bench)
-        report.scale(bench, os.path.abspath(arguments.growth or os.path.join(directory, "growth")))
+        report.scale(bench, os.path.abspath(arguments.growth or os.path.join(bench.directory, "growth")))
+    if "bytes" in arguments.only:
+        with open_bench(arguments, counts_copies=True) as bench:
+            report.add("bytes", compare.bytes_table(bench))
     report.write()
     if arguments.into:
         report.write_into(arguments.into)

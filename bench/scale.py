@@ -25,6 +25,7 @@ class Scale:
 
     def measure(self, what: str, group: servers.Servers, side: servers.Side, value_bytes: int = 100,
                 per_second: float = 0) -> Result:
+        self.bench.settle()
         trial = self.bench.drive(group, side, max(100, 200000 // value_bytes), value_bytes)
         count = max(200, int((per_second or trial["per_second"]) * self.seconds))
         rounds = [self.bench.drive(group, side, count, value_bytes, per_second) for _ in range(self.rounds)]

@@ -9,9 +9,11 @@ import contextlib
 import dataclasses
 import json
 import os
+import re
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import tempfile
 import time
@@ -24,11 +26,21 @@ CONNECTIONS = 50
 GROUP = 3
 BARE = "libmicrohttpd"
 BULLMQ = "redis-bullmq:"  # a load name; the number of replicas to wait for follows
-IDLE_SECONDS = 5
-IDLE_SHARE = 0.1  # fraction of a CPU that leases and heartbeats may use
+# A Redis server's --appendfsync, by the second part of its group's name. The group "memory" has no file.
+FSYNC = {"file": "everysec", "synced": "always"}
 PROCESSORS = sorted(os.sched_getaffinity(0))
 SERVING = PROCESSORS[:1]
 LOADING = PROCESSORS[1:] or PROCESSORS
+
+
+def read_text(path: str) -> str:
+    with open(path, encoding="utf-8") as stream:
+        return stream.read()
+
+
+def number_after(name: str, text: str) -> float:
+    """Returns the number that follows `name` at the start of a line."""
+    return float(re.findall(rf"^{name} (\S+)", text, re.MULTILINE)[0])
 
 
 @dataclasses.dataclass
@@ -40,17 +52,22 @@ class Servers:
     directory: str = ""  # brusio only: the cluster's directory
 
     def cpu_seconds(self) -> float:
-        ticks = 0
-        for pid in self.pids:
-            with open(f"/proc/{pid}/stat", encoding="utf-8") as stream:
-                ticks += sum(map(int, stream.read().rpartition(")")[2].split()[11:13]))
+        ticks = sum(int(field) for pid in self.pids
+                    for field in read_text(f"/proc/{pid}/stat").rpartition(")")[2].split()[11:13])
         return ticks / os.sysconf("SC_CLK_TCK")
 
-    def is_idle(self) -> bool:
-        """Returns True if no background work is left. Such work can start seconds after the last reply."""
-        worked = self.cpu_seconds()
-        time.sleep(IDLE_SECONDS)
-        return self.cpu_seconds() - worked < IDLE_SECONDS * IDLE_SHARE
+    def written_bytes(self) -> float:
+        return sum(number_after("write_bytes:", read_text(f"/proc/{pid}/io")) for pid in self.pids)
+
+    def is_flushed(self) -> bool:
+        """For brusio only. Returns True if the memtables are empty, which they become seconds after the last write."""
+        for port in self.ports["http"]:
+            request = urllib.request.Request(f"http://127.0.0.1:{port}/metrics",
+                                             headers={"Authorization": f"Bearer {self.token}"})
+            with urllib.request.urlopen(request, timeout=10) as answer:
+                if number_after("brusio_store_backlog_bytes", answer.read().decode()) > 0:
+                    return False
+        return True
 
 
 @dataclasses.dataclass
@@ -61,6 +78,8 @@ class Side:
     depth: int = 1
     commands: int = 1  # per operation
     connections: int = CONNECTIONS
+    fill: str = ""  # the kind of batch.c that prepares the data
+    trial: int = 2000  # operations of the run that estimates the throughput
 
 
 def free_ports(count: int) -> list[int]:
@@ -106,13 +125,26 @@ def on_processors(processors: list[int], command: list[str]) -> list[str]:
 class Bench:
     """Manages the running servers and their temporary directory."""
 
-    def __init__(self, build: str, directory: str):
+    def __init__(self, build: str, directory: str, counts_copies: bool = False):
         self.build = build
         self.directory = directory
         self.drive_path = os.path.join(build, "bench", "drive")
         self.processes: list[subprocess.Popen[bytes]] = []
         self.clusters: list[str] = []
         self.running: dict[str, Servers] = {}
+        self.filled: set[tuple[str, str]] = set()
+        self.environment = dict(os.environ)
+        if counts_copies:
+            self.environment.update(LD_PRELOAD=os.path.join(build, "bench", "libcopy_counter.so"),
+                                    COPY_COUNTER_DIRECTORY=directory)
+
+    def copied_bytes(self, servers: Servers) -> int:
+        """Returns how many bytes the servers have copied in memory (copy_counter.c)."""
+        total = 0
+        for pid in servers.pids:
+            with open(os.path.join(self.directory, str(pid)), "rb") as stream:
+                total += struct.unpack("Q", stream.read())[0]
+        return total
 
     def spawn(self, name: str, command: list[str]) -> int:
         directory = os.path.join(self.directory, name)
@@ -120,7 +152,7 @@ class Bench:
         with open(os.path.join(directory, "log"), "wb") as log:
             # Linux shares a CPU between sessions, so give each server its own, as brusio's nodes have.
             process = subprocess.Popen(on_processors(SERVING, command), cwd=directory, stdout=log, stderr=log,
-                                       start_new_session=True)
+                                       env=self.environment, start_new_session=True)
         self.processes.append(process)
         return process.pid
 
@@ -144,8 +176,11 @@ class Bench:
         subprocess.run(on_processors(SERVING, [
             os.path.join(self.build, "brusio"), "cluster", "start", "--nodes", str(nodes), "--dir", directory,
             "--http-port", "0", "--redis-port", str(free_ports(1)[0]), "--durability", durability]),
-            check=True, stdout=subprocess.DEVNULL)
+            check=True, stdout=subprocess.DEVNULL, env=self.environment)
         self.clusters.append(directory)
+        # All nodes share one saturated CPU, which must not cause a failover.
+        subprocess.run([os.path.join(self.build, "brusio"), "lease", "10s", "--dir", directory], check=True,
+                       stdout=subprocess.DEVNULL)
         with open(os.path.join(directory, "cluster.json"), encoding="utf-8") as stream:
             running = json.load(stream)["nodes"]
         with open(os.path.join(directory, "token"), encoding="utf-8") as stream:
@@ -156,7 +191,7 @@ class Bench:
                        {"http": [node["http_port"] for node in running],
                         "redis": [node["redis_port"] for node in running]}, token, directory)
 
-    def start_redis(self, synced: bool) -> Servers:
+    def start_redis(self, how: str) -> Servers:
         ports = free_ports(GROUP)
         # One binary acts according to the name that it is run as.
         program = os.path.join(self.directory, "redis-server")
@@ -165,11 +200,12 @@ class Bench:
         pids = []
         for number, port in enumerate(ports):
             command = [program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
-                       "--repl-diskless-sync-delay", "0", "--appendonly", "yes" if synced else "no",
-                       "--appendfsync", "always" if synced else "no"]
+                       "--repl-diskless-sync-delay", "0", "--appendonly", "yes" if how in FSYNC else "no",
+                       "--appendfsync", FSYNC.get(how, "no"), "--auto-aof-rewrite-percentage", "0",
+                       "--client-output-buffer-limit", "replica 0 0 0"]
             if number > 0:
                 command += ["--replicaof", "127.0.0.1", str(ports[0])]
-            pids.append(self.spawn(f"redis-{'synced-' if synced else ''}{number}", command))
+            pids.append(self.spawn(f"redis-{how}-{number}", command))
 
         def all_follow() -> bool:
             with socket.create_connection(("127.0.0.1", ports[0]), 5) as client:
@@ -219,16 +255,29 @@ class Bench:
             if kind == "brusio":
                 self.running[name] = self.start_brusio(how)
             elif kind == redis_name():
-                self.running[name] = self.start_redis(how == "synced")
+                self.running[name] = self.start_redis(how)
             elif kind == "etcd":
                 self.running[name] = self.start_etcd()
             else:
                 self.running[name] = self.start_bare()
             if kind != BARE:
                 protocol = "etcd" if kind == "etcd" else "redis"
-                self.drive(self.running[name], Side(name, f"{protocol}-fill"), KEYS)
-                wait_until(f"{name} is still busy after loading the keys", self.running[name].is_idle)
+                self.drive(self.running[name], Side(name, f"{protocol}-fill", depth=1 if kind == "etcd" else 16), KEYS)
         return self.running[name]
+
+    def prepare(self, side: Side) -> Servers:
+        """Returns the side's servers, with the data that its load expects."""
+        group = self.servers(side.servers)
+        if side.fill and (side.servers, side.fill) not in self.filled:
+            self.filled.add((side.servers, side.fill))
+            self.drive(group, Side(side.servers, f"redis-fill:{side.fill}:100:{KEYS}:0", commands=100, connections=4),
+                       1 if side.fill == "script" else KEYS)
+        return group
+
+    def settle(self) -> None:
+        """Waits until no server has deferred work, which would slow down the next measurement."""
+        wait_until("brusio has not flushed its memtables", lambda: all(group.is_flushed() for group in
+                                                                        self.running.values() if group.directory))
 
     # --- the load
 

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-enum { KEY_BYTES = 16, READS_PER_WRITE = 9, REDIS_READS_PER_WRITE = 19 };
+enum { KEY_BYTES = 16, READS_PER_WRITE = 9 };
 
 void workload_init(struct workload *workload, uint64_t seed, uint64_t keys, const char *token)
 {
@@ -176,21 +176,6 @@ void workload_redis_set(void *context, struct buf *out)
 {
     char text[KEY_BYTES];
     append_set(context, out, random_key(context, text));
-}
-
-void workload_redis_set_wait(void *context, struct buf *out)
-{
-    workload_redis_set(context, out);
-    append_text(out, "*3\r\n$4\r\nWAIT\r\n$1\r\n2\r\n$1\r\n0\r\n");
-}
-
-void workload_redis_mixed(void *context, struct buf *out)
-{
-    struct workload *workload = context;
-    if (rng_below(&workload->rng, REDIS_READS_PER_WRITE + 1) == 0)
-        workload_redis_set(context, out);
-    else
-        workload_redis_get(context, out);
 }
 
 // --- etcd

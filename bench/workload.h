@@ -34,12 +34,10 @@ void workload_write(void *context, struct buf *out);
 void workload_read(void *context, struct buf *out);
 void workload_mixed(void *context, struct buf *out); // one write for nine reads
 
-// The same in Redis' protocol. A write waits for two replicas, so it has two answers.
+// The same in Redis' protocol.
 void workload_redis_fill(void *context, struct buf *out);
 void workload_redis_get(void *context, struct buf *out);
 void workload_redis_set(void *context, struct buf *out);
-void workload_redis_set_wait(void *context, struct buf *out);
-void workload_redis_mixed(void *context, struct buf *out); // one SET for nineteen GETs
 
 // And for etcd's JSON gateway.
 void workload_etcd_fill(void *context, struct buf *out);
