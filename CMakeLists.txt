@@ -74,14 +74,14 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn2)
 pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
-pkg_search_module(LUA REQUIRED IMPORTED_TARGET lua5.1 lua-5.1)
+pkg_search_module(LUA51 REQUIRED IMPORTED_TARGET lua5.1 lua-5.1)
 find_library(UNISTRING unistring REQUIRED)
 
 # src/adapter/lua/string_table.h explains why Lua is linked statically where the system has that library.
-list(GET LUA_LIBRARIES 0 lua_name)
-find_library(LUA_ARCHIVE lib${lua_name}.a HINTS ${LUA_LIBRARY_DIRS})
+list(GET LUA51_LIBRARIES 0 lua_name)
+find_library(LUA_ARCHIVE lib${lua_name}.a HINTS ${LUA51_LIBRARY_DIRS})
 if(LUA_ARCHIVE)
-  set_target_properties(PkgConfig::LUA PROPERTIES INTERFACE_LINK_LIBRARIES "${LUA_ARCHIVE};m"
+  set_target_properties(PkgConfig::LUA51 PROPERTIES INTERFACE_LINK_LIBRARIES "${LUA_ARCHIVE};m"
     INTERFACE_LINK_OPTIONS LINKER:--wrap=luaS_newlstr INTERFACE_COMPILE_DEFINITIONS BRUSIO_STATIC_LUA)
 else()
   message(WARNING "Lua 5.1's static library was not found, so scripts will be slow on many similar long strings. "
@@ -171,7 +171,7 @@ target_link_libraries(adapter_net PRIVATE PkgConfig::UV PkgConfig::GNUTLS)
 brusio_folder(adapter_guest src/adapter/guest adapter_net)
 target_link_libraries(adapter_guest PRIVATE PkgConfig::UV PkgConfig::GNUTLS)
 brusio_folder(adapter_lua src/adapter/lua port)
-target_link_libraries(adapter_lua PRIVATE PkgConfig::LUA m)
+target_link_libraries(adapter_lua PRIVATE PkgConfig::LUA51 m)
 
 brusio_folder(store_common src/store/common adapter_os)
 brusio_folder(store_wal src/store/wal store_common)
@@ -199,6 +199,9 @@ add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/page_files.c
           -P ${CMAKE_SOURCE_DIR}/src/front/page/embed.cmake
   DEPENDS ${page_files} VERBATIM)
 target_sources(front_http_admin PRIVATE ${CMAKE_BINARY_DIR}/page_files.c)
+# Link-time optimization does not see the symbols that assembler lines define, or that only the linker refers to.
+set_source_files_properties(${CMAKE_BINARY_DIR}/page_files.c src/front/http/admin/openapi.c
+  src/adapter/lua/string_table.c PROPERTIES COMPILE_OPTIONS -fno-lto)
 brusio_folder(app_annotations_http src/app/annotations/http front_http app_annotations_files)
 
 brusio_folder(cli_util src/cli/util core_reconcile json)

@@ -50,25 +50,47 @@ programs:
 	$(call configure,build,release)
 	$(call compile,build,$(PROGRAMS))
 
+.PHONY: release
+release: build/release/training.log ## build the fastest programs, with profile-guided optimization, in build/release
+	$(call configure,build/release,profiled,-DBRUSIO_PROFILE=use)
+	$(call compile,build/release,$(PROGRAMS))
+
+# The profile is recorded again whenever a source file has changed.
+build/release/training.log: tools/train $(shell find src -name '*.[ch]')
+	@tools/install-deps run
+	$(call configure,build/release,profiled,-DBRUSIO_PROFILE=generate)
+	$(call compile,build/release,$(PROGRAMS) drive)
+	@find build/release -name '*.gcda' -delete
+	@tools/timed "train build/release" tools/train build/release >$@.new
+	@mv $@.new $@
+
 PREFIX ?= /usr/local
 SYSCONFDIR ?= /etc
 
-# $(call configure_install,PREFIX,UNITS): sets the paths that the systemd unit and the configuration file refer to.
-configure_install = @cmake -S . -B build -DBRUSIO_INSTALL=ON -DCMAKE_INSTALL_PREFIX=$(1) -DBRUSIO_UNIT_DIR=$(2) \
+# PROFILED=yes installs or packages the programs of `make release`, and PROFILED=no those of `make run`.
+install: PROFILED ?= no
+deb: PROFILED ?= yes
+installed = $(if $(filter yes,$(PROFILED)),build/release,build)
+
+# $(call build_installation,PREFIX,UNITS): builds the programs and pages, and sets the paths that the systemd unit and
+# the configuration file refer to.
+define build_installation
+@$(MAKE) --no-print-directory $(if $(filter yes,$(PROFILED)),release,programs)
+@cmake -S . -B $(installed) -DBRUSIO_INSTALL=ON -DCMAKE_INSTALL_PREFIX=$(1) -DBRUSIO_UNIT_DIR=$(2) \
 	-DCMAKE_INSTALL_SYSCONFDIR=$(SYSCONFDIR) --log-level=WARNING >/dev/null
+$(call compile,$(installed),$(PROGRAMS) pages)
+endef
 
 .PHONY: install
-install: programs ## install the programs, man pages, completions and systemd unit in DESTDIR and PREFIX (/usr/local)
-	$(call configure_install,$(PREFIX),$(PREFIX)/lib/systemd/system)
-	$(call compile,build,$(PROGRAMS) pages)
-	@cmake --install build
+install: ## install the programs, man pages, completions and systemd unit in DESTDIR and PREFIX (/usr/local)
+	$(call build_installation,$(PREFIX),$(PREFIX)/lib/systemd/system)
+	@cmake --install $(installed)
 
 .PHONY: deb
-deb: programs ## build Debian packages in build/deb
+deb: ## build Debian packages of the programs of `make release` in build/deb
 	@tools/install-deps deb
-	$(call configure_install,/usr,/lib/systemd/system)
-	$(call compile,build,$(PROGRAMS) pages)
-	@tools/build-deb
+	$(call build_installation,/usr,/lib/systemd/system)
+	@tools/build-deb $(installed)
 
 # Leak detection slows every process exit, so by default `make test` enables it in a few process tests, and
 # `make test-long` repeats all process tests with it. CHECK_LEAKS=yes or CHECK_LEAKS=no overrides either default.
@@ -112,12 +134,11 @@ build/mutants/training.log:
 	done >$@
 
 .PHONY: bench
-bench: ## benchmark brusio, and compare it with Redis and etcd; BENCH_ARGUMENTS are passed to bench/report.py
+bench: release ## benchmark brusio, and compare it with Redis and etcd; BENCH_ARGUMENTS are passed to bench/report.py
 	@tools/install-deps bench
-	$(call configure,build/bench,bench)
-	$(call compile,build/bench,benches)
+	$(call compile,build/release,benches)
 	@scratch=$$(mktemp -d); trap 'rm -rf "$$scratch"' EXIT; \
-	for name in bench_store bench_cluster; do build/bench/bench/$$name "$$scratch/$$name"; done
+	for name in bench_store bench_cluster; do build/release/bench/$$name "$$scratch/$$name"; done
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)
 
 .PHONY: models

@@ -80,7 +80,7 @@ target_compile_definitions(tests_app_annotations PRIVATE
   WHATWG_FILE="${CMAKE_CURRENT_SOURCE_DIR}/app/annotations/whatwg.tsv")
 brusio_tests(app/annotations/files app_annotations_files)
 brusio_tests(app/annotations/amule app_annotations_amule)
-brusio_tests(adapter/lua adapter_lua PkgConfig::LUA)
+brusio_tests(adapter/lua adapter_lua PkgConfig::LUA51)
 brusio_tests(adapter/os adapter_os)
 brusio_tests(adapter/net adapter_net PkgConfig::UV PkgConfig::GNUTLS)
 brusio_tests(adapter/guest adapter_guest)
