@@ -16,6 +16,7 @@
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
 #include "core/strong/storage/prefix.h"
+#include "core/strong/storage/record_store.h"
 
 // --- start
 
@@ -103,6 +104,12 @@ void strong_request(struct strong *strong, struct effects *effects, uint64_t han
                     const struct request *request)
 {
     execute_request(&strong->execution, effects, handle, request);
+}
+
+void strong_expect_reads(const struct strong *strong, uint32_t keyspace, const struct slice *keys,
+                         size_t count)
+{
+    record_store_expect(strong->storage.data, keyspace, keys, count);
 }
 
 bool strong_read_now(const struct strong *strong, const struct request *request,

@@ -115,6 +115,7 @@ struct client {
     bool is_writing;            // the current command or batch has submitted a write
     bool get_has_waited;        // the last command was a GET that was not answered at once
     bool is_delayed;            // the client waits for the retry timer
+    unsigned expected_gets;     // the next GETs, whose keys read_ahead has announced
     unsigned asked;
     client_respond *respond;
     client_step *step;

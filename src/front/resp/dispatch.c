@@ -4,6 +4,7 @@
 #include "front/resp/monitor.h"
 #include "front/resp/new_database.h"
 #include "front/resp/pubsub.h"
+#include "front/resp/read_ahead.h"
 #include "front/resp/remote.h"
 #include "front/resp/routes.h"
 #include "front/resp/transaction.h"
@@ -165,6 +166,8 @@ static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mo
         .kind = REQUEST_READ, .keyspace = keyspace, .key = client_argument(client, 1)};
     if (mode == MODE_OPTIMISTIC)
         request.now_ms = resp_utc_ms(client->resp);
+    else if (!is_last || client->expected_gets > 0)
+        read_ahead(client, keyspace);
     if (client_check_key(client, keyspace, request.key))
         client_ask(client, 0, &request, respond_get);
     client->get_has_waited = client->asked > 0;
