@@ -17,7 +17,8 @@ foreach(source ${fuzz_sources})
 endforeach()
 
 # What each target is made of beside its file; all others stand on the node's cores.
-set(of_adapter fuzz_beacon fuzz_log fuzz_net_address fuzz_net_frames fuzz_net_handshake fuzz_store)
+set(of_adapter fuzz_beacon fuzz_log fuzz_net_address fuzz_net_frames fuzz_net_handshake fuzz_net_tls_record
+               fuzz_store)
 set(of_stores fuzz_node fuzz_record_store fuzz_voter_store)
 set(of_http fuzz_fields fuzz_forwarded fuzz_http fuzz_http_text)
 set(of_resp fuzz_announcement fuzz_client_filter fuzz_command_reader)
@@ -52,6 +53,7 @@ foreach(source ${fuzz_sources})
 endforeach()
 
 target_link_libraries(fuzz_guest PRIVATE core_guest adapter_guest cli_client)
+target_link_libraries(fuzz_net_tls_record PRIVATE PkgConfig::GNUTLS)
 target_link_libraries(fuzz_guest_port PRIVATE sim_gossip)
 target_sources(fuzz_node PRIVATE peer_speech.c)
 foreach(name fuzz_commands fuzz_dump fuzz_tree)

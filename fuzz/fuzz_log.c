@@ -21,7 +21,7 @@ static struct log_key key_of_log(void)
 static void write_record(struct buf *log, uint64_t sequence, struct slice ops)
 {
     static const uint8_t zeros[LOG_RECORD_STEP];
-    struct log_head head = log_head_of(seed, sequence, sequence - 1, ops);
+    struct log_head head = log_head_of(seed, sequence, sequence - 1, rope_view_of(ops));
     buf_append(log, zeros, log_record_align(log->length) - log->length);
     buf_append(log, &head, sizeof head);
     buf_append_slice(log, ops);
@@ -39,9 +39,9 @@ static enum err visit(void *context, const struct log_record *record)
     visits->next++;
     store_batch_init(&batch);
     if (store_batch_load(&batch, record->ops) == ERR_OK)
-        CHECK(slice_equal(buf_slice(&batch.ops), record->ops));
+        CHECK(slice_equal(buf_slice(&batch.ops.own), record->ops));
     else
-        CHECK(batch.ops.length == 0);
+        CHECK(rope_length(&batch.ops) == 0);
     store_batch_release(&batch);
     return ERR_OK;
 }

@@ -78,7 +78,10 @@ static void carry_messages(struct world *world)
 {
     for (size_t i = 0; i < world->carried.send_count; i++) {
         const struct effect_send *send = &world->carried.sends[i];
-        struct slice bytes = effects_bytes(&world->carried, send->message);
+        struct buf joined;
+        buf_init(&joined, EFFECTS_BYTES_MAX);
+        rope_view_append_to(effects_message(&world->carried, send), &joined);
+        struct slice bytes = buf_slice(&joined);
         struct message message;
         CHECK(bytes.length <= MESSAGE_BYTES_MAX);
         CHECK(message_decode(bytes, &message) == ERR_OK);
@@ -88,6 +91,7 @@ static void carry_messages(struct world *world)
         peer_speech_hear(&world->speech, &message);
         if (send->peer == world->identity.store_id)
             buf_append_counted(&world->own, bytes);
+        buf_release(&joined);
     }
     CHECK(!world->own.overflown);
 }

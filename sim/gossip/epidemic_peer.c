@@ -110,7 +110,7 @@ static void carry_messages(struct epidemic_peer *peer)
     }
     for (size_t i = 0; i < effects->send_count && peer->offline == 0; i++)
         peer->net.ops->send(peer->net.self, effects->sends[i].peer, effects->sends[i].lane,
-                            effects_bytes(effects, effects->sends[i].message));
+                            effects_message(effects, &effects->sends[i]));
 }
 
 static void carry_replies(struct epidemic_peer *peer)

@@ -285,7 +285,7 @@ static enum err sim_read(void *self, struct file *file, uint64_t offset, uint8_t
 }
 
 static enum err sim_write(void *self, struct file *file, uint64_t offset, struct slice head,
-                          struct slice body, size_t zeros)
+                          struct rope_view view, size_t zeros)
 {
     struct buf behind;
     struct file_sim *sim = self;
@@ -295,10 +295,10 @@ static enum err sim_write(void *self, struct file *file, uint64_t offset, struct
     if (error != ERR_OK && !is_cut_short(sim))
         return error;
     buf_init(&behind, SIZE_MAX);
-    buf_append_slice(&behind, body);
+    rope_view_append_to(view, &behind);
     if (zeros > 0)
         memset(buf_extend(&behind, zeros), 0, zeros);
-    body = buf_slice(&behind);
+    struct slice body = buf_slice(&behind);
     if (error != ERR_OK) {
         size_t kept = (size_t)rng_below(&sim->rng, head.length + body.length + 1);
         head.length = kept < head.length ? kept : head.length;

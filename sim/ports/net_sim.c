@@ -187,12 +187,12 @@ static void message_free(struct message *message)
 }
 
 static struct message *message_new(struct attachment *sender, uint64_t peer, enum net_lane lane,
-                                   struct slice bytes)
+                                   struct rope_view bytes)
 {
     struct message *message = memory_new(sizeof *message + bytes.length);
     *message =
         (struct message){.sender = sender, .peer = peer, .lane = lane, .length = bytes.length};
-    memcpy(message->bytes, bytes.bytes, bytes.length);
+    rope_view_copy(bytes, message->bytes);
     list_init(&message->node);
     return message;
 }
@@ -332,8 +332,9 @@ static void launch(struct net_sim *net, struct message *message)
     put_in_flight(net, message, late_us);
     if (rng_one_in(&net->rng, net->faults.duplicate_one_in) &&
         message->link->in_flight < NET_SIM_QUEUE_MAX) {
-        struct message *again = message_new(message->sender, message->peer, message->lane,
-                                            slice_of(message->bytes, message->length));
+        struct message *again =
+            message_new(message->sender, message->peer, message->lane,
+                        rope_view_of(slice_of(message->bytes, message->length)));
         again->link = message->link;
         again->to_number = message->to_number;
         again->answers = message->answers;
@@ -342,7 +343,7 @@ static void launch(struct net_sim *net, struct message *message)
     }
 }
 
-static void net_send(void *self, uint64_t peer, enum net_lane lane, struct slice bytes)
+static void queue_message(void *self, uint64_t peer, enum net_lane lane, struct rope_view bytes)
 {
     struct attachment *sender = self;
     CHECK((unsigned)lane < NET_LANE_COUNT);
@@ -388,7 +389,7 @@ static void net_route(void *self, uint64_t peer, const char *address)
 }
 
 static const struct net_ops net_sim_ops = {
-    .send = net_send, .route = net_route, .flush = net_flush};
+    .send = queue_message, .route = net_route, .flush = net_flush};
 
 struct net net_sim_attach(struct net_sim *net, uint64_t store_id, const char *address,
                           net_receive *receive, void *context)

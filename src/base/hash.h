@@ -3,7 +3,7 @@
 #ifndef BRUSIO_BASE_HASH_H
 #define BRUSIO_BASE_HASH_H
 
-#include "base/slice.h"
+#include "base/rope.h"
 
 struct hash128 {
     uint64_t high;
@@ -11,6 +11,8 @@ struct hash128 {
 };
 
 uint64_t hash64(struct slice bytes, uint64_t seed);
+// Returns what hash64 returns for the same bytes.
+uint64_t hash64_view(struct rope_view bytes, uint64_t seed);
 struct hash128 hash128(struct slice bytes, uint64_t seed);
 
 #endif

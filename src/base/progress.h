@@ -35,6 +35,16 @@ static inline void progress_count(struct progress_hook *progress)
         progress_report(progress);
 }
 
+// Reports work on one record or value of `bytes` bytes.
+static inline void progress_count_bytes(struct progress_hook *progress, size_t bytes)
+{
+    enum { QUICK_BYTES_MAX = 16 << 10 };
+    if (bytes > QUICK_BYTES_MAX)
+        progress_report(progress);
+    else
+        progress_count(progress);
+}
+
 static inline uint64_t progress_work_us(const struct progress_hook *progress)
 {
     return progress != NULL ? progress->work_us : 0;

@@ -27,7 +27,7 @@ void guest_host_configure_node(struct node_config *node, const struct guest_conf
     node->guest_device = guest->self.device;
 }
 
-static void drop_message(void *net, uint64_t peer, enum net_lane lane, struct slice message)
+static void drop_message(void *net, uint64_t peer, enum net_lane lane, struct rope_view message)
 {
     (void)net;
     (void)peer;

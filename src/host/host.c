@@ -143,16 +143,18 @@ static void carry_writes(struct host *host, const struct effects *effects)
         if (write->remove)
             store->ops->remove(store->self, write->table, key);
         else
-            store->ops->put(store->self, write->table, key, effects_bytes(effects, write->value));
+            store_put_shared(
+                store, write->table, key,
+                (struct shared_slice){effects_bytes(effects, write->value), write->owner});
     }
 }
 
-static void keep_own(struct host *host, struct slice message)
+static void keep_own(struct host *host, struct rope_view message)
 {
     struct own_message *own = memory_new(sizeof *own + message.length);
     own->next = NULL;
     own->length = message.length;
-    memcpy(own->bytes, message.bytes, message.length);
+    rope_view_copy(message, own->bytes);
     if (host->own_last != NULL)
         host->own_last->next = own;
     else
@@ -169,7 +171,7 @@ static void carry_messages(struct host *host, const struct effects *effects)
                         address.length > 0 ? (const char *)address.bytes : NULL);
     }
     for (size_t i = 0; i < effects->send_count; i++) {
-        struct slice message = effects_bytes(effects, effects->sends[i].message);
+        struct rope_view message = effects_message(effects, &effects->sends[i]);
         if (effects->sends[i].peer == host->identity.store_id)
             keep_own(host, message);
         else

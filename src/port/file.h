@@ -16,7 +16,7 @@
 #define BRUSIO_PORT_FILE_H
 
 #include "base/err.h"
-#include "base/slice.h"
+#include "base/rope.h"
 
 struct file; // an open file; which one, the adapter knows
 
@@ -38,9 +38,10 @@ struct files_ops {
     enum err (*read)(void *files, struct file *file, uint64_t offset, uint8_t *out, size_t length);
 
     // Writes `head`, behind it `body`, and then `zeros` zeros, at most FILE_PAGE_BYTES, with one
-    // system call unless the kernel takes less. `offset` is at most the file's length.
+    // system call unless the kernel takes less or `body` has very many parts.
+    // `offset` is at most the file's length.
     enum err (*write)(void *files, struct file *file, uint64_t offset, struct slice head,
-                      struct slice body, size_t zeros);
+                      struct rope_view body, size_t zeros);
 
     // Lengthens the file to `length` bytes, if it has less, with zeros, and takes the room for
     // them: what is then written within them does not lack any. ERR_FULL: some of it may be there.

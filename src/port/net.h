@@ -17,7 +17,7 @@
 #define BRUSIO_PORT_NET_H
 
 #include "base/err.h"
-#include "base/slice.h"
+#include "base/rope.h"
 
 #define MESSAGE_BYTES_MAX (16u << 20)
 // Peers that have a route at the same time, PEER_SEED among them; one more gets none.
@@ -35,9 +35,9 @@ enum net_lane {
 };
 
 struct net_ops {
-    // Queues a message (1 to MESSAGE_BYTES_MAX bytes, copied). With neither a route to the peer nor
-    // a connection from it, it is dropped.
-    void (*send)(void *net, uint64_t peer, enum net_lane lane, struct slice message);
+    // Queues a message (1 to MESSAGE_BYTES_MAX bytes), and copies it or takes references to its
+    // shared bytes. With neither a route to the peer nor a connection from it, it is dropped.
+    void (*send)(void *net, uint64_t peer, enum net_lane lane, struct rope_view message);
 
     // Sets where a peer can be connected to ("host:port"; NULL: nowhere any more, and what was
     // queued for there is dropped). Connections are made when needed and kept; setting the same
@@ -58,6 +58,12 @@ struct net {
     const struct net_ops *ops;
     void *self;
 };
+
+static inline void net_send(const struct net *net, uint64_t peer, enum net_lane lane,
+                            struct slice message)
+{
+    net->ops->send(net->self, peer, lane, rope_view_of(message));
+}
 
 // What the maker of a net is called with; `message` is borrowed for the call.
 typedef void net_receive(void *context, uint64_t peer, struct slice message);

@@ -19,7 +19,7 @@
 #define BRUSIO_PORT_STORE_H
 
 #include "base/err.h"
-#include "base/slice.h"
+#include "base/shared.h"
 
 // Tables are separate ordered maps in one store; a batch may touch several.
 enum store_table {
@@ -90,6 +90,9 @@ struct store_ops {
     // Adds to the open batch. Bytes are copied. Key 1 to STORE_KEY_BYTES_MAX bytes. Deleting an
     // absent key is fine.
     void (*put)(void *store, enum store_table table, struct slice key, struct slice value);
+    // Like put, but may keep a reference to the value instead of a copy. NULL: put is used.
+    void (*put_shared)(void *store, enum store_table table, struct slice key,
+                       struct shared_slice value);
     void (*remove)(void *store, enum store_table table, struct slice key);
 
     // Closes the open batch and hands it over; returns its number (1, 2, ...), which `store_done`
@@ -141,6 +144,15 @@ struct store {
     const struct store_ops *ops;
     void *self;
 };
+
+static inline void store_put_shared(const struct store *store, enum store_table table,
+                                    struct slice key, struct shared_slice value)
+{
+    if (store->ops->put_shared != NULL)
+        store->ops->put_shared(store->self, table, key, value);
+    else
+        store->ops->put(store->self, table, key, value.slice);
+}
 
 static inline uint64_t store_headroom(const struct store *store)
 {

@@ -26,7 +26,7 @@ static void let_go(struct net_connection *connection)
     net_outbox_release(&connection->filling);
     net_outbox_release(&connection->sending);
     net_tls_free(connection->tls);
-    buf_release(&connection->sealed);
+    buf_release(&connection->wire);
     free(connection);
     net_context_part_ended(context);
 }
@@ -94,7 +94,7 @@ connection_new(struct net_context *context, const struct net_connection_events *
     net_frames_init(&connection->input);
     net_outbox_init(&connection->filling);
     net_outbox_init(&connection->sending);
-    buf_init(&connection->sealed, SIZE_MAX);
+    buf_init(&connection->wire, SIZE_MAX);
     CHECK(uv_tcp_init(context->loop, &connection->tcp) == 0);
     CHECK(uv_timer_init(context->loop, &connection->deadline) == 0);
     connection->tcp.data = connection;
@@ -139,7 +139,11 @@ static size_t read_bytes_max(struct net_connection *connection)
         connection->read_turn = context->turn;
         connection->read_left = share < NET_READ_BYTES_MAX ? NET_READ_BYTES_MAX : share;
     }
-    return connection->read_left < NET_READ_BYTES_MAX ? connection->read_left : NET_READ_BYTES_MAX;
+    // Larger reads save system calls, and only connections with large messages pay their memory.
+    bool is_long =
+        connection->tls != NULL && net_frames_missing(&connection->input) > NET_READ_BYTES_MAX;
+    size_t bytes_max = is_long ? NET_TLS_READ_BYTES_MAX : NET_READ_BYTES_MAX;
+    return connection->read_left < bytes_max ? connection->read_left : bytes_max;
 }
 
 static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
@@ -269,9 +273,8 @@ static void take_sealed(struct net_connection *connection)
         shake(connection);
     while (!connection->closing && connection->is_ready) {
         size_t length;
-        enum err e = net_tls_decrypt(connection->tls,
-                                     net_frames_room(&connection->input, NET_TLS_RECORD_BYTES),
-                                     NET_TLS_RECORD_BYTES, &length);
+        enum err e = net_tls_decrypt(
+            connection->tls, net_frames_room(&connection->input, NET_TLS_OPENED_BYTES), &length);
         if (e == ERR_RETRY)
             return;
         if (e != ERR_OK) {

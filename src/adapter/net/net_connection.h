@@ -55,13 +55,13 @@ struct net_connection {
     struct net_handshake handshake;
     struct net_tls *tls; // from the proofs on; NULL: nothing is sealed
     bool is_ready;
-    struct buf sealed; // of `sending`, with TLS
+    struct buf wire; // the part of `sending` that is being written; encrypted, with TLS
     struct net_frames input;
     struct net_outbox filling;
     struct net_outbox sending;
-    size_t unsent_bytes; // of `sending`, while writing
-    size_t queued_bytes; // of `sending`, when its progress was last looked at
-    uint64_t read_turn;  // of the loop, that `read_left` is about
+    struct rope_view unsent; // what comes after `wire` in `sending`
+    size_t queued_bytes;     // of `sending`, when its progress was last looked at
+    uint64_t read_turn;      // of the loop, that `read_left` is about
     size_t read_left;
 };
 
@@ -85,8 +85,8 @@ uint64_t net_connection_peer(const struct net_connection *connection);
 
 // The three below are for a ready connection only.
 
-// Queues a copy of the message, or drops and counts it where invariant 5 leaves no room.
-void net_connection_queue(struct net_connection *connection, struct slice message);
+// Queues the message, or drops and counts it where invariant 5 leaves no room.
+void net_connection_queue(struct net_connection *connection, struct rope_view message);
 
 // Takes all of `outbox`, which is empty afterwards and was counted as queued already. Nothing may
 // have been queued before.

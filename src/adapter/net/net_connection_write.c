@@ -2,24 +2,18 @@
 
 #include "base/check.h"
 
-// A buffer of sealed bytes that has grown past this is given back.
-enum { SEALED_KEPT_BYTES_MAX = 1 << 20 };
-
-// What goes out for `sending`.
-static const struct buf *outgoing(const struct net_connection *connection)
-{
-    return connection->tls != NULL ? &connection->sealed : &connection->sending.bytes;
-}
+// Messages are encrypted and written in steps of this size, which stay in the CPU's cache.
+enum { STEP_BYTES = 240 << 10 };
 
 static size_t queued_bytes(const struct net_connection *connection)
 {
-    return connection->filling.bytes.length + connection->sending.bytes.length;
+    return rope_length(&connection->filling.bytes) + rope_length(&connection->sending.bytes);
 }
 
 static void invariants(const struct net_connection *connection)
 {
     CHECK(connection->writing == (connection->sending.messages > 0));
-    CHECK((connection->filling.messages == 0) == (connection->filling.bytes.length == 0));
+    CHECK((connection->filling.messages == 0) == (rope_length(&connection->filling.bytes) == 0));
     CHECK(connection->filling.messages == 0 || net_connection_ready(connection));
 }
 
@@ -35,21 +29,17 @@ static void end_write(struct net_connection *connection)
 {
     struct net_tcp_counters *counters = &connection->context->counters;
     connection->writing = false;
-    connection->unsent_bytes = 0;
     uv_timer_stop(&connection->deadline);
     counters->messages_out += connection->sending.messages;
-    if (connection->tls != NULL)
-        counters->bytes_out += connection->sending.bytes.length;
-    counters->bytes_queued -= connection->sending.bytes.length;
+    counters->bytes_out += rope_length(&connection->sending.bytes);
+    counters->bytes_queued -= rope_length(&connection->sending.bytes);
     net_outbox_clear(&connection->sending);
-    buf_clear(&connection->sealed);
-    if (connection->sealed.capacity > SEALED_KEPT_BYTES_MAX)
-        buf_release(&connection->sealed);
 }
 
 static size_t still_queued(const struct net_connection *connection)
 {
-    return uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp);
+    return connection->unsent.length +
+           uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp);
 }
 
 static void demand_progress(struct net_connection *connection);
@@ -57,7 +47,7 @@ static void demand_progress(struct net_connection *connection);
 static void on_progress_due(uv_timer_t *timer)
 {
     struct net_connection *connection = timer->data;
-    if (connection->queued_bytes - still_queued(connection) < NET_PROGRESS_BYTES_MIN)
+    if (connection->queued_bytes < still_queued(connection) + NET_PROGRESS_BYTES_MIN)
         net_connection_lose(connection, ERR_TIMEOUT, "the peer has read almost nothing for %u ms",
                             connection->deadline_ms);
     else
@@ -72,6 +62,7 @@ static void demand_progress(struct net_connection *connection)
     CHECK(uv_timer_start(&connection->deadline, on_progress_due, connection->deadline_ms, 0) == 0);
 }
 
+static void write_unsent(struct net_connection *connection);
 static void write_filled(struct net_connection *connection);
 
 static void on_written(uv_write_t *request, int status)
@@ -83,28 +74,56 @@ static void on_written(uv_write_t *request, int status)
         net_connection_lose_by_status(connection, status);
         return;
     }
-    if (connection->tls == NULL)
-        connection->context->counters.bytes_out += connection->unsent_bytes;
-    end_write(connection);
-    write_filled(connection);
+    write_unsent(connection);
+    if (!connection->closing)
+        write_filled(connection);
 }
 
-// What the operating system does not take at once is written later.
-static void write_rest(struct net_connection *connection, size_t taken)
+// Moves the next bytes of `unsent` to `wire`.
+static enum err prepare_step(struct net_connection *connection)
 {
-    const struct buf *bytes = outgoing(connection);
-    connection->unsent_bytes = bytes->length - taken;
-    if (connection->unsent_bytes == 0) {
-        end_write(connection);
-        return;
+    struct rope_view *unsent = &connection->unsent;
+    struct rope_view step =
+        rope_view_take(unsent, unsent->length < STEP_BYTES ? unsent->length : STEP_BYTES);
+    buf_clear(&connection->wire);
+    if (connection->tls != NULL)
+        return net_tls_encrypt(connection->tls, step, &connection->wire);
+    rope_view_append_to(step, &connection->wire);
+    return ERR_OK;
+}
+
+// Returns true if the operating system has taken all of `wire`. Otherwise the connection is lost,
+// or on_written is called later.
+static bool write_step(struct net_connection *connection)
+{
+    uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
+    uv_buf_t piece = uv_buf_init((char *)connection->wire.bytes, (unsigned)connection->wire.length);
+    int result = uv_try_write(stream, &piece, 1);
+    size_t taken = result > 0 ? (size_t)result : 0;
+    if (taken == piece.len)
+        return true;
+    if (result >= 0 || result == UV_EAGAIN) {
+        piece = uv_buf_init(piece.base + taken, (unsigned)(piece.len - taken));
+        result = uv_write(&connection->write, stream, &piece, 1, on_written);
     }
-    uv_buf_t piece = uv_buf_init((char *)bytes->bytes + taken, (unsigned)connection->unsent_bytes);
-    int status =
-        uv_write(&connection->write, (uv_stream_t *)&connection->tcp, &piece, 1, on_written);
-    if (status != 0)
-        net_connection_lose_by_status(connection, status);
-    else
+    if (result != 0)
+        net_connection_lose_by_status(connection, result);
+    else if (!uv_is_active((const uv_handle_t *)&connection->deadline))
         demand_progress(connection);
+    return false;
+}
+
+static void write_unsent(struct net_connection *connection)
+{
+    while (connection->unsent.length > 0) {
+        if (prepare_step(connection) != ERR_OK) {
+            net_connection_lose(connection, ERR_IO, "TLS encryption failed");
+            return;
+        }
+        if (!write_step(connection))
+            return;
+    }
+    end_write(connection);
 }
 
 static void write_filled(struct net_connection *connection)
@@ -114,26 +133,9 @@ static void write_filled(struct net_connection *connection)
     struct net_outbox emptied = connection->sending;
     connection->sending = connection->filling;
     connection->filling = emptied;
+    connection->unsent = rope_view(&connection->sending.bytes);
     connection->writing = true;
-
-    if (connection->tls != NULL &&
-        net_tls_encrypt(connection->tls, buf_slice(&connection->sending.bytes),
-                        &connection->sealed) != ERR_OK) {
-        net_connection_lose(connection, ERR_IO, "TLS encryption failed");
-        return;
-    }
-    const struct buf *bytes = outgoing(connection);
-    uv_buf_t piece = uv_buf_init((char *)bytes->bytes, (unsigned)bytes->length);
-    int taken = uv_try_write((uv_stream_t *)&connection->tcp, &piece, 1);
-    if (taken == UV_EAGAIN)
-        taken = 0;
-    if (taken < 0) {
-        net_connection_lose_by_status(connection, taken);
-        return;
-    }
-    if (connection->tls == NULL)
-        connection->context->counters.bytes_out += (uint64_t)taken;
-    write_rest(connection, (size_t)taken);
+    write_unsent(connection);
 }
 
 void net_connection_flush(struct net_connection *connection)
@@ -143,7 +145,7 @@ void net_connection_flush(struct net_connection *connection)
     write_filled(connection);
 }
 
-void net_connection_queue(struct net_connection *connection, struct slice message)
+void net_connection_queue(struct net_connection *connection, struct rope_view message)
 {
     CHECK(net_connection_ready(connection));
     struct net_tcp_counters *counters = &connection->context->counters;

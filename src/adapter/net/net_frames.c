@@ -23,22 +23,38 @@ size_t net_frames_left(const struct net_frames *frames)
     return frames->bytes.length - frames->taken;
 }
 
+// The length that the next frame states; 0 if that has not arrived.
+static uint32_t next_length(const struct net_frames *frames)
+{
+    if (net_frames_left(frames) < NET_FRAME_HEAD_BYTES)
+        return 0;
+    struct cursor head =
+        cursor_of(slice_of(frames->bytes.bytes + frames->taken, NET_FRAME_HEAD_BYTES));
+    return cursor_u32_be(&head);
+}
+
+size_t net_frames_missing(const struct net_frames *frames)
+{
+    uint32_t length = next_length(frames);
+    size_t whole = NET_FRAME_HEAD_BYTES + (size_t)length;
+    size_t left = net_frames_left(frames);
+    return length > 0 && length <= MESSAGE_BYTES_MAX && whole > left ? whole - left : 0;
+}
+
 uint8_t *net_frames_room(struct net_frames *frames, size_t length)
 {
     CHECK(length > 0 && length <= NET_READ_BYTES_MAX);
     struct buf *bytes = &frames->bytes;
-    bool empty = net_frames_left(frames) == 0;
-    // A part of a frame moves to the front at most once: after that nothing is taken until it is
-    // whole.
-    if (frames->taken > 0 && (empty || bytes->capacity - bytes->length < length)) {
+    // A frame moves to the front while it is still short, and gets all its room at once.
+    if (frames->taken > 0)
         buf_consume(bytes, frames->taken);
-        frames->taken = 0;
-    }
-    if (empty && bytes->capacity > KEPT_BYTES_MAX)
+    frames->taken = 0;
+    if (bytes->length == 0 && bytes->capacity > KEPT_BYTES_MAX)
         buf_release(bytes);
-    uint8_t *room = buf_extend(bytes, length);
+    size_t wanted = net_frames_missing(frames) + length;
+    uint8_t *room = buf_extend(bytes, wanted);
     CHECK(room != NULL);
-    bytes->length -= length;
+    bytes->length -= wanted;
     return room;
 }
 
@@ -61,9 +77,7 @@ enum err net_frames_next(struct net_frames *frames, struct slice *message)
     size_t left = net_frames_left(frames);
     if (left < NET_FRAME_HEAD_BYTES)
         return ERR_RETRY;
-    struct cursor head =
-        cursor_of(slice_of(frames->bytes.bytes + frames->taken, NET_FRAME_HEAD_BYTES));
-    uint32_t length = cursor_u32_be(&head);
+    uint32_t length = next_length(frames);
     if (length == 0 || length > MESSAGE_BYTES_MAX)
         return ERR_INVALID;
     if (left - NET_FRAME_HEAD_BYTES < length)
@@ -71,10 +85,4 @@ enum err net_frames_next(struct net_frames *frames, struct slice *message)
     (void)net_frames_take(frames, NET_FRAME_HEAD_BYTES);
     *message = net_frames_take(frames, length);
     return ERR_OK;
-}
-
-void net_frames_write(struct buf *out, struct slice message)
-{
-    buf_append_u32_be(out, (uint32_t)message.length);
-    buf_append_slice(out, message);
 }

@@ -4,8 +4,8 @@
 //
 // Invariants
 //  1. taken <= bytes.length: before it lies what was handed out, behind it what was not.
-//  2. The buffer never holds more than the greatest frame and one read; it grows with what arrives,
-//     not with what a length promises.
+//  2. The buffer never holds more than the greatest frame and one read; of the room that a length
+//     promises, only what arrives is touched.
 #ifndef BRUSIO_ADAPTER_NET_NET_FRAMES_H
 #define BRUSIO_ADAPTER_NET_NET_FRAMES_H
 
@@ -41,7 +41,7 @@ struct slice net_frames_take(struct net_frames *frames, size_t length);
 // ERR_INVALID when its length is out of bounds.
 WARN_UNUSED enum err net_frames_next(struct net_frames *frames, struct slice *message);
 
-// Appends a frame to `out`.
-void net_frames_write(struct buf *out, struct slice message);
+// How many bytes the incomplete frame lacks; 0 until its length has arrived.
+size_t net_frames_missing(const struct net_frames *frames);
 
 #endif

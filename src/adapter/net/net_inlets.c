@@ -171,7 +171,7 @@ void net_inlets_accept(struct net_inlets *inlets, uv_stream_t *listener)
 }
 
 bool net_inlets_send(struct net_inlets *inlets, uint64_t peer, enum net_lane lane,
-                     struct slice message)
+                     struct rope_view message)
 {
     struct inlet *inlet = find_proven(inlets, peer, lane);
     if (inlet == NULL)
@@ -187,7 +187,7 @@ void net_inlets_send_now(struct net_inlets *inlets, uint64_t peer, struct slice 
     struct inlet *inlet = find_proven(inlets, peer, NET_LANE_URGENT);
     if (inlet == NULL)
         return;
-    net_connection_queue(inlet->connection, message);
+    net_connection_queue(inlet->connection, rope_view_of(message));
     net_connection_flush(inlet->connection);
 }
 

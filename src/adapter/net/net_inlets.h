@@ -44,7 +44,7 @@ void net_inlets_accept(struct net_inlets *inlets, uv_stream_t *listener);
 // Sends over the connection that the peer has made for this lane: queues a copy of the message, or
 // drops and counts it when the queue is full. False, and nothing is done, when there is none.
 bool net_inlets_send(struct net_inlets *inlets, uint64_t peer, enum net_lane lane,
-                     struct slice message);
+                     struct rope_view message);
 
 // Writes an urgent message at once, if the peer has made a connection for that lane.
 void net_inlets_send_now(struct net_inlets *inlets, uint64_t peer, struct slice message);

@@ -13,7 +13,7 @@ static void invariants(const struct net_link *link)
     bool connected = link->state == NET_LINK_CONNECTING || link->state == NET_LINK_READY;
     CHECK(connected == (link->connection != NULL));
     CHECK(connected != list_empty(&link->in_outlets));
-    CHECK((link->waiting.messages == 0) == (link->waiting.bytes.length == 0));
+    CHECK((link->waiting.messages == 0) == (rope_length(&link->waiting.bytes) == 0));
     CHECK(link->state != NET_LINK_READY || link->waiting.messages == 0);
 }
 
@@ -64,7 +64,7 @@ bool net_link_is_from_own(struct net_context *context, const uint8_t nonce[NET_N
 static void drop_queue(struct net_link *link)
 {
     link->context->counters.messages_dropped += link->waiting.messages;
-    link->context->counters.bytes_queued -= link->waiting.bytes.length;
+    link->context->counters.bytes_queued -= rope_length(&link->waiting.bytes);
     net_outbox_clear(&link->waiting);
 }
 
@@ -235,11 +235,11 @@ struct net_link *net_link_new(struct net_context *context, const struct net_link
     return link;
 }
 
-void net_link_send(struct net_link *link, struct slice message)
+void net_link_send(struct net_link *link, struct rope_view message)
 {
     struct net_tcp_counters *counters = &link->context->counters;
     size_t cost = net_outbox_cost(message);
-    size_t queued = link->waiting.bytes.length;
+    size_t queued = rope_length(&link->waiting.bytes);
     if (link->state == NET_LINK_READY) {
         net_connection_queue(link->connection, message);
     } else if (queued > 0 && queued + cost > NET_QUEUE_UNCONNECTED_BYTES_MAX) {

@@ -62,7 +62,7 @@ struct net_link {
 struct net_link *net_link_new(struct net_context *context, const struct net_link_config *config);
 
 // Queues a copy of the message, or drops and counts it.
-void net_link_send(struct net_link *link, struct slice message);
+void net_link_send(struct net_link *link, struct rope_view message);
 
 // Writes what is queued, or begins to connect if it is wanted.
 void net_link_flush(struct net_link *link);

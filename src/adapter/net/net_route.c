@@ -43,7 +43,7 @@ void net_route_hand_over(struct net_route *route, struct net_connection *connect
     net_link_hand_over(route->links[connection->lane], connection);
 }
 
-void net_route_send(struct net_route *route, enum net_lane lane, struct slice message)
+void net_route_send(struct net_route *route, enum net_lane lane, struct rope_view message)
 {
     net_link_send(route->links[lane], message);
 }

@@ -31,7 +31,7 @@ void net_route_want(struct net_route *route, enum net_lane lane);
 void net_route_hand_over(struct net_route *route, struct net_connection *connection);
 
 // Queues a copy of the message, or drops and counts it.
-void net_route_send(struct net_route *route, enum net_lane lane, struct slice message);
+void net_route_send(struct net_route *route, enum net_lane lane, struct rope_view message);
 
 // Writes what is queued, urgent messages first, or begins to connect for it.
 void net_route_flush(struct net_route *route);

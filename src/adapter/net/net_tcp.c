@@ -123,7 +123,7 @@ static void flush_later(struct net_tcp *net, struct net_route *route)
 }
 
 static void send_over(struct net_tcp *net, struct net_route *route, enum net_lane lane,
-                      struct slice message)
+                      struct rope_view message)
 {
     net_route_send(route, lane, message);
     flush_later(net, route);
@@ -132,7 +132,7 @@ static void send_over(struct net_tcp *net, struct net_route *route, enum net_lan
 // A seed's own connection is for who has no other: two would take turns at replacing each other at
 // the peer.
 static void send_to_endpoint(struct net_tcp *net, const struct net_endpoint *endpoint,
-                             enum net_lane lane, struct slice message)
+                             enum net_lane lane, struct rope_view message)
 {
     struct net_route *known = endpoint->peer != 0 ? find_route(net, endpoint->peer) : NULL;
     if (known != NULL && net_route_is_ready(known, lane))
@@ -141,7 +141,7 @@ static void send_to_endpoint(struct net_tcp *net, const struct net_endpoint *end
         send_over(net, endpoint->route, lane, message);
 }
 
-static void send_to_seeds(struct net_tcp *net, enum net_lane lane, struct slice message)
+static void send_to_seeds(struct net_tcp *net, enum net_lane lane, struct rope_view message)
 {
     net_seeds_refresh(&net->seeds);
     for (unsigned i = 0; i < net->seeds.count; i++) {
@@ -152,7 +152,7 @@ static void send_to_seeds(struct net_tcp *net, enum net_lane lane, struct slice 
     net->context.counters.messages_dropped += net->seeds.count == 0;
 }
 
-static void net_tcp_send(void *self, uint64_t peer, enum net_lane lane, struct slice message)
+static void net_tcp_send(void *self, uint64_t peer, enum net_lane lane, struct rope_view message)
 {
     struct net_tcp *net = self;
     CHECK(message.length >= 1 && message.length <= MESSAGE_BYTES_MAX && lane < NET_LANE_COUNT);
@@ -205,7 +205,7 @@ static void net_tcp_send_now(void *self, uint64_t peer, struct slice message)
         net_inlets_send_now(&net->inlets, peer, message);
         return;
     }
-    net_route_send(route, NET_LANE_URGENT, message);
+    net_route_send(route, NET_LANE_URGENT, rope_view_of(message));
     net_link_flush(route->links[NET_LANE_URGENT]);
 }
 

@@ -8,21 +8,27 @@
 
 // The input buffer must hold the bytes of one socket read, plus an incomplete TLS record from the
 // previous read.
-enum { INPUT_BYTES_MAX = 1 << 20, PENDING_BYTES_MAX = 1 << 16 };
+enum { INPUT_BYTES_MAX = 1 << 20 };
+
+// The key is replaced after this many records, as GnuTLS would do (RFC 8446, section 5.5).
+enum { RECORDS_PER_KEY = 1 << 24 };
 
 static const char priorities[] =
     "NONE:+VERS-TLS1.3:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:+AEAD:+ECDHE-PSK:+DHE-PSK:"
     "+GROUP-X25519:+GROUP-SECP256R1:+SIGN-ALL";
 
 struct net_tls {
-    gnutls_session_t session; // must be first: a test uses it to force a KeyUpdate
+    gnutls_session_t session; // must be first: a test uses it as a peer without net_tls_record
     gnutls_psk_client_credentials_t initiator;
     gnutls_psk_server_credentials_t acceptor;
     uint8_t secret[NET_PROOF_BYTES];
     struct buf input;
-    size_t consumed;    // bytes of `input` that GnuTLS has consumed
-    struct buf *out;    // where GnuTLS writes; if NULL, it writes to `pending`
-    struct buf pending; // records that GnuTLS produced during a read, sent with the next write
+    size_t consumed; // bytes of `input` that have been processed
+    size_t offered;  // GnuTLS may read `input` up to this offset
+    struct buf *out; // where GnuTLS writes; NULL while it may not
+    struct net_tls_cipher reading;
+    struct net_tls_cipher writing;
+    bool owes_key_update; // the peer has asked for one
 };
 
 // --- GnuTLS callbacks
@@ -30,7 +36,7 @@ struct net_tls {
 static ssize_t pull(gnutls_transport_ptr_t pointer, void *into, size_t room)
 {
     struct net_tls *tls = pointer;
-    size_t left = tls->input.length - tls->consumed;
+    size_t left = tls->offered - tls->consumed;
     size_t length = left < room ? left : room;
     if (length == 0) {
         gnutls_transport_set_errno(tls->session, EAGAIN);
@@ -45,16 +51,19 @@ static int pull_waits(gnutls_transport_ptr_t pointer, unsigned ms)
 {
     const struct net_tls *tls = pointer;
     (void)ms;
-    return tls->input.length > tls->consumed;
+    return tls->offered > tls->consumed;
 }
 
 static ssize_t push(gnutls_transport_ptr_t pointer, const giovec_t *pieces, int count)
 {
     struct net_tls *tls = pointer;
-    struct buf *out = tls->out != NULL ? tls->out : &tls->pending;
     ssize_t length = 0;
+    if (tls->out == NULL) {
+        gnutls_transport_set_errno(tls->session, EPIPE);
+        return -1;
+    }
     for (int i = 0; i < count; i++) {
-        buf_append(out, pieces[i].iov_base, pieces[i].iov_len);
+        buf_append(tls->out, pieces[i].iov_base, pieces[i].iov_len);
         length += (ssize_t)pieces[i].iov_len;
     }
     return length;
@@ -98,7 +107,6 @@ enum err net_tls_new(const struct net_handshake *handshake, struct net_tls **out
     unsigned side = handshake->role == NET_INITIATOR ? GNUTLS_CLIENT : GNUTLS_SERVER;
     struct net_tls *tls = memory_zeroed(1, sizeof *tls);
     buf_init(&tls->input, INPUT_BYTES_MAX);
-    buf_init(&tls->pending, PENDING_BYTES_MAX);
     enum err error = net_handshake_secret(handshake, tls->secret);
     if (error == ERR_OK && (gnutls_init(&tls->session, side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL |
                                                            GNUTLS_NO_TICKETS) != 0 ||
@@ -130,7 +138,8 @@ void net_tls_free(struct net_tls *tls)
     if (tls->acceptor != NULL)
         gnutls_psk_free_server_credentials(tls->acceptor);
     buf_release(&tls->input);
-    buf_release(&tls->pending);
+    net_tls_cipher_release(&tls->reading);
+    net_tls_cipher_release(&tls->writing);
     gnutls_memset(tls->secret, 0, sizeof tls->secret);
     free(tls);
 }
@@ -157,6 +166,7 @@ void net_tls_received(struct net_tls *tls, size_t length)
 enum err net_tls_handshake(struct net_tls *tls, struct buf *out)
 {
     tls->out = out;
+    tls->offered = tls->input.length;
     int result;
     do
         result = gnutls_handshake(tls->session);
@@ -164,39 +174,65 @@ enum err net_tls_handshake(struct net_tls *tls, struct buf *out)
     tls->out = NULL;
     if (result == GNUTLS_E_AGAIN)
         return ERR_RETRY;
-    return result == 0 ? ERR_OK : ERR_DENIED;
+    if (result != 0)
+        return ERR_DENIED;
+    enum err error = net_tls_cipher_load(&tls->reading, tls->session, NET_TLS_READING);
+    return error == ERR_OK ? net_tls_cipher_load(&tls->writing, tls->session, NET_TLS_WRITING)
+                           : error;
 }
 
-enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t room, size_t *length)
+// Lets GnuTLS process a record that is not application data, which it decrypts again. It accepts a
+// KeyUpdate, and anything else ends the connection.
+static enum err pass_to_session(struct net_tls *tls, const struct net_tls_record *record)
 {
-    ssize_t result;
-    // Skip GnuTLS when there is no input. An empty call costs as much as decrypting a small record.
-    if (tls->consumed == tls->input.length && gnutls_record_check_pending(tls->session) == 0)
-        return ERR_RETRY;
-    // GnuTLS also returns GNUTLS_E_AGAIN after a KeyUpdate, even if more records are buffered.
-    do
-        result = gnutls_record_recv(tls->session, into, room);
-    while (result == GNUTLS_E_INTERRUPTED ||
-           (result == GNUTLS_E_AGAIN && tls->consumed < tls->input.length));
-    if (result == GNUTLS_E_AGAIN)
-        return ERR_RETRY;
-    if (result <= 0)
+    static const uint8_t update_requested[] = {GNUTLS_HANDSHAKE_KEY_UPDATE, 0, 0, 1, 1};
+    uint8_t none;
+    tls->offered = tls->consumed + record->sealed_bytes;
+    tls->owes_key_update |=
+        slice_equal(record->plain, slice_of(update_requested, sizeof update_requested));
+    if (net_tls_set_sequence(tls->session, NET_TLS_READING, tls->reading.sequence - 1) != ERR_OK ||
+        gnutls_record_recv(tls->session, &none, sizeof none) != GNUTLS_E_AGAIN ||
+        tls->consumed != tls->offered ||
+        net_tls_cipher_load(&tls->reading, tls->session, NET_TLS_READING) != ERR_OK)
         return ERR_INVALID;
-    *length = (size_t)result;
     return ERR_OK;
 }
 
-enum err net_tls_encrypt(struct net_tls *tls, struct slice plain, struct buf *out)
+enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t *length)
 {
-    tls->out = out;
-    ssize_t sent = tls->pending.overflown ? GNUTLS_E_PUSH_ERROR : 0;
-    buf_append_slice(out, buf_slice(&tls->pending));
-    buf_clear(&tls->pending);
-    while (plain.length > 0 && sent >= 0) {
-        sent = gnutls_record_send(tls->session, plain.bytes, plain.length);
-        if (sent > 0)
-            plain = slice_of(plain.bytes + sent, plain.length - (size_t)sent);
+    enum err error = ERR_OK;
+    while (error == ERR_OK && tls->consumed < tls->input.length) {
+        struct slice input =
+            slice_of(tls->input.bytes + tls->consumed, tls->input.length - tls->consumed);
+        struct net_tls_record record;
+        error = net_tls_record_open(&tls->reading, input, into, &record);
+        if (error == ERR_OK && record.is_data) {
+            tls->consumed += record.sealed_bytes;
+            *length = record.plain.length;
+            return ERR_OK;
+        }
+        if (error == ERR_OK)
+            error = pass_to_session(tls, &record);
     }
+    return error == ERR_OK ? ERR_RETRY : error;
+}
+
+static enum err update_key(struct net_tls *tls, struct buf *out)
+{
+    if (net_tls_set_sequence(tls->session, NET_TLS_WRITING, tls->writing.sequence) != ERR_OK)
+        return ERR_IO;
+    tls->owes_key_update = false;
+    tls->out = out;
+    int result = gnutls_session_key_update(tls->session, 0);
     tls->out = NULL;
-    return sent >= 0 && !out->overflown ? ERR_OK : ERR_IO;
+    return result == 0 ? net_tls_cipher_load(&tls->writing, tls->session, NET_TLS_WRITING) : ERR_IO;
+}
+
+enum err net_tls_encrypt(struct net_tls *tls, struct rope_view plain, struct buf *out)
+{
+    bool needs_key = tls->owes_key_update || tls->writing.sequence >= RECORDS_PER_KEY;
+    enum err error = needs_key ? update_key(tls, out) : ERR_OK;
+    while (error == ERR_OK && plain.length > 0)
+        error = net_tls_record_seal(&tls->writing, &plain, out);
+    return error;
 }

@@ -4,6 +4,9 @@
 // derived from that key, both nonces and an ephemeral key exchange. This gives forward secrecy: a
 // cluster key that is stolen later does not decrypt recorded traffic.
 //
+// GnuTLS performs the handshake and all key updates. Records of application data are encrypted and
+// decrypted with its ciphers, but outside its session (net_tls_record.h).
+//
 // Invariants
 //  1. Received bytes are decrypted in order, and only once.
 //  2. After net_tls_decrypt returns ERR_RETRY, at most one read's worth of input is buffered.
@@ -11,9 +14,10 @@
 #define BRUSIO_ADAPTER_NET_NET_TLS_H
 
 #include "adapter/net/net_handshake.h"
+#include "adapter/net/net_tls_record.h"
 
-// The maximum plaintext size of a TLS record.
-#define NET_TLS_RECORD_BYTES (16u << 10)
+// The most that a caller of net_tls_reserve may ask for.
+#define NET_TLS_READ_BYTES_MAX (224u << 10)
 
 struct net_tls;
 
@@ -31,12 +35,11 @@ void net_tls_received(struct net_tls *tls, size_t length);
 // more input.
 WARN_UNUSED enum err net_tls_handshake(struct net_tls *tls, struct buf *out);
 
-// Decrypts up to `room` bytes from one TLS record. Returns ERR_RETRY if no complete record is
-// buffered, and ERR_INVALID if the record fails authentication.
-WARN_UNUSED enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t room,
-                                     size_t *length);
+// Decrypts one record of application data. `into` must have room for NET_TLS_OPENED_BYTES. Returns
+// ERR_RETRY if no complete record is buffered, and ERR_INVALID if the record fails authentication.
+WARN_UNUSED enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t *length);
 
 // Encrypts `plain` and appends the TLS records to `out`.
-WARN_UNUSED enum err net_tls_encrypt(struct net_tls *tls, struct slice plain, struct buf *out);
+WARN_UNUSED enum err net_tls_encrypt(struct net_tls *tls, struct rope_view plain, struct buf *out);
 
 #endif

@@ -47,7 +47,7 @@ enum err file_note_replace(const struct files *files, const char *name, struct s
     if (error != ERR_OK)
         return error;
     // Cutting first would give up the space that file_note_reserve has allocated.
-    error = files->ops->write(files->self, file, 0, slice_of(NULL, 0), content, 0);
+    error = files->ops->write(files->self, file, 0, content, (struct rope_view){0}, 0);
     if (error == ERR_OK)
         error = files->ops->cut(files->self, file, content.length);
     if (error == ERR_OK)

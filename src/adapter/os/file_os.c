@@ -73,34 +73,39 @@ static enum err file_read(void *self, struct file *file, uint64_t offset, uint8_
     return ERR_OK;
 }
 
-static struct iovec part_of(struct slice slice, size_t skipped)
+static struct iovec part_of(struct slice slice)
 {
-    size_t start = skipped < slice.length ? skipped : slice.length;
-    return (struct iovec){.iov_base =
-                              slice.length > 0 ? (void *)(uintptr_t)(slice.bytes + start) : NULL,
-                          .iov_len = slice.length - start};
+    return (struct iovec){.iov_base = (void *)(uintptr_t)slice.bytes, .iov_len = slice.length};
 }
 
 static enum err file_write(void *self, struct file *file, uint64_t offset, struct slice head,
-                           struct slice body, size_t zeros)
+                           struct rope_view body, size_t zeros)
 {
+    enum { VIEWS = 3, PARTS_MAX = 1024 }; // Linux takes no more parts in one call
     static const uint8_t nothing[FILE_PAGE_BYTES];
-    size_t total = head.length + body.length + zeros;
+    struct rope_view views[VIEWS] = {rope_view_of(head), body,
+                                     rope_view_of(slice_of(nothing, zeros))};
     (void)self;
     CHECK(zeros <= sizeof nothing);
-    for (size_t written = 0; written < total;) {
-        size_t body_written = written > head.length ? written - head.length : 0;
-        size_t zeros_written = body_written > body.length ? body_written - body.length : 0;
-        struct iovec parts[] = {part_of(head, written), part_of(body, body_written),
-                                part_of(slice_of(nothing, zeros), zeros_written)};
-        ssize_t length = pwritev(file->fd, parts, zeros > 0 ? 3 : 2, (off_t)(offset + written));
+    for (;;) {
+        struct iovec parts[PARTS_MAX];
+        int count = 0;
+        for (int i = 0; i < VIEWS; i++)
+            for (struct rope_view rest = views[i]; rest.length > 0 && count < PARTS_MAX;)
+                parts[count++] = part_of(rope_view_next(&rest, SIZE_MAX).slice);
+        if (count == 0)
+            return ERR_OK;
+        ssize_t length = pwritev(file->fd, parts, count, (off_t)offset);
         if (length < 0 && errno == EINTR)
             continue;
         if (length <= 0)
             return length < 0 ? file_os_error(errno) : ERR_IO;
-        written += (size_t)length;
+        offset += (uint64_t)length;
+        size_t left = (size_t)length;
+        for (int i = 0; i < VIEWS; i++)
+            left -=
+                rope_view_take(&views[i], left < views[i].length ? left : views[i].length).length;
     }
-    return ERR_OK;
 }
 
 // Room that was only taken is noted anew by the file system when it is first written, and each sync
@@ -120,7 +125,7 @@ static enum err file_reserve(void *self, struct file *file, uint64_t length)
         return error;
     for (; error == ERR_OK && end < length; end += FILE_PAGE_BYTES) {
         size_t zeros = length - end < FILE_PAGE_BYTES ? (size_t)(length - end) : FILE_PAGE_BYTES;
-        error = file_write(self, file, end, slice_of(NULL, 0), slice_of(NULL, 0), zeros);
+        error = file_write(self, file, end, slice_of(NULL, 0), (struct rope_view){0}, zeros);
     }
     return error;
 }

@@ -6,7 +6,8 @@ enum { LEAST_AGE_MAX_US = 10 * 1000 * 1000 };
 
 void congestion_init(struct congestion *congestion)
 {
-    *congestion = (struct congestion){.window = CONGESTION_WINDOW_FIRST};
+    *congestion =
+        (struct congestion){.window = CONGESTION_WINDOW_FIRST, .piece_bytes = CONGESTION_PIECE_MIN};
 }
 
 static uint64_t within_bounds(uint64_t window)
@@ -39,7 +40,20 @@ void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t 
         congestion->window = within_bounds(congestion->window + CONGESTION_WINDOW_MIN);
 }
 
+void congestion_on_delivery(struct congestion *congestion, uint64_t bytes, uint64_t delay_us)
+{
+    bool is_fast = delay_us <= CONGESTION_PIECE_US;
+    uint64_t size = is_fast ? 2 * bytes : bytes * CONGESTION_PIECE_US / delay_us;
+    if (size < CONGESTION_PIECE_MIN)
+        size = CONGESTION_PIECE_MIN;
+    if (size > CONGESTION_PIECE_MAX)
+        size = CONGESTION_PIECE_MAX;
+    if (is_fast ? size > congestion->piece_bytes : size < congestion->piece_bytes)
+        congestion->piece_bytes = (uint32_t)size;
+}
+
 void congestion_on_timeout(struct congestion *congestion)
 {
+    congestion->piece_bytes = CONGESTION_PIECE_MIN;
     congestion->window = CONGESTION_WINDOW_MIN;
 }

@@ -5,7 +5,12 @@
 // sender fills the window. Lease messages and small writes that share the link therefore queue for
 // about CONGESTION_QUEUE_US at most.
 //
-// This module only computes the window. The caller sends the data and supplies the time.
+// The module also chooses the size of a fragment. The sender sees progress only when a whole
+// fragment is acknowledged, so a fragment must not take much longer than CONGESTION_PIECE_US. The
+// size is at most twice what the link has recently delivered in that time, because a traffic shaper
+// lets a small burst pass at any speed.
+//
+// This module only computes the sizes. The caller sends the data and supplies the time.
 #ifndef BRUSIO_CORE_EFFECT_CONGESTION_H
 #define BRUSIO_CORE_EFFECT_CONGESTION_H
 
@@ -16,9 +21,14 @@
 #define CONGESTION_WINDOW_FIRST (256u << 10)
 #define CONGESTION_WINDOW_MAX (16u << 20)
 #define CONGESTION_QUEUE_US (20 * 1000)
+#define CONGESTION_PIECE_MIN (32u << 10)
+// Bounds the time without visible progress if a fast link suddenly becomes slow.
+#define CONGESTION_PIECE_MAX (2u << 20)
+#define CONGESTION_PIECE_US (50 * 1000)
 
 struct congestion {
     uint64_t window;         // the limit on unacknowledged bytes
+    uint32_t piece_bytes;    // the limit on the size of a fragment
     uint64_t delay_us;       // the last round-trip time
     uint64_t least_us;       // the recent minimum round-trip time; 0 if none was measured
     uint64_t least_since_us; // when `least_us` was measured
@@ -31,7 +41,10 @@ void congestion_init(struct congestion *congestion);
 void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t delay_us,
                        bool full);
 
-// Resets the congestion window to its minimum after a timeout.
+// Updates the fragment size after the link has delivered `bytes` within `delay_us`.
+void congestion_on_delivery(struct congestion *congestion, uint64_t bytes, uint64_t delay_us);
+
+// Resets the congestion window and the fragment size to their minimum after a timeout.
 void congestion_on_timeout(struct congestion *congestion);
 
 #endif

@@ -9,13 +9,21 @@ enum { CAPACITY_FIRST = 16 };
 void effects_init(struct effects *effects)
 {
     memset(effects, 0, sizeof *effects);
-    buf_init(&effects->bytes, EFFECTS_BYTES_MAX);
+    rope_init(&effects->arena, EFFECTS_BYTES_MAX);
     effects->wake_us = UINT64_MAX;
+}
+
+static void clear_writes(struct effects *effects)
+{
+    for (size_t i = 0; i < effects->write_count; i++)
+        shared_release(effects->writes[i].owner);
+    effects->write_count = effects->shared_write_bytes = 0;
 }
 
 void effects_release(struct effects *effects)
 {
-    buf_release(&effects->bytes);
+    clear_writes(effects);
+    rope_release(&effects->arena);
     free(effects->sends);
     free(effects->writes);
     free(effects->replies);
@@ -24,9 +32,9 @@ void effects_release(struct effects *effects)
 
 void effects_clear(struct effects *effects)
 {
-    buf_clear(&effects->bytes);
+    rope_clear(&effects->arena);
     effects->send_count = 0;
-    effects->write_count = 0;
+    clear_writes(effects);
     effects->reply_count = 0;
     effects->route_count = 0;
     effects->wake_us = UINT64_MAX;
@@ -38,6 +46,8 @@ void effects_distrust(struct effects *effects)
     for (size_t i = 0; i < effects->write_count; i++)
         if (effects->writes[i].store == EFFECT_VOTER)
             effects->writes[kept++] = effects->writes[i];
+        else
+            shared_release(effects->writes[i].owner);
     effects->write_count = kept;
     effects->send_count = 0;
     effects->reply_count = 0;
@@ -75,14 +85,14 @@ static void *grow(void *items, size_t count, size_t *capacity, size_t size)
 
 static struct effect_span span_since(const struct effects *effects, size_t start)
 {
-    CHECK(!effects->bytes.overflown);
-    return (struct effect_span){.offset = start, .length = effects->bytes.length - start};
+    CHECK(!effects->arena.own.overflown);
+    return (struct effect_span){.offset = start, .length = effects->arena.own.length - start};
 }
 
 static struct effect_span keep(struct effects *effects, struct slice bytes)
 {
-    size_t start = effects->bytes.length;
-    buf_append_slice(&effects->bytes, bytes);
+    size_t start = effects->arena.own.length;
+    buf_append_slice(&effects->arena.own, bytes);
     return span_since(effects, start);
 }
 
@@ -95,16 +105,22 @@ void effects_fill_head(struct effects *effects, uint64_t to_incarnation, struct 
     message->durable = effects->durable;
 }
 
-void effects_add_message(struct effects *effects, uint64_t peer, const struct message *message)
+void effects_add_message(struct effects *effects, uint64_t peer, const struct message *message,
+                         struct rope_view body)
 {
-    size_t start = effects->bytes.length;
-    message_encode(&effects->bytes, message);
+    size_t start = effects->arena.own.length;
+    size_t first_part = effects->arena.part_count;
+    size_t before = rope_length(&effects->arena);
+    message_encode(&effects->arena.own, message);
+    rope_append_view(&effects->arena, body);
     effects->sends =
         grow(effects->sends, effects->send_count, &effects->send_capacity, sizeof *effects->sends);
     effects->sends[effects->send_count++] = (struct effect_send){
         .peer = peer,
         .lane = message_is_urgent(message->kind) ? NET_LANE_URGENT : NET_LANE_BULK,
-        .message = span_since(effects, start)};
+        .message = span_since(effects, start),
+        .first_part = first_part,
+        .length = rope_length(&effects->arena) - before};
 }
 
 static struct effect_write *add_write(struct effects *effects)
@@ -122,6 +138,18 @@ void effects_put(struct effects *effects, enum effect_store store, enum store_ta
     *add_write(effects) = write;
 }
 
+void effects_put_shared(struct effects *effects, enum effect_store store, enum store_table table,
+                        struct slice key, struct shared_slice value)
+{
+    *add_write(effects) =
+        (struct effect_write){.store = store,
+                              .table = table,
+                              .key = {.shared = key.bytes, .length = key.length},
+                              .value = {.shared = value.slice.bytes, .length = value.slice.length},
+                              .owner = shared_retain(value.owner)};
+    effects->shared_write_bytes += value.slice.length;
+}
+
 void effects_remove(struct effects *effects, enum effect_store store, enum store_table table,
                     struct slice key)
 {
@@ -137,8 +165,8 @@ uint64_t effects_token(struct effects *effects, enum effect_store store)
 
 void effects_reply(struct effects *effects, uint64_t handle, const struct reply *reply)
 {
-    size_t start = effects->bytes.length;
-    reply_encode(&effects->bytes, reply);
+    size_t start = effects->arena.own.length;
+    reply_encode(&effects->arena.own, reply);
     effects->replies = grow(effects->replies, effects->reply_count, &effects->reply_capacity,
                             sizeof *effects->replies);
     effects->replies[effects->reply_count++] = (struct effect_reply){

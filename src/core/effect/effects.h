@@ -1,9 +1,9 @@
 // What a step of a core asks of the world: messages, writes to the stores, replies, routes, a time
 // to wake.
 //
-// Promise: effects hold copies in one arena, so that nothing in them borrows from the core; the
-// host carries them out after the step and clears them, keeping the memory. Order is kept within
-// each kind.
+// Promise: effects hold copies in one arena, or references to shared bytes, so that nothing in them
+// borrows from the core; the host carries them out after the step and clears them, keeping the
+// memory. Order is kept within each kind.
 //
 // Invariants
 //  1. Writes of one step reach each store in one batch, in order.
@@ -24,6 +24,7 @@
 #define EFFECTS_BYTES_MAX (1u << 30)
 
 struct effect_span {
+    const uint8_t *shared; // what `offset` refers to; NULL for the arena
     size_t offset;
     size_t length;
 };
@@ -31,7 +32,11 @@ struct effect_span {
 struct effect_send {
     uint64_t peer;
     enum net_lane lane;
+    // The message's bytes in the arena. If it has a body (effects_send_body), only effects_message
+    // returns all of it.
     struct effect_span message;
+    size_t first_part;
+    size_t length;
 };
 
 enum effect_store { EFFECT_DATA, EFFECT_VOTER, EFFECT_STORE_COUNT };
@@ -42,6 +47,7 @@ struct effect_write {
     bool remove;
     struct effect_span key;
     struct effect_span value;
+    struct shared *owner; // a reference to the memory of `key` and `value`, or NULL
 };
 
 struct effect_reply {
@@ -57,13 +63,14 @@ struct effect_route {
 
 struct effects {
     uint64_t now_us; // of the step: monotonic, and the same in all of it
-    struct buf bytes;
+    struct rope arena;
     struct effect_send *sends;
     struct effect_write *writes;
     struct effect_reply *replies;
     struct effect_route *routes;
     size_t send_count, send_capacity;
     size_t write_count, write_capacity;
+    size_t shared_write_bytes; // of the values that `writes` refer to
     size_t reply_count, reply_capacity;
     size_t route_count, route_capacity;
     uint64_t tokens[EFFECT_STORE_COUNT]; // the last token taken, over all steps
@@ -101,9 +108,14 @@ void effects_distrust(struct effects *effects);
 // counts as lost. Gives the message's length, 0 if it stays here.
 size_t effects_send(struct effects *effects, uint64_t peer, uint64_t to_incarnation,
                     struct message *message);
+// Like effects_send, for a message whose last field is an empty F_REST. `body` is sent as that
+// field, and its shared bytes are not copied.
+size_t effects_send_body(struct effects *effects, uint64_t peer, uint64_t to_incarnation,
+                         struct message *message, struct rope_view body);
 // The two steps of it, for what goes as it is: a piece, or what answers one.
 void effects_fill_head(struct effects *effects, uint64_t to_incarnation, struct message *message);
-void effects_add_message(struct effects *effects, uint64_t peer, const struct message *message);
+void effects_add_message(struct effects *effects, uint64_t peer, const struct message *message,
+                         struct rope_view body);
 
 // Hands what is there over to `carried` (which must be empty) and goes on empty, with the same
 // tokens and head.
@@ -112,6 +124,9 @@ bool effects_empty(const struct effects *effects);
 
 void effects_put(struct effects *effects, enum effect_store store, enum store_table table,
                  struct slice key, struct slice value);
+// Like effects_put, but does not copy. `key` must belong to the owner of `value` too.
+void effects_put_shared(struct effects *effects, enum effect_store store, enum store_table table,
+                        struct slice key, struct shared_slice value);
 void effects_remove(struct effects *effects, enum effect_store store, enum store_table table,
                     struct slice key);
 
@@ -130,12 +145,19 @@ static inline void effects_wake(struct effects *effects, uint64_t at_us)
 
 static inline bool effects_over_budget(const struct effects *effects)
 {
-    return effects->bytes.length > EFFECTS_BYTES_BUDGET;
+    return rope_length(&effects->arena) + effects->shared_write_bytes > EFFECTS_BYTES_BUDGET;
 }
 
 static inline struct slice effects_bytes(const struct effects *effects, struct effect_span span)
 {
-    return slice_of(effects->bytes.bytes + span.offset, span.length);
+    const uint8_t *base = span.shared != NULL ? span.shared : effects->arena.own.bytes;
+    return slice_of(base + span.offset, span.length);
+}
+
+static inline struct rope_view effects_message(const struct effects *effects,
+                                               const struct effect_send *send)
+{
+    return rope_range(&effects->arena, send->message.offset, send->first_part, send->length);
 }
 
 #endif

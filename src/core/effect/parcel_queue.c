@@ -12,7 +12,7 @@ struct parcel {
     uint64_t sequence;
     uint64_t start; // offset of the message in the byte stream to the peer
     enum message_kind kind;
-    struct buf bytes;
+    struct rope bytes;
 };
 
 static struct parcel *parcel_of(struct list *link)
@@ -22,13 +22,13 @@ static struct parcel *parcel_of(struct list *link)
 
 static uint64_t end_of(const struct parcel *parcel)
 {
-    return parcel->start + parcel->bytes.length;
+    return parcel->start + rope_length(&parcel->bytes);
 }
 
 static void drop_first(struct parcel_queue *queue)
 {
     struct parcel *parcel = parcel_of(list_take_first(&queue->parcels));
-    buf_release(&parcel->bytes);
+    rope_release(&parcel->bytes);
     free(parcel);
 }
 
@@ -68,39 +68,42 @@ bool parcel_queue_has_room(const struct parcel_queue *queue, size_t bytes)
            queue->end - queue->taken + bytes <= PARCEL_QUEUE_BYTES_MAX;
 }
 
-size_t parcel_queue_give(struct parcel_queue *queue, uint64_t now_us, const struct message *message)
+size_t parcel_queue_give(struct parcel_queue *queue, uint64_t now_us, const struct message *message,
+                         struct rope_view body)
 {
-    if (!parcel_queue_has_room(queue, message_slices_length(message)))
+    if (!parcel_queue_has_room(queue, message_slices_length(message) + body.length))
         return 0;
     if (list_empty(&queue->parcels))
         begin_stream(queue, now_us, message->sequence);
     struct parcel *parcel = memory_new(sizeof *parcel);
     *parcel =
         (struct parcel){.sequence = message->sequence, .start = queue->end, .kind = message->kind};
-    buf_init(&parcel->bytes, EFFECTS_BYTES_MAX);
-    message_encode(&parcel->bytes, message);
-    CHECK(!parcel->bytes.overflown);
+    rope_init(&parcel->bytes, EFFECTS_BYTES_MAX);
+    message_encode(&parcel->bytes.own, message);
+    rope_append_view(&parcel->bytes, body);
+    CHECK(!parcel->bytes.own.overflown);
     list_append(&queue->parcels, &parcel->link);
     if (queue->next == &queue->parcels)
         queue->next = &parcel->link;
-    queue->end += parcel->bytes.length;
+    queue->end += rope_length(&parcel->bytes);
     invariants(queue);
-    return parcel->bytes.length;
+    return rope_length(&parcel->bytes);
 }
 
 static void send_piece(struct parcel_queue *queue, struct effects *effects)
 {
     const struct parcel *parcel = parcel_of(queue->next);
-    size_t from = (size_t)(queue->sent - parcel->start);
-    size_t left = parcel->bytes.length - from;
-    size_t length = left < PIECE_BYTES_MAX ? left : PIECE_BYTES_MAX;
-    struct message message = {.kind = MESSAGE_PIECE,
-                              .piece = {.stream = queue->stream,
-                                        .position = queue->sent,
-                                        .last = length == left,
-                                        .bytes = slice_of(parcel->bytes.bytes + from, length)}};
+    if (queue->unsent.length == 0) {
+        queue->unsent = rope_view(&parcel->bytes);
+        (void)rope_view_take(&queue->unsent, (size_t)(queue->sent - parcel->start));
+    }
+    size_t left = queue->unsent.length;
+    size_t length = left < queue->congestion.piece_bytes ? left : queue->congestion.piece_bytes;
+    struct message message = {
+        .kind = MESSAGE_PIECE,
+        .piece = {.stream = queue->stream, .position = queue->sent, .last = length == left}};
     effects_fill_head(effects, 0, &message);
-    effects_add_message(effects, queue->peer, &message);
+    effects_add_message(effects, queue->peer, &message, rope_view_take(&queue->unsent, length));
     queue->sent += length;
     if (queue->reached < queue->sent)
         queue->reached = queue->sent;
@@ -123,17 +126,24 @@ void parcel_queue_pump(struct parcel_queue *queue, struct effects *effects)
     if (queue->timed_to == 0 && queue->sent > before) {
         queue->timed_to = queue->sent;
         queue->timed_us = effects->now_us;
+        queue->timed_bytes = queue->sent - queue->taken;
     }
     if (queue->sent > queue->taken)
         effects_wake(effects, queue->again_us);
     invariants(queue);
 }
 
-// Restarts transmission at the last stream position that the peer acknowledged.
-static void rewind_to_taken(struct parcel_queue *queue)
+// Continues transmission at the last stream position that the peer acknowledged.
+static void seek_to_taken(struct parcel_queue *queue)
 {
     queue->sent = queue->taken;
     queue->next = queue->parcels.next;
+    queue->unsent.length = 0;
+}
+
+static void rewind_to_taken(struct parcel_queue *queue)
+{
+    seek_to_taken(queue);
     queue->again_from = queue->taken;
     queue->timed_to = 0;
 }
@@ -142,8 +152,9 @@ static void note_answer(struct parcel_queue *queue, uint64_t now_us, uint64_t po
 {
     if (queue->timed_to == 0 || position < queue->timed_to)
         return;
-    bool full = queue->sent - queue->taken + PIECE_BYTES_MAX > queue->congestion.window;
+    bool full = queue->sent - queue->taken + CONGESTION_PIECE_MIN > queue->congestion.window;
     congestion_on_ack(&queue->congestion, now_us, now_us - queue->timed_us, full);
+    congestion_on_delivery(&queue->congestion, queue->timed_bytes, now_us - queue->timed_us);
     queue->timed_to = 0;
 }
 
@@ -152,10 +163,8 @@ static void take_to(struct parcel_queue *queue, uint64_t position)
     queue->taken = position;
     while (!list_empty(&queue->parcels) && end_of(parcel_of(queue->parcels.next)) <= position)
         drop_first(queue);
-    if (queue->sent <= position) {
-        queue->sent = position;
-        queue->next = queue->parcels.next;
-    }
+    if (queue->sent < position)
+        seek_to_taken(queue);
 }
 
 void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,

@@ -15,15 +15,14 @@
 #ifndef BRUSIO_CORE_EFFECT_PARCEL_QUEUE_H
 #define BRUSIO_CORE_EFFECT_PARCEL_QUEUE_H
 
-#include "base/buf.h"
 #include "base/list.h"
+#include "base/rope.h"
 #include "core/effect/congestion.h"
 #include "wire/message.h"
 
 // The size limit of a message between members. It is this large because, in a failover, a replica
 // sends all of its uncommitted records in one message.
 #define MEMBER_MESSAGE_BYTES_MAX (768u << 20)
-#define PIECE_BYTES_MAX (32u << 10)
 #define PARCEL_QUEUE_BYTES_MAX (64u << 20)
 // A peer's send queue is discarded if the peer acknowledges nothing for this long.
 #define PARCEL_PATIENCE_US (3 * 1000 * 1000)
@@ -34,7 +33,8 @@ struct parcel_queue {
     uint64_t peer;
     struct list parcels; // the queued messages (struct parcel), oldest first
     struct list *next;
-    uint64_t stream; // identifies the stream: the sequence number of its first message
+    struct rope_view unsent; // the bytes of `next` from `sent` on; empty if not yet determined
+    uint64_t stream;         // identifies the stream: the sequence number of its first message
     uint64_t taken;
     uint64_t sent;
     uint64_t reached; // the highest stream position ever sent
@@ -46,16 +46,17 @@ struct parcel_queue {
     uint64_t again_from;
     uint64_t timed_to; // the stream position whose round trip is being measured; 0 if none
     uint64_t timed_us;
+    uint64_t timed_bytes; // the bytes that were in flight at `timed_us`
     struct congestion congestion;
 };
 
 void parcel_queue_init(struct parcel_queue *queue, uint64_t peer);
 void parcel_queue_release(struct parcel_queue *queue);
 
-// Queues a copy of a message whose header is filled in, and returns its length. Returns 0 and drops
-// the message if the queue is full (invariant 3).
-size_t parcel_queue_give(struct parcel_queue *queue, uint64_t now_us,
-                         const struct message *message);
+// Queues a message whose header is filled in, followed by `body`, and returns its length. Returns 0
+// and drops the message if the queue is full (invariant 3).
+size_t parcel_queue_give(struct parcel_queue *queue, uint64_t now_us, const struct message *message,
+                         struct rope_view body);
 
 // Sends as many fragments as the congestion window allows.
 void parcel_queue_pump(struct parcel_queue *queue, struct effects *effects);

@@ -50,6 +50,7 @@ static void begin(struct parcel_stream *stream, const struct message *message)
     stream->incarnation = message->from_incarnation;
     stream->number = message->piece.stream;
     stream->position = stream->sequence = 0;
+    stream->unfragmented = slice_of(NULL, 0);
     stream->whole = false;
 }
 
@@ -74,18 +75,24 @@ static void keep_ahead(struct parcel_stream *stream, const struct message *messa
 
 static void drop_message(struct parcel_stream *stream)
 {
+    stream->unfragmented = slice_of(NULL, 0);
     buf_clear(&stream->message);
     if (stream->message.capacity > KEPT_BYTES_MAX)
         buf_release(&stream->message);
     stream->whole = false;
 }
 
+static void advance(struct parcel_stream *stream, uint64_t sequence, size_t length)
+{
+    stream->position += length;
+    if (stream->sequence < sequence)
+        stream->sequence = sequence;
+}
+
 static void append(struct parcel_stream *stream, uint64_t sequence, struct slice bytes, bool last)
 {
     buf_append_slice(&stream->message, bytes);
-    stream->position += bytes.length;
-    if (stream->sequence < sequence)
-        stream->sequence = sequence;
+    advance(stream, sequence, bytes.length);
     stream->whole = last && stream->message.length > 0 && !stream->message.overflown;
     if (last && !stream->whole)
         drop_message(stream);
@@ -104,6 +111,19 @@ static void append_ahead(struct parcel_stream *stream)
     }
 }
 
+static void take_next(struct parcel_stream *stream, const struct message *message)
+{
+    const struct message_piece *piece = &message->piece;
+    bool is_first = stream->message.length == 0 && !stream->message.overflown;
+    if (!is_first || !piece->last || piece->bytes.length == 0) {
+        append(stream, message->sequence, piece->bytes, piece->last);
+        return;
+    }
+    advance(stream, message->sequence, piece->bytes.length);
+    stream->unfragmented = piece->bytes;
+    stream->whole = true;
+}
+
 bool parcel_stream_take(struct parcel_stream *stream, const struct message *message)
 {
     const struct message_piece *piece = &message->piece;
@@ -116,7 +136,7 @@ bool parcel_stream_take(struct parcel_stream *stream, const struct message *mess
     if (piece->position > stream->position)
         keep_ahead(stream, message);
     else if (piece->position == stream->position)
-        append(stream, message->sequence, piece->bytes, piece->last);
+        take_next(stream, message);
     append_ahead(stream);
     return true;
 }
@@ -132,6 +152,8 @@ uint64_t parcel_stream_reach(const struct parcel_stream *stream)
 
 struct slice parcel_stream_whole(const struct parcel_stream *stream)
 {
+    if (stream->unfragmented.length > 0)
+        return stream->unfragmented;
     return stream->whole ? buf_slice(&stream->message) : slice_of(NULL, 0);
 }
 

@@ -23,7 +23,8 @@ struct parcel_stream {
     uint64_t sequence;
     struct list ahead; // fragments (struct piece) that arrived out of order
     size_t ahead_bytes;
-    struct buf message; // the message being assembled, or the last one delivered
+    struct buf message;        // the message being assembled, or the last one delivered
+    struct slice unfragmented; // a message that arrived in one piece; borrowed from the caller
     bool whole;
 };
 
@@ -31,7 +32,7 @@ void parcel_stream_init(struct parcel_stream *stream);
 void parcel_stream_release(struct parcel_stream *stream);
 
 // Accepts a fragment. Returns false if it belongs to an earlier stream and must not be
-// acknowledged.
+// acknowledged. The fragment's bytes must stay valid until the complete messages are consumed.
 bool parcel_stream_take(struct parcel_stream *stream, const struct message *message);
 
 // Returns the byte position up to which the received stream has no gaps, including buffered

@@ -70,20 +70,21 @@ static struct parcel_peer *find_or_add(struct parcels *parcels, uint64_t store_i
     return peer;
 }
 
-bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct message *message)
+bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct message *message,
+                   size_t body_bytes)
 {
     if (parcels == NULL || peer == PEER_SEED || peer == parcels->self ||
         message->kind == MESSAGE_PIECE || message_is_urgent(message->kind))
         return false;
-    return message_slices_length(message) >= PARCEL_BYTES_MIN ||
+    return message_slices_length(message) + body_bytes >= PARCEL_BYTES_MIN ||
            (message_keeps_order(message->kind) && parcels_has(parcels, peer, UINT64_MAX));
 }
 
 size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t peer,
-                    const struct message *message)
+                    const struct message *message, struct rope_view body)
 {
     struct parcel_queue *queue = &find_or_add(parcels, peer, effects->now_us)->queue;
-    size_t length = parcel_queue_give(queue, effects->now_us, message);
+    size_t length = parcel_queue_give(queue, effects->now_us, message, body);
     parcel_queue_pump(queue, effects);
     return length;
 }
@@ -104,7 +105,7 @@ struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *
                                              .position = parcel_stream_reach(stream),
                                              .gap = message->piece.position > stream->position}};
     effects_fill_head(effects, message->from_incarnation, &taken);
-    effects_add_message(effects, store_id, &taken);
+    effects_add_message(effects, store_id, &taken, (struct rope_view){0});
     return stream->whole ? stream : NULL;
 }
 

@@ -1,5 +1,9 @@
 // Fragmentation and reassembly of large messages ("parcels") between this node and its peers.
 //
+// The size of a fragment follows the link's measured speed (congestion.h). On a fast link, a
+// message of up to CONGESTION_PIECE_MAX bytes travels whole, as one fragment, and is not copied at
+// either end.
+//
 // Guarantees
 //  1. A large message is delivered whole, at most once, and in order with the other large messages
 //     to the same peer. It can be lost like any message. Small messages overtake it, except
@@ -17,7 +21,7 @@
 #include "core/effect/parcel_queue.h"
 #include "core/effect/parcel_stream.h"
 
-// Bulk messages of at least this size are fragmented.
+// Bulk messages of at least this size go through the send queue.
 #define PARCEL_BYTES_MIN (4u << 10)
 // The maximum time that a client request may take, even while its value is being transferred.
 #define PARCELS_AGE_MAX_US (25 * 1000 * 1000)
@@ -31,13 +35,14 @@ struct parcels {
 void parcels_init(struct parcels *parcels, uint64_t self);
 void parcels_release(struct parcels *parcels);
 
-// Returns whether the message must be fragmented.
-bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct message *message);
+// Returns whether the message must go through the peer's send queue.
+bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct message *message,
+                   size_t body_bytes);
 
-// Queues a copy of the message, whose header is filled in, and starts sending it. Returns its
-// length, or 0 if the peer's send queue is full.
+// Queues the message, whose header is filled in, followed by `body`, and starts sending it. Returns
+// its length, or 0 if the peer's send queue is full.
 size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t peer,
-                    const struct message *message);
+                    const struct message *message, struct rope_view body);
 
 // Accepts a fragment and returns the peer's reassembly stream, or NULL if no message is complete.
 // The caller must consume all complete messages before the next fragment from this peer. Only a

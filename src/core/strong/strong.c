@@ -194,7 +194,7 @@ void strong_on_message(struct strong *strong, struct effects *effects, node_id f
 void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t token)
 {
     strong->storage.durable_token = token;
-    tail_on_durable(&strong->storage.tail, token);
+    tail_on_durable(&strong->storage.tail, token, strong->storage.local->progress);
     replication_on_durable(&strong->replication, effects);
     learner_on_durable(&strong->catch_up, effects);
     execute_waiting(&strong->execution, effects);

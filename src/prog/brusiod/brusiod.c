@@ -565,7 +565,10 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                .clock = clock_os_port(daemon->clock)};
     config.script_engine = daemon->script_engine = script_lua_open(ports.clock);
     guest_service_configure_node(daemon->guests, &config);
-    return host_new(&config, &ports, &daemon->host, detail);
+    enum err error = host_new(&config, &ports, &daemon->host, detail);
+    if (error == ERR_OK)
+        store_logged_set_progress(daemon->data, host_progress(daemon->host));
+    return error;
 }
 
 static enum err open_net(struct daemon *daemon, struct errmsg *detail)
@@ -747,6 +750,8 @@ static enum err start(struct daemon *daemon, struct errmsg *detail)
 static void close_stores(struct daemon *daemon)
 {
     guest_service_free(daemon->guests);
+    if (daemon->data != NULL)
+        store_logged_set_progress(daemon->data, NULL);
     host_free(daemon->host);
     script_lua_close(&daemon->script_engine);
     store_logged_close(daemon->data);
@@ -794,13 +799,13 @@ static int run(const struct daemon_options *options)
     return EXIT_FAILURE;
 }
 
-// Every batch of writes allocates and frees buffers of up to a few megabytes. By default, glibc
+// Every batch of writes allocates and frees buffers as large as its values. By default, glibc
 // returns such memory to the kernel at once, and each later batch then pays for page faults.
 static void keep_freed_memory(void)
 {
 #ifdef __GLIBC__
-    mallopt(M_MMAP_THRESHOLD, 4 << 20);
-    mallopt(M_TRIM_THRESHOLD, 16 << 20);
+    mallopt(M_MMAP_THRESHOLD, 17 << 20);
+    mallopt(M_TRIM_THRESHOLD, 48 << 20);
 #endif
 }
 

@@ -18,20 +18,20 @@ void store_batch_init(struct store_batch *batch)
     list_init(&batch->link);
     batch->number = 0;
     batch->fill = NULL;
-    buf_init(&batch->ops, STORE_BATCH_BYTES_MAX);
+    rope_init(&batch->ops, STORE_BATCH_BYTES_MAX);
     batch->load = (struct store_load){0};
 }
 
 void store_batch_release(struct store_batch *batch)
 {
-    buf_release(&batch->ops);
+    rope_release(&batch->ops);
 }
 
 void store_batch_clear(struct store_batch *batch)
 {
     batch->number = 0;
     batch->fill = NULL;
-    buf_clear(&batch->ops);
+    rope_clear(&batch->ops);
     batch->load = (struct store_load){0};
 }
 
@@ -44,8 +44,9 @@ static void join_load(struct store_batch *batch, const struct store_op *op)
 }
 
 static void add(struct store_batch *batch, enum store_table table, struct slice key,
-                struct slice value, bool removes)
+                struct shared_slice shared, bool removes)
 {
+    struct slice value = shared.slice;
     CHECK(table < STORE_TABLE_COUNT);
     CHECK(key.length >= 1 && key.length <= STORE_KEY_BYTES_MAX);
     CHECK(value.length <= STORE_VALUE_BYTES_MAX);
@@ -53,24 +54,30 @@ static void add(struct store_batch *batch, enum store_table table, struct slice 
                                .key_length = (uint16_t)key.length,
                                .table = (uint8_t)table,
                                .removes = removes};
-    uint8_t *next = buf_extend(&batch->ops, sizeof header + key.length + value.length);
+    uint8_t *next = buf_extend(&batch->ops.own, sizeof header + key.length);
     CHECK(next != NULL);
     memcpy(next, &header, sizeof header);
     memcpy(next + sizeof header, key.bytes, key.length);
-    if (value.length > 0)
-        memcpy(next + sizeof header + key.length, value.bytes, value.length);
+    rope_append(&batch->ops, shared);
+    CHECK(!batch->ops.own.overflown && rope_length(&batch->ops) <= STORE_BATCH_BYTES_MAX);
     join_load(batch, &(struct store_op){.removes = removes, .key = key, .value = value});
 }
 
 void store_batch_put(struct store_batch *batch, enum store_table table, struct slice key,
                      struct slice value)
 {
+    add(batch, table, key, (struct shared_slice){.slice = value}, false);
+}
+
+void store_batch_put_shared(struct store_batch *batch, enum store_table table, struct slice key,
+                            struct shared_slice value)
+{
     add(batch, table, key, value, false);
 }
 
 void store_batch_remove(struct store_batch *batch, enum store_table table, struct slice key)
 {
-    add(batch, table, key, slice_of(NULL, 0), true);
+    add(batch, table, key, (struct shared_slice){.owner = NULL}, true);
 }
 
 // The bytes that the operation at the front of `bytes` takes, or 0 when there is none.
@@ -90,7 +97,7 @@ static size_t measure(struct slice bytes)
 
 enum err store_batch_load(struct store_batch *batch, struct slice bytes)
 {
-    CHECK(batch->ops.length == 0);
+    CHECK(rope_length(&batch->ops) == 0);
     if (bytes.length > STORE_BATCH_BYTES_MAX)
         return ERR_CORRUPT;
     for (struct slice rest = bytes; rest.length > 0;) {
@@ -99,8 +106,8 @@ enum err store_batch_load(struct store_batch *batch, struct slice bytes)
             return ERR_CORRUPT;
         rest = slice_of(rest.bytes + length, rest.length - length);
     }
-    buf_append_slice(&batch->ops, bytes);
-    CHECK(!batch->ops.overflown);
+    buf_append_slice(&batch->ops.own, bytes);
+    CHECK(!batch->ops.own.overflown);
     struct store_op op;
     for (size_t position = 0; store_batch_next(batch, &position, &op);)
         join_load(batch, &op);
@@ -109,17 +116,25 @@ enum err store_batch_load(struct store_batch *batch, struct slice bytes)
 
 bool store_batch_next(const struct store_batch *batch, size_t *position, struct store_op *out)
 {
-    if (*position == batch->ops.length)
+    if (*position == batch->ops.own.length)
         return false;
     struct op_header header;
-    const uint8_t *start = batch->ops.bytes + *position;
+    const uint8_t *start = batch->ops.own.bytes + *position;
     memcpy(&header, start, sizeof header);
     const uint8_t *key = start + sizeof header;
     *out = (struct store_op){.table = (enum store_table)header.table,
                              .removes = header.removes != 0,
                              .key = slice_of(key, header.key_length),
                              .value = slice_of(key + header.key_length, header.value_length)};
-    *position += sizeof header + header.key_length + header.value_length;
-    CHECK(*position <= batch->ops.length);
+    *position += sizeof header + header.key_length;
+    const struct rope_part *part =
+        header.value_length >= ROPE_PART_BYTES_MIN ? rope_part_at(&batch->ops, *position) : NULL;
+    if (part != NULL) {
+        out->value = part->bytes.slice;
+        out->owner = part->bytes.owner;
+    } else {
+        *position += header.value_length;
+    }
+    CHECK(*position <= batch->ops.own.length);
     return true;
 }

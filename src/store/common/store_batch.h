@@ -1,4 +1,4 @@
-// The operations of one batch, copied into one growing run of bytes.
+// The operations of one batch, as one rope: large shared values are referred to, not copied.
 //
 // Promise: operations come back in the order in which they were added, byte for byte; adding one
 // allocates nothing but, now and then, a larger run.
@@ -13,8 +13,8 @@
 #define BRUSIO_STORE_COMMON_STORE_BATCH_H
 
 #include "store/common/store_budget.h"
-#include "base/buf.h"
 #include "base/list.h"
+#include "base/rope.h"
 #include "port/store.h"
 
 #define STORE_BATCH_BYTES_MAX ((size_t)1 << 30)
@@ -25,7 +25,7 @@ struct store_batch {
     struct list link;             // for whoever queues batches
     uint64_t number;              // what `commit` gave; 0 while open
     const struct hot_table *fill; // borrowed: to be written before the operations; mostly NULL
-    struct buf ops;
+    struct rope ops;
     struct store_load load; // of all operations
 };
 
@@ -33,7 +33,8 @@ struct store_op {
     enum store_table table;
     bool removes;
     struct slice key;
-    struct slice value; // empty when `removes`
+    struct slice value;   // empty when `removes`
+    struct shared *owner; // borrowed: what keeps `value` valid beyond the batch, or NULL
 };
 
 void store_batch_init(struct store_batch *batch);
@@ -44,6 +45,8 @@ void store_batch_clear(struct store_batch *batch);
 
 void store_batch_put(struct store_batch *batch, enum store_table table, struct slice key,
                      struct slice value);
+void store_batch_put_shared(struct store_batch *batch, enum store_table table, struct slice key,
+                            struct shared_slice value);
 void store_batch_remove(struct store_batch *batch, enum store_table table, struct slice key);
 
 // Fills an empty batch with `bytes`, which come from a disk, as the operations of a batch.

@@ -77,6 +77,8 @@ void hot_store_add(struct hot_store *store)
     size_t position = 0;
     size_t count;
     while ((count = next_additions(store, &position, additions)) > 0)
-        for (size_t i = 0; i < count; i++)
+        for (size_t i = 0; i < count; i++) {
+            progress_count_bytes(store->log.progress, additions[i].op.value.length);
             add(store, &additions[i]);
+        }
 }

@@ -200,7 +200,7 @@ static bool outgrows(const struct hot_store *store, const struct store_batch *ba
 {
     size_t bytes = store->shards.bytes;
     unsigned growth = store->replaying ? HOT_CROWDED : HOT_GROWTH_MAX;
-    return bytes > 0 && bytes + batch->ops.length >
+    return bytes > 0 && bytes + rope_length(&batch->ops) >
                             hot_store_table_max(store) + growth * store->config.table_bytes_max;
 }
 

@@ -13,12 +13,18 @@ enum { LEFT_SHARE = 16 };
 
 // --- the port
 
-static void put(void *self, enum store_table table, struct slice key, struct slice value)
+static void put_shared(void *self, enum store_table table, struct slice key,
+                       struct shared_slice value)
 {
     struct hot_store *store = self;
     CHECK(!store->visiting);
     CHECK(table != STORE_META || !slice_equal(key, log_checkpoint_key()));
-    store_batch_put(&store->open_batch, table, key, value);
+    store_batch_put_shared(&store->open_batch, table, key, value);
+}
+
+static void put(void *self, enum store_table table, struct slice key, struct slice value)
+{
+    put_shared(self, table, key, (struct shared_slice){.slice = value});
 }
 
 static void remove_key(void *self, enum store_table table, struct slice key)
@@ -32,7 +38,7 @@ static void remove_key(void *self, enum store_table table, struct slice key)
 // A log whose file cannot grow has room again after it has turned.
 static enum err append(struct hot_store *store)
 {
-    struct slice ops = buf_slice(&store->open_batch.ops);
+    struct rope_view ops = rope_view(&store->open_batch.ops);
     for (;;) {
         enum err error = store_log_append(&store->log, store->sequence + 1, store->synced, ops);
         if (error != ERR_FULL || store->lacks_room || store_log_bytes(&store->log) == 0)
@@ -50,7 +56,7 @@ static enum err apply(struct hot_store *store)
     hot_store_make_room(store, &store->open_batch);
     if (store->failed != ERR_OK)
         return store->failed;
-    if (store->open_batch.ops.length > 0 && hot_store_overflows(store, &store->open_batch))
+    if (rope_length(&store->open_batch.ops) > 0 && hot_store_overflows(store, &store->open_batch))
         return ERR_FULL;
     enum err error = append(store);
     if (error == ERR_OK) {
@@ -219,6 +225,7 @@ static struct store_lack lack(void *self)
 }
 
 static const struct store_ops ops = {.put = put,
+                                     .put_shared = put_shared,
                                      .remove = remove_key,
                                      .commit = commit,
                                      .get = get,
@@ -231,6 +238,11 @@ static const struct store_ops ops = {.put = put,
 struct store hot_store_port(struct hot_store *store)
 {
     return (struct store){.ops = &ops, .self = store};
+}
+
+void hot_store_set_progress(struct hot_store *store, struct progress_hook *progress)
+{
+    store->log.progress = progress;
 }
 
 struct hot_store *hot_store_new(const struct hot_store_config *config)

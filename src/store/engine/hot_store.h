@@ -98,6 +98,9 @@ WARN_UNUSED enum err hot_store_recover(struct hot_store *store, const char *wher
 // The port; it lives as long as the store.
 struct store hot_store_port(struct hot_store *store);
 
+// From now on, `commit` reports to `progress`, which is borrowed and may be NULL.
+void hot_store_set_progress(struct hot_store *store, struct progress_hook *progress);
+
 // Takes a report of the base.
 void hot_store_base_done(struct hot_store *store, uint64_t batch, enum err error);
 

@@ -168,6 +168,13 @@ static void put(void *self, enum store_table table, struct slice key, struct sli
     hot.ops->put(hot.self, table, key, value);
 }
 
+static void put_shared(void *self, enum store_table table, struct slice key,
+                       struct shared_slice value)
+{
+    struct store hot = hot_of(self);
+    hot.ops->put_shared(hot.self, table, key, value);
+}
+
 static void remove_key(void *self, enum store_table table, struct slice key)
 {
     struct store hot = hot_of(self);
@@ -252,6 +259,7 @@ static struct store_lack lack(void *self)
 }
 
 static const struct store_ops ops = {.put = put,
+                                     .put_shared = put_shared,
                                      .remove = remove_key,
                                      .commit = commit,
                                      .get = get,
@@ -267,6 +275,11 @@ static const struct store_ops ops = {.put = put,
 struct store store_logged_port(struct store_logged *store)
 {
     return (struct store){.ops = &ops, .self = store};
+}
+
+void store_logged_set_progress(struct store_logged *store, struct progress_hook *progress)
+{
+    hot_store_set_progress(store->hot, progress);
 }
 
 // --- opening

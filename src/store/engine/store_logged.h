@@ -22,6 +22,7 @@
 #ifndef BRUSIO_STORE_ENGINE_STORE_LOGGED_H
 #define BRUSIO_STORE_ENGINE_STORE_LOGGED_H
 
+#include "base/progress.h"
 #include "store/wal/log_syncer.h"
 #include "port/compaction.h"
 #include "port/store.h"
@@ -65,6 +66,9 @@ WARN_UNUSED enum err store_logged_open(const struct store_logged_config *config,
 
 // The port; it lives as long as the store.
 struct store store_logged_port(struct store_logged *store);
+
+// From now on, `commit` reports to `progress`, which is borrowed and may be NULL.
+void store_logged_set_progress(struct store_logged *store, struct progress_hook *progress);
 
 // Reports, through `done`, the batches that ended since the last poll, and begins to fill LMDB when
 // that is due. `done` may use the store, but not close it.

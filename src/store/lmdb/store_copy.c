@@ -164,9 +164,9 @@ static void write_transaction(void *context)
 static enum err write_pending(struct store_copy *copy, bool appends)
 {
     struct transaction transaction = {.copy = copy, .appends = appends};
-    if (copy->pending.ops.length == 0)
+    if (rope_length(&copy->pending.ops) == 0)
         return ERR_OK;
-    enum err error = check_space(copy, copy->pending.ops.length);
+    enum err error = check_space(copy, rope_length(&copy->pending.ops));
     if (error == ERR_OK)
         error = page_guard_run(write_transaction, &transaction)
                     ? store_env_error(transaction.result)
@@ -184,7 +184,7 @@ static enum err sync_target(const struct store_copy *copy)
 static bool visit_entry(void *context, struct slice key, struct slice value)
 {
     struct store_copy *copy = context;
-    copy->is_step_full = copy->pending.ops.length >= STEP_BYTES;
+    copy->is_step_full = rope_length(&copy->pending.ops) >= STEP_BYTES;
     if (copy->is_step_full) {
         memcpy(copy->key, key.bytes, key.length);
         copy->key_length = key.length;
@@ -230,7 +230,7 @@ static enum err mirror_op(struct store_copy *copy, const struct store_op *op)
     else
         store_batch_put(&copy->pending, op->table, op->key, op->value);
     bool is_full =
-        copy->pending.load.ops >= MIRRORED_OPS_MAX || copy->pending.ops.length >= STEP_BYTES;
+        copy->pending.load.ops >= MIRRORED_OPS_MAX || rope_length(&copy->pending.ops) >= STEP_BYTES;
     return is_full ? write_pending(copy, false) : ERR_OK;
 }
 

@@ -56,7 +56,7 @@ static uint64_t commit(void *self)
 uint64_t store_lmdb_fill(struct store_lmdb *store, const struct hot_table *table, struct slice key,
                          struct slice value)
 {
-    CHECK(store->open_batch->ops.length == 0);
+    CHECK(rope_length(&store->open_batch->ops) == 0);
     store_batch_put(store->open_batch, STORE_META, key, value);
     store->open_batch->fill = table;
     store->fill = commit(store);

@@ -55,7 +55,7 @@ static struct store_batch *batch_of(struct list *link)
 // What a batch weighs in the backlog; an empty one too, for it takes memory.
 static size_t weight_of(const struct store_batch *batch)
 {
-    return sizeof *batch + batch->ops.length;
+    return sizeof *batch + rope_length(&batch->ops);
 }
 
 static void free_batch(struct store_batch *batch)
@@ -198,7 +198,7 @@ static enum err write_next(struct store_writer *writer, const struct store_batch
     enum err error = ERR_OK;
     if (batch->fill != NULL)
         error = write_fill(writer, batch);
-    else if (batch->ops.length > 0)
+    else if (rope_length(&batch->ops) > 0)
         error = write_patiently(writer, NULL, batch);
     if (error != ERR_OK && (error != ERR_FULL || batch->fill == NULL))
         writer->failed = error;
@@ -207,7 +207,7 @@ static enum err write_next(struct store_writer *writer, const struct store_batch
 
 static void spare(struct store_writer *writer, struct store_batch *batch)
 {
-    if (writer->spare_count == SPARE_COUNT_MAX || batch->ops.capacity > SPARE_BYTES_MAX) {
+    if (writer->spare_count == SPARE_COUNT_MAX || batch->ops.own.capacity > SPARE_BYTES_MAX) {
         free_batch(batch);
         return;
     }

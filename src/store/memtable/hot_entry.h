@@ -4,9 +4,12 @@
 
 #include "base/slice.h"
 
+struct hot_share;
+
+// The key follows the entry in memory.
 struct hot_entry {
     uint8_t *value;
-    uint8_t *key;
+    struct hot_share *share; // NULL unless the key has had a shared value (hot_table.c)
     uint32_t value_length;
     uint32_t value_room;
     uint16_t key_length;
@@ -18,7 +21,7 @@ struct hot_entry {
 
 static inline struct slice hot_entry_key(const struct hot_entry *entry)
 {
-    return slice_of(entry->key, entry->key_length);
+    return slice_of(entry + 1, entry->key_length);
 }
 
 static inline struct slice hot_entry_value(const struct hot_entry *entry)

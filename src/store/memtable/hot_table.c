@@ -20,6 +20,11 @@ struct hot_block {
     uint64_t bytes[];
 };
 
+struct hot_share {
+    struct hot_share *next;
+    struct shared *owner; // of the entry's value; NULL if that is in a block
+};
+
 void hot_table_init(struct hot_table *hot, uint64_t seed)
 {
     *hot = (struct hot_table){.seed = seed};
@@ -27,6 +32,8 @@ void hot_table_init(struct hot_table *hot, uint64_t seed)
 
 void hot_table_clear(struct hot_table *hot)
 {
+    for (struct hot_share *share = hot->shares; share != NULL; share = share->next)
+        shared_release(share->owner);
     while (hot->blocks != NULL) {
         struct hot_block *next = hot->blocks->next;
         huge_pages_free(hot->blocks, hot->blocks->length);
@@ -71,7 +78,7 @@ struct spare {
 
 static struct spare *spare_of(struct hot_entry *entry)
 {
-    return (struct spare *)(void *)entry->key;
+    return (struct spare *)(void *)(entry + 1);
 }
 
 static struct hot_entry *entry_new(struct hot_table *hot, struct slice key)
@@ -82,14 +89,39 @@ static struct hot_entry *entry_new(struct hot_table *hot, struct slice key)
     } else {
         size_t room = key.length > sizeof(struct spare) ? key.length : sizeof(struct spare);
         entry = take(hot, sizeof *entry + room);
-        *entry = (struct hot_entry){.key = (uint8_t *)(entry + 1), .key_room = (uint16_t)room};
+        *entry = (struct hot_entry){.key_room = (uint16_t)room};
     }
     entry->key_length = (uint16_t)key.length;
-    memcpy(entry->key, key.bytes, key.length);
+    memcpy(entry + 1, key.bytes, key.length);
     return entry;
 }
 
-static void set_value(struct hot_table *hot, struct hot_entry *entry, struct slice value)
+static void release_value(struct hot_table *hot, struct hot_entry *entry)
+{
+    if (entry->share == NULL || entry->share->owner == NULL)
+        return;
+    shared_release(entry->share->owner);
+    entry->share->owner = NULL;
+    hot->bytes -= entry->value_length;
+    entry->value = NULL;
+    entry->value_length = 0;
+}
+
+static void share_value(struct hot_table *hot, struct hot_entry *entry, const struct store_op *op)
+{
+    if (entry->share == NULL) {
+        entry->share = take(hot, sizeof *entry->share);
+        entry->share->next = hot->shares;
+        hot->shares = entry->share;
+    }
+    entry->share->owner = shared_retain(op->owner);
+    entry->value = (uint8_t *)(uintptr_t)op->value.bytes;
+    entry->value_length = (uint32_t)op->value.length;
+    entry->value_room = 0; // the next value must not overwrite these bytes
+    hot->bytes += op->value.length;
+}
+
+static void copy_value(struct hot_table *hot, struct hot_entry *entry, struct slice value)
 {
     if (value.length > entry->value_room) {
         entry->value = take(hot, value.length);
@@ -183,7 +215,11 @@ void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t 
     }
     struct store_load load = store_load_of(op->key.length, op->value.length);
     store_load_join(&hot->load, &load);
-    set_value(hot, entry, op->value);
+    release_value(hot, entry);
+    if (op->owner != NULL && op->value.length >= HOT_SHARED_BYTES_MIN)
+        share_value(hot, entry, op);
+    else
+        copy_value(hot, entry, op->value);
     entry->removed = op->removes;
 }
 
@@ -203,6 +239,7 @@ void hot_table_forget(struct hot_table *hot, enum store_table table, struct slic
         return;
     struct store_load load = store_load_of(entry->key_length, entry->value_length);
     store_load_part(&hot->load, &load);
+    release_value(hot, entry);
     hot_hash_remove(&hot->names[table], hash, entry);
     if (entry->loose)
         hot->loose--;

@@ -19,6 +19,9 @@
 
 struct hot_block;
 
+// A shared value of at least this size is kept by reference, and released when it is replaced.
+#define HOT_SHARED_BYTES_MIN 4096u
+
 struct hot_table {
     uint64_t seed;                               // of the keys' hashes
     struct hot_hash names[STORE_TABLE_COUNT];    // what finds one entry,
@@ -26,6 +29,7 @@ struct hot_table {
     struct hot_block *blocks;                    // the newest first
     size_t block_left;                           // of the newest
     struct hot_entry *spare;                     // an entry that was forgotten, and so on
+    struct hot_share *shares;                    // the references to shared values
     size_t loose;                                // marks that their index lacks
     size_t bytes;
     struct store_load load;

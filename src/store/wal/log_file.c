@@ -72,15 +72,33 @@ static size_t rest_of_page(const struct log_file *log, uint64_t end)
     return log->end <= page ? (size_t)(page_end - end) : 0;
 }
 
-enum err log_file_append(struct log_file *log, const struct log_head *head, struct slice ops)
+// Writes a long record in steps, between which the node can report that it is alive.
+static enum err write_record(const struct log_file *log, struct slice head, struct rope_view ops,
+                             size_t zeros, struct progress_hook *progress)
+{
+    enum { STEP_BYTES = 4 << 20 };
+    uint64_t offset = log->end;
+    while (ops.length > STEP_BYTES) {
+        enum err error = log->files.ops->write(log->files.self, log->file, offset, head,
+                                               rope_view_take(&ops, STEP_BYTES), 0);
+        if (error != ERR_OK)
+            return error;
+        offset += head.length + STEP_BYTES;
+        head.length = 0;
+        progress_report(progress);
+    }
+    return log->files.ops->write(log->files.self, log->file, offset, head, ops, zeros);
+}
+
+enum err log_file_append(struct log_file *log, const struct log_head *head, struct rope_view ops,
+                         struct progress_hook *progress)
 {
     uint64_t written = log->end + sizeof *head + ops.length;
     uint64_t end = log_record_align(written);
     enum err error = log_file_reserve(log, end);
     if (error == ERR_OK)
-        error =
-            log->files.ops->write(log->files.self, log->file, log->end,
-                                  slice_of(head, sizeof *head), ops, rest_of_page(log, written));
+        error = write_record(log, slice_of(head, sizeof *head), ops, rest_of_page(log, written),
+                             progress);
     if (error != ERR_OK)
         return error;
     log->end = end;

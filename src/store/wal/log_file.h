@@ -15,6 +15,7 @@
 #define BRUSIO_STORE_WAL_LOG_FILE_H
 
 #include "store/wal/log_record.h"
+#include "base/progress.h"
 #include "port/file.h"
 
 // What is read back at most; a longer file is no log of ours.
@@ -47,6 +48,6 @@ void log_file_rewind(struct log_file *log, uint64_t length_max);
 
 // `head` is that of `ops`. ERR_FULL: nothing was written.
 WARN_UNUSED enum err log_file_append(struct log_file *log, const struct log_head *head,
-                                     struct slice ops);
+                                     struct rope_view ops, struct progress_hook *progress);
 
 #endif

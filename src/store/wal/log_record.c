@@ -17,10 +17,12 @@ static uint64_t sum_of(const struct log_head *head, uint64_t seed)
     return hash64(slice_of((const uint8_t *)head + start, sizeof *head - start), seed);
 }
 
-struct log_head log_head_of(uint64_t seed, uint64_t sequence, uint64_t synced, struct slice ops)
+struct log_head log_head_of(uint64_t seed, uint64_t sequence, uint64_t synced, struct rope_view ops)
 {
-    struct log_head head = {
-        .ops_sum = hash64(ops, seed), .sequence = sequence, .synced = synced, .length = ops.length};
+    struct log_head head = {.ops_sum = hash64_view(ops, seed),
+                            .sequence = sequence,
+                            .synced = synced,
+                            .length = ops.length};
     head.sum = sum_of(&head, seed);
     return head;
 }

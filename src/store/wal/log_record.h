@@ -12,7 +12,7 @@
 #ifndef BRUSIO_STORE_WAL_LOG_RECORD_H
 #define BRUSIO_STORE_WAL_LOG_RECORD_H
 
-#include "base/slice.h"
+#include "base/rope.h"
 
 #define LOG_FORM 2u
 #define LOG_RECORD_STEP 8u
@@ -39,7 +39,8 @@ struct log_record {
 };
 
 // The head that stands before `ops`.
-struct log_head log_head_of(uint64_t seed, uint64_t sequence, uint64_t synced, struct slice ops);
+struct log_head log_head_of(uint64_t seed, uint64_t sequence, uint64_t synced,
+                            struct rope_view ops);
 
 // Where the record behind `length` bytes begins.
 static inline uint64_t log_record_align(uint64_t length)

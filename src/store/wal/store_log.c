@@ -36,7 +36,7 @@ static enum err secure(const struct store_log *log, const struct log_file *file,
     if (!log_record_find(content, log->former.key, first, &position, &record))
         return ERR_OK;
     enum err error =
-        file->files.ops->write(file->files.self, file->file, 0, slice_of(NULL, 0), content, 0);
+        file->files.ops->write(file->files.self, file->file, 0, content, (struct rope_view){0}, 0);
     return error == ERR_OK ? file->files.ops->sync(file->files.self, file->file) : error;
 }
 
@@ -109,7 +109,7 @@ static enum err wipe_end(const struct log_file *file)
         return ERR_OK;
     enum err error =
         file->files.ops->write(file->files.self, file->file, file->end,
-                               slice_of(&nothing, sizeof nothing), slice_of(NULL, 0), 0);
+                               slice_of(&nothing, sizeof nothing), (struct rope_view){0}, 0);
     return error == ERR_OK ? file->files.ops->sync(file->files.self, file->file) : error;
 }
 
@@ -133,11 +133,11 @@ static uint64_t room_left(const struct store_log *log)
 }
 
 enum err store_log_append(struct store_log *log, uint64_t sequence, uint64_t synced,
-                          struct slice ops)
+                          struct rope_view ops)
 {
     struct log_file *file = &log->logs[log->active];
     struct log_head head = log_head_of(log->seed, sequence, synced, ops);
-    enum err error = log_file_append(file, &head, ops);
+    enum err error = log_file_append(file, &head, ops, log->progress);
     if (error == ERR_OK)
         log->latest = log->active;
     // What fails here shows when the room is needed.

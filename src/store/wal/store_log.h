@@ -31,9 +31,10 @@ struct store_log {
     unsigned active; // the file that takes records
     unsigned latest; // the one that has the last record
     uint64_t seed;
-    uint64_t room_bytes;         // that a file takes at a time
-    bool awaits_trim[LOG_FILES]; // see store_log_request_trim
-    bool cramped;                // the disk had no more for the file that takes records
+    uint64_t room_bytes;            // that a file takes at a time
+    bool awaits_trim[LOG_FILES];    // see store_log_request_trim
+    bool cramped;                   // the disk had no more for the file that takes records
+    struct progress_hook *progress; // borrowed; may be NULL
 };
 
 // Opens what a former log left, in a directory that nobody else uses; ended by store_log_close,
@@ -62,7 +63,7 @@ WARN_UNUSED enum err store_log_resume(struct store_log *log, const struct log_en
 // Numbers follow one another. `synced` is that of the last record known to be synced. ERR_FULL
 // (nothing was written) or ERR_IO.
 WARN_UNUSED enum err store_log_append(struct store_log *log, uint64_t sequence, uint64_t synced,
-                                      struct slice ops);
+                                      struct rope_view ops);
 
 // From now on the other file takes the records, if the store beneath has all that it holds:
 // the records up to number `stored`.

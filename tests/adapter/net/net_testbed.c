@@ -140,7 +140,7 @@ void testbed_route(struct testbed_node *from, uint64_t peer, uint16_t port)
 
 static void send_slice(struct testbed_node *from, uint64_t peer, struct slice message)
 {
-    from->port.ops->send(from->port.self, peer, NET_LANE_BULK, message);
+    net_send(&from->port, peer, NET_LANE_BULK, message);
 }
 
 void testbed_send_text(struct testbed_node *from, uint64_t peer, const char *text)
@@ -151,7 +151,7 @@ void testbed_send_text(struct testbed_node *from, uint64_t peer, const char *tex
 
 void testbed_send_urgent_text(struct testbed_node *from, uint64_t peer, const char *text)
 {
-    from->port.ops->send(from->port.self, peer, NET_LANE_URGENT, slice_of_text(text));
+    net_send(&from->port, peer, NET_LANE_URGENT, slice_of_text(text));
     from->port.ops->flush(from->port.self);
 }
 

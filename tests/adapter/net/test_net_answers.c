@@ -101,8 +101,8 @@ TEST(test_net_answers__may_end_who_receives_them)
     b.closes_on_receive = true;
     testbed_send_text(&b, ID_A, "and?");
     TESTBED_UNTIL(&bed, a.received == 1);
-    a.port.ops->send(a.port.self, ID_B, NET_LANE_BULK, slice_of_text("one"));
-    a.port.ops->send(a.port.self, ID_B, NET_LANE_BULK, slice_of_text("two"));
+    net_send(&a.port, ID_B, NET_LANE_BULK, slice_of_text("one"));
+    net_send(&a.port, ID_B, NET_LANE_BULK, slice_of_text("two"));
     testbed_flush(&a);
     TESTBED_UNTIL(&bed, b.closed);
     assert_int_equal(b.received, 1);
@@ -119,8 +119,8 @@ TEST(test_net_answers__keep_to_their_lane)
     testbed_send_urgent_text(&a, ID_RAW, "behind no bulk");
     assert_int_equal(testbed_counters(&a).messages_dropped, 1);
     int urgent = connect_raw(&bed, &a, NET_LANE_URGENT);
-    a.port.ops->send(a.port.self, ID_RAW, NET_LANE_BULK, slice_of_text("bulk"));
-    a.port.ops->send(a.port.self, ID_RAW, NET_LANE_URGENT, slice_of_text("urgent"));
+    net_send(&a.port, ID_RAW, NET_LANE_BULK, slice_of_text("bulk"));
+    net_send(&a.port, ID_RAW, NET_LANE_URGENT, slice_of_text("urgent"));
     testbed_flush(&a);
     expect_frame(&bed, urgent, "urgent");
     expect_frame(&bed, bulk, "bulk");

@@ -19,7 +19,7 @@ TEST(test_net_link__bounds_the_urgent_queue)
     assert_true(raw_handshake(&bed, urgent, NET_ACCEPTOR, ID_RAW, TESTBED_KEY));
     TESTBED_UNTIL(&bed, testbed_counters(&a).connected == 2);
     for (uint64_t i = 0; i < MESSAGES; i++) {
-        a.port.ops->send(a.port.self, ID_RAW, NET_LANE_URGENT, slice_of(bytes, LENGTH));
+        net_send(&a.port, ID_RAW, NET_LANE_URGENT, slice_of(bytes, LENGTH));
         testbed_flush(&a);
         testbed_turn(&bed);
         assert_true(testbed_counters(&a).bytes_queued <= NET_QUEUE_URGENT_BYTES_MAX);
@@ -121,7 +121,7 @@ TEST(test_net_link__counts_what_it_drops_when_it_gives_way)
     for (unsigned i = 0; i < OTHERS; i++) {
         testbed_start(&bed, &others[i], ID_B + i, TESTBED_KEY, 0);
         testbed_route(&a, ID_B + i, testbed_port(&others[i]));
-        a.port.ops->send(a.port.self, ID_B + i, NET_LANE_BULK, slice_of_text("!"));
+        net_send(&a.port, ID_B + i, NET_LANE_BULK, slice_of_text("!"));
     }
     testbed_flush(&a);
     assert_int_equal(testbed_counters(&a).messages_dropped, OTHERS - OUTLETS);

@@ -47,9 +47,8 @@ TEST(test_net_route__begins_anew_in_both_lanes_when_the_urgent_one_times_out)
     assert_true(raw_handshake(&bed, urgent, NET_ACCEPTOR, ID_RAW, TESTBED_KEY));
     TESTBED_UNTIL(&bed, testbed_counters(&a).connected == 2);
     // Nothing is wrong with the bulk connection, but the urgent one is not read.
-    TESTBED_UNTIL(&bed,
-                  (a.port.ops->send(a.port.self, ID_RAW, NET_LANE_URGENT, slice_of(bytes, LENGTH)),
-                   testbed_flush(&a), testbed_counters(&a).connected != 2));
+    TESTBED_UNTIL(&bed, (net_send(&a.port, ID_RAW, NET_LANE_URGENT, slice_of(bytes, LENGTH)),
+                         testbed_flush(&a), testbed_counters(&a).connected != 2));
     assert_int_equal(testbed_counters(&a).connected, 0);
     assert_true(raw_is_ended(&bed, bulk));
     close(urgent);

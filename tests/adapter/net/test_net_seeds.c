@@ -61,7 +61,7 @@ static void start(struct testbed *bed, struct seeker *seeker)
 
 static void say(struct seeker *seeker, uint64_t peer)
 {
-    seeker->port.ops->send(seeker->port.self, peer, NET_LANE_URGENT, slice_of_text("?"));
+    net_send(&seeker->port, peer, NET_LANE_URGENT, slice_of_text("?"));
     seeker->port.ops->flush(seeker->port.self);
 }
 

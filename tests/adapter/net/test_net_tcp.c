@@ -218,7 +218,7 @@ TEST(test_net_tcp__drops_without_a_route)
 static bool is_routed(struct testbed_node *node, uint64_t peer)
 {
     uint64_t dropped = testbed_counters(node).messages_dropped;
-    node->port.ops->send(node->port.self, peer, NET_LANE_BULK, slice_of_text("!"));
+    net_send(&node->port, peer, NET_LANE_BULK, slice_of_text("!"));
     return testbed_counters(node).messages_dropped == dropped;
 }
 

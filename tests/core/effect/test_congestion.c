@@ -42,3 +42,22 @@ TEST(test_congestion__begins_with_the_least_after_silence)
     congestion_on_timeout(&congestion);
     assert_int_equal(congestion.window, CONGESTION_WINDOW_MIN);
 }
+
+// A traffic shaper lets a small burst pass at once, which says nothing about a larger one.
+TEST(test_congestion__enlarges_pieces_only_as_far_as_the_link_has_proved)
+{
+    struct congestion congestion;
+    congestion_init(&congestion);
+    congestion_on_delivery(&congestion, 5000, 1);
+    assert_int_equal(congestion.piece_bytes, CONGESTION_PIECE_MIN);
+    congestion_on_delivery(&congestion, 100000, CONGESTION_PIECE_US);
+    assert_int_equal(congestion.piece_bytes, 200000);
+    congestion_on_delivery(&congestion, 5000, 1);
+    assert_int_equal(congestion.piece_bytes, 200000);
+    congestion_on_delivery(&congestion, 200000, 4 * CONGESTION_PIECE_US);
+    assert_int_equal(congestion.piece_bytes, 50000);
+    congestion_on_delivery(&congestion, CONGESTION_WINDOW_MAX, 1);
+    assert_int_equal(congestion.piece_bytes, CONGESTION_PIECE_MAX);
+    congestion_on_timeout(&congestion);
+    assert_int_equal(congestion.piece_bytes, CONGESTION_PIECE_MIN);
+}

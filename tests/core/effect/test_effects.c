@@ -193,7 +193,7 @@ TEST_WITH(test_effects__clear_leaves_the_head, open_effects, close_effects)
     put_text(effects, EFFECT_DATA, "key", "value");
     effects_clear(effects);
     assert_true(effects_empty(effects));
-    assert_int_equal(effects->bytes.length, 0);
+    assert_int_equal(rope_length(&effects->arena), 0);
     assert_int_equal(effects->epoch, 4);
     assert_int_equal(effects->incarnation, 2);
     send_ping(effects, 1, 1);
@@ -215,7 +215,7 @@ TEST_WITH(test_effects__hands_over_and_goes_on, open_effects, close_effects)
         effects_wake(effects, 30);
         effects_hand_over(effects, &carried);
         assert_true(effects_empty(effects));
-        assert_int_equal(effects->bytes.length, 0);
+        assert_int_equal(rope_length(&effects->arena), 0);
         assert_int_equal(sent(&carried, 0).sequence, 2 * round - 1);
         assert_true(is_text(&carried, carried.writes[0].value, "value"));
         assert_int_equal(carried.tokens[EFFECT_DATA], token);

@@ -82,15 +82,15 @@ static void carry(struct bench *bench, unsigned from)
 {
     struct effects *effects = &bench->ends[from].effects;
     for (size_t i = 0; i < effects->send_count; i++) {
-        struct slice message = effects_bytes(effects, effects->sends[i].message);
+        struct rope_view message = effects_message(effects, &effects->sends[i]);
         bench->bytes += message.length;
-        assert_true(message.length < PIECE_BYTES_MAX + 100);
+        assert_true(message.length < CONGESTION_PIECE_MAX + 100);
         if (rng_one_in(&bench->rng, bench->lose_one_in))
             continue;
         assert_true(bench->under_way < QUEUE_MAX);
         struct buf *wire = &bench->wire[bench->under_way];
         buf_init(wire, MESSAGE_BYTES_MAX);
-        buf_append_slice(wire, message);
+        rope_view_append_to(message, wire);
         bench->to[bench->under_way++] = 1 - from;
     }
     effects_clear(effects);
@@ -203,11 +203,61 @@ TEST(test_parcels__cross_a_sound_line_once)
 {
     struct bench *bench = bench_new(1);
     give(bench, ONE, 1, 8 << 20);
-    assert_true(bench->ends[ONE].effects.bytes.length < CONGESTION_WINDOW_FIRST * 2);
+    assert_true(rope_length(&bench->ends[ONE].effects.arena) < CONGESTION_WINDOW_FIRST * 2);
     carry(bench, ONE);
     run(bench);
     assert_all_in_order(&bench->ends[OTHER], 1);
     assert_in_range(bench->bytes, 8 << 20, (8 << 20) + (100 << 10));
+    bench_free(bench);
+}
+
+// Sends a message over a link that delivers one piece or acknowledgment in `piece_us`. Returns the
+// size of the first piece.
+static size_t send_paced(struct bench *bench, size_t length, uint64_t piece_us)
+{
+    struct effects *effects = &bench->ends[ONE].effects;
+    give(bench, ONE, bench->ends[OTHER].count + 1, length);
+    size_t first_bytes = effects->sends[0].length;
+    for (carry(bench, ONE); bench->under_way > 0; deliver_one(bench))
+        pass(bench, piece_us);
+    return first_bytes;
+}
+
+TEST(test_parcels__go_whole_only_while_the_link_is_fast)
+{
+    enum { LENGTH = 1 << 20, FAST_US = 10, SLOW_US = 3 * CONGESTION_PIECE_US };
+    struct bench *bench = bench_new(1);
+    assert_in_range(send_paced(bench, LENGTH, FAST_US), 1, CONGESTION_PIECE_MIN + 100);
+    send_paced(bench, LENGTH, FAST_US);
+    send_paced(bench, LENGTH, FAST_US);
+    assert_true(send_paced(bench, LENGTH, FAST_US) > LENGTH);
+    for (unsigned i = 0; i < 3; i++)
+        send_paced(bench, LENGTH, SLOW_US);
+    assert_in_range(send_paced(bench, LENGTH, SLOW_US), 1, CONGESTION_PIECE_MIN + 100);
+    assert_all_in_order(&bench->ends[OTHER], 8);
+    bench_free(bench);
+}
+
+TEST(test_parcels__do_not_copy_a_shared_body)
+{
+    enum { LENGTH = 3 * CONGESTION_PIECE_MIN };
+    struct bench *bench = bench_new(1);
+    struct effects *effects = &bench->ends[ONE].effects;
+    struct shared *value = shared_new(LENGTH);
+    struct rope body;
+    memset(value->bytes, 1, LENGTH);
+    rope_init(&body, 0);
+    rope_append(&body, (struct shared_slice){slice_of(value->bytes, LENGTH), value});
+    effects_send_body(effects, store_of(OTHER), 1,
+                      &(struct message){.kind = MESSAGE_FORWARD, .forward.id = 1},
+                      rope_view(&body));
+    rope_release(&body);
+    assert_in_range(effects->arena.own.length, 1, ROPE_PART_BYTES_MIN);
+    carry(bench, ONE);
+    run(bench);
+    assert_all_in_order(&bench->ends[OTHER], 1);
+    assert_int_equal(value->references, 1);
+    shared_release(value);
     bench_free(bench);
 }
 

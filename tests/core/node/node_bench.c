@@ -36,14 +36,17 @@ static void add_packet(struct node_bench *bench, unsigned from, unsigned to, str
 static void send_on(struct node_bench *bench, unsigned from, const struct effect_send *send)
 {
     const struct effects *carried = &bench->nodes[from].carried;
-    struct slice bytes = effects_bytes(carried, send->message);
+    struct buf joined;
+    buf_init(&joined, MESSAGE_BYTES_MAX);
+    rope_view_append_to(effects_message(carried, send), &joined);
+    struct slice bytes = buf_slice(&joined);
     unsigned to = number_of_store(send->peer);
     struct message message;
     CHECK(message_decode(bytes, &message) == ERR_OK);
-    if (send->peer != PEER_SEED && to != from && !bench->nodes[from].routes[to])
-        return;
-    if (to != 0 && !bench->cut[from][to] && message.kind != bench->lost_kind)
+    bool has_route = send->peer == PEER_SEED || to == from || bench->nodes[from].routes[to];
+    if (has_route && to != 0 && !bench->cut[from][to] && message.kind != bench->lost_kind)
         add_packet(bench, from, to, bytes);
+    buf_release(&joined);
 }
 
 static void take_reply(struct node_bench *bench, const struct effects *carried,

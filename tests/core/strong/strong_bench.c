@@ -244,7 +244,7 @@ void bench_absorb(struct strong_bench *bench, node_id id)
         uint64_t to = effects->sends[i].peer - BENCH_STORE_ID(0);
         assert_in_range(to, 1, bench->node_count);
         buf_init(&sent->bytes, EFFECTS_BYTES_MAX);
-        buf_append_slice(&sent->bytes, effects_bytes(effects, effects->sends[i].message));
+        rope_view_append_to(effects_message(effects, &effects->sends[i]), &sent->bytes);
         assert_int_equal(message_decode(buf_slice(&sent->bytes), &message), ERR_OK);
         sent->kind = message.kind;
         list_append(&bench->queues[id][to], &sent->link);

@@ -34,7 +34,8 @@ static enum err append(struct file *file, const char *text)
 {
     uint64_t length = 0;
     assert_int_equal(files.ops->length(files.self, file, &length), ERR_OK);
-    return files.ops->write(files.self, file, length, slice_of_text(text), slice_of(NULL, 0), 0);
+    return files.ops->write(files.self, file, length, slice_of_text(text), (struct rope_view){0},
+                            0);
 }
 
 static void close_all(struct file *file)

@@ -66,7 +66,7 @@ static void send(struct bench *bench, enum message_kind kind, unsigned count)
         buf_init(&bytes, MESSAGE_BYTES_MAX);
         message_encode(&bytes, &(struct message){.kind = kind});
         bench->sent_us = timeline_now_us(bench->timeline);
-        port->ops->send(port->self, RECEIVER, NET_LANE_BULK, buf_slice(&bytes));
+        net_send(port, RECEIVER, NET_LANE_BULK, buf_slice(&bytes));
         port->ops->flush(port->self);
         while (timeline_step(bench->timeline))
             continue;

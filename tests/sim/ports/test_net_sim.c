@@ -72,7 +72,7 @@ static void stop(void)
 static void queue(uint64_t from, uint64_t to, uint32_t number)
 {
     const struct net *port = &fixture.inboxes[from].port;
-    port->ops->send(port->self, to, NET_LANE_BULK, slice_of(&number, sizeof number));
+    net_send(port, to, NET_LANE_BULK, slice_of(&number, sizeof number));
 }
 
 static void flush(uint64_t from)
@@ -389,7 +389,7 @@ TEST(test_net_sim__lanes_do_not_wait_for_each_other)
     send_now(1, 2, 1);
     net_sim_set_faults(fixture.net, &calm);
     const struct net *port = &fixture.inboxes[1].port;
-    port->ops->send(port->self, 2, NET_LANE_URGENT, slice_of(&number, sizeof number));
+    net_send(port, 2, NET_LANE_URGENT, slice_of(&number, sizeof number));
     send_now(1, 2, 3);
     run();
     const uint32_t expected[] = {2, 1, 3};
@@ -431,7 +431,7 @@ TEST(test_net_sim__answers_who_cannot_be_connected_to)
     assert_false(arrives(3, 2));
     uint32_t number = 7;
     const struct net *port = &fixture.inboxes[1].port;
-    port->ops->send(port->self, 2, NET_LANE_URGENT, slice_of(&number, sizeof number));
+    net_send(port, 2, NET_LANE_URGENT, slice_of(&number, sizeof number));
     assert_true(arrives(1, 2));
     assert_int_equal(count(NET_SIM_UNREACHABLE), 3);
     // An answer makes no connection.

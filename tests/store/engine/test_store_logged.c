@@ -158,6 +158,52 @@ TEST_WITH(test_store_logged__replays_what_a_dead_process_committed, make_scratch
     check_last(2 * CHILD_BATCHES);
 }
 
+// More parts than one system call takes, with lengths on both sides of each limit for sharing.
+enum { SHARED_VALUES = 1200, SHARED_LENGTH_STEP = 7 };
+
+static struct shared_slice shared_value(uint32_t number)
+{
+    size_t length = (size_t)number * SHARED_LENGTH_STEP;
+    struct shared *owner = shared_new(length);
+    memset(owner->bytes, (int)number, length);
+    return (struct shared_slice){slice_of(owner->bytes, length), owner};
+}
+
+static bool holds_shared_values(void)
+{
+    bool holds = true;
+    for (uint32_t number = 0; number < SHARED_VALUES; number++) {
+        struct shared_slice value = shared_value(number);
+        struct slice found;
+        holds &= fixture.port.ops->get(fixture.port.self, STORE_RECORDS,
+                                       slice_of(&number, sizeof number), &found) == ERR_OK &&
+                 slice_equal(found, value.slice);
+        shared_release(value.owner);
+    }
+    return holds;
+}
+
+static int write_shared_and_die(void)
+{
+    if (open_logged() != ERR_OK)
+        return 1;
+    for (uint32_t number = 0; number < SHARED_VALUES; number++) {
+        struct shared_slice value = shared_value(number);
+        store_put_shared(&fixture.port, STORE_RECORDS, slice_of(&number, sizeof number), value);
+        shared_release(value.owner);
+    }
+    (void)store_fixture_commit(&fixture);
+    return holds_shared_values() ? 0 : 1;
+}
+
+TEST_WITH(test_store_logged__replays_values_that_it_did_not_copy, make_scratch, remove_scratch)
+{
+    assert_int_equal(in_child(write_shared_and_die), 0);
+    assert_int_equal(open_logged(), ERR_OK);
+    assert_true(holds_shared_values());
+    store_fixture_close(&fixture);
+}
+
 // The child tells each number that was reported to it; the parent kills it at a random moment.
 static void report_until_killed(int pipe_end)
 {

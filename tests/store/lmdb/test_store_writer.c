@@ -41,7 +41,7 @@ TEST(test_store_writer__bounds_what_waits)
     assert_int_equal(store_writer_start(&config, &writer, NULL), ERR_OK);
     struct store_batch *batch = new_batch();
     for (uint64_t number = 1; number <= 200; number++) {
-        assert_int_equal(batch->ops.length, 0);
+        assert_int_equal(rope_length(&batch->ops), 0);
         batch->number = number;
         bool large = number % 50 == 0;
         store_batch_put(batch, STORE_RECORDS, slice_of(&number, sizeof number),

@@ -198,3 +198,47 @@ TEST_WITH(test_hot_table__wastes_no_memory_on_keys_that_come_in_order, NULL, cle
     }
     assert_true(bytes[0] < bytes[1]);
 }
+
+static void put_shared(const char *key, struct shared *owner, size_t length)
+{
+    struct store_batch batch;
+    store_batch_init(&batch);
+    store_batch_put_shared(&batch, STORE_RECORDS, slice_of_text(key),
+                           (struct shared_slice){slice_of(owner->bytes, length), owner});
+    hot_table_add(&table, &batch);
+    store_batch_release(&batch);
+}
+
+TEST(test_hot_table__keeps_a_large_shared_value_until_it_is_replaced)
+{
+    struct shared *first = shared_new(HOT_SHARED_BYTES_MIN);
+    struct shared *second = shared_new(HOT_SHARED_BYTES_MIN);
+    memset(first->bytes, 1, HOT_SHARED_BYTES_MIN);
+    memset(second->bytes, 2, HOT_SHARED_BYTES_MIN);
+    hot_table_init(&table, 1);
+    put_shared("key", first, HOT_SHARED_BYTES_MIN);
+    const struct hot_entry *entry = hot_table_find(&table, STORE_RECORDS, slice_of_text("key"));
+    size_t bytes = table.bytes;
+    assert_ptr_equal(entry->value, first->bytes);
+    assert_true(bytes > HOT_SHARED_BYTES_MIN);
+
+    put_shared("key", second, HOT_SHARED_BYTES_MIN);
+    assert_int_equal(first->references, 1);
+    assert_int_equal(table.bytes, bytes);
+
+    // A shorter value is copied, and not into the shared memory.
+    put_shared("key", first, HOT_SHARED_BYTES_MIN - 1);
+    assert_int_equal(first->references + second->references, 2);
+    assert_memory_equal(entry->value, first->bytes, HOT_SHARED_BYTES_MIN - 1);
+    assert_int_equal(second->bytes[0], 2);
+
+    put_shared("key", first, HOT_SHARED_BYTES_MIN);
+    put_shared("other", first, HOT_SHARED_BYTES_MIN);
+    hot_table_forget(&table, STORE_RECORDS, slice_of_text("other"),
+                     hot_table_hash(&table, slice_of_text("other")));
+    assert_int_equal(first->references, 2);
+    hot_table_clear(&table);
+    assert_int_equal(first->references, 1);
+    shared_release(first);
+    shared_release(second);
+}

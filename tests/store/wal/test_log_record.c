@@ -35,7 +35,7 @@ static const struct log_key key = {.form = LOG_FORM, .seed = SEED};
 static void append_after(int log, uint64_t sequence, uint64_t synced, const char *ops)
 {
     static const uint8_t zeros[LOG_RECORD_STEP];
-    struct log_head head = log_head_of(SEED, sequence, synced, slice_of_text(ops));
+    struct log_head head = log_head_of(SEED, sequence, synced, rope_view_of(slice_of_text(ops)));
     buf_append(&logs[log], zeros, log_record_align(logs[log].length) - logs[log].length);
     buf_append(&logs[log], &head, sizeof head);
     buf_append_slice(&logs[log], slice_of_text(ops));

@@ -202,7 +202,7 @@ static void append_record(const struct catch_up *catch_up, struct slice name, st
 {
     static const uint8_t absent[] = {1, 0, 0}; // an encoded tombstone with the version zero
     const struct tail_entry *entry = tail_find(&catch_up->storage->tail, name);
-    struct slice record = entry != NULL ? entry->encoded : slice_of(NULL, 0);
+    struct slice record = entry != NULL ? entry->encoded.slice : slice_of(NULL, 0);
     if (entry != NULL && !entry->is_committed)
         return;
     if (entry == NULL && catch_up->storage->data->ops->get(catch_up->storage->data->self,

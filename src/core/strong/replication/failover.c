@@ -76,23 +76,25 @@ void failover_on_tail_want(struct replication *replication, struct effects *effe
         parcels_has_kind(effects->parcels, local_peer_store(replication->local, from),
                          MESSAGE_TAIL))
         return;
-    struct buf *bytes = replication_scratch(replication);
+    struct buf *receipts = replication_scratch(replication);
+    struct rope writes;
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
         for (struct list *link = shard->receipts.next;
              shard->set->primary == from && link != &shard->receipts; link = link->next)
-            receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
-    size_t split = bytes->length;
+            receipt_encode(receipts, &LIST_ITEM(link, struct receipt, link)->data);
+    rope_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
         for (struct list *link = shard->queue.entries.next;
              shard->set->primary == from && link != &shard->queue.entries; link = link->next) {
-            const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
-            tail_encode_write(bytes, &entry->write, entry->encoded);
+            progress_count(replication->local->progress);
+            tail_encode_entry(&writes, LIST_ITEM(link, struct tail_entry, link));
         }
-    struct cursor parts = cursor_of(buf_slice(bytes));
-    struct message message = {.kind = MESSAGE_TAIL, .tail.receipts = cursor_bytes(&parts, split)};
-    message.tail.writes = cursor_bytes(&parts, cursor_left(&parts));
-    if (!bytes->overflown)
-        agreement_send(replication->local->agreement, effects, from, &message);
+    rope_freeze(&writes);
+    struct message message = {.kind = MESSAGE_TAIL, .tail.receipts = buf_slice(receipts)};
+    if (!receipts->overflown && !writes.own.overflown &&
+        receipts->length + rope_length(&writes) <= MEMBER_MESSAGE_BYTES_MAX)
+        replication_send_writes(replication, effects, from, &message, rope_view(&writes));
+    rope_release(&writes);
 }
 
 static struct shard *own_shard(struct replication *replication, uint32_t keyspace, uint16_t slot)
@@ -152,8 +154,10 @@ void failover_on_tail(struct replication *replication, struct effects *effects, 
     struct txn_write write;
     if (!node_set_has(replication->takeover_wanted, from) || !is_well_formed(tail))
         return;
-    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write))
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
+        progress_count(replication->local->progress);
         merge_write(replication, effects, &write);
+    }
     merge_receipts(replication, effects, tail->receipts);
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
         if (shard->intent.length > 0)

@@ -46,15 +46,16 @@ void primary_seal(struct replication *replication, struct effects *effects, stru
 }
 
 static void send_batch(struct replication *replication, struct effects *effects,
-                       struct shard *shard, node_id to, struct message_batch batch)
+                       struct shard *shard, node_id to, struct message_batch batch,
+                       struct rope_view writes)
 {
     batch.keyspace = shard->keyspace;
     batch.slot = shard->slot;
     batch.last = shard->applied;
     batch.committed = shard->committed;
     batch.round = shard->progress[to].round;
-    agreement_send(replication->local->agreement, effects, to,
-                   &(struct message){.kind = MESSAGE_BATCH, .batch = batch});
+    replication_send_writes(replication, effects, to,
+                            &(struct message){.kind = MESSAGE_BATCH, .batch = batch}, writes);
 }
 
 // Sends all batches after number `sent` to those replicas in `to` whose last sent batch is `sent`.
@@ -62,32 +63,35 @@ static void send_batch(struct replication *replication, struct effects *effects,
 static node_set send_range(struct replication *replication, struct effects *effects,
                            struct shard *shard, node_set to, uint64_t sent)
 {
-    struct buf *bytes = replication_scratch(replication);
+    struct buf *receipts = replication_scratch(replication);
+    struct rope writes;
     // The message ends with the last sealed batch, so no record may belong to a later one.
     CHECK(shard->is_primary && shard_newest_batch(shard) <= shard->applied);
     CHECK((to & ~shard->followers) == 0);
     for (struct list *link = receipts_after(shard, sent); link != &shard->receipts;
          link = link->next)
-        receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
-    size_t split = bytes->length;
+        receipt_encode(receipts, &LIST_ITEM(link, struct receipt, link)->data);
+    rope_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
     for (struct list *link = entries_after(shard, sent); link != &shard->queue.entries;
          link = link->next) {
-        const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
-        tail_encode_write(bytes, &entry->write, entry->encoded);
+        progress_count(replication->local->progress);
+        tail_encode_entry(&writes, LIST_ITEM(link, struct tail_entry, link));
     }
-    CHECK(!bytes->overflown); // execute.c limits the records, and receipts.h the replies
-    struct cursor parts = cursor_of(buf_slice(bytes));
-    struct message_batch batch = {.first = sent + 1, .receipts = cursor_bytes(&parts, split)};
-    batch.writes = cursor_bytes(&parts, cursor_left(&parts));
+    rope_freeze(&writes);
+    // execute.c limits the records, and receipts.h the replies.
+    CHECK(receipts->length + rope_length(&writes) <= MEMBER_MESSAGE_BYTES_MAX);
+    CHECK(!receipts->overflown && !writes.own.overflown);
+    struct message_batch batch = {.first = sent + 1, .receipts = buf_slice(receipts)};
     for (node_id id = node_set_first(to); id != NODE_NONE; id = node_set_after(to, id)) {
         struct follower *follower = &shard->progress[id];
         if (follower->sent != sent)
             continue;
-        send_batch(replication, effects, shard, id, batch);
+        send_batch(replication, effects, shard, id, batch, rope_view(&writes));
         follower->sent = shard->applied;
         follower->sequence = effects->sequence;
         to &= ~node_bit(id);
     }
+    rope_release(&writes);
     return to;
 }
 
@@ -134,7 +138,7 @@ void primary_probe(struct replication *replication, struct effects *effects, str
         if (is_in_transit(replication, effects, shard, id))
             continue;
         send_batch(replication, effects, shard, id,
-                   (struct message_batch){.first = shard->applied + 1});
+                   (struct message_batch){.first = shard->applied + 1}, (struct rope_view){0});
         shard->progress[id].sequence = effects->sequence;
     }
 }

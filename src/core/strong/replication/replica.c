@@ -37,14 +37,17 @@ static struct shard *followed_shard(struct replication *replication, node_id fro
                : NULL;
 }
 
-static bool is_well_formed(const struct shard *shard, const struct message_batch *batch)
+static bool is_well_formed(struct progress_hook *progress, const struct shard *shard,
+                           const struct message_batch *batch)
 {
     struct cursor writes = cursor_of(batch->writes);
     struct cursor receipts = cursor_of(batch->receipts);
     struct txn_write write;
     struct receipt_data receipt;
-    while (cursor_left(&writes) > 0 && tail_decode_write(&writes, &write))
+    while (cursor_left(&writes) > 0 && tail_decode_write(&writes, &write)) {
+        progress_count(progress);
         writes.failed |= !shard_has(shard, write.name);
+    }
     while (cursor_left(&receipts) > 0 && receipt_decode(&receipts, &receipt))
         receipts.failed |= receipt.keyspace != shard->keyspace ||
                            map_keyspace_slot(shard->placement, receipt.slot) != shard->set;
@@ -109,7 +112,8 @@ void replica_on_batch(struct replication *replication, struct effects *effects, 
     bool is_probe = batch->first > batch->last;
     bool has_gap = batch->first > shard->applied + 1 && (is_probe || RULE(NO_GAPS));
     bool applies = !has_gap && !is_probe && batch->last > shard->applied &&
-                   is_well_formed(shard, batch) && check_room(replication->storage, shard, batch);
+                   is_well_formed(replication->local->progress, shard, batch) &&
+                   check_room(replication->storage, shard, batch);
     take_commit(replication, effects, shard, batch->committed);
     if (applies)
         apply(replication, effects, shard, batch);

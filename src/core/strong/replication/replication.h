@@ -78,6 +78,16 @@ static inline void replication_answer(const struct replication *replication,
     replication->answer(replication->answer_context, effects, handle, reply);
 }
 
+// Sends a BATCH or TAIL message whose field `writes` is given separately.
+static inline void replication_send_writes(const struct replication *replication,
+                                           struct effects *effects, node_id to,
+                                           struct message *message, struct rope_view writes)
+{
+    const struct map_node *node = cluster_map_node(&replication->local->agreement->map, to);
+    if (node != NULL)
+        effects_send_body(effects, node->store_id, node->incarnation, message, writes);
+}
+
 // Returns an empty buffer for building a message. It is valid until the next call.
 static inline struct buf *replication_scratch(struct replication *replication)
 {

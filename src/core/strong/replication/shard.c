@@ -178,6 +178,7 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
     CHECK(number > shard->applied);
     struct tail_entry *entry = tail_put(&replication->storage->tail, old, write);
     struct slice name = entry->write.name;
+    progress_count_bytes(replication->local->progress, entry->encoded.slice.length);
     entry->epoch = local_epoch(replication->local);
     entry->token = UINT64_MAX;
     tail_place(&replication->storage->tail, entry, &shard->queue, number);
@@ -191,6 +192,7 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
 static void add_to_batch(struct replication *replication, struct shard *shard,
                          const struct tail_entry *entry)
 {
+    progress_count(replication->local->progress);
     intents_append(&shard->intent, &entry->write);
     for (uint64_t events = entry->write.events; events != 0; events >>= 8)
         replication->expired_keys += (uint8_t)events == KEY_EVENT_EXPIRED;
@@ -343,6 +345,7 @@ void shard_commit(struct replication *replication, struct effects *effects, stru
         if (entry->batch > shard->committed &&
             (RULE(COMMIT_BY_BATCH) || shard->is_primary || number == 0))
             break;
+        progress_count(replication->local->progress);
         tail_retire(&replication->storage->tail, entry, replication->storage->durable_token);
     }
     while (!list_empty(&shard->batches) &&

@@ -15,7 +15,7 @@ static struct tail_entry *entry_of(const struct table_node *node)
 
 static size_t size_of(const struct tail_entry *entry)
 {
-    return sizeof *entry + entry->write.name.length + entry->encoded.length +
+    return sizeof *entry + entry->write.name.length + entry->encoded.slice.length +
            entry->write.long_key.length;
 }
 
@@ -33,7 +33,7 @@ void tail_release(struct tail *tail)
     struct table_node *next;
     for (struct table_node *node = table_first(&tail->entries); node != NULL; node = next) {
         next = table_next(&tail->entries, node);
-        free(entry_of(node));
+        shared_release(entry_of(node)->encoded.owner);
     }
     table_release(&tail->entries);
     buf_release(&tail->scratch);
@@ -66,7 +66,7 @@ static void free_entry(struct tail *tail, struct tail_entry *entry)
     table_remove(&tail->entries, &entry->node);
     tail->uncommitted -= !entry->is_committed;
     tail->bytes -= size_of(entry);
-    free(entry);
+    shared_release(entry->encoded.owner);
 }
 
 struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
@@ -79,16 +79,18 @@ struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
     buf_clear(&tail->scratch);
     record_encode(&tail->scratch, &header);
     size_t length = tail->scratch.length + write->record.value.length;
-    struct tail_entry *entry =
-        memory_new(sizeof *entry + write->name.length + length + write->long_key.length);
+    struct shared *memory = shared_new(sizeof(struct tail_entry) + write->name.length + length +
+                                       write->long_key.length);
+    struct tail_entry *entry = (struct tail_entry *)(void *)memory->bytes;
     uint8_t *at = entry->bytes;
-    *entry = (struct tail_entry){.write = *write, .encoded = slice_of(at, length)};
+    *entry = (struct tail_entry){.write = *write, .encoded = {slice_of(at, length), memory}};
     (void)slice_copy_to(&at, buf_slice(&tail->scratch));
-    (void)slice_copy_to(&at, write->record.value);
+    entry->write.record.value = slice_copy_to(&at, write->record.value);
     entry->write.name = slice_copy_to(&at, write->name);
     entry->write.long_key = slice_copy_to(&at, write->long_key);
-    enum err error = record_decode(entry->encoded, &entry->write.record);
-    CHECK(error == ERR_OK);
+    if (write->record.done.length > 0) // it lies inside the encoded header
+        CHECK(record_decode(entry->encoded.slice, &entry->write.record) == ERR_OK);
+    CHECK(write->record.value.length <= (write->record.dead ? 0 : VALUE_BYTES_MAX));
     uint64_t hash = old != NULL ? old->node.hash : hash64(write->name, 0);
     if (old != NULL)
         free_entry(tail, old);
@@ -122,12 +124,13 @@ void tail_retire(struct tail *tail, struct tail_entry *entry, uint64_t durable_t
     tail->uncommitted--;
 }
 
-void tail_on_durable(struct tail *tail, uint64_t token)
+void tail_on_durable(struct tail *tail, uint64_t token, struct progress_hook *progress)
 {
     struct list *next;
     for (struct list *link = tail->flushing.next; link != &tail->flushing; link = next) {
         struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
         next = link->next;
+        progress_count(progress);
         if (entry->token <= token)
             free_entry(tail, entry);
     }
@@ -185,12 +188,16 @@ enum err tail_scan(const struct tail *tail, struct slice first, struct slice end
     return error == ERR_OK && scan.is_damaged ? ERR_CORRUPT : error;
 }
 
-void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record)
+static void encode_before_record(struct buf *out, const struct txn_write *write, size_t length)
 {
     buf_append_u8(out, (uint8_t)((write->former.exists ? HAS_FORMER : 0) |
                                  (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
     buf_append_counted(out, write->name);
-    buf_append_counted(out, record);
+    buf_append_varint(out, length);
+}
+
+static void encode_after_record(struct buf *out, const struct txn_write *write)
+{
     buf_append_varint(out, write->events);
     if (write->former.exists) {
         stamp_encode(out, write->former.stamp);
@@ -198,6 +205,20 @@ void tail_encode_write(struct buf *out, const struct txn_write *write, struct sl
     }
     if (write->long_key.length > 0)
         buf_append_counted(out, write->long_key);
+}
+
+void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record)
+{
+    encode_before_record(out, write, record.length);
+    buf_append_slice(out, record);
+    encode_after_record(out, write);
+}
+
+void tail_encode_entry(struct rope *out, const struct tail_entry *entry)
+{
+    encode_before_record(&out->own, &entry->write, entry->encoded.slice.length);
+    rope_append(out, entry->encoded);
+    encode_after_record(&out->own, &entry->write);
 }
 
 bool tail_decode_write(struct cursor *in, struct txn_write *out)

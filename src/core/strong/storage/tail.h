@@ -10,9 +10,13 @@
 //  2. A shard's entries are ordered by batch number.
 //  3. The store holds no tombstones. A delete removes the record at once, and the batch's write
 //     intent (intents.h) keeps the tombstone until the delete is committed.
+//  4. An entry is the node's only copy of its record. Messages, the WAL and the memtable refer to
+//     the entry's memory, so its key and its encoded record never change.
 #ifndef BRUSIO_CORE_STRONG_STORAGE_TAIL_H
 #define BRUSIO_CORE_STRONG_STORAGE_TAIL_H
 
+#include "base/progress.h"
+#include "base/rope.h"
 #include "core/txn/txn.h"
 #include "port/store.h"
 
@@ -32,7 +36,8 @@ struct tail_entry {
     bool is_committed;
     bool is_stored_tombstone; // an older release wrote this tombstone to the store
     struct txn_write write;   // `write.former` describes the key's record before this entry's batch
-    struct slice encoded;     // the record as it is stored and transmitted
+    // The record as it is stored and transmitted. Its owner is the memory of the whole entry.
+    struct shared_slice encoded;
     uint8_t bytes[];
 };
 
@@ -64,7 +69,7 @@ void tail_place(struct tail *tail, struct tail_entry *entry, struct tail_queue *
 // Stops treating an entry as uncommitted. The entry is freed as soon as its store write is durable,
 // which may be at once.
 void tail_retire(struct tail *tail, struct tail_entry *entry, uint64_t durable_token);
-void tail_on_durable(struct tail *tail, uint64_t token);
+void tail_on_durable(struct tail *tail, uint64_t token, struct progress_hook *progress);
 
 // Reads a key's newest record: from `entry`, the result of tail_find, or from the store if `entry`
 // is NULL. Returns ERR_NOT_FOUND if the key is absent or deleted.
@@ -81,6 +86,7 @@ WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, stru
 // Encode and decode one write of a replication message. The result of tail_decode_write points into
 // the input.
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record);
+void tail_encode_entry(struct rope *out, const struct tail_entry *entry);
 bool tail_decode_write(struct cursor *in, struct txn_write *out);
 
 #endif
