@@ -11,16 +11,39 @@
 
 enum { REPAIR_DELAY_MS = 60000 };
 
-void cluster_sim_violation(struct cluster_sim *cluster, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void
+note_violation(struct cluster_sim *cluster, bool is_loss, const char *format, va_list arguments)
 {
     if (cluster->violation != NULL)
         return;
+    vsnprintf(cluster->violation_text, sizeof cluster->violation_text, format, arguments);
+    cluster->violation = cluster->violation_text;
+    cluster->violation_is_loss = is_loss;
+    cluster_sim_trace(cluster, "violation: %s", cluster->violation);
+}
+
+void cluster_sim_violation(struct cluster_sim *cluster, const char *format, ...)
+{
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(cluster->violation_text, sizeof cluster->violation_text, format, arguments);
+    note_violation(cluster, false, format, arguments);
     va_end(arguments);
-    cluster->violation = cluster->violation_text;
-    cluster_sim_trace(cluster, "violation: %s", cluster->violation);
+}
+
+void cluster_sim_loss(struct cluster_sim *cluster, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    note_violation(cluster, true, format, arguments);
+    va_end(arguments);
+}
+
+unsigned cluster_sim_halted_count(const struct cluster_sim *cluster)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        count += sim_node_status(&cluster->nodes[i]).witness != NODE_NONE;
+    return count;
 }
 
 void cluster_sim_trace(struct cluster_sim *cluster, const char *format, ...)
@@ -164,7 +187,7 @@ static void check_new_map(struct sim_node *node, const struct cluster_map *map)
     CHECK(map->epoch < CLUSTER_SIM_EPOCHS_MAX);
     if (cluster->map_hashes[map->epoch] != 0 && cluster->map_hashes[map->epoch] != hash &&
         !cluster->allows_two_histories)
-        cluster_sim_violation(cluster, "two different maps exist for epoch %" PRIu64, map->epoch);
+        cluster_sim_loss(cluster, "two different maps exist for epoch %" PRIu64, map->epoch);
     if (map->epoch < node->epoch_seen)
         cluster_sim_violation(cluster, "node %u went back to epoch %" PRIu64, node->index + 1,
                               map->epoch);

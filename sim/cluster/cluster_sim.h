@@ -44,6 +44,7 @@ struct cluster_sim {
     struct coverage coverage;
     const char *violation; // NULL while all is well
     char violation_text[256];
+    bool violation_is_loss; // it was noted by cluster_sim_loss
     // slots of the first keyspace that the trace tells of
     uint16_t watched[CLUSTER_SIM_WATCHED_MAX];
     unsigned watched_count;
@@ -93,6 +94,12 @@ const struct cluster_map *cluster_sim_map(const struct cluster_sim *cluster);
 // Notes the first violation of the run.
 void cluster_sim_violation(struct cluster_sim *cluster, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+// Does the same for lost or stale data, which a missed rollback can cause (rule 53).
+void cluster_sim_loss(struct cluster_sim *cluster, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+// Returns the number of nodes that have halted because of a rollback.
+unsigned cluster_sim_halted_count(const struct cluster_sim *cluster);
 
 // One line of the trace, with its time.
 void cluster_sim_trace(struct cluster_sim *cluster, const char *format, ...)

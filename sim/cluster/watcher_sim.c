@@ -20,9 +20,9 @@ static void take(struct sim_node *node, const struct commit *commit)
     if (known != NULL &&
         (stamp_compare(commit->stamp, known->stamp) < 0 ||
          (!stamp_is_zero(commit->former) && stamp_compare(commit->former, known->stamp) < 0)))
-        cluster_sim_violation(
-            node->cluster, "the change feed of node %u went back to an older version of %.*s",
-            node->index + 1, (int)commit->key.length, (const char *)commit->key.bytes);
+        cluster_sim_loss(node->cluster,
+                         "the change feed of node %u went back to an older version of %.*s",
+                         node->index + 1, (int)commit->key.length, (const char *)commit->key.bytes);
     if (known == NULL && watcher->count < WATCHER_KEYS_MAX)
         known = &watcher->keys[watcher->count++];
     if (known != NULL)

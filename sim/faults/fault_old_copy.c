@@ -1,7 +1,6 @@
 // Restores an old copy of a node's stores, which was made while the node was running or stopped.
 // The node thereby forgets the writes that it acknowledged and the Paxos promises and votes that it
 // made after the copy. No other node is rolled back.
-#include "core/map/rollback.h"
 #include "core/node/watermark.h"
 #include "sim/faults/fault_parts.h"
 
@@ -68,22 +67,6 @@ static struct watermarks saved_watermarks(struct pairs meta)
     return watermarks;
 }
 
-// Returns whether `other` cannot report the rollback of `node`, because it has crashed before it
-// saved a watermark that the copy lacks.
-static bool has_forgotten(const struct faults *faults, const struct sim_node *node,
-                          const struct sim_node *other)
-{
-    const struct map_node *member =
-        cluster_map_node_of_store(cluster_sim_map(faults->cluster), node->store_id);
-    if (member == NULL)
-        return false;
-    struct watermark copied = saved_watermarks(faults->copy.data[STORE_META]).own;
-    struct watermark newest = saved_watermarks(*store_sim_durable(node->data, STORE_META)).own;
-    struct watermarks saved = saved_watermarks(*store_sim_durable(other->data, STORE_META));
-    struct watermark known = watermarks_of(&saved, member);
-    return watermark_lacks_data(&copied, &newest) && !watermark_lacks_data(&copied, &known);
-}
-
 // Crashes a random subset of the nodes other than `node`, and schedules their restarts.
 static void restart_others(struct faults *faults, const struct sim_node *node, struct rng *rng)
 {
@@ -94,7 +77,6 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
         if (other == node || other->state == SIM_NODE_DEAD || rng_below(rng, 3) >= in_three)
             continue;
         sim_node_crash(other);
-        faults->has_erased_proof |= has_forgotten(faults, node, other);
         fault_start_later(faults, other, rng_below(rng, START_SPREAD_US));
     }
 }
@@ -120,33 +102,20 @@ void fault_put_back_copy(struct fault_event *event)
     old_copy_release(copy);
 }
 
-static bool has_proof(const struct sim_node *node, const struct cluster_map *map)
-{
-    struct watermarks saved = saved_watermarks(*store_sim_durable(node->data, STORE_META));
-    for (unsigned i = 0; i < map->node_count; i++) {
-        struct watermark known = watermarks_of(&saved, &map->nodes[i]);
-        if (rollback_has_lost(&map->nodes[i], watermark_position(&known)))
-            return true;
-    }
-    return false;
-}
-
-bool faults_explain_failure(struct faults *faults)
+bool faults_is_reported_loss(struct faults *faults)
 {
     struct cluster_sim *cluster = faults->cluster;
-    if (!cluster->has_missed_rollback)
+    if (!cluster->has_missed_rollback || !cluster->violation_is_loss)
         return false;
     faults_stop(faults);
     faults_end_absence(faults);
     timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + REPORT_US);
-    bool is_reported = true;
-    bool is_provable = false;
+    bool is_reported = cluster_sim_halted_count(cluster) > 0;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct node_status status = sim_node_status(&cluster->nodes[i]);
         is_reported &= status.self == NODE_NONE || status.witness != NODE_NONE;
-        is_provable |= has_proof(&cluster->nodes[i], cluster_sim_map(cluster));
     }
     cluster_sim_trace(cluster, "a rollback was missed, and is %sreported",
                       is_reported ? "" : "not ");
-    return is_reported || (faults->has_erased_proof && !is_provable);
+    return is_reported;
 }

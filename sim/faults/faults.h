@@ -79,9 +79,8 @@ struct faults {
     struct stop_all stop_all;
     struct disk_loop disk_loop;
     struct old_copy copy;
-    bool has_erased_proof; // a node crashed before it had saved the proof of a rollback
-    uint32_t away;         // nodes that do not start again, one bit for each index
-    bool must_serve;       // the cluster, as it is once faults have stopped
+    uint32_t away;   // nodes that do not start again, one bit for each index
+    bool must_serve; // the cluster, as it is once faults have stopped
 };
 
 void faults_init(struct faults *faults, struct cluster_sim *cluster, const struct fault_plan *plan,
@@ -99,10 +98,10 @@ bool faults_go_on(const struct faults *faults);
 // Lets those start again who were to stay away: some on empty disks, if others have what they had.
 void faults_end_absence(struct faults *faults);
 
-// Call this after a run has failed. Ends all faults, and returns whether the failure is the
-// documented result of a missed rollback (rule 53): either the cluster reports the rollback by
-// halting, or a crash has erased every proof of it.
-bool faults_explain_failure(struct faults *faults);
+// Call this after a run has failed. Returns whether the failure is lost or stale data after a
+// missed rollback, and all members report that rollback by halting once the faults have ended (rule
+// 53).
+bool faults_is_reported_loss(struct faults *faults);
 
 // Copies the stores of a node into `copy`, which must be empty, and frees such a copy.
 void old_copy_take(struct old_copy *copy, const struct sim_node *node);

@@ -36,6 +36,7 @@ struct totals {
     uint64_t messages;
     uint64_t events;
     struct coverage coverage;
+    uint64_t excused;
     uint64_t failed;
     uint64_t failed_seed; // the lowest
     char violation[sizeof((struct strong_run_result *)0)->violation];
@@ -288,6 +289,8 @@ static void print_totals(const struct totals *totals)
            totals->coverage.kinds[COVERAGE_OUTCOME_MISMATCH],
            totals->coverage.kinds[COVERAGE_OUTCOME_REFUSED],
            totals->coverage.kinds[COVERAGE_OUTCOME_UNKNOWN]);
+    printf("excused: %" PRIu64 " seeds lost data in a rollback and reported it by halting\n",
+           totals->excused);
 }
 
 // --- runs
@@ -296,6 +299,7 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
 {
     struct totals *totals = context;
     totals->seeds++;
+    totals->excused += result->is_excused;
     totals->virtual_us += result->virtual_us;
     totals->operations += result->operations;
     totals->epochs += result->epochs;
@@ -305,9 +309,12 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
     if (totals->options->verbose)
         printf("seed %" PRIu64 ": %s trace %016" PRIx64 ", %" PRIu64 " s, %" PRIu64
                " operations, %" PRIu64 " maps, %" PRIu64 " events%s%s\n",
-               seed, result->passed ? "passed" : "failed", result->trace_hash,
-               result->virtual_us / 1000000, result->operations, result->epochs, result->events,
-               result->passed ? "" : ": ", result->violation);
+               seed,
+               result->is_excused ? "excused"
+               : result->passed   ? "passed"
+                                  : "failed",
+               result->trace_hash, result->virtual_us / 1000000, result->operations, result->epochs,
+               result->events, result->passed ? "" : ": ", result->violation);
     if (!result->passed && totals->options->all)
         printf("seed %" PRIu64 " failed: %s\n", seed, result->violation);
     if (!result->passed && (totals->failed++ == 0 || seed < totals->failed_seed)) {

@@ -108,9 +108,9 @@ static bool run_recovery(uint64_t seed, bool traces, bool is_verbose)
 {
     struct recovery_result result;
     recovery_run(seed, traces, &result);
-    bool passed = has_passed(seed, result.fault, result.violation);
+    bool passed = has_passed(seed, result.script.fault, result.script.violation);
     if (passed && is_verbose)
-        printf("seed %" PRIu64 ": after %s, the cluster continued %s\n", seed, result.fault,
+        printf("seed %" PRIu64 ": after %s, the cluster continued %s\n", seed, result.script.fault,
                result.outcome);
     return passed;
 }

@@ -190,7 +190,8 @@ static const char *run_round(struct run *run, bool is_last)
 void clock_run(uint64_t seed, bool traces, struct scripted_result *out)
 {
     struct run *run = memory_zeroed(1, sizeof *run);
-    scripted_run_begin(&run->script, seed, traces);
+    scripted_run_init(&run->script, seed, traces);
+    scripted_run_form(&run->script, 5);
     out->fault = "no fault";
     for (unsigned i = 0; i < ROUNDS && run->script.cluster.violation == NULL; i++)
         out->fault = run_round(run, i == ROUNDS - 1);

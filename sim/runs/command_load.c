@@ -316,7 +316,7 @@ static void check_history(struct command_load *load)
     buf_init(&journal, VALUE_BYTES_MAX);
     request_key(load, REQUEST_READ, COMMAND_JOURNAL_KEY, &journal);
     if (command_history_check(load->history, buf_slice(&journal), &anomaly) != ERR_OK)
-        cluster_sim_violation(load->cluster, "not strictly serializable: %s", anomaly.text);
+        cluster_sim_loss(load->cluster, "not strictly serializable: %s", anomaly.text);
     buf_release(&journal);
 }
 

@@ -154,8 +154,8 @@ static void compare_replicas(struct workload_sim *workload)
             watcher_sim_compare(node, workload->keys[key].name, own.stamp, own.error != ERR_OK);
             if (own.error != first.error || stamp_compare(own.stamp, first.stamp) != 0 ||
                 own.value_hash != first.value_hash)
-                cluster_sim_violation(workload->cluster, "the replicas of %s differ",
-                                      workload->keys[key].name);
+                cluster_sim_loss(workload->cluster, "the replicas of %s differ",
+                                 workload->keys[key].name);
         }
     }
 }

@@ -177,7 +177,8 @@ void job_run(uint64_t seed, bool traces, struct scripted_result *out)
     struct cluster_sim *cluster = &run->script.cluster;
     const struct request request = queue_request();
     struct job creation = {0};
-    scripted_run_begin(&run->script, seed, traces);
+    scripted_run_init(&run->script, seed, traces);
+    scripted_run_form(&run->script, 5);
     run->queue = &queue_kinds[seed % (sizeof queue_kinds / sizeof *queue_kinds)];
     redis_call_send(&cluster->nodes[0], &request, on_pushed, &creation, "%s", run->queue->create);
     scripted_run_wait(&run->script, 1000, 1000);

@@ -9,13 +9,12 @@
 #include <stdlib.h>
 
 enum {
-    MILLISECOND_US = 1000,
-    SECOND_US = 1000 * 1000,
-    STEP_US = 20 * 1000,
-    SETTLING_US = 10 * SECOND_US,
-    RECOVERY_US_MAX = 90 * SECOND_US,
+    SECOND_MS = 1000,
+    STEP_MS = 20,
+    SETTLING_MS = 10 * SECOND_MS,
+    RECOVERY_MS_MAX = 90 * SECOND_MS,
     // A node saves its watermarks once per second. The fault `old copy` covers shorter rollbacks.
-    SAVING_US = 1500 * 1000,
+    SAVING_MS = 1500,
     WRITES_MAX = 4096,
     KEY_BYTES = 16
 };
@@ -29,8 +28,7 @@ struct write {
 };
 
 struct run {
-    struct cluster_sim cluster;
-    struct rng rng;
+    struct scripted_run script;
     struct held_kinds held;
     struct write writes[WRITES_MAX];
     unsigned write_count;
@@ -41,27 +39,6 @@ struct run {
     const char *outcome;
 };
 
-static uint64_t now_us(const struct run *run)
-{
-    return timeline_now_us(run->cluster.timeline);
-}
-
-static void wait_for(struct run *run, uint64_t us)
-{
-    timeline_run_until(run->cluster.timeline, now_us(run) + us);
-}
-
-static struct sim_node *any_node(struct run *run)
-{
-    return &run->cluster.nodes[rng_below(&run->rng, run->cluster.node_count)];
-}
-
-static void start(struct sim_node *node)
-{
-    if (node->state == SIM_NODE_DEAD && !sim_node_start(node))
-        cluster_sim_violation(node->cluster, "node %u cannot restart", node->index + 1);
-}
-
 static void crash(struct sim_node *node)
 {
     if (node->state != SIM_NODE_DEAD)
@@ -70,9 +47,9 @@ static void crash(struct sim_node *node)
 
 static void shuffle_nodes(struct run *run, struct sim_node **out)
 {
-    for (unsigned i = 0; i < run->cluster.node_count; i++) {
-        uint64_t at = rng_below(&run->rng, i + 1);
-        out[i] = &run->cluster.nodes[i];
+    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
+        uint64_t at = rng_below(&run->script.rng, i + 1);
+        out[i] = &run->script.cluster.nodes[i];
         struct sim_node *other = out[at];
         out[at] = out[i];
         out[i] = other;
@@ -91,7 +68,7 @@ static void on_written(void *context, const struct reply *reply)
 {
     struct write *write = context;
     if (reply->error == ERR_OK)
-        write->acknowledged_us = now_us(write->run);
+        write->acknowledged_us = scripted_run_now_us(&write->run->script);
 }
 
 static void send_write(struct run *run, struct sim_node *node)
@@ -101,25 +78,25 @@ static void send_write(struct run *run, struct sim_node *node)
     struct request request = {.kind = REQUEST_PUT, .key = key};
     CHECK(run->write_count < WRITES_MAX);
     struct write *write = &run->writes[run->write_count++];
-    *write = (struct write){.run = run, .sent_us = now_us(run)};
+    *write = (struct write){.run = run, .sent_us = scripted_run_now_us(&run->script)};
     cluster_sim_request(node, &request, on_written, write);
 }
 
-static void write_for(struct run *run, uint64_t least_us, uint64_t most_us)
+static void write_for(struct run *run, uint64_t least_ms, uint64_t most_ms)
 {
-    uint64_t end_us = now_us(run) + least_us + rng_below(&run->rng, most_us - least_us + 1);
-    while (now_us(run) < end_us) {
-        send_write(run, any_node(run));
-        wait_for(run, STEP_US);
+    uint64_t duration_ms = least_ms + rng_below(&run->script.rng, most_ms - least_ms + 1);
+    for (uint64_t done_ms = 0; done_ms < duration_ms; done_ms += STEP_MS) {
+        send_write(run, scripted_run_any_node(&run->script));
+        scripted_run_wait(&run->script, STEP_MS, STEP_MS);
     }
 }
 
 // Leaves writes in flight.
 static void crash_during_writes(struct run *run, struct sim_node *node)
 {
-    for (unsigned i = 0; i < run->cluster.node_count; i++)
-        send_write(run, &run->cluster.nodes[i]);
-    wait_for(run, rng_below(&run->rng, 3 * MILLISECOND_US));
+    for (unsigned i = 0; i < run->script.cluster.node_count; i++)
+        send_write(run, &run->script.cluster.nodes[i]);
+    scripted_run_wait(&run->script, 0, 3);
     crash(node);
 }
 
@@ -127,7 +104,7 @@ static void crash_during_writes(struct run *run, struct sim_node *node)
 
 static bool is_settled(const struct run *run)
 {
-    const struct cluster_sim *cluster = &run->cluster;
+    const struct cluster_sim *cluster = &run->script.cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
     node_set running = 0;
     for (unsigned i = 0; i < cluster->node_count; i++) {
@@ -146,11 +123,10 @@ static bool is_settled(const struct run *run)
 
 static void await_settled(struct run *run, const char *violation)
 {
-    for (uint64_t end_us = now_us(run) + RECOVERY_US_MAX; !is_settled(run); wait_for(run, STEP_US))
-        if (now_us(run) >= end_us) {
-            cluster_sim_violation(&run->cluster, "%s", violation);
-            return;
-        }
+    for (uint64_t done_ms = 0; done_ms < RECOVERY_MS_MAX && !is_settled(run); done_ms += STEP_MS)
+        scripted_run_wait(&run->script, STEP_MS, STEP_MS);
+    if (!is_settled(run))
+        cluster_sim_violation(&run->script.cluster, "%s", violation);
 }
 
 static void on_read(void *context, const struct reply *reply)
@@ -164,14 +140,14 @@ static void read_everywhere(struct run *run, unsigned number)
     struct request request = {
         .kind = REQUEST_READ, .key = key_of(number, text), .consistency = CONSISTENCY_LOCAL};
     enum err first = ERR_COUNT;
-    for (unsigned i = 0; i < run->cluster.node_count; i++) {
+    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
         enum err error = ERR_COUNT;
-        if (run->cluster.nodes[i].state == SIM_NODE_DEAD)
+        if (run->script.cluster.nodes[i].state == SIM_NODE_DEAD)
             continue;
-        cluster_sim_request(&run->cluster.nodes[i], &request, on_read, &error);
+        cluster_sim_request(&run->script.cluster.nodes[i], &request, on_read, &error);
         CHECK(error != ERR_COUNT);
         if (first != ERR_COUNT && error != first)
-            cluster_sim_violation(&run->cluster, "the replicas of %s differ", text);
+            cluster_sim_violation(&run->script.cluster, "the replicas of %s differ", text);
         first = error;
     }
     run->writes[number].is_present = first == ERR_OK;
@@ -185,11 +161,13 @@ static void check_writes(struct run *run)
         uint64_t us = write->acknowledged_us;
         read_everywhere(run, i);
         if (write->is_present && write->sent_us > first_lost_us && run->keeps_prefix)
-            cluster_sim_violation(&run->cluster, "key-%u remains, but an earlier key is lost", i);
+            cluster_sim_violation(&run->script.cluster,
+                                  "key-%u remains, but an earlier key is lost", i);
         if (write->is_present || us == 0)
             continue;
         if (us < run->lost_from_us || us > run->lost_until_us)
-            cluster_sim_violation(&run->cluster, "the acknowledged write of key-%u is lost", i);
+            cluster_sim_violation(&run->script.cluster, "the acknowledged write of key-%u is lost",
+                                  i);
         first_lost_us = us < first_lost_us ? us : first_lost_us;
     }
 }
@@ -200,24 +178,24 @@ static void check_writes(struct run *run)
 // the third. Returns in `until_us` until when the first two had every acknowledged write.
 static void fail_one_by_one(struct run *run, struct sim_node *nodes[3], uint64_t until_us[2])
 {
-    until_us[0] = now_us(run);
-    if (rng_one_in(&run->rng, 2))
+    until_us[0] = scripted_run_now_us(&run->script);
+    if (rng_one_in(&run->script.rng, 2))
         sim_node_shut_down(nodes[0]);
-    write_for(run, 0, 100 * MILLISECOND_US);
+    write_for(run, 0, 100);
     crash(nodes[0]);
-    write_for(run, 2 * SECOND_US, 3 * SECOND_US);
-    held_kinds_begin(&run->held, run->cluster.net, kind_bit(MESSAGE_RANGE_RECORDS), 0,
-                     3 + rng_below(&run->rng, 2), rng_u64(&run->rng));
-    if (rng_one_in(&run->rng, 2)) {
-        start(nodes[0]);
-        write_for(run, 0, 2 * SECOND_US);
+    write_for(run, 2 * SECOND_MS, 3 * SECOND_MS);
+    held_kinds_begin(&run->held, run->script.cluster.net, kind_bit(MESSAGE_RANGE_RECORDS), 0,
+                     3 + rng_below(&run->script.rng, 2), rng_u64(&run->script.rng));
+    if (rng_one_in(&run->script.rng, 2)) {
+        scripted_run_start(nodes[0]);
+        write_for(run, 0, 2 * SECOND_MS);
     }
-    until_us[1] = now_us(run);
+    until_us[1] = scripted_run_now_us(&run->script);
     crash_during_writes(run, nodes[1]);
-    start(nodes[0]);
-    write_for(run, 0, rng_one_in(&run->rng, 4) ? 100 * MILLISECOND_US : 4 * SECOND_US);
+    scripted_run_start(nodes[0]);
+    write_for(run, 0, rng_one_in(&run->script.rng, 4) ? 100 : 4 * SECOND_MS);
     crash_during_writes(run, nodes[2]);
-    held_kinds_end(&run->held, run->cluster.net);
+    held_kinds_end(&run->held, run->script.cluster.net);
 }
 
 static void lose_last_replica(struct run *run)
@@ -226,8 +204,8 @@ static void lose_last_replica(struct run *run)
     uint64_t until_us[2];
     shuffle_nodes(run, nodes);
     fail_one_by_one(run, nodes, until_us);
-    start(nodes[1]);
-    write_for(run, 0, 3 * SECOND_US);
+    scripted_run_start(nodes[1]);
+    write_for(run, 0, 3 * SECOND_MS);
     run->outcome = "without an operator";
 }
 
@@ -270,19 +248,19 @@ static void recover(struct run *run, struct sim_node *nodes[3], unsigned count, 
                                        .survivor_count = count,
                                        .accept_loss = true,
                                        .accept_incomplete = count == 1};
-    const struct cluster_map *map = cluster_sim_map(&run->cluster);
+    const struct cluster_map *map = cluster_sim_map(&run->script.cluster);
     for (unsigned i = 0; i < count; i++)
         read_survivor(nodes[i], &copy_ages[i], &survivors[i]);
     for (unsigned i = count; i < 3; i++)
         request.destroyed |= node_bit(cluster_map_node_of_store(map, nodes[i]->store_id)->id);
     recovery_compute(&request, recovery);
     if (recovery->verdict != RECOVERY_OK)
-        cluster_sim_violation(&run->cluster, "the recovery fails with verdict %d",
+        cluster_sim_violation(&run->script.cluster, "the recovery fails with verdict %d",
                               recovery->verdict);
     // Maps that a lone survivor never saw cannot appear in its plan.
     bool reports_loss = recovery->lost_total > 0 || recovery->taken.epoch < map->epoch;
     run->lost_from_us = recovery->incomplete_total > 0 ? 0 : until_us;
-    run->lost_until_us = reports_loss ? now_us(run) : 0;
+    run->lost_until_us = reports_loss ? scripted_run_now_us(&run->script) : 0;
     run->keeps_prefix = recovery->incomplete_total == 0 && map->keyspaces[0].keyspace.together;
     run->outcome = recovery->incomplete_total > 0 ? "from an incomplete copy"
                    : reports_loss                 ? "from an older complete copy"
@@ -302,30 +280,30 @@ static void recover_voters(struct run *run)
 {
     struct sim_node *nodes[3];
     uint64_t until_us[2];
-    unsigned count = rng_one_in(&run->rng, 3) ? 1 : 2;
+    unsigned count = rng_one_in(&run->script.rng, 3) ? 1 : 2;
     shuffle_nodes(run, nodes);
-    if (rng_one_in(&run->rng, 2))
+    if (rng_one_in(&run->script.rng, 2))
         store_sim_set_sync(nodes[0]->voter, &(struct delay){.us_min = 1000, .us_max = 80000});
     fail_one_by_one(run, nodes, until_us);
-    if (count == 2 && rng_one_in(&run->rng, 2)) {
-        start(nodes[1]);
-        wait_for(run, SETTLING_US);
+    if (count == 2 && rng_one_in(&run->script.rng, 2)) {
+        scripted_run_start(nodes[1]);
+        scripted_run_wait(&run->script, SETTLING_MS, SETTLING_MS);
     }
     for (unsigned i = 0; i < count; i++)
         crash(nodes[i]);
     recover(run, nodes, count, until_us[count - 1]);
     for (unsigned i = 0; i < count; i++)
-        start(nodes[i]);
+        scripted_run_start(nodes[i]);
 }
 
 // --- rollbacks
 
 static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cut_off)
 {
-    for (unsigned i = 0; i < run->cluster.node_count; i++) {
-        uint64_t other = run->cluster.nodes[i].store_id;
-        net_sim_block(run->cluster.net, node->store_id, other, is_cut_off);
-        net_sim_block(run->cluster.net, other, node->store_id, is_cut_off);
+    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
+        uint64_t other = run->script.cluster.nodes[i].store_id;
+        net_sim_block(run->script.cluster.net, node->store_id, other, is_cut_off);
+        net_sim_block(run->script.cluster.net, other, node->store_id, is_cut_off);
     }
 }
 
@@ -333,29 +311,29 @@ static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cu
 // without a network, and all other nodes crash.
 static void roll_back(struct run *run, struct sim_node **nodes, unsigned count)
 {
-    unsigned total = run->cluster.node_count;
+    unsigned total = run->script.cluster.node_count;
     struct old_copy copies[CLUSTER_SIM_NODES_MAX] = {0};
-    bool has_maintenance = count + 2 <= total && rng_one_in(&run->rng, 2);
-    uint64_t maintenance_at = rng_below(&run->rng, count + 1);
-    uint64_t spread_us = rng_one_in(&run->rng, 2) ? SECOND_US : 0;
+    bool has_maintenance = count + 2 <= total && rng_one_in(&run->script.rng, 2);
+    uint64_t maintenance_at = rng_below(&run->script.rng, count + 1);
+    uint64_t spread_ms = rng_one_in(&run->script.rng, 2) ? SECOND_MS : 0;
     for (unsigned i = 0; i <= count; i++) {
         if (has_maintenance && i == maintenance_at)
             crash(nodes[count]);
-        write_for(run, 0, spread_us);
+        write_for(run, 0, spread_ms);
         if (i < count)
             old_copy_take(&copies[i], nodes[i]);
     }
     // The first history gets maps that the copies lack.
-    for (uint64_t left = has_maintenance ? 0 : rng_below(&run->rng, 4); left > 0; left--) {
-        struct sim_node *node = any_node(run);
+    for (uint64_t left = has_maintenance ? 0 : rng_below(&run->script.rng, 4); left > 0; left--) {
+        struct sim_node *node = scripted_run_any_node(&run->script);
         crash(node);
-        start(node);
-        write_for(run, SECOND_US, 2 * SECOND_US);
+        scripted_run_start(node);
+        write_for(run, SECOND_MS, 2 * SECOND_MS);
     }
-    write_for(run, 2 * SAVING_US, 3 * SAVING_US);
+    write_for(run, 2 * SAVING_MS, 3 * SAVING_MS);
     set_cut_off(run, nodes[total - 1], true);
     for (unsigned i = 0; i < total; i++)
-        if (i + 1 < total || !rng_one_in(&run->rng, 3))
+        if (i + 1 < total || !rng_one_in(&run->script.rng, 3))
             crash(nodes[i]);
     for (unsigned i = 0; i < count; i++) {
         sim_node_put_back(nodes[i], copies[i].data, copies[i].voter);
@@ -368,53 +346,45 @@ static void choose(void *context, const struct node_parts *parts)
     CHECK(rollback_halt_choose(parts->halt, parts->effects, *(const node_id *)context) == ERR_OK);
 }
 
-static unsigned count_halted(const struct run *run)
-{
-    unsigned count = 0;
-    for (unsigned i = 0; i < run->cluster.node_count; i++)
-        count += sim_node_status(&run->cluster.nodes[i]).witness != NODE_NONE;
-    return count;
-}
-
 // Follows one of the two recommendations of a halted node.
 static void resolve(struct run *run, uint64_t rollback_us)
 {
-    struct sim_node *node = any_node(run);
+    struct sim_node *node = scripted_run_any_node(&run->script);
     struct node_status status = sim_node_status(node);
-    bool keeps_first = rng_one_in(&run->rng, 2);
+    bool keeps_first = rng_one_in(&run->script.rng, 2);
     node_id kept = keeps_first ? status.witness : node_set_first(status.rolled_back);
-    cluster_sim_trace(&run->cluster, "the operator keeps the data of member %u", kept);
+    cluster_sim_trace(&run->script.cluster, "the operator keeps the data of member %u", kept);
     CHECK(host_call(node->host, choose, &kept));
     run->lost_from_us = keeps_first ? rollback_us + 1 : 0;
-    run->lost_until_us = keeps_first ? now_us(run) : rollback_us;
+    run->lost_until_us = keeps_first ? scripted_run_now_us(&run->script) : rollback_us;
     run->outcome = keeps_first ? "from before the rollback" : "from after the rollback";
-    write_for(run, 0, 2 * SECOND_US);
+    write_for(run, 0, 2 * SECOND_MS);
 }
 
 static void boot_after_rollback(struct run *run)
 {
     struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
-    unsigned total = run->cluster.node_count;
+    unsigned total = run->script.cluster.node_count;
     CHECK(total >= 3);
     shuffle_nodes(run, nodes);
-    run->cluster.allows_two_histories = true;
-    roll_back(run, nodes, 1 + (unsigned)rng_below(&run->rng, total - 1));
-    uint64_t rollback_us = now_us(run);
+    run->script.cluster.allows_two_histories = true;
+    roll_back(run, nodes, 1 + (unsigned)rng_below(&run->script.rng, total - 1));
+    uint64_t rollback_us = scripted_run_now_us(&run->script);
     struct sim_node *intact = nodes[total - 1];
-    if (rng_one_in(&run->rng, 2))
+    if (rng_one_in(&run->script.rng, 2))
         shuffle_nodes(run, nodes);
     for (unsigned i = 0; i < total; i++) {
         if (nodes[i] == intact)
             set_cut_off(run, intact, false);
-        start(nodes[i]);
-        write_for(run, 0, rng_one_in(&run->rng, 3) ? 0 : 5 * SECOND_US);
+        scripted_run_start(nodes[i]);
+        write_for(run, 0, rng_one_in(&run->script.rng, 3) ? 0 : 5 * SECOND_MS);
     }
-    wait_for(run, SETTLING_US);
+    scripted_run_wait(&run->script, SETTLING_MS, SETTLING_MS);
     run->outcome = "without an operator";
-    if (count_halted(run) == total)
+    if (cluster_sim_halted_count(&run->script.cluster) == total)
         resolve(run, rollback_us);
-    else if (count_halted(run) > 0)
-        cluster_sim_violation(&run->cluster, "only some nodes have halted");
+    else if (cluster_sim_halted_count(&run->script.cluster) > 0)
+        cluster_sim_violation(&run->script.cluster, "only some nodes have halted");
 }
 
 // --- the run
@@ -430,29 +400,21 @@ static const struct {
 
 void recovery_run(uint64_t seed, bool traces, struct recovery_result *out)
 {
-    static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
     struct run *run = memory_zeroed(1, sizeof *run);
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = &run->script.cluster;
     uint64_t fault = seed % (sizeof FAULTS / sizeof *FAULTS);
-    rng_init(&run->rng, seed);
-    cluster_sim_init(cluster, rng_u64(&run->rng), &network);
-    cluster->tracing = traces;
-    cluster->strategy = STRATEGY_FULL;
-    cluster->primaries = rng_one_in(&run->rng, 3) ? PRIMARIES_SPREAD : PRIMARIES_ONE;
+    scripted_run_init(&run->script, seed, traces);
+    cluster->primaries = rng_one_in(&run->script.rng, 3) ? PRIMARIES_SPREAD : PRIMARIES_ONE;
     cluster->min_in_sync = FAULTS[fault].min_in_sync;
-    for (uint64_t left = 3 + rng_below(&run->rng, FAULTS[fault].nodes_most - 2); left > 0; left--)
-        cluster_sim_add_node(cluster);
-    wait_for(run, SETTLING_US);
+    scripted_run_form(&run->script, FAULTS[fault].nodes_most);
     await_settled(run, "the cluster did not form");
-    write_for(run, SECOND_US, 2 * SECOND_US);
+    write_for(run, SECOND_MS, 2 * SECOND_MS);
     FAULTS[fault].inject(run);
-    wait_for(run, SETTLING_US);
+    scripted_run_wait(&run->script, SETTLING_MS, SETTLING_MS);
     await_settled(run, "the cluster did not recover");
     if (cluster->violation == NULL)
         check_writes(run);
-    *out = (struct recovery_result){.fault = FAULTS[fault].name, .outcome = run->outcome};
-    if (cluster->violation != NULL)
-        snprintf(out->violation, sizeof out->violation, "%s", cluster->violation);
-    cluster_sim_release(cluster);
+    *out = (struct recovery_result){.script.fault = FAULTS[fault].name, .outcome = run->outcome};
+    scripted_run_end(&run->script, &out->script);
     free(run);
 }

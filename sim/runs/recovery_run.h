@@ -13,13 +13,11 @@
 #ifndef BRUSIO_SIM_RUNS_RECOVERY_RUN_H
 #define BRUSIO_SIM_RUNS_RECOVERY_RUN_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "sim/runs/scripted_run.h"
 
 struct recovery_result {
-    const char *fault;   // a static string that names the kind of fault
+    struct scripted_result script;
     const char *outcome; // a static string that says how the cluster continued
-    char violation[256]; // empty if the run passed
 };
 
 void recovery_run(uint64_t seed, bool traces, struct recovery_result *out);

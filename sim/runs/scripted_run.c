@@ -20,6 +20,12 @@ struct sim_node *scripted_run_any_node(struct scripted_run *run)
     return &run->cluster.nodes[rng_below(&run->rng, run->cluster.node_count)];
 }
 
+void scripted_run_start(struct sim_node *node)
+{
+    if (node->state == SIM_NODE_DEAD && !sim_node_start(node))
+        cluster_sim_violation(node->cluster, "node %u cannot restart", node->index + 1);
+}
+
 void scripted_run_shut_down(struct scripted_run *run, struct sim_node *node)
 {
     sim_node_shut_down(node);
@@ -47,8 +53,7 @@ void scripted_run_repair(struct scripted_run *run)
 {
     struct cluster_sim *cluster = &run->cluster;
     for (unsigned i = 0; i < cluster->node_count; i++)
-        if (cluster->nodes[i].state == SIM_NODE_DEAD && !sim_node_start(&cluster->nodes[i]))
-            cluster_sim_violation(cluster, "node %u cannot restart", i + 1);
+        scripted_run_start(&cluster->nodes[i]);
     scripted_run_wait(run, 1000, 2000);
     for (unsigned i = 0; i < STEPS_MAX && !is_in_sync(cluster); i++)
         scripted_run_wait(run, STEP_MS, STEP_MS);
@@ -56,7 +61,7 @@ void scripted_run_repair(struct scripted_run *run)
         cluster_sim_violation(cluster, "the nodes do not get in sync");
 }
 
-void scripted_run_begin(struct scripted_run *run, uint64_t seed, bool traces)
+void scripted_run_init(struct scripted_run *run, uint64_t seed, bool traces)
 {
     static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
     struct cluster_sim *cluster = &run->cluster;
@@ -65,8 +70,12 @@ void scripted_run_begin(struct scripted_run *run, uint64_t seed, bool traces)
     cluster->tracing = traces;
     cluster->strategy = STRATEGY_FULL;
     cluster->primaries = PRIMARIES_ONE;
-    for (uint64_t left = 3 + rng_below(&run->rng, 3); left > 0; left--)
-        cluster_sim_add_node(cluster);
+}
+
+void scripted_run_form(struct scripted_run *run, unsigned nodes_most)
+{
+    for (uint64_t left = 3 + rng_below(&run->rng, nodes_most - 2); left > 0; left--)
+        cluster_sim_add_node(&run->cluster);
     scripted_run_wait(run, 5000, 5000);
     scripted_run_repair(run);
 }

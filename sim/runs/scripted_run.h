@@ -14,8 +14,10 @@ struct scripted_result {
     char violation[256]; // empty if the run passed
 };
 
-// Starts a cluster of three to five nodes, and returns when it has formed.
-void scripted_run_begin(struct scripted_run *run, uint64_t seed, bool traces);
+// Prepares a cluster without nodes. The caller may then change its settings.
+void scripted_run_init(struct scripted_run *run, uint64_t seed, bool traces);
+// Starts three to `nodes_most` nodes, and returns when the cluster has formed.
+void scripted_run_form(struct scripted_run *run, unsigned nodes_most);
 // Releases the cluster, and copies its violation to `out`.
 void scripted_run_end(struct scripted_run *run, struct scripted_result *out);
 
@@ -24,6 +26,8 @@ uint64_t scripted_run_now_us(const struct scripted_run *run);
 void scripted_run_wait(struct scripted_run *run, uint64_t least_ms, uint64_t most_ms);
 
 struct sim_node *scripted_run_any_node(struct scripted_run *run);
+// Starts the node if it is dead.
+void scripted_run_start(struct sim_node *node);
 // Stops a node in an orderly way, and returns when its process has ended.
 void scripted_run_shut_down(struct scripted_run *run, struct sim_node *node);
 // Starts all dead nodes, and returns when every node is in sync.

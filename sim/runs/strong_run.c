@@ -65,6 +65,9 @@ static uint64_t now_us(const struct run *run)
 static void run_for(struct run *run, uint64_t us)
 {
     timeline_run_until(run->cluster.timeline, now_us(run) + us);
+    // A halt lasts until an operator acts, so it ends the run.
+    if (cluster_sim_halted_count(&run->cluster) > 0)
+        cluster_sim_loss(&run->cluster, "a node has halted because writes were rolled back");
 }
 
 static bool is_well(const struct run *run)
@@ -657,7 +660,8 @@ void strong_run(const struct strong_run_setting *setting, struct strong_run_resu
     *out = (struct strong_run_result){0};
     begin(setting, &run);
     run_phases(&run);
-    if (!is_well(&run) && faults_explain_failure(&run.faults))
+    out->is_excused = !is_well(&run) && faults_is_reported_loss(&run.faults);
+    if (out->is_excused)
         run.cluster.violation = NULL;
     report(&run, out);
     // Requests that still wait are answered as their nodes go.

@@ -28,6 +28,7 @@ struct strong_run_setting {
 
 struct strong_run_result {
     bool passed;
+    bool is_excused; // it passed only because a halt reported its lost data (rule 53)
     char violation[256];
     uint64_t virtual_us;
     uint64_t operations;

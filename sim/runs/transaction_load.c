@@ -444,6 +444,6 @@ void transaction_load_check(struct transaction_load *load, FILE *out)
     for_each_key(load, read_everywhere);
     serial_check(load->history, out, &verdict);
     if (verdict.anomaly != SERIAL_NO_ANOMALY)
-        cluster_sim_violation(load->cluster, "not strictly serializable: %s", verdict.summary);
+        cluster_sim_loss(load->cluster, "not strictly serializable: %s", verdict.summary);
     for_each_key(load, delete_key);
 }

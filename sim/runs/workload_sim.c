@@ -380,9 +380,12 @@ void workload_check(struct workload_sim *workload, FILE *out)
         linear_check(workload->keys[i].history, &verdict);
         if (verdict.answer == LINEAR_OK)
             continue;
-        cluster_sim_violation(workload->cluster, "%s: %s: %s", workload->keys[i].name,
-                              verdict.answer == LINEAR_VIOLATION ? "not linearizable" : "undecided",
-                              verdict.reason);
+        if (verdict.answer == LINEAR_VIOLATION)
+            cluster_sim_loss(workload->cluster, "%s: not linearizable: %s", workload->keys[i].name,
+                             verdict.reason);
+        else
+            cluster_sim_violation(workload->cluster, "%s: undecided: %s", workload->keys[i].name,
+                                  verdict.reason);
         if (out != NULL)
             linear_explain(workload->keys[i].history, &verdict, out);
     }
