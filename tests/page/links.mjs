@@ -282,6 +282,15 @@ test("channels, links, authors and replies have feeds that need no session", () 
             assert.match(answer.headers.get("content-type"), /atom/);
             assert.equal((await answer.text()).includes("to be fed"), kind !== "answers_to");
         }
+
+        // On a phone, the dialog opens inside a row that does not wrap its text.
+        await page.setViewportSize({ width: 360, height: 700 });
+        await page.goto(`${here}/#/links/channel/fed`);
+        await page.locator('a[href*="?channel="]').click();
+        assert.match(await page.getByLabel("Feed address").inputValue(), /atom\?channel=fed/);
+        assert.ok(await page.getByRole("dialog").evaluate((dialog) => dialog.scrollWidth <= dialog.clientWidth));
+        await button(page, "Close").click();
+        await page.getByRole("dialog").waitFor({ state: "detached" });
     }));
 
 test("relative times are refreshed", () =>

@@ -136,7 +136,7 @@ async function reconnect(phone, laptop) {
     await openThread(phone, LINK);
     await noteWith(phone, "Said on the phone.").getByText("Said on the laptop.").waitFor();
     await expectUsable(phone);
-    await button(phone, "Keep my version").click();
+    await button(phone.locator("li.card", { hasText: "Said on the phone." }), "Keep my version").click();
     await until(async () => (await textsOnNode(LINK)).includes("Said on the phone."));
 }
 

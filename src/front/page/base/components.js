@@ -160,30 +160,35 @@ export function CheckBoxes({ legend, name, values, initial }) {
  */
 
 /**
- * A modal dialog that runs `action` after the user confirms. It opens when it is mounted, and Escape closes it.
- * @param {ConfirmProps & {disabled?: boolean}} props
+ * A modal dialog. It opens when it is mounted, and Escape closes it. `content` gets the function that closes it.
+ * @param {{title: string, onClose: () => void, content: (close: () => void) => Children}} props
  */
-export function Confirm({ title, children, verb, danger, disabled = false, action, onClose }) {
+export function Dialog({ title, onClose, content }) {
     const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
     useEffect(() => {
         dialog.current?.showModal();
     }, []);
     // Closing the dialog before it is unmounted makes the browser restore the previous focus.
     const close = () => dialog.current?.close();
-    const submit = async () => {
-        await action();
-        close();
-    };
     return html`<dialog ref=${dialog} aria-labelledby="dialog-title" onClose=${onClose}>
-        <${Form} submit=${submit}>
-            <h2 id="dialog-title">${title}</h2>
-            ${children}
-            <p class="row end">
-                <button type="button" onClick=${close}>Cancel</button>
-                <button type="submit" disabled=${disabled} class=${danger ? "danger" : "primary"}>${verb}</button>
-            </p>
-        <//>
+        <h2 id="dialog-title">${title}</h2>${content(close)}
     </dialog>`;
+}
+
+/**
+ * A dialog that runs `action` after the user confirms.
+ * @param {ConfirmProps & {disabled?: boolean}} props
+ */
+export function Confirm({ title, children, verb, danger, disabled = false, action, onClose }) {
+    /** @param {() => void} close */
+    const content = (close) => html`<${Form} submit=${() => action().then(close)}>
+        ${children}
+        <p class="row end">
+            <button type="button" onClick=${close}>Cancel</button>
+            <button type="submit" disabled=${disabled} class=${danger ? "danger" : "primary"}>${verb}</button>
+        </p>
+    <//>`;
+    return html`<${Dialog} ...${{ title, onClose, content }} />`;
 }
 
 /**

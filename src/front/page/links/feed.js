@@ -1,7 +1,8 @@
 // A link to an Atom feed. The feed's URL contains a secret that grants read access to that feed only.
 /** @import {Resource} from "../base/api.js" */
 import { useResource, withQuery } from "../base/api.js";
-import { html } from "../base/library.js";
+import { CopyField, Dialog } from "../base/components.js";
+import { html, useState } from "../base/library.js";
 import { urlOf } from "../base/url.js";
 
 /**
@@ -11,6 +12,21 @@ import { urlOf } from "../base/url.js";
 export function Feed({ filter }) {
     /** @type {Resource<{address: string}>} */
     const { value } = useResource(withQuery("/v1/atom", filter));
+    const [isOpen, setOpen] = useState(false);
     if (!value) return null;
-    return html`<p><a class="quiet" href=${urlOf(value.address)} type="application/atom+xml">Atom feed</a></p>`;
+    const address = urlOf(value.address);
+    // A browser shows a feed as XML source, and an installed app has no address bar to copy it from.
+    /** @param {Event} event */
+    const open = (event) => {
+        event.preventDefault();
+        setOpen(true);
+    };
+    /** @param {() => void} close */
+    const content = (
+        close,
+    ) => html`<p>Add this address to your feed reader. Anyone who has it can read these notes, so keep it private.</p>
+        <${CopyField} label="Feed address" value=${address} />
+        <p class="row end"><button type="button" onClick=${close}>Close</button></p>`;
+    return html`<p><a class="quiet" href=${address} type="application/atom+xml" onClick=${open}>Atom feed</a></p>
+        ${isOpen && html`<${Dialog} title="Atom feed" content=${content} onClose=${() => setOpen(false)} />`}`;
 }

@@ -31,7 +31,7 @@ function OwnerActions({ note, onEdit }) {
     return html`
         <button type="button" class="plain" onClick=${onEdit}>Edit</button>
         <${ConfirmButton} title="Delete your note?" verb="Delete" action=${remove}>
-            <p>The note will be permanently deleted from every node. Replies to it will remain.</p>
+            <p>The note will be permanently deleted for everyone. Replies to it will remain.</p>
         <//>`;
 }
 
@@ -77,7 +77,7 @@ export function Note({ note, linkTitle, onChanged, children }) {
             <${Problem} change=${note.change} />
             <${Origin} note=${note} />
             <${Versions} note=${note} isMine=${isMine && role !== "read"} onChanged=${onChanged} />
-            <div class="row">
+            <div class="row" hidden=${openForm === "edit"}>
                 ${role !== "read" && html`<button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>`}
                 ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onEdit=${() => setOpenForm("edit")} />`}
                 ${canMute && !isMine && html`<${MuteAction} note=${note} onChanged=${onChanged} />`}

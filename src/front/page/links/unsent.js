@@ -17,21 +17,34 @@ const BANNER_DELAY_MS = 3000;
 const isConflict = (change) => change.problem?.theirs !== undefined;
 
 /**
- * Marks a note that is unsent or unconfirmed. Other notes have no mark.
+ * Marks a note that is unsent, in conflict or unconfirmed. Other notes have no mark.
  * @param {{note: Annotation}} props
  */
-export function StateMark({ note: { change, state } }) {
+export function StateMark({ note: { change, conflicts, state } }) {
     if (change?.problem) return html`<span class="state bad">${isConflict(change) ? "conflict" : "refused"}</span>`;
     if (change) return html`<span class="state caution" title="Saved on this device only">unsent</span>`;
+    if (conflicts?.length) return html`<span class="state caution">conflict</span>`;
     if (state !== "tentative") return null;
     return html`<span class="state caution" title="Saved on this node, but not yet confirmed by the cluster">unconfirmed</span>`;
 }
 
-/** @param {{change: Change}} props */
-function DiscardButton({ change }) {
-    return html`<${ConfirmButton} label="Discard my change" title="Discard your change?" verb="Discard" action=${() => discard(change)}>
+/** @param {{change: Change, label?: string}} props */
+function DiscardButton({ change, label = "Discard my change" }) {
+    return html`<${ConfirmButton} label=${label} title="Discard your change?" verb="Discard" action=${() => discard(change)}>
         <p>The change exists only on this device and cannot be recovered.</p>
     <//>`;
+}
+
+/** @param {{change: Change, theirs: NoteContent | null}} props */
+function Choice({ change, theirs }) {
+    /** @param {NoteContent | null} content */
+    const show = (content) => (content ? html`<${Content} note=${content} />` : html`<p><em>Deleted</em></p>`);
+    return html`<ul class="cards">
+        <li class="card"><p class="quiet">On this device</p>${show(change.content)}
+            <${ActionButton} action=${() => resend(change)}>${change.content ? "Keep my version" : "Delete it anyway"}<//></li>
+        <li class="card"><p class="quiet">On the other device</p>${show(theirs)}
+            <${DiscardButton} change=${change} label=${theirs ? "Keep the other version" : "Leave it deleted"} /></li>
+    </ul>`;
 }
 
 /**
@@ -42,12 +55,13 @@ export function Problem({ change }) {
     const lost = useStored("copy")?.channelList?.lost?.find(({ name }) => name === change?.channel);
     if (!change?.problem) return null;
     const { message, theirs } = change.problem;
+    if (theirs !== undefined && !lost)
+        return html`<p class="error">${message} Choose what to keep.</p><${Choice} ...${{ change, theirs }} />`;
     return html`<div class="card notice">
         <p class="error sentence">${lost ? describeLoss(lost) : message}</p>
         <p>${change.content ? "Your version above is kept on this device." : "The note has not been deleted."}</p>
-        ${theirs && html`<p class="quiet">The other version:</p><${Content} note=${theirs} />`}
         <div class="row">
-            <${ActionButton} action=${() => resend(change)}>${!isConflict(change) ? "Try again" : change.content ? "Keep my version" : "Delete it anyway"}<//>
+            <${ActionButton} action=${() => resend(change)}>Try again<//>
             <${DiscardButton} change=${change} />
         </div>
     </div>`;
@@ -73,7 +87,7 @@ export function UnsentList() {
 export function Unsent() {
     const isEmpty = useStored("outbox").length === 0;
     return html`<h1>Unsent changes</h1>
-        <p>${isEmpty ? "All of your changes have been sent." : "These changes are saved on this device. Brusio sends them when it is open and connected."}</p>
+        <p>${isEmpty ? "All of your changes have been sent." : "These changes are saved on this device. Brusio sends them when it is open and connected, unless they need your decision."}</p>
         <${UnsentList} />`;
 }
 
