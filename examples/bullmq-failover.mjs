@@ -22,7 +22,7 @@ const NODES = 3;
 const CONCURRENCY = 16; // The number of jobs that each producer and each worker has in progress.
 const POLL_MS = 50;
 const TIMEOUT_MS = 120_000;
-const TEMPORARY_ERROR = /^(CLUSTERDOWN|TRYAGAIN|LOADING|ERR outcome unknown|ERR the script was stopped)/;
+const TEMPORARY_ERROR = /^(CLUSTERDOWN|TRYAGAIN|LOADING|ERR outcome unknown)/;
 
 const { values: options } = parseArgs({
     options: {

@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     arguments[1] = input_rest(&input);
     struct slice source = choice < SOURCE_COUNT ? slice_of_text(sources[choice]) : arguments[1];
 
-    struct script_engine engine = script_lua_open((struct clock){0});
+    struct script_engine engine = script_lua_open();
     struct script_id id = {.digest = sha1_hex_of(source),
                            .is_library = choice == SOURCE_COUNT && arguments[0].length > 0};
     struct script_budget budget = {.limit_us = 1000};

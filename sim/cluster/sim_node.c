@@ -322,7 +322,7 @@ static enum err open_host(struct sim_node *node)
     struct host_ports ports = {.data = store_sim_open(node->data, on_data_done, node),
                                .voter = store_sim_open(node->voter, on_voter_done, node),
                                .clock = clock_sim_port(node->clock)};
-    config.script_engine = node->script_engine = script_lua_open(ports.clock);
+    config.script_engine = node->script_engine = script_lua_open();
     struct errmsg detail;
     enum err error = host_new(&config, &ports, &node->host, &detail);
     if (error == ERR_OK)

@@ -43,4 +43,10 @@ void table_remove(struct table *table, struct table_node *node);
 struct table_node *table_first(const struct table *table);
 struct table_node *table_next(const struct table *table, const struct table_node *node);
 
+// Spreads consecutive numbers over the buckets of a hash table.
+static inline uint64_t table_hash_number(uint64_t number)
+{
+    return number * UINT64_C(0x9e3779b97f4a7c15);
+}
+
 #endif

@@ -88,8 +88,7 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    (void)request;
-    return LEVEL_OLDEST;
+    return request_wait_ms(request) > RUN_WAIT_MS_MAX_0_1 ? LEVEL_0_2 : LEVEL_OLDEST;
 }
 
 // --- copies

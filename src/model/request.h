@@ -99,7 +99,9 @@ enum consistency { CONSISTENCY_STRONG, CONSISTENCY_LOCAL, CONSISTENCY_COUNT };
 
 // Limits of a REQUEST_RUN.
 #define RUN_BYTES_MAX (64u << 20)
-#define RUN_WAIT_MS_MAX 900
+// A blocking command waits on the primary for at most this long, and is then sent again.
+#define RUN_WAIT_MS_MAX 60000
+#define RUN_WAIT_MS_MAX_0_1 900 // applies while the cluster version is LEVEL_0_1
 
 // Identifies the process that received a request from a client.
 struct gateway {
@@ -222,6 +224,11 @@ static inline uint16_t request_slot(const struct request *request)
 static inline uint32_t request_wait_ms(const struct request *request)
 {
     return request->kind == REQUEST_RUN ? request->run.wait_ms : 0;
+}
+
+static inline uint32_t request_wait_ms_max(uint32_t level)
+{
+    return level >= LEVEL_0_2 ? RUN_WAIT_MS_MAX : RUN_WAIT_MS_MAX_0_1;
 }
 
 // Returns the lowest cluster version in which all nodes understand the request.

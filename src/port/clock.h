@@ -7,8 +7,6 @@
 struct clock_ops {
     uint64_t (*now_us)(void *clock);  // monotonic, microseconds; read afresh at every call
     uint64_t (*wall_ms)(void *clock); // since 1970-01-01 UTC, milliseconds
-    // The CPU time of the calling thread, in microseconds. NULL if the clock does not measure it.
-    uint64_t (*cpu_us)(void *clock);
 
     // Asks to be woken once at monotonic time `at_us` (UINT64_MAX: not at all). The latest call
     // counts.

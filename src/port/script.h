@@ -16,6 +16,7 @@
 #define BRUSIO_PORT_SCRIPT_H
 
 #include "base/buf.h"
+#include "base/progress.h"
 #include "base/sha1.h"
 
 #define SCRIPT_BYTES_MAX (1u << 20)
@@ -24,12 +25,13 @@
 // A step is one instruction of the interpreter, or about as much work in a library function.
 #define SCRIPT_STEPS_PER_US 250
 
-// The time that one or more scripts may take together. The engine measures the time, and also
-// counts steps, so that the limit holds under a simulated clock too.
+// The time that the scripts of one transaction may take together. Without a progress hook, the
+// engine estimates the time from the number of steps.
 struct script_budget {
+    struct progress_hook *progress;
+    uint64_t began_us; // by progress_work_us
     uint64_t limit_us;
-    uint64_t used_us;
-    uint64_t used_steps;
+    uint64_t steps;
 };
 
 struct script_id {

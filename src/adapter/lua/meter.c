@@ -13,20 +13,10 @@ enum {
     // its time limit is therefore checked more often, so that at most about this many bytes are
     // touched between two checks.
     CHECK_BYTES = 32 << 20,
-    // The time between two clock readings is counted as at most 1/INTERVALS_MIN of a script's time
-    // limit. A short script therefore does not time out if the operating system suspends the
-    // process once.
-    INTERVALS_MIN = 3,
-    ELAPSED_PER_BUSY_MAX = 10,
-    // Reading the CPU clock is a system call, so it is read at most this many times within a
-    // script's time limit.
-    SAMPLES_PER_BUDGET = 100
+    // A library function reports no progress while it runs, so its work must stay well below a
+    // lease.
+    CALL_STEPS_MAX = 100 * 1000 * 1000
 };
-
-static uint64_t now_us(const struct meter *meter)
-{
-    return meter->clock.ops != NULL ? meter->clock.ops->now_us(meter->clock.self) : 0;
-}
 
 static void on_instructions(lua_State *lua, lua_Debug *where)
 {
@@ -51,53 +41,17 @@ static void set_verdict(struct meter *meter, enum script_outcome verdict)
     set_hook(meter);
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-// Estimates the CPU time of the interval that ends `now`. The first sampling period of an interval
-// always counts, which also stops a script that keeps waiting for a slow disk.
-static uint64_t measure_busy_us(struct meter *meter, uint64_t now, uint64_t interval_us)
-{
-    const struct clock *clock = &meter->clock;
-    uint64_t period_us = meter->budget->limit_us / SAMPLES_PER_BUDGET;
-    if (now - meter->sampled_us <= period_us || clock->ops->cpu_us == NULL)
-        return interval_us;
-    uint64_t cpu_us = clock->ops->cpu_us(clock->self);
-    uint64_t spent_us = cpu_us - meter->sampled_cpu_us;
-    meter->sampled_us = now;
-    meter->sampled_cpu_us = cpu_us;
-    return smaller(interval_us, spent_us > period_us ? spent_us : period_us);
-}
-
-static uint64_t charged_us(const struct meter *meter)
-{
-    return smaller(meter->elapsed_us, meter->busy_us * ELAPSED_PER_BUSY_MAX);
-}
-
-static void update_budget(struct meter *meter)
-{
-    struct script_budget *budget = meter->budget;
-    uint64_t now = now_us(meter);
-    uint64_t interval_us = smaller(now - meter->checked_us, budget->limit_us / INTERVALS_MIN + 1);
-    uint64_t charged_before_us = charged_us(meter);
-    meter->elapsed_us += interval_us;
-    meter->busy_us += measure_busy_us(meter, now, interval_us);
-    budget->used_us += charged_us(meter) - charged_before_us;
-    budget->used_steps += meter->steps;
-    meter->checked_us = now;
-    meter->steps = 0;
-    meter->calls = 0;
-}
-
 static void check_budget(struct meter *meter)
 {
-    update_budget(meter);
-    const struct script_budget *budget = meter->budget;
-    if (budget->used_us > budget->limit_us ||
-        budget->used_steps > budget->limit_us * SCRIPT_STEPS_PER_US)
+    struct script_budget *budget = meter->budget;
+    budget->steps += meter->steps;
+    progress_report(budget->progress);
+    uint64_t used_us = budget->progress != NULL ? budget->progress->work_us - budget->began_us
+                                                : budget->steps / SCRIPT_STEPS_PER_US;
+    if (used_us > budget->limit_us || meter->steps > CALL_STEPS_MAX)
         set_verdict(meter, SCRIPT_OUT_OF_TIME);
+    meter->steps = 0;
+    meter->calls = 0;
 }
 
 static bool may_grow(struct meter *meter, size_t bytes)
@@ -134,9 +88,9 @@ static void *allocate(void *context, void *block, size_t old_bytes, size_t new_b
     return NULL;
 }
 
-lua_State *meter_open(struct meter *meter, struct clock clock)
+lua_State *meter_open(struct meter *meter)
 {
-    *meter = (struct meter){.clock = clock};
+    *meter = (struct meter){0};
     lua_State *lua = lua_newstate(allocate, meter);
     CHECK(lua != NULL);
     return lua;
@@ -146,15 +100,13 @@ void meter_start(struct meter *meter, lua_State *lua, struct script_budget *budg
 {
     CHECK(meter->budget == NULL && meter->verdict == SCRIPT_DONE);
     meter->budget = budget;
-    meter->checked_us = now_us(meter);
-    meter->elapsed_us = 0;
-    meter->busy_us = measure_busy_us(meter, meter->checked_us, 0);
     meter_switch(meter, lua);
 }
 
 enum script_outcome meter_finish(struct meter *meter)
 {
-    update_budget(meter);
+    meter->budget->steps += meter->steps;
+    meter->steps = 0;
     meter->budget = NULL;
     return meter->verdict;
 }

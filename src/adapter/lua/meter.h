@@ -3,10 +3,6 @@
 // Work is counted in three places: a hook that the interpreter calls every few instructions, the
 // allocator, and library functions whose work is not bounded by the size of their input.
 //
-// A script is charged its elapsed time, because that is what endangers the node's lease. The charge
-// is at most ten times the script's CPU time, so that a short script is not stopped because the
-// operating system ran other processes.
-//
 // Invariants
 //  1. Once a script is stopped, every allocation fails and the hook fires on every instruction.
 //     pcall therefore cannot keep the script alive.
@@ -16,7 +12,6 @@
 #ifndef BRUSIO_ADAPTER_LUA_METER_H
 #define BRUSIO_ADAPTER_LUA_METER_H
 
-#include "port/clock.h"
 #include "port/script.h"
 
 #include <lua.h>
@@ -25,7 +20,6 @@
 #define METER_BYTES_PER_STEP 16
 
 struct meter {
-    struct clock clock;
     struct script_budget *budget; // NULL while no script runs
     lua_State *thread;            // the coroutine that is running
     enum script_outcome verdict;  // SCRIPT_DONE until the script is stopped
@@ -34,16 +28,11 @@ struct meter {
     int period;         // instructions between two calls of the hook
     int calls;          // calls of meter_count_call since the time limit was last checked
     uint64_t steps;     // work done since the time limit was last checked, in Lua instructions
-    uint64_t checked_us;
-    uint64_t elapsed_us; // the wall-clock time that the running script has taken
-    uint64_t busy_us;    // the part of `elapsed_us` in which the script had the CPU
-    uint64_t sampled_us; // when the CPU clock was last read
-    uint64_t sampled_cpu_us;
 };
 
 // Creates a Lua interpreter whose memory use `meter` tracks. The address of `meter` must not
-// change. If `clock.ops` is NULL, a script's time is estimated from its instruction count alone.
-lua_State *meter_open(struct meter *meter, struct clock clock);
+// change.
+lua_State *meter_open(struct meter *meter);
 
 static inline struct meter *meter_of(lua_State *lua)
 {

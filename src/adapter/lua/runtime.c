@@ -269,7 +269,7 @@ enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex 
 
 // --- lifetime
 
-struct runtime *runtime_new(struct clock clock, bool has_libraries)
+struct runtime *runtime_new(bool has_libraries)
 {
     struct runtime *runtime = memory_zeroed(1, sizeof *runtime);
     struct interpreter *interpreter = &runtime->interpreter;
@@ -279,7 +279,7 @@ struct runtime *runtime_new(struct clock clock, bool has_libraries)
     table_init(&runtime->scripts);
     buf_init(&interpreter->encoded, ENCODED_BYTES_MAX);
     buf_init(&interpreter->words, WORDS_MAX * sizeof(struct slice));
-    lua_State *lua = interpreter->lua = meter_open(&interpreter->meter, clock);
+    lua_State *lua = interpreter->lua = meter_open(&interpreter->meter);
     string_table_check(lua);
     sandbox_open(lua);
     sandbox_push_loading_globals(lua);

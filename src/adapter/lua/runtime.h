@@ -2,13 +2,12 @@
 #ifndef BRUSIO_ADAPTER_LUA_RUNTIME_H
 #define BRUSIO_ADAPTER_LUA_RUNTIME_H
 
-#include "port/clock.h"
 #include "port/script.h"
 
 struct runtime;
 
 // Creates a runtime either for libraries or for scripts. Release it with runtime_free.
-struct runtime *runtime_new(struct clock clock, bool has_libraries);
+struct runtime *runtime_new(bool has_libraries);
 void runtime_free(struct runtime *runtime);
 
 // These functions implement struct script_engine_ops (port/script.h) for a single interpreter.

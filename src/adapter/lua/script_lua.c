@@ -19,7 +19,6 @@ struct place {
 };
 
 struct engine {
-    struct clock clock;
     struct list idle; // the places that no call is using, least recently used first
     size_t idle_count;
     uint64_t clearings;
@@ -95,7 +94,7 @@ static struct place *take_place_for(struct engine *engine, const struct script_i
     *place = (struct place){.owner = id->owner,
                             .has_libraries = id->is_library,
                             .clearings = engine->clearings,
-                            .runtime = runtime_new(engine->clock, id->is_library)};
+                            .runtime = runtime_new(id->is_library)};
     return place;
 }
 
@@ -152,12 +151,11 @@ static void clear(void *self)
         free_oldest(engine);
 }
 
-struct script_engine script_lua_open(struct clock clock)
+struct script_engine script_lua_open(void)
 {
     static const struct script_engine_ops ops = {
         .find = find, .load = load, .list = list, .run = run, .clear = clear};
     struct engine *engine = memory_zeroed(1, sizeof *engine);
-    engine->clock = clock;
     list_init(&engine->idle);
     return (struct script_engine){.ops = &ops, .self = engine};
 }

@@ -6,12 +6,10 @@
 #ifndef BRUSIO_ADAPTER_LUA_SCRIPT_LUA_H
 #define BRUSIO_ADAPTER_LUA_SCRIPT_LUA_H
 
-#include "port/clock.h"
 #include "port/script.h"
 
-// The clock is borrowed until script_lua_close. If `clock.ops` is NULL, a script's time is
-// estimated from its instruction count alone.
-struct script_engine script_lua_open(struct clock clock);
+// The result must be closed with script_lua_close.
+struct script_engine script_lua_open(void);
 void script_lua_close(struct script_engine *engine);
 
 #endif

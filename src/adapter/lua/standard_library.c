@@ -236,8 +236,8 @@ static int draw_random(lua_State *lua)
 // Implements os.clock, the only function of `os`. Returns seconds since an arbitrary moment.
 static int read_clock(lua_State *lua)
 {
-    const struct clock *clock = &meter_of(lua)->clock;
-    lua_pushnumber(lua, clock->ops != NULL ? (lua_Number)clock->ops->now_us(clock->self) / 1e6 : 0);
+    meter_check(lua, 0);
+    lua_pushnumber(lua, (lua_Number)progress_work_us(meter_of(lua)->budget->progress) / 1e6);
     return 1;
 }
 

@@ -38,12 +38,6 @@ static uint64_t wall_ms(void *self)
     return read_clock(CLOCK_REALTIME, 1000);
 }
 
-static uint64_t cpu_us(void *self)
-{
-    (void)self;
-    return read_clock(CLOCK_THREAD_CPUTIME_ID, 1000000);
-}
-
 static void start_timer(struct clock_os *clock);
 
 static void on_timer(uv_timer_t *timer)
@@ -87,7 +81,6 @@ static void wake_at(void *self, uint64_t at_us)
 static const struct clock_ops clock_os_ops = {
     .now_us = now_us,
     .wall_ms = wall_ms,
-    .cpu_us = cpu_us,
     .wake_at = wake_at,
 };
 

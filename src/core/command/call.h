@@ -30,6 +30,9 @@ enum call_origin {
     ORIGIN_READONLY_SCRIPT
 };
 
+// Why a transaction was stopped.
+enum stop_reason { STOP_NONE, STOP_TIME, STOP_SCRIPT_TIME, STOP_SCRIPT_MEMORY };
+
 // The side effects of a transaction besides its writes and replies, such as messages to publish or
 // a request to block.
 struct call_effects {
@@ -38,8 +41,9 @@ struct call_effects {
     uint64_t timeout_ms; // how long the blocked command may wait; 0 means no timeout
     // The encoded command to retry with, as set by call_block_as; empty if there is none.
     struct buf retry;
-    uint64_t script_us; // the time that the transaction's scripts have taken
-    bool is_stopped;    // a script has exceeded its time or memory limit
+    uint64_t began_us;     // when the transaction began, by progress_work_us
+    uint64_t script_steps; // the work that its scripts have done (port/script.h)
+    enum stop_reason stop;
     // The name of the data, such as a script's body, that the command needs from the client's node
     // (see call_attachment); empty if there is none.
     struct slice missing;

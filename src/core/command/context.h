@@ -9,6 +9,7 @@
 struct command_context {
     struct command_table table;
     struct scripts scripts;
+    uint32_t time_limit_ms; // of one transaction (rule 57); 0 for none
 };
 
 #endif

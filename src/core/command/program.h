@@ -76,7 +76,8 @@ enum result_kind {
     RESULT_BLOCKED,  // a blocking command must wait; the body is the reply to send if it times out
     // Nothing was done; the body names data, such as a script, to send with the retry.
     RESULT_MISSING,
-    // A script exceeded its time or memory limit and had no effect; the body is the error reply.
+    // The transaction exceeded its time limit, or a script its memory, and nothing was done. The
+    // body is the error reply.
     RESULT_STOPPED,
     RESULT_KIND_COUNT
 };

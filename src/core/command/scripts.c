@@ -2,65 +2,29 @@
 
 #include "base/hash.h"
 
-enum {
-    BUDGET_US_PER_LEASE_MS = 200,
-    SHARE_US_PER_MS = 750,
-    // Scripts may use only a share of the node's time. New scripts are delayed while the excess
-    // time used (`debt_us`) is more than 1/DEBT_DIVISOR of one transaction's time limit.
-    DEBT_DIVISOR = 16,
-    QUOTED_BYTES_MAX = 64
-};
+enum { QUOTED_BYTES_MAX = 64 };
 
-// --- time
-
-static uint64_t limit_us(const struct scripts *scripts)
-{
-    return (uint64_t)scripts->lease_ms * BUDGET_US_PER_LEASE_MS;
-}
-
-static void repay_debt(struct scripts *scripts, uint64_t now_ms)
-{
-    uint64_t elapsed_ms = now_ms > scripts->repaid_ms ? now_ms - scripts->repaid_ms : 0;
-    uint64_t share_us = elapsed_ms * SHARE_US_PER_MS;
-    scripts->debt_us = scripts->debt_us > share_us ? scripts->debt_us - share_us : 0;
-    scripts->repaid_ms = now_ms;
-}
+// --- limits
 
 static struct script_budget open_budget(const struct scripts *scripts, const struct call *call)
 {
-    uint64_t used_us = call->effects->script_us;
-    return (struct script_budget){.limit_us = limit_us(scripts),
-                                  .used_us = used_us,
-                                  .used_steps = used_us * SCRIPT_STEPS_PER_US};
+    return (struct script_budget){.progress = call->txn->setting.progress,
+                                  .began_us = call->effects->began_us,
+                                  .limit_us = scripts->time_limit_ms * UINT64_C(1000),
+                                  .steps = call->effects->script_steps};
 }
 
-// Records the time that a script has used, and fails the transaction if the script exceeded its
-// limits. Returns whether the script succeeded.
-static bool close_budget(struct scripts *scripts, struct call *call,
-                         const struct script_budget *budget, enum script_outcome outcome)
+// Fails the transaction if the script exceeded its limits. Returns whether the script succeeded.
+static bool close_budget(struct call *call, const struct script_budget *budget,
+                         enum script_outcome outcome)
 {
-    uint64_t counted_us = (budget->used_steps + SCRIPT_STEPS_PER_US - 1) / SCRIPT_STEPS_PER_US;
-    uint64_t used_us = counted_us > budget->used_us ? counted_us : budget->used_us;
-    // Cap the recorded time just above the limit. A library function is charged before it runs, so
-    // the count may include far more work than was actually done.
-    used_us = used_us <= budget->limit_us ? used_us : budget->limit_us + 1;
-    scripts->debt_us += used_us - call->effects->script_us;
-    call->effects->script_us = used_us;
-    // Fail the transaction if the script exceeded its time or memory limit. A canceled script
-    // (SCRIPT_CANCELED) is excluded, because its transaction has already failed.
-    if (call->txn->error == ERR_OK && (outcome > SCRIPT_FAILED || used_us > budget->limit_us)) {
-        call->effects->is_stopped = true;
+    call->effects->script_steps = budget->steps;
+    // A canceled script (SCRIPT_CANCELED) is excluded, because its transaction has already failed.
+    if (call->txn->error == ERR_OK && outcome > SCRIPT_FAILED) {
+        call->effects->stop = outcome == SCRIPT_OUT_OF_TIME ? STOP_SCRIPT_TIME : STOP_SCRIPT_MEMORY;
         txn_fail(call->txn, ERR_TOO_LARGE);
     }
     return outcome == SCRIPT_DONE && call->txn->error == ERR_OK;
-}
-
-void scripts_write_stopped(const struct scripts *scripts, struct writer *out)
-{
-    writer_error(out,
-                 "ERR the script was stopped and had no effect: the scripts of one transaction may "
-                 "run for %u ms (a fifth of the lease) and use %u MiB of memory",
-                 (unsigned)(limit_us(scripts) / 1000), SCRIPT_MEMORY_BYTES_MAX >> 20);
 }
 
 bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1_hex *digest,
@@ -68,9 +32,6 @@ bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1
 {
     if (scripts->engine.ops == NULL)
         return call_error(call, "this node cannot run scripts");
-    repay_debt(scripts, call->txn->setting.now_ms);
-    if (call->effects->script_us == 0 && scripts->debt_us > limit_us(scripts) / DEBT_DIVISOR)
-        txn_fail(call->txn, ERR_BUSY);
     *id = (struct script_id){.owner = hash64(call->caller->name, 0), .digest = *digest};
     return call->txn->error == ERR_OK;
 }
@@ -180,7 +141,7 @@ static bool load(struct scripts *scripts, struct call *call, const struct script
     struct script_budget budget = open_budget(scripts, call);
     const struct script_engine *engine = &scripts->engine;
     return close_budget(
-        scripts, call, &budget,
+        call, &budget,
         engine->ops->load(engine->self, id, source, flags, &budget, &call->out->bytes));
 }
 
@@ -204,6 +165,6 @@ void scripts_run(struct scripts *scripts, struct call *call, const struct script
 {
     struct script_budget budget = open_budget(scripts, call);
     const struct script_engine *engine = &scripts->engine;
-    (void)close_budget(scripts, call, &budget,
+    (void)close_budget(call, &budget,
                        engine->ops->run(engine->self, id, script, &budget, &call->out->bytes));
 }

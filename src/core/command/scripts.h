@@ -1,10 +1,5 @@
-// Compiles and runs Lua scripts with the process's script engine, and limits their running time.
-//
-// Scripts run on the event loop, which must also renew the node's lease. Two limits protect it:
-//  1. The scripts of one transaction may take a fifth of the lease. A transaction that exceeds this
-//     budget is aborted and has no effect.
-//  2. All scripts together may take three quarters of the node's time. Beyond that share, a
-//     transaction fails with ERR_BUSY before its first script starts, and runs again later.
+// Compiles and runs Lua scripts with the process's script engine. A script that exceeds its time or
+// memory limit fails its transaction.
 #ifndef BRUSIO_CORE_COMMAND_SCRIPTS_H
 #define BRUSIO_CORE_COMMAND_SCRIPTS_H
 
@@ -18,19 +13,15 @@
 // A zeroed struct has no engine, and refuses all scripts.
 struct scripts {
     struct script_engine engine; // borrowed
-    uint32_t lease_ms;
-    // The time that scripts have used beyond their allowed share of the node's time.
-    uint64_t debt_us;
-    uint64_t repaid_ms; // the UTC time at which elapsed time was last subtracted from `debt_us`
+    // How long after the start of their transaction scripts may run. It is lower than the time
+    // limit of transactions only while the cluster version has no BUSY message (rule 57).
+    uint32_t time_limit_ms;
     // The name of the attachment that FCALL has asked for (function_lookup.h).
     uint8_t query[1 + SCRIPT_NAME_BYTES_MAX];
 };
 
 // Empties the engine's cache.
 void scripts_forget(struct scripts *scripts);
-
-// Writes the error reply for a transaction whose scripts have exceeded their time or memory limit.
-void scripts_write_stopped(const struct scripts *scripts, struct writer *out);
 
 // Removes the first line from `body`. The line break stays, to keep the line numbers. Returns false
 // if there is no line break.
@@ -43,9 +34,8 @@ struct slice scripts_take_word(struct slice *line);
 // Checks the length of a script or a library.
 bool scripts_check_size(struct call *call, struct slice body);
 
-// Checks that a script may start now, and fails the transaction with ERR_BUSY if scripts have
-// recently used too much time. Sets `id` to the script's cache key: the caller's token and
-// `digest`.
+// Checks that this node can run scripts. Sets `id` to the script's cache key: the caller's token
+// and `digest`.
 bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1_hex *digest,
                    struct script_id *id);
 

@@ -236,8 +236,8 @@ static bool select_items(struct sort *sort, struct collection *source)
     if (!weigh_items(sort))
         return false;
     if (range.count > 0) {
-        qsort(sort->items, size, sizeof *sort->items,
-              sort->is_alphabetic ? compare_texts : compare_scores);
+        progress_sort(sort->call->txn->setting.progress, sort->items, size, sizeof *sort->items,
+                      sort->is_alphabetic ? compare_texts : compare_scores);
         for (size_t i = 0; sort->is_descending && i < size / 2; i++) {
             struct item swapped = sort->items[i];
             sort->items[i] = sort->items[size - 1 - i];

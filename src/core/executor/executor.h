@@ -4,13 +4,16 @@
 #define BRUSIO_CORE_EXECUTOR_EXECUTOR_H
 
 #include "core/command/scripts.h"
+#include "model/cluster_map.h"
 
 // The result must be released with executor_close.
 struct executor executor_open(void);
 void executor_close(struct executor *executor);
 
-// Returns the executor's scripting state. The caller uses it to set the script engine and the lease
-// length, which determines the scripts' time limit.
+// Sets the time limits of transactions and scripts from the cluster map (rule 57).
+void executor_set_time_limit(const struct executor *executor, const struct cluster_map *map);
+
+// Returns the executor's scripting state. The caller uses it to set the script engine.
 struct scripts *executor_scripts(const struct executor *executor);
 
 #endif

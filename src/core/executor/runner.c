@@ -16,6 +16,7 @@ struct runner {
     struct writer out;
     struct call_effects effects;
     struct call call;
+    bool is_first; // the request's first transaction is running
 };
 
 static bool are_unchanged(struct txn *txn, struct slice watches)
@@ -51,6 +52,14 @@ static void prefetch(struct runner *runner)
         setting->ops->expect(setting->source, keys, count);
 }
 
+// A pipelined pop must not take the element for which a blocked client has just been woken.
+static bool must_let_waiters_run(const struct runner *runner, const struct command *command)
+{
+    const struct txn_setting *setting = &runner->call.txn->setting;
+    return !runner->is_first && (command->flags & (WRITES | GROWS)) == WRITES &&
+           setting->ops->has_woken != NULL && setting->ops->has_woken(setting->source);
+}
+
 // Reads the next command, and runs it unless it is skipped or the transaction has failed.
 static void run_command(struct runner *runner, bool is_skipped)
 {
@@ -59,11 +68,13 @@ static void run_command(struct runner *runner, bool is_skipped)
         prefetch(runner);
     call->arguments = program_read_command(&runner->in, &runner->list);
     const struct command *command = program_read_resolved(&runner->resolved);
-    if (runner->in.failed || is_skipped || call->txn->error != ERR_OK)
+    if (runner->in.failed || is_skipped || !txn_work(call->txn))
         return;
     if (command == NULL)
         command = command_resolve(&call->context->table, call->arguments, call->out);
-    if (command != NULL)
+    if (command != NULL && must_let_waiters_run(runner, command))
+        txn_fail(call->txn, ERR_BUSY);
+    else if (command != NULL)
         command_call(call, command);
     if (call->out->bytes.overflown)
         txn_fail(call->txn, ERR_TOO_LARGE);
@@ -88,6 +99,15 @@ static enum result_kind run_commands(struct runner *runner)
     return has_conflict ? RESULT_CONFLICT : RESULT_REPLIES;
 }
 
+static void start_time_limit(struct runner *runner)
+{
+    struct txn *txn = runner->call.txn;
+    uint64_t limit_us = runner->call.context->time_limit_ms * UINT64_C(1000);
+    runner->effects.began_us = progress_work_us(txn->setting.progress);
+    runner->effects.script_steps = 0;
+    txn->deadline_us = limit_us != 0 ? runner->effects.began_us + limit_us : 0;
+}
+
 // Runs one transaction and appends its result. After an error, appends nothing.
 static enum err run_transaction(struct runner *runner)
 {
@@ -95,7 +115,7 @@ static enum err run_transaction(struct runner *runner)
     struct buf *out = &runner->out.bytes;
     size_t start = result_begin(out);
     buf_clear(&runner->effects.messages);
-    runner->effects.script_us = 0;
+    start_time_limit(runner);
     runner->effects.lookups = (struct lookups){0};
     struct result result = {.kind = run_commands(runner)};
     result.messages = buf_slice(&runner->effects.messages);
@@ -107,6 +127,8 @@ static enum err run_transaction(struct runner *runner)
         txn_fail(txn, ERR_INVALID);
     if (out->overflown || (txn->has_written && out->length > TXN_WRITE_REPLY_BYTES_MAX))
         txn_fail(txn, ERR_TOO_LARGE);
+    if (txn->error == ERR_TIMEOUT)
+        runner->effects.stop = STOP_TIME;
     txn->output = *out;
     enum err error = txn_commit(txn);
     if (error != ERR_OK) {
@@ -114,6 +136,30 @@ static enum err run_transaction(struct runner *runner)
         buf_clear(&txn->waits);
     }
     return error;
+}
+
+static void write_stopped(struct runner *runner)
+{
+    const struct command_context *context = runner->call.context;
+    enum stop_reason reason = runner->effects.stop;
+    const char *subject = runner->effects.script_steps > 0 || reason != STOP_TIME ? "script"
+                          : runner->call.origin == ORIGIN_MULTI                   ? "transaction"
+                                                                                  : "command";
+    if (reason == STOP_SCRIPT_MEMORY)
+        writer_error(
+            &runner->out,
+            "ERR the script was stopped and had no effect: it needs more than %u MiB of memory",
+            SCRIPT_MEMORY_BYTES_MAX >> 20);
+    else if (reason == STOP_SCRIPT_TIME && context->scripts.time_limit_ms < context->time_limit_ms)
+        writer_error(&runner->out,
+                     "ERR the script was stopped and had no effect: scripts may run for %u ms (a "
+                     "fifth of the lease) until all nodes run release 0.2.0",
+                     context->scripts.time_limit_ms);
+    else
+        writer_error(&runner->out,
+                     "ERR the %s was stopped and had no effect: it exceeded the time limit of %u "
+                     "ms; split the work, or raise the limit with 'brusio time-limit'",
+                     subject, context->time_limit_ms);
 }
 
 static void append_failure(struct runner *runner, enum err error)
@@ -125,9 +171,9 @@ static void append_failure(struct runner *runner, enum err error)
     if (missing.length > 0) {
         result.kind = RESULT_MISSING;
         buf_append_slice(out, missing);
-    } else if (runner->effects.is_stopped) {
+    } else if (runner->effects.stop != STOP_NONE) {
         result.kind = RESULT_STOPPED;
-        scripts_write_stopped(&runner->call.context->scripts, &runner->out);
+        write_stopped(runner);
     } else {
         buf_append_u8(out, (uint8_t)error);
     }
@@ -137,17 +183,19 @@ static void append_failure(struct runner *runner, enum err error)
 static enum err run_transactions(struct runner *runner)
 {
     const struct txn *txn = runner->call.txn;
-    for (bool is_first = true; cursor_left(&runner->in) > 0; is_first = false) {
+    for (runner->is_first = true; cursor_left(&runner->in) > 0; runner->is_first = false) {
         enum err error = run_transaction(runner);
         // If a transaction other than the request's first fails, stop without reporting the error.
-        // It is resent as the first transaction of a new request, where it may succeed.
-        if (error != ERR_OK && !is_first)
+        // It is resent as the first transaction of a new request, where it may succeed, unless it
+        // was stopped.
+        if (error != ERR_OK && !runner->is_first && runner->effects.stop == STOP_NONE)
             break;
         if (error == ERR_RETRY || error == ERR_BUSY || runner->in.failed)
             return error;
         if (error != ERR_OK)
             append_failure(runner, error);
         if (error != ERR_OK || runner->effects.is_blocked ||
+            progress_has_used_share(txn->setting.progress) ||
             txn->request_bytes + runner->out.bytes.length >= RUNNER_REQUEST_BYTES)
             break;
     }

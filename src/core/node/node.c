@@ -65,13 +65,6 @@ static void first_map(const struct node_config *config, const struct identity *i
     out->keyspaces[0].keyspace.min_in_sync = node_config_min_in_sync(config);
 }
 
-static void set_script_budget(struct node *node)
-{
-    uint32_t lease_ms = node->agreement.map.lease_ms;
-    executor_scripts(&node->strong.execution.executor)->lease_ms =
-        lease_ms > 0 ? lease_ms : LEASE_MS_DEFAULT;
-}
-
 static void receive_post(struct node *node, struct slice channel, struct slice text)
 {
     if (slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL)))
@@ -112,7 +105,7 @@ static void hear_of_map(struct node *node, struct effects *effects)
     node->agreement.abstains =
         node->strong.replication.draining && membership_has_left(&node->membership);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
-    set_script_budget(node);
+    executor_set_time_limit(&node->strong.execution.executor, &node->agreement.map);
     cluster_clock_on_map(&node->clock, effects);
     node->strong.execution.time = node_time(node, effects->now_us);
     strong_on_map(&node->strong, effects);
@@ -188,7 +181,7 @@ static void configure_strong(struct node *node, const struct node_config *config
         node->strong.catch_up.sync_range_items = config->sync_range_items;
     node->strong.execution.txn.page_entries_max = config->page_entries_max;
     executor_scripts(&node->strong.execution.executor)->engine = config->script_engine;
-    set_script_budget(node);
+    executor_set_time_limit(&node->strong.execution.executor, &node->agreement.map);
     node->strong.replication.answer = router_answer;
     node->strong.replication.answer_context = &node->router;
 }
@@ -727,7 +720,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         membership_stop(&node->membership, event->now_us);
         peering_on_stop(&node->peering, effects, membership_is_removed(&node->membership));
         node->strong.replication.draining = true;
-        node->router.is_stopping = true;
+        router_stop(&node->router, effects);
         break;
     case NODE_EVENT_DATA_FAILED:
         membership_stop(&node->membership, event->now_us);

@@ -39,6 +39,27 @@ bool relay_is_at_primary(const struct router *router, const struct relay *relay)
            map_keyspace_slot(keyspace, request_slot(&relay->request))->primary == relay->sent_to;
 }
 
+void relay_recall(const struct router *router, struct effects *effects, const struct relay *relay)
+{
+    struct message message = {.kind = MESSAGE_FORWARD_CANCEL, .forward_cancel = {.id = relay->id}};
+    agreement_send(router->agreement, effects, relay->sent_to, &message);
+}
+
+bool relay_is_stopped_waiter(const struct router *router, const struct relay *relay)
+{
+    return router->is_stopping && relay->origin_peer == 0 && request_wait_ms(&relay->request) > 0;
+}
+
+// The more clients are blocked, the less often each one's command is checked.
+static uint64_t ask_interval_us(const struct router *router, const struct relay *relay)
+{
+    enum { US_PER_RELAY = 400, INTERVAL_US_MAX = 3 * WRITE_AGAIN_US };
+    uint64_t interval_us = WRITE_AGAIN_US;
+    if (request_wait_ms(&relay->request) > 0)
+        interval_us += router->relays.by_id.count * US_PER_RELAY;
+    return interval_us < INTERVAL_US_MAX ? interval_us : INTERVAL_US_MAX;
+}
+
 bool relay_is_patient(const struct router *router, struct effects *effects, struct relay *relay)
 {
     const struct cluster_map *map = &router->agreement->map;
@@ -61,7 +82,9 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
     if ((!relay_is_large(relay) && relay->request.identity.number == 0) ||
         !relay_is_at_primary(router, relay))
         return false;
-    relay->retry_us = router->now_us + WRITE_AGAIN_US;
+    relay->retry_us = router->now_us + ask_interval_us(router, relay);
+    if (relay->is_cancelled || relay_is_stopped_waiter(router, relay))
+        relay_recall(router, effects, relay);
     // Ask the primary whether the write has arrived, unless it is still being transferred. A small
     // write never is, because it does not queue behind large messages.
     if (!relay_is_large(relay) ||

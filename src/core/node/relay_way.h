@@ -23,6 +23,12 @@ uint64_t relay_moved_us(const struct router *router, const struct effects *effec
 // Returns whether the process to which a request was forwarded is still the primary of its slot.
 bool relay_is_at_primary(const struct router *router, const struct relay *relay);
 
+// Asks the node to which a request was forwarded to withdraw it, unless it has run.
+void relay_recall(const struct router *router, struct effects *effects, const struct relay *relay);
+
+// Returns whether this node is stopping and the request is a blocking command of its own client.
+bool relay_is_stopped_waiter(const struct router *router, const struct relay *relay);
+
 // Returns true if a forwarded request must not be resent yet, because it or its reply may still be
 // in transit. For a write that is large or has a request number, this also asks the primary whether
 // the write has arrived.

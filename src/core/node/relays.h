@@ -1,5 +1,5 @@
 // The table of client requests that this node is handling or has forwarded, in arrival order and
-// indexed by id.
+// indexed in three ways.
 #ifndef BRUSIO_CORE_NODE_RELAYS_H
 #define BRUSIO_CORE_NODE_RELAYS_H
 
@@ -19,12 +19,15 @@ enum relay_state {
 
 struct relay {
     struct table_node node;
+    struct table_node origin_node;
+    struct table_node number_node;
     struct list link; // links the request into `relays->all`, oldest first
     uint64_t id;
     uint64_t origin_peer; // store id of the forwarding node; 0 for a local client
     uint64_t origin_id;   // the local client's handle, or the forwarding node's request id
     uint64_t since_us;
-    uint64_t retry_us; // when to retry, or to poll the primary about a large write
+    uint64_t wait_end_us; // when a blocking command stops waiting; not after `since_us` for others
+    uint64_t retry_us;    // when to retry, or to poll the primary about a large write
     enum relay_state state;
     node_id sent_to;
     uint64_t sent_incarnation; // of `sent_to`
@@ -43,7 +46,10 @@ struct relay {
 
 struct relays {
     struct table by_id;
-    struct list all; // all requests (struct relay), oldest first
+    // Forwarded requests by their gateway's request id, and local commands by their tag.
+    struct table by_origin;
+    struct table by_number; // forwarded writes by their identity (rule 26)
+    struct list all;        // all requests (struct relay), oldest first
     uint64_t next_id;
 };
 
@@ -54,6 +60,12 @@ void relays_release(struct relays *relays);
 struct relay *relays_add(struct relays *relays, uint64_t now_us, uint64_t origin_peer,
                          uint64_t origin_id, const struct request *request);
 struct relay *relays_find(const struct relays *relays, uint64_t id);
+// Finds a request that `peer` has forwarded under this id. If `peer` is 0, `id` is the tag of a
+// local client's command.
+struct relay *relays_find_origin(const struct relays *relays, uint64_t peer, uint64_t id);
+// Finds a write that another gateway has forwarded.
+struct relay *relays_find_write(const struct relays *relays, const struct write_identity *identity);
+void relays_set_origin_id(struct relays *relays, struct relay *relay, uint64_t origin_id);
 void relays_renew_id(struct relays *relays, struct relay *relay);
 void relays_remove(struct relays *relays, struct relay *relay);
 

@@ -12,6 +12,9 @@ enum {
     ASTRAY_AGAIN_US = 250 * 1000,
     LEFT_AGAIN_US = 50 * 1000,
     RELAY_AGE_MAX_US = 5 * 1000 * 1000,
+    // All requests are looked at this often at least, and less often the more of them there are.
+    LOOK_US_MAX = 250 * 1000,
+    LOOK_US_PER_RELAY = 10,
     BUSY_TURNS_MAX = 4, // a request waits for at most this many of the longest turns
     CHANGE_CUT_OFF_US = 2 * 1000 * 1000,
     CHANGE_AGE_MAX_US = 30 * 1000 * 1000,
@@ -29,6 +32,13 @@ void router_init(struct router *router, const struct agreement *agreement, struc
 void router_release(struct router *router)
 {
     relays_release(&router->relays);
+}
+
+static void look_again(struct router *router, struct effects *effects, uint64_t at_us)
+{
+    if (at_us < router->look_us)
+        router->look_us = at_us;
+    effects_wake(effects, at_us);
 }
 
 // To be called at the start of each step.
@@ -100,6 +110,12 @@ static void note_try(struct router *router, struct relay *relay)
     struct write_identity *identity = &relay->request.identity;
     if (!request_is_write(&relay->request) || relay->origin_peer != 0)
         return;
+    // A blocking command that is tried again waits only for the rest of its time.
+    if (request_wait_ms(&relay->request) > 0)
+        relay->request.run.wait_ms =
+            relay->wait_end_us > router->now_us
+                ? (uint32_t)((relay->wait_end_us - router->now_us + 999) / 1000)
+                : 1;
     if (identity->first_epoch == 0)
         identity->first_epoch = relay->sent_epoch;
     if (identity->number == 0) {
@@ -139,14 +155,14 @@ static void forward(struct router *router, struct effects *effects, struct relay
     if (relay->request.identity.number != 0 && again_us > WRITE_AGAIN_US)
         again_us = WRITE_AGAIN_US;
     relay->retry_us = router->now_us + again_us;
-    effects_wake(effects, relay->retry_us);
+    look_again(router, effects, relay->retry_us);
 }
 
 static void wait_and_retry(struct router *router, struct effects *effects, struct relay *relay)
 {
     relay->state = RELAY_WAITING;
     relay->retry_us = router->now_us + RETRY_US;
-    effects_wake(effects, relay->retry_us);
+    look_again(router, effects, relay->retry_us);
 }
 
 // The send queue to the primary is full. The request waits for as long as that queue makes
@@ -281,8 +297,7 @@ static void try_change(struct router *router, struct effects *effects, struct re
 // what they pop.
 static bool is_held(const struct router *router, const struct relay *relay)
 {
-    return (router->now_us < router->held_until_us ||
-            (router->is_stopping && request_wait_ms(&relay->request) > 0)) &&
+    return (router->now_us < router->held_until_us || relay_is_stopped_waiter(router, relay)) &&
            request_is_write(&relay->request) && relay->origin_peer == 0 && !may_be_applied(relay);
 }
 
@@ -383,21 +398,12 @@ void router_request(struct router *router, struct effects *effects, uint64_t han
 }
 
 // An earlier try of the same write is still here: its answer will be the answer to this one.
-static bool answers_anew(struct router *router, uint64_t peer, uint64_t id,
-                         const struct request *request)
+static bool answers_anew(struct router *router, uint64_t id, const struct request *request)
 {
-    for (struct list *link = router->relays.all.next; link != &router->relays.all;
-         link = link->next) {
-        struct relay *relay = LIST_ITEM(link, struct relay, link);
-        if (relay->origin_peer != peer ||
-            relay->request.identity.number != request->identity.number ||
-            !request_is_write(&relay->request) ||
-            relay->request.identity.gateway.incarnation != request->identity.gateway.incarnation)
-            continue;
-        relay->origin_id = id;
-        return true;
-    }
-    return false;
+    struct relay *relay = relays_find_write(&router->relays, &request->identity);
+    if (relay != NULL)
+        relays_set_origin_id(&router->relays, relay, id);
+    return relay != NULL;
 }
 
 void router_on_forward(struct router *router, struct effects *effects, uint64_t peer,
@@ -420,7 +426,7 @@ void router_on_forward(struct router *router, struct effects *effects, uint64_t 
         return;
     }
     if (request_is_write(&request) && request.identity.first_epoch != 0 &&
-        answers_anew(router, peer, id, &request)) {
+        answers_anew(router, id, &request)) {
         // While large batches are in transit, the gateway should extend the request's deadline.
         struct message state = {.kind = MESSAGE_FORWARD_STATE,
                                 .forward_state = {.id = id, .here = true}};
@@ -469,7 +475,7 @@ static void on_page(struct router *router, struct effects *effects, struct relay
         if (relay->state == RELAY_HERE && relay->request.list.cursor.key.length > 0) {
             relay->state = RELAY_WAITING;
             relay->retry_us = router->now_us;
-            effects_wake(effects, relay->retry_us);
+            look_again(router, effects, relay->retry_us);
         } else {
             try_relay(router, effects, relay);
         }
@@ -483,10 +489,6 @@ static void on_page(struct router *router, struct effects *effects, struct relay
 // The primary has data for a blocking command, and asks whether its client still waits (rule 55).
 static void confirm(struct router *router, struct effects *effects, struct relay *relay)
 {
-    uint32_t wait_ms = request_wait_ms(&relay->request);
-    uint64_t waited_ms = (router->now_us - relay->since_us) / 1000;
-    if (wait_ms > 0)
-        relay->request.run.wait_ms = waited_ms < wait_ms ? wait_ms - (uint32_t)waited_ms : 1;
     relay->since_us = router->now_us;
     try_relay(router, effects, relay);
 }
@@ -494,7 +496,9 @@ static void confirm(struct router *router, struct effects *effects, struct relay
 static void on_reply(struct router *router, struct effects *effects, struct relay *relay,
                      const struct reply *reply)
 {
-    bool again = reply->error == ERR_RETRY || reply->error == ERR_UNDECIDED;
+    bool again = reply->error == ERR_RETRY || reply->error == ERR_UNDECIDED ||
+                 (reply->error == ERR_TIMEOUT && relay_is_stopped_waiter(router, relay) &&
+                  !relay->is_cancelled);
     if (reply->error != ERR_UNDECIDED)
         relay->sent_epoch = 0; // this try ends with an answer
     bool is_refused_read = reply->error == ERR_RETRY && !request_is_write(&relay->request) &&
@@ -503,6 +507,9 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
     bool has_not_run =
         reply->error == ERR_RETRY || reply->error == ERR_CONFIRM || reply->error == ERR_TIMEOUT;
     relay->for_primary |= is_refused_read;
+    // The time for which a command was blocked on this node does not count against its deadline.
+    if (again && relay->state == RELAY_HERE && request_wait_ms(&relay->request) > 0)
+        relay->heard_us = router->now_us;
     if (is_refused_read && was_here && relay->origin_peer == 0 &&
         needs_other_primary(router, relay))
         try_relay(router, effects, relay);
@@ -564,13 +571,12 @@ static bool allow_only_lookups(const struct router *router, struct relay *relay)
 
 static void cancel(struct router *router, struct effects *effects, struct relay *relay)
 {
-    struct message message = {.kind = MESSAGE_FORWARD_CANCEL, .forward_cancel = {.id = relay->id}};
     relay->is_cancelled = true;
     (void)allow_only_lookups(router, relay);
     if (relay->request.kind == REQUEST_RUN)
         relay->request.run.wait_ms = 0;
     if (relay->state == RELAY_SENT)
-        agreement_send(router->agreement, effects, relay->sent_to, &message);
+        relay_recall(router, effects, relay);
     else if (relay->state == RELAY_HERE ? strong_withdraw(router->strong, relay->id)
                                         : !may_be_applied(relay))
         on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
@@ -590,32 +596,33 @@ static void give_up(struct router *router, struct effects *effects, struct relay
 // and a retry after this node's return could overwrite that client's newer writes.
 void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
 {
+    struct relay *relay = relays_find_origin(&router->relays, 0, tag);
     look_at_time(router, effects->now_us);
-    for (struct list *link = router->relays.all.next; link != &router->relays.all;
-         link = link->next) {
-        struct relay *relay = LIST_ITEM(link, struct relay, link);
-        if (relay->origin_peer == 0 && relay->request.kind == REQUEST_RUN &&
-            relay->request.run.tag == tag) {
-            if (lease_is_held(&router->agreement->lease))
-                cancel(router, effects, relay);
-            else
-                give_up(router, effects, relay);
-            return;
-        }
-    }
+    // A lease that is only missing for a long turn does not make the client's outcome unknown.
+    if (relay != NULL &&
+        (lease_is_held(&router->agreement->lease) || strong_is_resuming(router->strong)))
+        cancel(router, effects, relay);
+    else if (relay != NULL)
+        give_up(router, effects, relay);
 }
 
 void router_on_forward_cancel(struct router *router, struct effects *effects, uint64_t peer,
                               const struct message_forward_cancel *message)
 {
+    struct relay *relay = relays_find_origin(&router->relays, peer, message->id);
     look_at_time(router, effects->now_us);
-    for (struct list *link = router->relays.all.next; link != &router->relays.all;
+    if (relay != NULL)
+        cancel(router, effects, relay);
+}
+
+void router_stop(struct router *router, struct effects *effects)
+{
+    router->is_stopping = true;
+    for (const struct list *link = router->relays.all.next; link != &router->relays.all;
          link = link->next) {
-        struct relay *relay = LIST_ITEM(link, struct relay, link);
-        if (relay->origin_peer == peer && relay->origin_id == message->id) {
-            cancel(router, effects, relay);
-            return;
-        }
+        const struct relay *relay = LIST_ITEM(link, const struct relay, link);
+        if (relay->state == RELAY_SENT && relay_is_stopped_waiter(router, relay))
+            relay_recall(router, effects, relay);
     }
 }
 
@@ -640,12 +647,9 @@ void router_on_forward_ask(struct router *router, struct effects *effects, uint6
                            const struct message *message)
 {
     uint64_t id = message->forward_ask.id;
-    struct message state = {.kind = MESSAGE_FORWARD_STATE, .forward_state = {.id = id}};
-    for (struct list *link = router->relays.all.next; link != &router->relays.all;
-         link = link->next) {
-        const struct relay *relay = LIST_ITEM(link, const struct relay, link);
-        state.forward_state.here |= relay->origin_peer == peer && relay->origin_id == id;
-    }
+    struct message state = {
+        .kind = MESSAGE_FORWARD_STATE,
+        .forward_state = {.id = id, .here = relays_find_origin(&router->relays, peer, id) != NULL}};
     effects_send(effects, peer, message->from_incarnation, &state);
 }
 
@@ -687,12 +691,24 @@ static uint64_t deadline_us(const struct router *router, const struct effects *e
     uint64_t age_max_us = relay->request.kind != REQUEST_CHANGE ? RELAY_AGE_MAX_US
                           : agreement->roams                    ? PEER_CHANGE_AGE_MAX_US
                                                                 : CHANGE_AGE_MAX_US;
+    // A blocked command's time counts from the end of its wait, or from the primary's last sign of
+    // having it.
+    uint64_t since_us = relay->wait_end_us > relay->since_us ? relay->wait_end_us : relay->since_us;
+    if (relay->state != RELAY_HERE && relay->heard_us < since_us)
+        since_us = relay->heard_us > relay->since_us ? relay->heard_us : relay->since_us;
     uint64_t due_us =
-        parcels_deadline_us(relay->since_us, age_max_us, relay_moved_us(router, effects, relay));
+        parcels_deadline_us(since_us, age_max_us, relay_moved_us(router, effects, relay));
     // Any member can delay a request: as its primary, as a replica or as a voter (rule 56).
-    uint64_t excused_us = busy_excuse_us(relay->since_us, agreement->busy.any_delay_us,
+    uint64_t excused_us = busy_excuse_us(since_us, agreement->busy.any_delay_us,
                                          BUSY_TURNS_MAX * busy_turn_max_us(&agreement->map));
     return excused_us + age_max_us > due_us ? excused_us + age_max_us : due_us;
+}
+
+static uint64_t next_look_us(const struct router *router, const struct relay *relay,
+                             uint64_t due_us, uint64_t soonest_us)
+{
+    uint64_t at_us = relay->retry_us > router->now_us ? relay->retry_us : due_us;
+    return at_us < soonest_us && request_wait_ms(&relay->request) > 0 ? soonest_us : at_us;
 }
 
 // Looks at every relay; those that have an answer now are gone afterwards.
@@ -702,6 +718,8 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
     struct list *link;
     list_init(&all);
     list_move_all(&all, &router->relays.all);
+    uint64_t soonest_us = router->now_us + router->relays.by_id.count * LOOK_US_PER_RELAY;
+    router->look_us = router->now_us + LOOK_US_MAX;
     while ((link = list_take_first(&all)) != NULL) {
         struct relay *relay = LIST_ITEM(link, struct relay, link);
         list_append(&router->relays.all, &relay->link);
@@ -725,11 +743,11 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
         else if (hopeless || router->now_us >= due_us)
             give_up(router, effects, relay);
         else if (again && effects_over_budget(effects))
-            effects_wake(effects, router->now_us);
+            look_again(router, effects, router->now_us);
         else if (again && !relay_is_patient(router, effects, relay))
             try_relay(router, effects, relay);
         else
-            effects_wake(effects, relay->retry_us > router->now_us ? relay->retry_us : due_us);
+            look_again(router, effects, next_look_us(router, relay, due_us, soonest_us));
     }
 }
 
@@ -742,8 +760,10 @@ void router_on_map(struct router *router, struct effects *effects)
 void router_tick(struct router *router, struct effects *effects)
 {
     look_at_time(router, effects->now_us);
-    if (!list_empty(&router->relays.all))
+    if (router->now_us >= router->look_us)
         look_at_all(router, effects, false);
+    else if (!list_empty(&router->relays.all))
+        effects_wake(effects, router->look_us);
 }
 
 void router_on_woken(struct router *router, struct effects *effects)

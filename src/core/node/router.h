@@ -15,7 +15,8 @@
 #include "core/node/relays.h"
 #include "core/strong/strong.h"
 
-#define RELAYS_MAX 16384
+// A primary holds the blocked commands of all nodes' clients.
+#define RELAYS_MAX (256u << 10)
 
 struct router {
     const struct agreement *agreement;
@@ -26,8 +27,9 @@ struct router {
     bool hears_voters;      // most of them, lately; the node sets it
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
-    bool is_stopping;       // blocking commands neither begin nor resume; the node sets it
+    bool is_stopping;       // blocking commands neither begin nor resume
     struct relays relays;
+    uint64_t look_us;     // no request needs attention before then
     uint64_t last_number; // of this process's writes (rule 26)
     bool changes_dirty;   // a change was added: wishes are to be told
 };
@@ -83,6 +85,10 @@ void router_tick(struct router *router, struct effects *effects);
 // written elsewhere: nothing that they asked before is executed from now on. A write that may
 // have been executed already gets its reply, if the primary has one (rule 55).
 void router_on_woken(struct router *router, struct effects *effects);
+
+// The process is about to end. Its blocked commands are recalled from their primaries, and wait
+// here until their connections close (rule 55).
+void router_stop(struct router *router, struct effects *effects);
 
 // Returns whether a client of this node waits for the outcome of a write that may have taken
 // effect.

@@ -9,6 +9,7 @@ enum {
     STAT_BYTES_MAX = 256, // txn_stat copies values up to this size, which saves a second lookup
     OUTPUT_KEPT_BYTES = 256 << 10,
     BUCKETS_KEPT = 1024,
+    READS_PER_REPORT = 8,       // a read may wait for the disk
     CACHE_KEPT_BYTES = 1 << 20, // txn_evict frees nothing below this size
     WAITS_BYTES_MAX = 1 << 20
 };
@@ -73,6 +74,7 @@ static void entry_free(struct txn *txn, struct entry *entry)
     table_remove(&txn->entries, &entry->node);
     list_remove(&entry->link);
     txn->cached_bytes -= entry->cached_bytes;
+    progress_count(txn->setting.progress);
     free(entry);
 }
 
@@ -110,6 +112,7 @@ void txn_abort(struct txn *txn)
         struct ordered_node *node = ordered_seek(&txn->sorted, slice_of(NULL, 0));
         ordered_remove(&txn->sorted, node);
         free(LIST_ITEM(node, struct sorted_name, node));
+        progress_count(txn->setting.progress);
     }
     if (txn->entries.bucket_count > BUCKETS_KEPT) {
         table_release(&txn->entries);
@@ -118,6 +121,7 @@ void txn_abort(struct txn *txn)
     txn->request_bytes += txn->read_bytes + txn->written_bytes;
     txn->reads = txn->read_bytes = txn->writes = txn->written_bytes = 0;
     txn->grown_bytes = 0;
+    txn->deadline_us = 0;
     txn->flushed = (struct stamp){0};
     txn->error = ERR_OK;
 }
@@ -174,6 +178,14 @@ void txn_fail(struct txn *txn, enum err error)
         txn->error = error;
 }
 
+bool txn_work(struct txn *txn)
+{
+    progress_count(txn->setting.progress);
+    if (txn->deadline_us != 0 && progress_work_us(txn->setting.progress) > txn->deadline_us)
+        txn_fail(txn, ERR_TIMEOUT);
+    return txn->error == ERR_OK;
+}
+
 static void check_slot(struct txn *txn, struct slice name)
 {
     enum txn_reach reach = txn->setting.reach;
@@ -188,7 +200,8 @@ static void check_slot(struct txn *txn, struct slice name)
 static void count_read(struct txn *txn, size_t bytes)
 {
     txn->read_bytes += bytes;
-    txn->reads++;
+    if (++txn->reads % READS_PER_REPORT == 0)
+        progress_report(txn->setting.progress);
     if (txn->cached_bytes > TXN_READ_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
 }
@@ -235,7 +248,7 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
 // if the transaction has failed.
 static struct entry *look_up(struct txn *txn, struct slice name, bool wants_value)
 {
-    if (txn->error != ERR_OK)
+    if (!txn_work(txn))
         return NULL;
     uint64_t hash = hash64(name, 0);
     struct table_node *node = table_find(&txn->entries, hash, has_name, &name);
@@ -362,6 +375,7 @@ static void sort_writes(struct txn *txn)
         uint8_t *at = sorted->bytes;
         ordered_add(&txn->sorted, &sorted->node, slice_copy_to(&at, entry->write.name));
         entry->is_sorted = true;
+        progress_count(txn->setting.progress);
     }
 }
 
@@ -377,7 +391,7 @@ static void visit_record(struct scan *scan, struct slice name, const struct reco
 {
     count_read(scan->txn, name.length);
     scan->continues =
-        scan->txn->error == ERR_OK && (record->dead || scan->visit(scan->context, name, record));
+        txn_work(scan->txn) && (record->dead || scan->visit(scan->context, name, record));
 }
 
 static void visit_own(struct scan *scan)

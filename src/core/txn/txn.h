@@ -18,6 +18,7 @@
 
 #include "base/list.h"
 #include "base/ordered.h"
+#include "base/progress.h"
 #include "base/random.h"
 #include "base/table.h"
 #include "model/request.h"
@@ -72,6 +73,8 @@ struct txn_source_ops {
     // Returns true only if the key has not been deleted since the `watermark` function returned
     // this value.
     bool (*is_quiet)(void *source, struct slice key, uint64_t watermark);
+    // Returns whether a write has woken a blocking command that has not run yet. May be NULL.
+    bool (*has_woken)(void *source);
 };
 
 enum txn_reach {
@@ -90,6 +93,7 @@ struct txn_setting {
     const struct txn_source_ops *ops;
     void *source;
     struct rng *rng;
+    struct progress_hook *progress; // may be NULL
     uint32_t keyspace;
     uint16_t slot;
     enum txn_reach reach;
@@ -121,8 +125,9 @@ struct txn {
     struct txn_setting setting;
     // The first error of the current transaction. ERR_ILLEGAL: it used a second slot. ERR_BUSY and
     // ERR_RETRY: it cannot run at this time or on this node. ERR_TOO_LARGE: it exceeded a limit.
-    // ERR_FORBIDDEN: it used a key outside `scope`.
+    // ERR_FORBIDDEN: it used a key outside `scope`. ERR_TIMEOUT: it ran past `deadline_us`.
     enum err error;
+    uint64_t deadline_us;   // by progress_work_us; 0 for none. The executor sets it (rule 57).
     struct slice scope;     // every user key must start with this prefix; the executor sets it
     struct lookups lookups; // hits and misses of all key lookups since txn_init
     size_t reads;
@@ -173,6 +178,10 @@ void txn_abort(struct txn *txn);
 
 // Records an error, unless the transaction already has one.
 void txn_fail(struct txn *txn, enum err error);
+
+// Counts a unit of work (progress_count), and fails the transaction once its deadline has passed.
+// Reads and writes do this themselves. Returns whether the transaction can continue.
+bool txn_work(struct txn *txn);
 
 // Reads a record by its store key. Returns false if it is absent or the transaction has failed.
 // `out` stays valid until the same record is written or evicted, or the transaction ends.

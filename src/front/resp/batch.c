@@ -295,8 +295,8 @@ static void prepare_wait(struct client *client, struct request *request)
     uint64_t left_ms = batch->deadline_us > now_us ? (batch->deadline_us - now_us) / 1000 + 1 : 1;
     (void)program_read_command(&in, &client->resp->arguments);
     request->value.length -= cursor_left(&in);
-    request->run.wait_ms =
-        batch->deadline_us == 0 || left_ms > RUN_WAIT_MS_MAX ? RUN_WAIT_MS_MAX : (uint32_t)left_ms;
+    uint32_t max_ms = request_wait_ms_max(host_map(client->resp->host)->level);
+    request->run.wait_ms = batch->deadline_us == 0 || left_ms > max_ms ? max_ms : (uint32_t)left_ms;
     request->run.wait_since_ms = batch->blocked_ms;
     batch->polled_us = now_us;
 }

@@ -563,7 +563,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),
                                .clock = clock_os_port(daemon->clock)};
-    config.script_engine = daemon->script_engine = script_lua_open(ports.clock);
+    config.script_engine = daemon->script_engine = script_lua_open();
     guest_service_configure_node(daemon->guests, &config);
     enum err error = host_new(&config, &ports, &daemon->host, detail);
     if (error == ERR_OK)

@@ -2,24 +2,16 @@
 
 struct script_fixture fixture;
 
-static uint64_t read_clock(void *clock)
+static void on_progress(struct progress_hook *progress)
 {
-    (void)clock;
-    return fixture.now_us += fixture.tick_us;
-}
-
-static uint64_t read_cpu_clock(void *clock)
-{
-    (void)clock;
-    return fixture.now_us - fixture.waited_us;
+    progress->work_us += fixture.tick_us;
 }
 
 int fixture_open(void **state)
 {
-    static const struct clock_ops clock_ops = {.now_us = read_clock, .cpu_us = read_cpu_clock};
     (void)state;
-    fixture = (struct script_fixture){.engine = script_lua_open((struct clock){.ops = &clock_ops}),
-                                      .limit_us = 4000};
+    fixture = (struct script_fixture){
+        .engine = script_lua_open(), .progress.report = on_progress, .limit_us = 4000};
     buf_init(&fixture.reply, 16 << 20);
     buf_init(&fixture.command_reply, 16 << 20);
     return 0;
@@ -37,8 +29,7 @@ int fixture_close(void **state)
 static bool execute(void *context, const struct script_command *command, struct slice *reply)
 {
     struct buf *out = context;
-    fixture.now_us += fixture.pause_us;
-    fixture.waited_us += fixture.wait_us;
+    fixture.progress.work_us += fixture.pause_us;
     buf_clear(out);
     buf_append_format(out, "*%zu\r\n", command->count);
     for (size_t i = 0; i < command->count; i++) {
@@ -55,7 +46,10 @@ enum script_outcome run_script(const char *source, const struct slice *arguments
 {
     const struct script_engine *engine = &fixture.engine;
     struct script_id id = {.owner = fixture.owner, .digest = sha1_hex_of(slice_of_text(source))};
-    struct script_budget budget = {.limit_us = fixture.limit_us};
+    struct script_budget budget = {
+        .progress = fixture.tick_us + fixture.pause_us > 0 ? &fixture.progress : NULL,
+        .began_us = fixture.progress.work_us,
+        .limit_us = fixture.limit_us};
     struct script_call call = {.arguments = arguments,
                                .argument_count = count,
                                .is_resp3 = fixture.is_resp3,

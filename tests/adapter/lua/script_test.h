@@ -13,11 +13,11 @@ struct script_fixture {
     uint64_t owner;
     bool is_resp3;
     uint64_t limit_us;
-    uint64_t now_us;
-    uint64_t tick_us;  // how far the clock advances at each reading
-    uint64_t pause_us; // how far the clock advances during each command
-    uint64_t wait_us;  // the part of `pause_us` that is not CPU time
-    uint64_t waited_us;
+    // Scripts are timed by this hook if `tick_us` or `pause_us` is set, and otherwise by their
+    // steps.
+    struct progress_hook progress;
+    uint64_t tick_us;  // how much time passes with each report
+    uint64_t pause_us; // how much time passes during each command
     struct buf reply;
     struct buf command_reply;
 };

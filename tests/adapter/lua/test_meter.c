@@ -59,24 +59,11 @@ SCRIPT_TEST(test_meter__stops_a_script_whose_commands_are_slow)
                      SCRIPT_OUT_OF_TIME);
 }
 
-SCRIPT_TEST(test_meter__tolerates_one_long_pause_of_the_process)
+SCRIPT_TEST(test_meter__refuses_a_library_call_that_would_outlast_the_lease)
 {
-    fixture.pause_us = 100 * fixture.limit_us;
-    EXPECT("redis.call('ping') for i = 1, 10000 do end return 1", ":1|");
-}
-
-SCRIPT_TEST(test_meter__tolerates_several_pauses_of_a_short_script)
-{
-    fixture.pause_us = fixture.wait_us = fixture.limit_us;
-    EXPECT("for i = 1, 9 do redis.call('ping') end", "$-1|");
-}
-
-SCRIPT_TEST(test_meter__stops_a_runaway_script_that_gets_little_cpu_time)
-{
-    fixture.pause_us = fixture.wait_us = fixture.limit_us / 20;
-    assert_int_equal(run_script("while true do redis.call('ping') end", NULL, 0),
-                     SCRIPT_OUT_OF_TIME);
-    assert_true(fixture.now_us <= fixture.limit_us + fixture.pause_us);
+    fixture.limit_us = 10000000;
+    fixture.tick_us = 1;
+    assert_int_equal(run_script("table.insert({}, -500000000, 1)", NULL, 0), SCRIPT_OUT_OF_TIME);
 }
 
 SCRIPT_TEST(test_meter__reads_the_clock_more_often_when_strings_are_large)
@@ -86,7 +73,7 @@ SCRIPT_TEST(test_meter__reads_the_clock_more_often_when_strings_are_large)
     fixture.limit_us = 1000000;
     fixture.tick_us = 1;
     assert_int_equal(run_script(source, &large, 1), SCRIPT_DONE);
-    assert_true(fixture.now_us > 100);
+    assert_true(fixture.progress.work_us > 100);
     free((void *)large.bytes);
 }
 

@@ -19,7 +19,7 @@ static int open_functions(void **state)
     (void)fixture_open(state);
     fixture.source.txn.setting.keyspace = SCRIPT_STORE_KEYSPACE;
     scripts = executor_scripts(&fixture.executor);
-    *scripts = (struct scripts){.engine = script_lua_open((struct clock){0}), .lease_ms = 1000};
+    *scripts = (struct scripts){.engine = script_lua_open(), .time_limit_ms = 200};
     return 0;
 }
 

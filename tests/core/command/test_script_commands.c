@@ -14,7 +14,7 @@ static int open_scripts(void **state)
 {
     (void)fixture_open(state);
     scripts = executor_scripts(&fixture.executor);
-    *scripts = (struct scripts){.engine = script_lua_open((struct clock){0}), .lease_ms = 20};
+    *scripts = (struct scripts){.engine = script_lua_open(), .time_limit_ms = 4};
     buf_init(&attachments, 4096);
     return 0;
 }
@@ -39,7 +39,6 @@ static void attach(const char *name, const char *value)
 #define EXPECT_SCRIPT(command, body, rest, expected)                                               \
     do {                                                                                           \
         attach(body, "");                                                                          \
-        fixture.source.txn.setting.now_ms += 100;                                                  \
         EXPECT(command " '" body "' " rest, expected);                                             \
     } while (0)
 
@@ -60,12 +59,11 @@ SCRIPT_TEST(test_script_commands__an_error_keeps_earlier_writes_and_a_runaway_do
     EXPECT("bitcount k", ":1");
 }
 
-SCRIPT_TEST(test_script_commands__scripts_wait_after_a_runaway_and_other_commands_do_not)
+SCRIPT_TEST(test_script_commands__a_script_runs_right_after_a_runaway)
 {
     EXPECT_SCRIPT("eval", "while true do end", "0", STOPPED);
-    EXPECT("eval 'while true do end' 0", "busy");
-    EXPECT("setbit k 0 1", ":0");
-    EXPECT_SCRIPT("eval", "return 1", "0", ":1");
+    attach("return 1", "");
+    EXPECT("eval 'return 1' 0", ":1");
 }
 
 SCRIPT_TEST(test_script_commands__the_scripts_of_a_multi_share_one_budget)
@@ -73,7 +71,6 @@ SCRIPT_TEST(test_script_commands__the_scripts_of_a_multi_share_one_budget)
     struct buf program;
     struct result result;
     EXPECT_SCRIPT("eval", "for i = 1, 200000 do end", "0", "nil");
-    fixture.source.txn.setting.now_ms += 100;
     buf_init(&program, RUN_BYTES_MAX);
     program_append_header(&program, &fixture.header);
     program_append_multi(&program, slice_of(NULL, 0), 10);
@@ -147,6 +144,7 @@ SCRIPT_TEST(test_script_commands__a_script_lists_the_keys_that_its_token_can_see
 {
     EXPECT("mset ci:a 1 ci:b 2 other 3", "+OK");
     EXPECT("pexpire ci:b 1", ":1");
+    fixture.source.txn.setting.now_ms += 100;
     fixture.header.caller.prefix = slice_of_text("ci:");
     EXPECT_SCRIPT("eval",
                   "redis.call(\"pfadd\", \"ci:c\") "

@@ -18,6 +18,8 @@
 // How long the other waiters for a key wait for a confirmation.
 #define OFFER_US (20 * 1000)
 #define OFFER_DOUBLINGS_MAX 16
+// The blocked commands are checked for timeouts less often the more of them there are.
+#define TIMEOUT_CHECK_US_PER_WAITER 5
 
 // OFFERED: the request was answered with ERR_CONFIRM.
 enum outcome { ANSWERED, OFFERED, PARKED, BLOCKED };
@@ -86,12 +88,20 @@ static enum outcome offer(const struct call *call)
     return OFFERED;
 }
 
+static bool is_gateway_down(const struct call *call)
+{
+    const struct map_node *gateway = cluster_map_node_of_store(
+        &call->execution->local->agreement->map, call->request->identity.gateway.store_id);
+    return gateway == NULL || gateway->state == NODE_DOWN;
+}
+
 static enum outcome run_on_primary(const struct call *call)
 {
     const struct txn *txn = &call->execution->txn;
     struct reply reply;
     // A request that may block consists of one command, so a trial shows whether it would write.
-    if (call->needs_confirmation && call->deadline_us == 0)
+    // A gateway that is down would leave its commands blocked until their deadline.
+    if (call->needs_confirmation && (call->deadline_us == 0 || is_gateway_down(call)))
         return offer(call);
     uint64_t batch = run(call, !call->needs_confirmation, &reply);
     if (reply.error == ERR_RETRY && call->needs_confirmation)
@@ -269,11 +279,11 @@ static void serve_queue(struct execution *execution, struct effects *effects,
 {
     unsigned offers = 1u << (queue->missed_offers < OFFER_DOUBLINGS_MAX ? queue->missed_offers
                                                                         : OFFER_DOUBLINGS_MAX);
-    struct list *link = queue->places.next;
-    while (link != &queue->places && !was_deleted(execution, queue)) {
-        struct queued_request *waiter = LIST_ITEM(link, struct wait_place, link)->waiter;
+    struct wait_place *place = wait_queue_first(queue);
+    while (place != NULL && !was_deleted(execution, queue)) {
+        struct queued_request *waiter = place->waiter;
         const struct write_identity identity = waiter->request.identity;
-        link = link->next;
+        place = wait_place_next(place);
         if (try_waiter(execution, effects, waiter) == OFFERED && --offers == 0) {
             waiting_suspend_queue(&execution->waiting, queue, &identity,
                                   effects->now_us + OFFER_US);
@@ -380,6 +390,9 @@ void execute_tick(struct execution *execution, struct effects *effects)
     struct list *next;
     waiting->may_proceed = true;
     effects_wake(effects, waiting_resume_queues(waiting, effects->now_us));
+    // The gateways send their commands elsewhere, or tell their clients that there is no primary.
+    if (!agreement_serves(execution->local->agreement) && !execution->is_resuming)
+        execute_unblock_all(execution);
     if (effects->now_us < waiting->deadline_us)
         return;
     waiting->deadline_us = UINT64_MAX;
@@ -391,6 +404,9 @@ void execute_tick(struct execution *execution, struct effects *effects)
         else if (waiter->deadline_us < waiting->deadline_us)
             waiting->deadline_us = waiter->deadline_us;
     }
+    uint64_t next_us = effects->now_us + waiting->by_handle.count * TIMEOUT_CHECK_US_PER_WAITER;
+    if (waiting->deadline_us < next_us)
+        waiting->deadline_us = next_us;
 }
 
 void execute_unblock_all(struct execution *execution)

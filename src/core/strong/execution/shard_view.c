@@ -5,6 +5,7 @@
 #include "core/strong/storage/record_store.h"
 #include "core/strong/storage/repeats.h"
 #include "core/strong/execution/fast_read.h"
+#include "core/txn/flush.h"
 
 // Each epoch has a limited range of version numbers. A primary stops accepting writes when only
 // this many are left, so that a request that is already running cannot exhaust them.
@@ -71,7 +72,10 @@ static void write_record(void *source, const struct txn_write *write)
     IF_MADE_UP(merged.record.made_up =
                    cluster_map_speaks(&execution->local->agreement->map, LEVEL_MADE_UP);)
     (void)shard_add(execution->replication, view->shard, old, &merged, open);
-    waiting_on_write(&execution->waiting, write->name);
+    if (flush_is_name(write->name))
+        waiting_wake_all(&execution->waiting);
+    else
+        waiting_on_write(&execution->waiting, write->name);
     view->batch = open;
 }
 
@@ -93,6 +97,12 @@ static bool is_quiet(void *source, struct slice key, uint64_t since)
     const struct shard_view *view = source;
     return slot_pasts_key_is_quiet(&view->execution->storage->pasts, view->shard->keyspace, key,
                                    (struct stamp){.counter = since});
+}
+
+static bool has_woken(void *source)
+{
+    const struct shard_view *view = source;
+    return !list_empty(&view->execution->waiting.ready);
 }
 
 static enum txn_reach reach_of(const struct keyspace *keyspace)
@@ -120,12 +130,14 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
                                               .expect = expect,
                                               .flushed = flushed,
                                               .watermark = watermark,
-                                              .is_quiet = is_quiet};
+                                              .is_quiet = is_quiet,
+                                              .has_woken = has_woken};
     *view = (struct shard_view){.execution = execution, .shard = shard};
     const struct txn_setting setting = {
         .ops = &ops,
         .source = view,
         .rng = &execution->rng,
+        .progress = execution->local->progress,
         .keyspace = shard->keyspace,
         .slot = slot,
         .reach = reach_of(&shard->placement->keyspace),

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 
+#include <endian.h>
 #include <stdlib.h>
 
 void waiting_init(struct waiting *waiting)
@@ -12,6 +13,7 @@ void waiting_init(struct waiting *waiting)
     list_init(&waiting->blocked);
     list_init(&waiting->ready);
     list_init(&waiting->suspended);
+    table_init(&waiting->by_handle);
     table_init(&waiting->queues);
 }
 
@@ -21,6 +23,7 @@ void waiting_release(struct waiting *waiting)
     list_move_all(&waiting->parked, &waiting->blocked);
     while ((link = list_take_first(&waiting->parked)) != NULL)
         waiting_remove(waiting, LIST_ITEM(link, struct queued_request, link));
+    table_release(&waiting->by_handle);
     table_release(&waiting->queues);
 }
 
@@ -34,13 +37,14 @@ struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
         .handle = handle, .deadline_us = deadline_us, .since_us = now_us, .size = size};
     waiter->request = request_copy(request, waiter->bytes);
     list_append(&waiting->parked, &waiter->link);
+    table_add(&waiting->by_handle, &waiter->node, table_hash_number(handle));
     waiting->bytes += size;
     return waiter;
 }
 
 static void free_queue_if_unused(struct waiting *waiting, struct wait_queue *queue)
 {
-    if (queue->is_in_use || !list_empty(&queue->places))
+    if (queue->is_in_use || queue->places.count > 0)
         return;
     table_remove(&waiting->queues, &queue->node);
     list_remove(&queue->ready_link);
@@ -51,7 +55,7 @@ static void free_queue_if_unused(struct waiting *waiting, struct wait_queue *que
 static void unblock(struct waiting *waiting, struct queued_request *waiter)
 {
     for (size_t i = 0; i < waiter->place_count; i++) {
-        list_remove(&waiter->places[i].link);
+        ordered_remove(&waiter->places[i].queue->places, &waiter->places[i].node);
         free_queue_if_unused(waiting, waiter->places[i].queue);
     }
     free(waiter->places);
@@ -63,6 +67,7 @@ static void unblock(struct waiting *waiting, struct queued_request *waiter)
 void waiting_remove(struct waiting *waiting, struct queued_request *waiter)
 {
     unblock(waiting, waiter);
+    table_remove(&waiting->by_handle, &waiter->node);
     waiting->bytes -= waiter->size;
     free(waiter);
 }
@@ -93,20 +98,20 @@ static void enqueue(struct waiting *waiting, struct queued_request *waiter, stru
         store_key_copy(&queue->name, name);
         list_init(&queue->ready_link);
         list_init(&queue->suspended_link);
-        list_init(&queue->places);
+        ordered_init(&queue->places);
         table_add(&waiting->queues, &queue->node, hash64(name, 0));
     }
-    struct list *before = queue->places.previous;
-    for (; before != &queue->places; before = before->previous) {
-        const struct queued_request *other = LIST_ITEM(before, struct wait_place, link)->waiter;
-        if (other == waiter)
-            return;
-        if (other->request.run.wait_since_ms <= waiter->request.run.wait_since_ms)
-            break;
-    }
-    struct wait_place *place = &waiter->places[waiter->place_count++];
+    struct wait_place *place = &waiter->places[waiter->place_count];
+    struct slice order = slice_of(place->order, sizeof place->order);
     *place = (struct wait_place){.waiter = waiter, .queue = queue};
-    list_append(before->next, &place->link);
+    const uint64_t numbers[] = {htobe64(waiter->request.run.wait_since_ms),
+                                htobe64(waiting->block_count)};
+    memcpy(place->order, numbers, sizeof place->order);
+    // A command may name a key twice.
+    if (ordered_find(&queue->places, order) != NULL)
+        return;
+    ordered_add(&queue->places, &place->node, order);
+    waiter->place_count++;
 }
 
 void waiting_block(struct waiting *waiting, struct queued_request *waiter, struct slice names)
@@ -116,6 +121,7 @@ void waiting_block(struct waiting *waiting, struct queued_request *waiter, struc
         (void)cursor_counted(&in);
     unblock(waiting, waiter);
     waiter->has_blocked = true;
+    waiting->block_count++;
     waiter->places = memory_zeroed(count, sizeof *waiter->places);
     for (struct cursor in = cursor_of(names); cursor_left(&in) > 0;)
         enqueue(waiting, waiter, cursor_counted(&in));
@@ -124,18 +130,17 @@ void waiting_block(struct waiting *waiting, struct queued_request *waiter, struc
         waiting->deadline_us = waiter->deadline_us;
 }
 
-static struct queued_request *find_in(const struct list *waiters, uint64_t handle)
+static bool has_handle(const struct table_node *node, const void *handle)
 {
-    for (struct list *link = waiters->next; link != waiters; link = link->next)
-        if (LIST_ITEM(link, struct queued_request, link)->handle == handle)
-            return LIST_ITEM(link, struct queued_request, link);
-    return NULL;
+    return LIST_ITEM((uintptr_t)node, const struct queued_request, node)->handle ==
+           *(const uint64_t *)handle;
 }
 
 struct queued_request *waiting_find(const struct waiting *waiting, uint64_t handle)
 {
-    struct queued_request *waiter = find_in(&waiting->parked, handle);
-    return waiter != NULL ? waiter : find_in(&waiting->blocked, handle);
+    struct table_node *node =
+        table_find(&waiting->by_handle, table_hash_number(handle), has_handle, &handle);
+    return node != NULL ? LIST_ITEM(node, struct queued_request, node) : NULL;
 }
 
 static void make_ready(struct waiting *waiting, struct wait_queue *queue, unsigned missed_offers)
@@ -153,6 +158,13 @@ void waiting_on_write(struct waiting *waiting, struct slice name)
         make_ready(waiting, queue, 0);
 }
 
+void waiting_wake_all(struct waiting *waiting)
+{
+    for (struct table_node *node = table_first(&waiting->queues); node != NULL;
+         node = table_next(&waiting->queues, node))
+        make_ready(waiting, LIST_ITEM(node, struct wait_queue, node), 0);
+}
+
 struct wait_queue *waiting_open_queue(struct waiting *waiting)
 {
     struct list *link = list_take_first(&waiting->ready);
@@ -167,6 +179,21 @@ void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue)
 {
     queue->is_in_use = false;
     free_queue_if_unused(waiting, queue);
+}
+
+static struct wait_place *place_of(struct ordered_node *node)
+{
+    return node != NULL ? LIST_ITEM(node, struct wait_place, node) : NULL;
+}
+
+struct wait_place *wait_queue_first(const struct wait_queue *queue)
+{
+    return place_of(ordered_seek(&queue->places, slice_of(NULL, 0)));
+}
+
+struct wait_place *wait_place_next(const struct wait_place *place)
+{
+    return place_of(ordered_next(&place->node));
 }
 
 void waiting_suspend_queue(struct waiting *waiting, struct wait_queue *queue,

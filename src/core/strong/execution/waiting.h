@@ -11,12 +11,14 @@
 #define BRUSIO_CORE_STRONG_EXECUTION_WAITING_H
 
 #include "base/list.h"
+#include "base/ordered.h"
 #include "base/table.h"
 #include "model/request.h"
 
 // A request that was postponed ("parked"), or a blocking command that waits for a write.
 struct queued_request {
     struct list link; // links the request into the `parked` or `blocked` list of struct waiting
+    struct table_node node; // in `by_handle`
     uint64_t handle;
     uint64_t deadline_us; // when a blocking command must stop waiting
     uint64_t since_us;
@@ -29,7 +31,8 @@ struct queued_request {
 };
 
 struct wait_place {
-    struct list link;
+    struct ordered_node node;
+    uint8_t order[2 * sizeof(uint64_t)]; // when the client began to wait, and a serial number
     struct queued_request *waiter;
     struct wait_queue *queue;
 };
@@ -39,7 +42,7 @@ struct wait_queue {
     struct table_node node;
     struct list ready_link;     // links the queue into `waiting->ready` after a write to the key
     struct list suspended_link; // links the queue into `waiting->suspended`
-    struct list places;
+    struct ordered places;
     struct write_identity offered; // the request whose confirmation a suspended queue waits for
     uint64_t resume_us;            // when a suspended queue stops waiting for it
     unsigned missed_offers;        // suspensions in a row that ended without a confirmation
@@ -50,7 +53,9 @@ struct wait_queue {
 struct waiting {
     struct list parked;
     struct list blocked;
+    struct table by_handle; // all parked and blocked requests
     struct table queues;
+    uint64_t block_count; // calls of waiting_block
     struct list ready;
     struct list suspended; // ordered by `resume_us`
     size_t bytes;          // total size of all waiting requests
@@ -76,10 +81,15 @@ struct queued_request *waiting_find(const struct waiting *waiting, uint64_t hand
 
 // Called for each write. If blocking commands wait for the key, marks their queue as ready to run.
 void waiting_on_write(struct waiting *waiting, struct slice name);
+// Marks all queues as ready to run.
+void waiting_wake_all(struct waiting *waiting);
 // Returns the queue of blocking commands for the next key that was written, or NULL. The caller
 // must pass the queue to waiting_close_queue afterwards.
 struct wait_queue *waiting_open_queue(struct waiting *waiting);
 void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue);
+// These return NULL at the end of the queue.
+struct wait_place *wait_queue_first(const struct wait_queue *queue);
+struct wait_place *wait_place_next(const struct wait_place *place);
 
 // Stops serving an open queue until the gateway confirms the request `offered` by sending it again,
 // the key is written, or `resume_us` has come (rule 55).
