@@ -77,6 +77,12 @@ groups:
         annotations:
           summary: The node at {{ $labels.instance }} lacks replicas and has made no progress for an hour.
           description: Check `brusio nodes` and the node's log.
+      - alert: BrusioCommandsStopped
+        expr: increase(brusio_redis_stopped_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A command or script of a client of {{ $labels.instance }} exceeded its time or memory limit.
+          description: The node's log names it. Split the work, or raise the limit with `brusio time-limit`.
       - alert: BrusioPeerRefusals
         expr: increase(brusio_peer_refusals_total[10m]) > 0
         labels: {severity: warning}

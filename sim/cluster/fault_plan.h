@@ -47,7 +47,8 @@
     X(STOP_ALL, "stop of all", 0)           /* in order, one by one; most come back */             \
     X(DISK_LOOP, "disk lost in a loop", 0)  /* of a node that starts anew each time */             \
     X(OLD_COPY, "old copy", 0)              /* of a node's stores is put back */                   \
-    X(RAISED_EPOCH, "raised epoch", 0)      /* as a restore does (rule 48) */
+    X(RAISED_EPOCH, "raised epoch", 0)      /* as a restore does (rule 48) */                      \
+    X(LONG_STEP, "long step", 0)            /* one or several, which send BUSY (rule 56) */
 
 enum fault_kind {
 #define X(name, text, weight) FAULT_##name,

@@ -106,6 +106,7 @@ static void after_event(struct sim_node *node)
         store_sim_trust(node->data);
         coverage_met(&cluster->coverage, COVERAGE_SUSPECT_ADMITTED);
     }
+    long_step_after_event(node);
     if (node->turn != TIMELINE_NO_EVENT)
         return;
     uint64_t at_us = timeline_now_us(cluster->timeline) + rng_below(&cluster->rng, TURN_US_MAX);
@@ -211,6 +212,7 @@ static void drop_process(struct sim_node *node)
 {
     timeline_cancel(node->cluster->timeline, node->turn);
     node->turn = TIMELINE_NO_EVENT;
+    long_steps_cancel(node);
     while (!list_empty(&node->kept))
         kept_free(node, LIST_ITEM(node->kept.next, struct kept, link));
     host_free(node->host);
@@ -498,7 +500,7 @@ void sim_node_continue(struct sim_node *node)
                       node->index + 1, node->kept_count);
     if (rng_one_in(&node->cluster->rng, 2))
         wake_first(node);
-    while (!list_empty(&node->kept)) {
+    while (!list_empty(&node->kept) && node->state == SIM_NODE_RUNS) {
         struct kept *kept = LIST_ITEM(node->kept.next, struct kept, link);
         hand_over(node, kept);
         kept_free(node, kept);

@@ -17,6 +17,7 @@
 
 #include "base/list.h"
 #include "host/host.h"
+#include "sim/cluster/long_step.h"
 #include "sim/ports/clock_sim.h"
 #include "sim/ports/net_sim.h"
 #include "sim/ports/store_sim.h"
@@ -47,6 +48,7 @@ struct sim_node {
     uint64_t turn;       // the event that ends its turn, TIMELINE_NO_EVENT without one
     uint64_t epoch_seen; // since its start
     struct watcher_sim watcher;
+    struct long_steps long_steps;
     uint64_t starts;
     struct store_position rolled_back_from; // of its data store before the last rollback
     bool roams;       // a roaming peer: it is in no map, and at times starts at another address

@@ -131,6 +131,20 @@ static bool stop_process(struct faults *faults, struct fault_event *event, struc
     return true;
 }
 
+static bool take_long(struct faults *faults, const struct fault *fault, struct rng *rng)
+{
+    enum { LEAST_US = 50000, MOST_US = 3 * SECOND_US, REPEATS_MAX = 4 };
+    struct sim_node *node = fault_node(faults, fault, rng);
+    if (!fault_runs(node))
+        return false;
+    if (rng_one_in(rng, 2))
+        long_step_begin(node, LEAST_US + rng_below(rng, MOST_US));
+    else
+        long_steps_plan(node, 1 + (unsigned)rng_below(rng, REPEATS_MAX), LEAST_US,
+                        LEAST_US + rng_below(rng, MOST_US));
+    return true;
+}
+
 static bool set_clock_rate(struct faults *faults, const struct fault *fault, struct rng *rng)
 {
     const struct sim_node *node = fault_node(faults, fault, rng);
@@ -358,6 +372,8 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return fault_copy_stores(event, rng);
     case FAULT_RAISED_EPOCH:
         return fault_raise_epoch(faults, rng);
+    case FAULT_LONG_STEP:
+        return take_long(faults, event->fault, rng);
     case FAULT_JOIN:
         return join(faults);
     case FAULT_KIND_COUNT:
@@ -374,7 +390,9 @@ static void end_fault(struct fault_event *event)
     switch (event->fault->kind) {
     case FAULT_STOP:
         for (unsigned i = 0; i < faults->cluster->node_count; i++)
-            if ((event->from >> i & 1) != 0 && faults->cluster->nodes[i].state == SIM_NODE_STOPPED)
+            if ((event->from >> i & 1) != 0 &&
+                faults->cluster->nodes[i].state == SIM_NODE_STOPPED &&
+                !long_step_is_running(&faults->cluster->nodes[i]))
                 sim_node_continue(&faults->cluster->nodes[i]);
         break;
     case FAULT_SPLIT:
@@ -513,6 +531,9 @@ void faults_stop(struct faults *faults)
     net_sim_set_faults(cluster->net, &none);
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct sim_node *node = &cluster->nodes[i];
+        long_steps_cancel(node);
+        if (node->state == SIM_NODE_STOPPED)
+            sim_node_continue(node);
         store_sim_set_sync(node->data, &disk_delay);
         store_sim_set_sync(node->voter, &disk_delay);
         fault_start(faults, node);

@@ -1,6 +1,7 @@
 #include "sim/main/sim_scenarios.h"
 
 #include "sim/main/sim_command.h"
+#include "sim/runs/busy_run.h"
 #include "sim/runs/clock_run.h"
 #include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
@@ -71,6 +72,18 @@ static const struct sim_command jobs = {
     .take = take,
 };
 
+static const struct sim_command busy = {
+    .name = "busy",
+    .usage = "Usage: brusio-sim busy --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Nodes take steps of up to 10 seconds. These must cause no error and no new cluster\n"
+             "map, and must not hide a node that freezes or crashes.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
 static const struct sim_command clocks = {
     .name = "clocks",
     .usage = "Usage: brusio-sim clocks --seeds A..B [--verbose] [--trace]\n"
@@ -130,6 +143,13 @@ static bool run_jobs(uint64_t seed, bool traces, bool is_verbose)
     return report(seed, &result, is_verbose);
 }
 
+static bool run_busy(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    busy_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_clocks(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -167,6 +187,11 @@ int sim_recovery(int count, char **arguments)
 int sim_jobs(int count, char **arguments)
 {
     return run_seeds(&jobs, run_jobs, count, arguments);
+}
+
+int sim_busy(int count, char **arguments)
+{
+    return run_seeds(&busy, run_busy, count, arguments);
 }
 
 int sim_clocks(int count, char **arguments)

@@ -368,6 +368,13 @@ static void net_flush(void *self)
         launch(sender->net, LIST_ITEM(node, struct message, node));
 }
 
+static void net_send_now(void *self, uint64_t peer, struct slice bytes)
+{
+    struct attachment *sender = self;
+    if (sender->attached)
+        launch(sender->net, message_new(sender, peer, NET_LANE_URGENT, rope_view_of(bytes)));
+}
+
 static void net_route(void *self, uint64_t peer, const char *address)
 {
     struct attachment *attachment = self;
@@ -389,7 +396,7 @@ static void net_route(void *self, uint64_t peer, const char *address)
 }
 
 static const struct net_ops net_sim_ops = {
-    .send = queue_message, .route = net_route, .flush = net_flush};
+    .send = queue_message, .route = net_route, .flush = net_flush, .send_now = net_send_now};
 
 struct net net_sim_attach(struct net_sim *net, uint64_t store_id, const char *address,
                           net_receive *receive, void *context)

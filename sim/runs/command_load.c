@@ -139,7 +139,7 @@ static void plan_request(struct command_load *load, struct command_call *call)
         call->transactions[0] = draw_single(
             load, FAMILY_QUEUE, rng_one_in(&load->rng, 3) ? MODEL_WRITES : MODEL_BLOCKS);
     call->wait_ms =
-        1 + draw_below(load, rng_one_in(&load->rng, 2) ? SHORT_WAIT_MS_MAX : RUN_WAIT_MS_MAX);
+        1 + draw_below(load, rng_one_in(&load->rng, 2) ? SHORT_WAIT_MS_MAX : RUN_WAIT_MS_MAX_0_1);
 }
 
 // --- clients

@@ -255,6 +255,10 @@ static void draw_strong_plan(const struct strong_run_setting *setting, struct ru
         fault_plan_add(&run->plan, &run->rng, FAULT_RAISED_EPOCH);
     if (run->only == 0 && has_upgrade(setting))
         fault_plan_add_first_crash(&run->plan, &run->rng);
+    struct rng own;
+    rng_init(&own, ~setting->seed);
+    if (run->only == 0 && !rng_one_in(&own, 3))
+        fault_plan_add(&run->plan, &own, FAULT_LONG_STEP);
 }
 
 static void draw_plan(const struct strong_run_setting *setting, struct run *run)

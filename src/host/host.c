@@ -126,6 +126,12 @@ struct long_turns host_long_turns(const struct host *host)
     return host->timer.long_turns;
 }
 
+bool host_was_long_busy(struct host *host)
+{
+    return host->timer.past_lease_us != 0 &&
+           now_us(host) < host->timer.past_lease_us + NODE_AWAY_US;
+}
+
 // --- carrying effects out
 
 static void carry_writes(struct host *host, const struct effects *effects)
@@ -343,7 +349,7 @@ void host_turn_end(struct host *host)
     // Requests that have only run out of their share of this turn continue without a delay.
     if (host->wake_us <= host->timer.reported_us && progress_has_used_share(host_progress(host)))
         host->ports.clock.ops->wake_at(host->ports.clock.self, host->wake_us);
-    turn_timer_end_turn(&host->timer, map_with_busy(host));
+    turn_timer_end_turn(&host->timer);
 }
 
 // What was written since is not known to be anywhere: nothing is acknowledged from here on.

@@ -100,6 +100,8 @@ uint64_t host_pauses(struct host *host);
 // Returns the hook through which work outside the node, such as the store's, reports its progress.
 struct progress_hook *host_progress(struct host *host);
 struct long_turns host_long_turns(const struct host *host);
+// Returns whether the current input may have waited for a turn that was longer than the lease.
+bool host_was_long_busy(struct host *host);
 
 // Begins a snapshot of strong keyspaces, by their ids: of the slots of which this node has every
 // acknowledged write, but for those that a node of `without` has, too. ERR_UNAVAILABLE while the

@@ -27,19 +27,19 @@ bool turn_timer_report(struct turn_timer *timer, const struct cluster_map *map, 
         return false;
     timer->has_paused |= silent_us >= cluster_map_paced_us(map, PAUSE_US);
     timer->busy_us = now_us;
+    if (now_us - timer->began_us >= cluster_map_paced_us(map, PAUSE_US))
+        timer->past_lease_us = now_us;
     return true;
 }
 
-void turn_timer_end_turn(struct turn_timer *timer, const struct cluster_map *map)
+void turn_timer_end_turn(struct turn_timer *timer)
 {
     struct long_turns *turns = &timer->long_turns;
-    if (map != NULL && timer->busy_us > timer->began_us) {
+    if (timer->busy_us > timer->began_us) {
         turns->count++;
         turns->last_us = timer->reported_us - timer->began_us;
         turns->last_gap_us = timer->gap_us;
         turns->total_us += turns->last_us;
-        if (turns->last_us >= map->lease_ms * UINT64_C(1000))
-            turns->past_lease_us = timer->reported_us;
     }
     timer->began_us = timer->gap_us = timer->progress.share_end_us = 0;
 }

@@ -9,18 +9,18 @@
 struct long_turns {
     uint64_t count;
     uint64_t total_us;
-    uint64_t last_us;       // the length of the last one
-    uint64_t last_gap_us;   // its longest time without a progress report
-    uint64_t past_lease_us; // when the last one that was longer than the lease ended
+    uint64_t last_us;     // the length of the last one
+    uint64_t last_gap_us; // its longest time without a progress report
 };
 
 struct turn_timer {
     struct progress_hook progress;
-    uint64_t began_us;    // of the current turn; 0 until its first report
-    uint64_t reported_us; // the time of the last report
-    uint64_t gap_us;      // the current turn's longest time between two reports
-    uint64_t busy_us;     // when BUSY was last due
-    bool has_paused;      // since turn_timer_take_busy_us, a gap was about as long as the lease
+    uint64_t began_us;      // of the current turn; 0 until its first report
+    uint64_t reported_us;   // the time of the last report
+    uint64_t gap_us;        // the current turn's longest time between two reports
+    uint64_t busy_us;       // when BUSY was last due
+    uint64_t past_lease_us; // when BUSY was last due in a turn that had outlasted the lease
+    bool has_paused;        // since turn_timer_take_busy_us, a gap was about as long as the lease
     struct long_turns long_turns;
 };
 
@@ -29,7 +29,7 @@ struct turn_timer {
 bool turn_timer_report(struct turn_timer *timer, const struct cluster_map *map, uint64_t now_us);
 
 // Ends the turn at the time of the last report.
-void turn_timer_end_turn(struct turn_timer *timer, const struct cluster_map *map);
+void turn_timer_end_turn(struct turn_timer *timer);
 
 // Returns when BUSY was last sent, or 0 if the process has paused since the last call.
 uint64_t turn_timer_take_busy_us(struct turn_timer *timer);

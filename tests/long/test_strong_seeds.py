@@ -66,6 +66,20 @@ class Jobs(seeds.SeedsTest):
         self.assertIn("was acknowledged and is lost", run.stdout)
 
 
+class Busy(seeds.SeedsTest):
+    command = ["busy"]
+
+    def test_long_steps_only_make_clients_wait(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..16")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_ignored_busy_messages_and_early_timeouts_are_found(self):
+        for rule in ("busy", "resume"):
+            run = self.simulate(seeds.FAST, "--seeds", "1..12", "--break", rule)
+            self.assertIn("failed with long steps", run.stdout)
+
+
 class Clocks(seeds.SeedsTest):
     command = ["clocks"]
 

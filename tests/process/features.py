@@ -185,9 +185,11 @@ class Tokens(Feature):
 class Lease(Feature):
     def use(self, site: Site) -> None:
         site.brusio("lease", "1200")
+        site.brusio("time-limit", "20s")
 
     def check(self, site: Site) -> None:
         self.test.assertEqual(site.http().ask("GET", "/v1/lease").json()["lease_ms"], 1200)
+        self.test.assertEqual(site.http().ask("GET", "/v1/time-limit").json()["time_limit_ms"], 20000)
 
 
 class OptimisticKeys(Feature):

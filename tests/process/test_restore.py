@@ -90,6 +90,7 @@ class Restore(cluster.ClusterTest):
         source.client(1).post("/v1/tokens", {"name": "unused", "role": "read", "keyspaces": ["last"]})
         source.client(1).ask("DELETE", "/v1/keyspaces/last")
         source.succeed("lease", "1500")
+        source.succeed("time-limit", "1m")
         source.succeed("annotate", "name", "Owner")
         self.create(destination, "own")
         destination.client(1).put("key", b"1", keyspace="own")
@@ -97,7 +98,7 @@ class Restore(cluster.ClusterTest):
                               "Redis database number of keyspace 'first': it was 1 and is 6",
                               "min_in_sync of keyspace 'second': it was 2 and is 1", "signed keyspace 'sealed'",
                               "token 'ci'.*not new", "token 'unused'.*deleted", "lease of 1500 ms",
-                              "display name 'Owner'")
+                              "time limit of 60000 ms", "display name 'Owner'")
         self.assertEqual(keyspaces(destination)["second"]["id"], 2)
         self.assertEqual(destination.client(1).ask("GET", "/v1/tokens").json()["tokens"], [])
         self.assertNotEqual(destination.client(1).ask("GET", "/v1/lease").json()["lease_ms"], 1500)

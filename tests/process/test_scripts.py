@@ -90,6 +90,8 @@ class ScriptsTest(cluster.ClusterTest):
             with self.assertRaisesRegex(redis.ResponseError, "the script was stopped and had no effect"):
                 client.eval(f"redis.call('set', 'runaway', 1) {source}", 0)
 
+        self.addCleanup(self.cluster.succeed, "time-limit", "10s")
+        self.cluster.succeed("time-limit", "300ms")
         self.cluster.settle()
         epoch = self.state()["epoch"]
         threads = cluster.Threads()

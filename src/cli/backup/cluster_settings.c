@@ -64,6 +64,10 @@ static enum err fetch_whole(struct session *session, json_t *omissions, json_t *
     // ERR_NOT_FOUND is not a failure: an older server has no /v1/counters.
     if (error == ERR_OK || error == ERR_NOT_FOUND)
         error = fetch(client, "/v1/lease", "lease_ms", settings, detail);
+    if (error == ERR_OK) {
+        error = fetch(client, "/v1/time-limit", "time_limit_ms", settings, detail);
+        error = error == ERR_NOT_FOUND ? ERR_OK : error; // release 0.1.0 has no time limit
+    }
     if (error == ERR_OK)
         error = fetch_tokens(client, settings, detail);
     const json_t *first = json_array_get(json_object_get(settings, "tokens"), 0);
@@ -196,22 +200,41 @@ static void restore_tokens(struct restore *restore, json_t *current, bool is_new
     }
 }
 
-static void restore_lease(struct restore *restore, json_t *current, bool is_new_cluster)
+// A duration that the cluster map holds.
+struct duration_setting {
+    const char *path;
+    const char *member;
+    const char *name;
+    const char *command;
+};
+
+static void restore_duration(struct restore *restore, const struct duration_setting *setting,
+                             json_t *current, bool is_new_cluster)
 {
     struct client *client = &restore->session->client;
-    uint64_t lease_ms = members_number(restore->backup.cluster, "lease_ms");
+    uint64_t value_ms = members_number(restore->backup.cluster, setting->member);
     struct errmsg why;
-    enum err error = fetch(client, "/v1/lease", "lease_ms", current, &why);
-    if (lease_ms == 0 || members_number(current, "lease_ms") == lease_ms)
+    enum err error = fetch(client, setting->path, setting->member, current, &why);
+    if (value_ms == 0 || members_number(current, setting->member) == value_ms)
         return;
     json_t *body = json_object();
-    members_put_number(body, "lease_ms", lease_ms);
+    members_put_number(body, setting->member, value_ms);
     if (error != ERR_OK || !is_new_cluster ||
-        client_ask_json(client, METHOD_PUT, "/v1/lease", body, NULL, &why) != ERR_OK)
+        client_ask_json(client, METHOD_PUT, setting->path, body, NULL, &why) != ERR_OK)
         omissions_add(restore->omissions,
-                      "the lease of %" PRIu64 " ms: %s; set it with 'brusio lease %" PRIu64 "'",
-                      lease_ms, is_new_cluster ? why.text : NOT_NEW, lease_ms);
+                      "the %s of %" PRIu64 " ms: %s; set it with 'brusio %s %" PRIu64 "'",
+                      setting->name, value_ms, is_new_cluster ? why.text : NOT_NEW,
+                      setting->command, value_ms);
     json_decref(body);
+}
+
+static void restore_durations(struct restore *restore, json_t *current, bool is_new_cluster)
+{
+    static const struct duration_setting settings[] = {
+        {"/v1/lease", "lease_ms", "lease", "lease"},
+        {"/v1/time-limit", "time_limit_ms", "time limit", "time-limit"}};
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        restore_duration(restore, &settings[i], current, is_new_cluster);
 }
 
 // Waits until every reachable member has the latest cluster map. A primary that still had the
@@ -247,7 +270,7 @@ enum err cluster_settings_restore(struct restore *restore, json_t *tokens, bool 
                       members_number(current, "epoch") < EPOCH_MARGIN;
     if (error == ERR_OK && restore_is_whole(restore) && saved != NULL) {
         restore_tokens(restore, current, *is_new_cluster, tokens);
-        restore_lease(restore, current, *is_new_cluster);
+        restore_durations(restore, current, *is_new_cluster);
     } else if (error == ERR_OK && restore_is_whole(restore) && *is_new_cluster) {
         omissions_add(restore->omissions,
                       "named tokens and the lease length: the release that wrote this "

@@ -353,18 +353,25 @@ enum exit_code nodes_for_command(struct session *session)
     return session_finish(session);
 }
 
-enum exit_code lease_command(struct session *session)
+// A duration that the cluster map holds.
+struct duration_setting {
+    const char *path;
+    const char *member;
+    const char *rule;     // begins the error for a bad argument
+    const char *sentence; // precedes the value in the output
+};
+
+static enum exit_code show_or_set(struct session *session, const struct duration_setting *setting)
 {
-    uint64_t lease_ms = 0;
+    uint64_t value_ms = 0;
     bool sets = session->word_count > 0;
-    if (sets && (!option_spec_parse_duration(session->words[0], 1, &lease_ms) || lease_ms == 0 ||
-                 lease_ms > UINT32_MAX))
-        return session_usage(session, "the lease must be a duration from 200ms to 60s, not '%s'",
-                             session->words[0]);
-    json_t *body = sets ? json_pack("{sI}", "lease_ms", (json_int_t)lease_ms) : NULL;
+    if (sets && (!option_spec_parse_duration(session->words[0], 1, &value_ms) || value_ms == 0 ||
+                 value_ms > UINT32_MAX))
+        return session_usage(session, "%s, not '%s'", setting->rule, session->words[0]);
+    json_t *body = sets ? json_pack("{sI}", setting->member, (json_int_t)value_ms) : NULL;
     json_t *answer = NULL;
     struct errmsg detail = {0};
-    enum err e = client_ask_json(&session->client, sets ? METHOD_PUT : METHOD_GET, "/v1/lease",
+    enum err e = client_ask_json(&session->client, sets ? METHOD_PUT : METHOD_GET, setting->path,
                                  body, &answer, &detail);
     json_decref(body);
     if (e != ERR_OK)
@@ -373,8 +380,24 @@ enum exit_code lease_command(struct session *session)
         output_json(answer);
         return session_finish(session);
     }
-    printf("a node that does not respond is considered down after %lld ms\n",
-           (long long)json_integer_value(json_object_get(answer, "lease_ms")));
+    printf("%s %lld ms\n", setting->sentence,
+           (long long)json_integer_value(json_object_get(answer, setting->member)));
     json_decref(answer);
     return session_finish(session);
+}
+
+enum exit_code lease_command(struct session *session)
+{
+    static const struct duration_setting lease = {
+        "/v1/lease", "lease_ms", "the lease must be a duration from 200ms to 60s",
+        "a node that does not respond is considered down after"};
+    return show_or_set(session, &lease);
+}
+
+enum exit_code time_limit_command(struct session *session)
+{
+    static const struct duration_setting limit = {
+        "/v1/time-limit", "time_limit_ms", "the time limit must be a duration from 200ms to 10m",
+        "a command, transaction or script is stopped after"};
+    return show_or_set(session, &limit);
 }

@@ -7,7 +7,7 @@
 #include "cli/session/session.h"
 
 command_run nodes_command, fail_command, recover_command, strategy_command, nodes_for_command,
-    lease_command, resolve_rollback_command;
+    lease_command, time_limit_command, resolve_rollback_command;
 
 // The table of nodes, for people.
 void node_commands_print(const struct session *session, const struct node_list *list);

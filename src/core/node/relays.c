@@ -31,6 +31,7 @@ void relays_remove(struct relays *relays, struct relay *relay)
         table_remove(&relays->by_origin, &relay->origin_node);
     if (has_number(relay))
         table_remove(&relays->by_number, &relay->number_node);
+    relays->change_count -= relay->request.kind == REQUEST_CHANGE;
     list_remove(&relay->link);
     buf_release(&relay->entries);
     buf_release(&relay->cursor_key);
@@ -132,6 +133,7 @@ struct relay *relays_add(struct relays *relays, uint64_t now_us, uint64_t origin
     relay->request = request_copy(request, relay->bytes);
     buf_init(&relay->entries, LIST_BYTES_MAX);
     buf_init(&relay->cursor_key, LONG_NAME_BYTES);
+    relays->change_count += request->kind == REQUEST_CHANGE;
     list_init(&relay->link);
     list_append(&relays->all, &relay->link);
     table_add(&relays->by_id, &relay->node, table_hash_number(relay->id));

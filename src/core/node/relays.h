@@ -50,6 +50,7 @@ struct relays {
     struct table by_origin;
     struct table by_number; // forwarded writes by their identity (rule 26)
     struct list all;        // all requests (struct relay), oldest first
+    size_t change_count;    // requests of the kind REQUEST_CHANGE
     uint64_t next_id;
 };
 

@@ -12,9 +12,9 @@ enum {
     ASTRAY_AGAIN_US = 250 * 1000,
     LEFT_AGAIN_US = 50 * 1000,
     RELAY_AGE_MAX_US = 5 * 1000 * 1000,
-    // All requests are looked at this often at least, and less often the more of them there are.
-    LOOK_US_MAX = 250 * 1000,
-    LOOK_US_PER_RELAY = 10,
+    LOOK_US_MAX = 250 * 1000, // all requests are looked at this often at least
+    // The more commands are blocked, the more of them are checked together.
+    LOOK_US_PER_RELAY = 200,
     BUSY_TURNS_MAX = 4, // a request waits for at most this many of the longest turns
     CHANGE_CUT_OFF_US = 2 * 1000 * 1000,
     CHANGE_AGE_MAX_US = 30 * 1000 * 1000,
@@ -708,7 +708,9 @@ static uint64_t next_look_us(const struct router *router, const struct relay *re
                              uint64_t due_us, uint64_t soonest_us)
 {
     uint64_t at_us = relay->retry_us > router->now_us ? relay->retry_us : due_us;
-    return at_us < soonest_us && request_wait_ms(&relay->request) > 0 ? soonest_us : at_us;
+    return at_us < soonest_us && relay->state == RELAY_SENT && request_wait_ms(&relay->request) > 0
+               ? soonest_us
+               : at_us;
 }
 
 // Looks at every relay; those that have an answer now are gone afterwards.
@@ -803,6 +805,8 @@ bool router_has_open_writes(const struct router *router)
 
 void router_wants(const struct router *router, struct wants *out)
 {
+    if (router->relays.change_count == 0)
+        return;
     for (const struct list *link = router->relays.all.next; link != &router->relays.all;
          link = link->next) {
         const struct relay *relay = LIST_ITEM(link, const struct relay, link);

@@ -151,18 +151,31 @@ static void complete(struct client *client)
     spares_return(&client->resp->spares, &batch->resolved);
 }
 
+// Decodes the first unanswered command into `list`. A MULTI has no arguments.
+static struct arguments current_command(const struct batch *batch, struct argument_list *list)
+{
+    struct cursor in = transactions_of(batch);
+    struct arguments arguments = {0};
+    for (size_t i = 0; batch->finish == NULL && i <= batch->answered; i++)
+        arguments = program_read_command(&in, list);
+    return arguments;
+}
+
 // Updates the statistics and the slow log for the first unanswered command.
 static void measure(struct client *client, const struct result *result)
 {
     uint64_t duration_us = stats_end_in_batch(client, result);
     if (!slowlog_is_slow(&client->resp->slowlog, duration_us))
         return;
-    struct cursor in = transactions_of(&client->batch);
     struct argument_list list = {0};
-    struct arguments arguments = {0};
-    for (size_t i = 0; i <= client->batch.answered; i++)
-        arguments = program_read_command(&in, &list);
-    slowlog_add(client, arguments, duration_us);
+    slowlog_add(client, current_command(&client->batch, &list), duration_us);
+    free(list.items);
+}
+
+static void report_stopped(struct client *client, const struct result *result)
+{
+    struct argument_list list = {0};
+    incidents_note_stopped(client, current_command(&client->batch, &list), result->body);
     free(list.items);
 }
 
@@ -171,6 +184,8 @@ static void deliver(struct client *client, const struct result *result)
     struct batch *batch = &client->batch;
     if (batch->is_measured)
         measure(client, result);
+    if (result->kind == RESULT_STOPPED)
+        report_stopped(client, result);
     client->resp->stats.hits += result->lookups.hits;
     client->resp->stats.misses += result->lookups.misses;
     if (result->messages.length > 0)
@@ -333,7 +348,8 @@ void batch_continue(struct client *client)
 
 void batch_cancel(struct client *client)
 {
-    if ((client->batch.is_blocked || client->dismissed_us != 0) && client->asked > 0)
+    if ((client->batch.is_blocked || client->dismissed_us != 0 || client_has_given_up(client)) &&
+        client->asked > 0)
         resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
                                                   .keyspace = client->batch.keyspace,
                                                   .run.tag = client->id});

@@ -94,7 +94,7 @@ void batch_continue(struct client *client);
 void batch_attach(struct batch *batch, struct slice value);
 
 // Cancels the outstanding request of a blocking command, such as BLPOP, or any request of a
-// client that a withdrawn node has dismissed.
+// client that a withdrawn node has dismissed or that has given up (client_has_given_up).
 void batch_cancel(struct client *client);
 
 // Fails the batch's commands without waiting for an outstanding request, and then closes the

@@ -257,7 +257,14 @@ static void send_query(struct resp *resp, struct query *query)
 static bool settle(struct resp *resp, struct query *query)
 {
     query->awaited = live_among(resp, query->awaited);
-    if (query->awaited != 0 && resp->run_us < query->deadline_us && !resp_is_cut_off(resp))
+    uint64_t deadline_us = query->deadline_us;
+    // A busy member answers when its turn has ended, and so does this node read an answer.
+    if (query->awaited != 0 && resp->run_us >= deadline_us)
+        deadline_us =
+            busy_excuse_us(deadline_us - TIMEOUT_US, host_agreement(resp->host)->busy.any_turn_us,
+                           busy_turn_max_us(host_map(resp->host))) +
+            TIMEOUT_US;
+    if (query->awaited != 0 && resp->run_us < deadline_us && !resp_is_cut_off(resp))
         return false;
     resp->broker.unresponsive |= query->awaited;
     if (query_kind_publishes(query->kind))

@@ -24,13 +24,19 @@ void client_disconnect(struct client *client)
     client_schedule(client);
 }
 
+void client_evict(struct client *client, const char *reason)
+{
+    incidents_note_disconnection(client, reason);
+    client_disconnect(client);
+}
+
 void client_push(struct client *client, struct slice bytes)
 {
     bool must_wait = client->under_way || client->reply_mode != REPLY_ON;
     struct buf *out = must_wait ? &client->news : &client->out.bytes;
     size_t unread = client->out.bytes.length - client->sent + client->news.length;
     if (unread + bytes.length > CLIENT_NEWS_BYTES_MAX)
-        client_disconnect(client);
+        client_evict(client, "it reads its push messages too slowly");
     else
         buf_append_slice(out, bytes);
     client_schedule(client);
@@ -89,10 +95,20 @@ void client_outdate(struct client *client)
         client->stale = ALL_INPUT;
         client->ends_when_idle = true;
         if (!client->under_way)
-            client_disconnect(client);
+            client_evict(client, "this process was paused, and TLS hides which commands are older");
     } else if (!client->ends_when_idle) {
         client->stale = pending_input(client);
     }
+}
+
+bool client_has_given_up(const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    const struct cluster_map *map = host_map(resp->host);
+    if (!client->hung_up || map == NULL)
+        return false;
+    return host_was_long_busy(resp->host) ||
+           (client->asked > 0 && resp->run_us > client->active_us + map->lease_ms * UINT64_C(1000));
 }
 
 void clients_look_for_pause(struct resp *resp)
@@ -228,6 +244,7 @@ void client_ask(struct client *client, unsigned place, const struct request *req
 {
     CHECK(place < CLIENT_ASKED_MAX);
     bool writes = request_is_write(request);
+    bool is_abandoned = client_has_given_up(client);
     client->respond = respond;
     client->asked++;
     client->is_writing |= writes;
@@ -241,7 +258,7 @@ void client_ask(struct client *client, unsigned place, const struct request *req
         on_reply(&client->questions[place], &(struct reply){.error = ERR_FORBIDDEN});
     } else if (client->dismissed_us != 0) {
         on_reply(&client->questions[place], &(struct reply){.error = ERR_CUT_OFF});
-    } else if (writes && (client->stale > 0 || client->batch.is_stale)) {
+    } else if (writes && (client->stale > 0 || client->batch.is_stale || is_abandoned)) {
         on_reply(&client->questions[place], &(struct reply){.error = ERR_RETRY});
     } else {
         submit(client, allowed, &client->questions[place]);

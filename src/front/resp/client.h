@@ -92,14 +92,15 @@ struct client {
     // Offset in `out` of the replies to which statistics and CLIENT REPLY have not been applied
     // yet.
     size_t fresh;
-    struct buf news; // push messages that wait for the current command to finish
-    size_t held;     // the memory used by this client, as counted in resp->held_bytes
-    bool readable;   // the socket may have data to read
-    bool writable;   // the socket may accept more data
-    bool hung_up;    // epoll has reported a hangup or error
-    bool has_ended;  // a read has returned end-of-file
-    bool is_broken;  // the connection has failed and will be closed
-    bool is_running; // client_run is in progress
+    struct buf news;   // push messages that wait for the current command to finish
+    size_t held;       // the memory used by this client, as counted in resp->held_bytes
+    uint64_t moved_us; // when bytes were last sent or received
+    bool readable;     // the socket may have data to read
+    bool writable;     // the socket may accept more data
+    bool hung_up;      // epoll has reported a hangup or error
+    bool has_ended;    // a read has returned end-of-file
+    bool is_broken;    // the connection has failed and will be closed
+    bool is_running;   // client_run is in progress
 
     struct list subscriptions;
     unsigned subscription_counts[TOPIC_KINDS];
@@ -129,6 +130,10 @@ struct client {
 // have timed out and written elsewhere (rule 37). Call it before submitting a write.
 void clients_look_for_pause(struct resp *resp);
 
+// Returns whether the client has hung up while its command waited for a busy node for longer than
+// the lease. The client may have written elsewhere since, so its writes must not run (rule 37).
+bool client_has_given_up(const struct client *client);
+
 // Marks all input received from the client so far as stale, so that the writes in it fail with
 // TRYAGAIN. A TLS client is disconnected instead. Call it after a process pause that outlasted the
 // node's lease.
@@ -140,6 +145,8 @@ void client_schedule(struct client *client);
 void client_push(struct client *client, struct slice bytes);
 // Disconnects the client the next time it runs.
 void client_disconnect(struct client *client);
+// Like client_disconnect, and logs the reason.
+void client_evict(struct client *client, const char *reason);
 
 // Returns argument `i` of the current command. Argument 0 is the command name.
 static inline struct slice client_argument(const struct client *client, size_t i)

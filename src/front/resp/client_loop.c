@@ -1,6 +1,7 @@
 #include "front/resp/client_loop.h"
 
 #include "base/check.h"
+#include "front/resp/client_memory.h"
 #include "front/resp/client_socket.h"
 #include "front/resp/dispatch.h"
 #include "front/resp/pubsub.h"
@@ -33,7 +34,7 @@ struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
     }
     const struct map_node *self = resp_own_member(resp);
     client->id = ++resp->connection_count * ID_STEP + (self != NULL ? self->id : 0);
-    client->since_us = client->active_us = resp_now_us(resp);
+    client->since_us = client->active_us = client->moved_us = resp_now_us(resp);
     client->readable = client->writable = true;
     list_init(&client->link);
     list_init(&client->turn);
@@ -210,6 +211,16 @@ static bool is_paused(const struct client *client)
            client->in.length - client->taken < COMMAND_BYTES_MAX;
 }
 
+// While memory is full, a client only finishes what it has begun. That includes reading a large
+// command and running it, which frees its memory.
+static bool must_wait_for_memory(const struct client *client)
+{
+    size_t pending = client->in.length - client->taken;
+    return client_memory_is_full(client->resp) && !client->under_way && client->batch.count == 0 &&
+           client->transaction == NULL && pending < BATCH_BYTES_MAX &&
+           (pending > 0 || (client->readable && !client->hung_up));
+}
+
 // Advances the client by one step. Returns false if it is blocked.
 static bool advance(struct client *client)
 {
@@ -229,7 +240,9 @@ static bool advance(struct client *client)
     // while a command is running, so that command must be allowed to finish.
     if (!client->under_way && is_paused(client))
         return !client->writable && client_receive(client);
-    if (client->batch.messages.length > 0)
+    if (must_wait_for_memory(client))
+        client_delay(client);
+    else if (client->batch.messages.length > 0)
         pubsub_publish_for_script(client);
     else if (client->batch.count > 0 && client->dismissed_us != 0)
         batch_abandon(client);
@@ -244,17 +257,6 @@ static bool advance(struct client *client)
     else
         return begin_command(client);
     return true;
-}
-
-static void count_held(struct client *client)
-{
-    size_t held =
-        client->in.capacity + client->out.bytes.capacity + client->news.capacity +
-        client->name.capacity + client->library.capacity + client->library_version.capacity +
-        client->subscribed_bytes + command_reader_held(&client->reader) + transaction_held(client) +
-        batch_held(&client->batch) + (client->query != NULL ? client->query->body.capacity : 0);
-    client->resp->held_bytes += held - client->held;
-    client->held = held;
 }
 
 static bool is_finished(const struct client *client, bool has_more)
@@ -292,7 +294,7 @@ void client_run(struct client *client)
         client_end(client);
         return;
     }
-    count_held(client);
+    client_memory_count(client);
     if (has_more && client->asked == 0 && !client->ends && list_empty(&client->turn))
         list_append(&resp->turns, &client->turn);
 }

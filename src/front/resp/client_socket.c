@@ -56,6 +56,7 @@ bool client_receive(struct client *client)
     client->readable = (got > 0 && may_have_more) || (got < 0 && errno == EINTR);
     client->has_ended |= got == 0;
     client->is_broken |= got < 0 && errno != EAGAIN && errno != EINTR;
+    client->moved_us = got > 0 ? client->resp->run_us : client->moved_us;
     client->resp->received_bytes += got > 0 ? (size_t)got : 0;
     return got > 0;
 }
@@ -71,6 +72,7 @@ void client_send(struct client *client)
         client->writable = gone >= 0;
         client->is_broken |= gone < 0 && errno != EAGAIN;
         client->sent += gone > 0 ? (size_t)gone : 0;
+        client->moved_us = gone > 0 ? client->resp->run_us : client->moved_us;
         client->resp->sent_bytes += gone > 0 ? (size_t)gone : 0;
     }
     if (client->sent < bytes->length) {

@@ -65,7 +65,7 @@ void monitor_report(const struct client *client, const struct command *command)
         struct client *monitor = LIST_ITEM(at, struct client, monitor_link);
         // The monitor may have logged in with another token since it sent MONITOR.
         if (line.overflown || !may_monitor(monitor))
-            client_disconnect(monitor);
+            client_evict(monitor, "MONITOR cannot show it a command");
         else
             client_push(monitor, buf_slice(&line));
     }

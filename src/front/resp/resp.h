@@ -15,6 +15,7 @@
 #include "front/resp/broker.h"
 #include "front/resp/databases.h"
 #include "front/resp/scan_positions.h"
+#include "front/resp/incidents.h"
 #include "front/resp/sentinel.h"
 #include "front/resp/slowlog.h"
 #include "front/resp/stats.h"
@@ -104,8 +105,9 @@ struct resp {
     struct list delayed;  // clients that wait for the retry timer
     unsigned client_count;
     unsigned clients_max;
-    size_t held_bytes; // memory used by all clients' input and unsent replies
-    size_t held_bytes_max;
+    size_t held_bytes;     // memory used by all clients' input and unsent replies
+    size_t held_bytes_max; // new commands wait while `held_bytes` is higher (client_memory.h)
+    uint64_t full_us;      // since when it has been higher, or 0
     struct spares spares;
     // The number of process pauses (host_pauses) that clients_look_for_pause has already handled.
     uint64_t pauses;
@@ -120,6 +122,7 @@ struct resp {
     struct throughput throughput;
     struct stats stats;
     struct slowlog slowlog;
+    struct incidents incidents;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
     uint64_t expiring_counts[DATABASES_COUNTED];
     struct scan_positions scan_positions;

@@ -2,10 +2,12 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/exposition.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "front/entry/listener.h"
 #include "front/resp/client_loop.h"
+#include "front/resp/client_memory.h"
 #include "front/resp/tables.h"
 
 #include <errno.h>
@@ -45,6 +47,12 @@ struct resp_server {
     bool has_reported_port; // the log says that a suspended port cannot listen again
 };
 
+static void end_client(struct client *client, const char *reason)
+{
+    incidents_note_disconnection(client, reason);
+    client_end(client);
+}
+
 // --- the TLS handshake timeout
 
 static void run_handshake_timer(struct resp_server *server, bool run)
@@ -71,8 +79,9 @@ static void expire_handshakes(struct resp_server *server)
         next = at->next;
         if (client->pipe == NULL || resp->pipes->is_established(client->pipe))
             continue;
-        if (now_us - client->since_us >= HANDSHAKE_TIMEOUT_S * UINT64_C(1000000))
-            client_end(client);
+        if (now_us - client->since_us >= HANDSHAKE_TIMEOUT_S * UINT64_C(1000000) &&
+            !host_was_long_busy(resp->host))
+            end_client(client, "it has not completed the TLS handshake in time");
         else
             any_pending = true;
     }
@@ -164,7 +173,10 @@ static void take_event(struct resp *resp, const struct epoll_event *event)
     // A TLS handshake runs inside reads, and may have been waiting for the socket to become
     // writable.
     client->readable |= (event->events & ~(uint32_t)EPOLLOUT) != 0 || client->pipe != NULL;
-    client->hung_up |= (event->events & ~(uint32_t)(EPOLLIN | EPOLLOUT)) != 0;
+    bool hangs_up = !client->hung_up && (event->events & ~(uint32_t)(EPOLLIN | EPOLLOUT)) != 0;
+    client->hung_up |= hangs_up;
+    if (hangs_up && client->batch.count > 0 && client_has_given_up(client))
+        batch_cancel(client);
     client->writable |= (event->events & ~(uint32_t)(EPOLLIN | EPOLLRDHUP)) != 0;
     if (list_empty(&client->turn))
         list_append(&resp->turns, &client->turn);
@@ -193,19 +205,6 @@ static void take_events(struct resp_server *server)
         accept_some(server, kind);
 }
 
-// Disconnects the client that uses the most memory.
-static void evict_largest_client(struct resp *resp)
-{
-    struct client *largest = NULL;
-    for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
-        struct client *client = LIST_ITEM(at, struct client, link);
-        if (largest == NULL || client->held > largest->held)
-            largest = client;
-    }
-    if (largest != NULL)
-        client_end(largest);
-}
-
 // --- reacting to the state of the cluster
 
 static void disconnect_revoked(struct resp *resp)
@@ -219,7 +218,7 @@ static void disconnect_revoked(struct resp *resp)
         struct client *client = LIST_ITEM(at, struct client, link);
         next = at->next;
         if (!access_is_valid(&client->access, map))
-            client_end(client);
+            end_client(client, "its token was revoked");
     }
 }
 
@@ -270,6 +269,7 @@ static void review_cluster(struct resp_server *server)
     if (self != NULL && self->state != NODE_UP)
         topics_disconnect_subscribed_before(&resp->topics, UINT64_MAX);
     withdrawal_update(resp);
+    incidents_update(&resp->incidents, resp->run_us);
     for (int i = 0; i < PORT_KINDS; i++)
         update_port(server, &resp->ports[i]);
     tracker_update(resp);
@@ -295,8 +295,8 @@ void resp_server_run(struct resp_server *server)
     list_move_all(&now, &resp->turns);
     while ((turn = list_take_first(&now)) != NULL)
         client_run(LIST_ITEM(turn, struct client, turn));
-    while (resp->held_bytes > resp->held_bytes_max)
-        evict_largest_client(resp);
+    for (struct client *client; (client = client_memory_find_excess(resp)) != NULL;)
+        client_end(client);
     if (needs_retry_timer(server))
         start_retry_timer(server);
 }
@@ -322,7 +322,7 @@ static void disconnect_root_clients(struct resp *resp)
         struct client *client = LIST_ITEM(at, struct client, link);
         next = at->next;
         if (access_is_root(&client->access))
-            client_end(client);
+            end_client(client, "the root token has changed");
     }
 }
 
@@ -460,6 +460,20 @@ void resp_server_close(struct resp_server *server)
         if (descriptors[i] >= 0)
             close(descriptors[i]);
     free(server);
+}
+
+void resp_server_append_metrics(const struct resp_server *server, struct buf *out)
+{
+    const struct incidents *incidents =
+        server != NULL ? &server->resp.incidents : &(struct incidents){0};
+    exposition_add(out, "brusio_redis_stopped_total", EXPOSITION_COUNTER,
+                   "Total commands and scripts of this node's clients that exceeded their "
+                   "time or memory limit.",
+                   (double)incidents->stopped_count);
+    exposition_add(
+        out, "brusio_redis_disconnections_total", EXPOSITION_COUNTER,
+        "Total Redis clients that this node has disconnected for a reason that it logged.",
+        (double)incidents->disconnected_count);
 }
 
 int resp_server_fd(const struct resp_server *server)

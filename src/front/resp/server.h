@@ -58,6 +58,9 @@ void resp_server_close(struct resp_server *server);
 WARN_UNUSED enum err resp_server_set_token(struct resp_server *server, const char *token,
                                            struct errmsg *detail);
 
+// Accepts NULL for a node without a Redis port.
+void resp_server_append_metrics(const struct resp_server *server, struct buf *out);
+
 // Returns the descriptor to poll for readability. It never changes.
 int resp_server_fd(const struct resp_server *server);
 

@@ -386,7 +386,7 @@ static void disconnect_subscribers(const struct topic *topic, uint64_t before_us
     for (const struct list *at = all->next; at != all; at = at->next) {
         struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
         if (client->subscribed_us <= before_us)
-            client_disconnect(client);
+            client_evict(client, "its subscription may have missed a message");
     }
 }
 

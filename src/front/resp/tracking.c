@@ -167,9 +167,9 @@ void tracker_update(struct resp *resp)
         struct tracking *tracking = LIST_ITEM(at, struct tracking, link);
         if (tracker_can_broadcast(resp, tracking->database))
             continue;
-        client_disconnect(tracking->client);
+        client_evict(tracking->client, "this node can no longer track all keys for it");
         if (tracking->receiver != NULL)
-            client_disconnect(tracking->receiver);
+            client_evict(tracking->receiver, "this node can no longer track all keys for it");
     }
 }
 

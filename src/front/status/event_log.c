@@ -27,6 +27,7 @@ const char *cluster_event_kind_name(enum cluster_event_kind kind)
         [CLUSTER_EVENT_KEYSPACE_CHANGED] = "keyspace_changed",
         [CLUSTER_EVENT_KEYSPACE_DELETED] = "keyspace_deleted",
         [CLUSTER_EVENT_LEASE_CHANGED] = "lease_changed",
+        [CLUSTER_EVENT_TIME_LIMIT_CHANGED] = "time_limit_changed",
         [CLUSTER_EVENT_RESTARTED] = "restarted",
         [CLUSTER_EVENT_VOTERS_CHANGED] = "voters_changed",
         [CLUSTER_EVENT_ZONE_CHANGED] = "zone_changed",
@@ -228,6 +229,7 @@ static void remember_keyspaces(struct event_log *event_log, const struct cluster
     event_log->optimistic_count = map->optimistic_count;
     event_log->next_keyspace_id = map->next_keyspace_id;
     event_log->lease_ms = map->lease_ms;
+    event_log->time_limit_ms = cluster_map_time_limit_ms(map);
 }
 
 static void update_moves(const struct update *update)
@@ -271,6 +273,9 @@ void event_log_update(struct event_log *event_log, const struct cluster_map *map
         if (map->lease_ms != event_log->lease_ms)
             record(&update, CLUSTER_EVENT_LEASE_CHANGED, NODE_NONE,
                    "The lease length is now %u ms.", map->lease_ms);
+        if (cluster_map_time_limit_ms(map) != event_log->time_limit_ms)
+            record(&update, CLUSTER_EVENT_TIME_LIMIT_CHANGED, NODE_NONE,
+                   "The time limit of commands is now %u ms.", cluster_map_time_limit_ms(map));
     }
     update_moves(&update);
     remember_keyspaces(event_log, map);

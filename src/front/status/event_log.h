@@ -26,6 +26,7 @@ enum cluster_event_kind {
     CLUSTER_EVENT_KEYSPACE_CHANGED,
     CLUSTER_EVENT_KEYSPACE_DELETED,
     CLUSTER_EVENT_LEASE_CHANGED,
+    CLUSTER_EVENT_TIME_LIMIT_CHANGED,
     CLUSTER_EVENT_RESTARTED,
     CLUSTER_EVENT_VOTERS_CHANGED,
     CLUSTER_EVENT_ZONE_CHANGED,
@@ -60,6 +61,7 @@ struct event_log {
     unsigned optimistic_count;
     uint32_t next_keyspace_id;
     uint32_t lease_ms;
+    uint32_t time_limit_ms;
     node_set voters;
     struct shares shares;
     // The number of slot replicas whose data still has to be copied to live nodes, and the peak of

@@ -391,6 +391,18 @@ static const struct command nodes[] = {
      .words_max = 1,
      .connects = true,
      .run = lease_command},
+    {.name = "time-limit",
+     .operands = "[TIME]",
+     .summary = "show or set how long a command or script may run",
+     .detail = "A Redis command, transaction or script that runs for longer than TIME is stopped\n"
+               "and has no effect. Other clients wait while it runs. The range is 200ms to 10m,\n"
+               "and the default is 10s. A number without a unit means milliseconds.",
+     .examples = "brusio time-limit\n"
+                 "brusio time-limit 30s",
+     .options = OPTIONS_OF_CLIENT,
+     .words_max = 1,
+     .connects = true,
+     .run = time_limit_command},
     {.name = "compact",
      .operands = "[NODE]",
      .summary = "return unused disk space to the file system",

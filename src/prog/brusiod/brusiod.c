@@ -65,6 +65,7 @@ struct daemon {
     uv_signal_t signals[SIGNALS];
     uv_signal_t reload_signal;
     uv_timer_t watchdog_timer;
+    uint64_t long_turns; // that report_long_turn has seen
     struct store_logged *data;
     struct store_lmdb *voter;
     struct clock_os *clock;
@@ -287,6 +288,19 @@ static const char *scheme(const struct daemon *daemon)
     return daemon->options->https_certificate != NULL ? "https" : "http";
 }
 
+static void report_long_turn(struct daemon *daemon)
+{
+    enum { LOGGED_US = 1000 * 1000 };
+    struct long_turns turns = host_long_turns(daemon->host);
+    if (turns.count != daemon->long_turns && turns.last_us >= LOGGED_US)
+        log_line(LOG_INFO,
+                 "clients waited while this node was busy for %llu ms; the longest step without "
+                 "a progress report took %llu ms",
+                 (unsigned long long)turns.last_us / 1000,
+                 (unsigned long long)turns.last_gap_us / 1000);
+    daemon->long_turns = turns.count;
+}
+
 static void report(struct daemon *daemon)
 {
     enum err failure = host_failure(daemon->host);
@@ -404,6 +418,7 @@ static void on_prepare(uv_prepare_t *handle)
     guest_service_turn(daemon->guests);
     end_turn(daemon);
     follow_level(daemon);
+    report_long_turn(daemon);
     report(daemon);
     if (daemon->stopping)
         return;
@@ -562,7 +577,8 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     }
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),
-                               .clock = clock_os_port(daemon->clock)};
+                               .clock = clock_os_port(daemon->clock),
+                               .on_busy = service_watchdog_ms() > 0 ? service_feed_watchdog : NULL};
     config.script_engine = daemon->script_engine = script_lua_open();
     guest_service_configure_node(daemon->guests, &config);
     enum err error = host_new(&config, &ports, &daemon->host, detail);
@@ -602,10 +618,13 @@ static enum err open_net(struct daemon *daemon, struct errmsg *detail)
 static void measure(void *context, struct buf *out)
 {
     const struct daemon *daemon = context;
-    struct daemon_metrics metrics = {
-        .directory = daemon->options->data_directory, .data = daemon->data, .net = daemon->net};
+    struct daemon_metrics metrics = {.directory = daemon->options->data_directory,
+                                     .data = daemon->data,
+                                     .net = daemon->net,
+                                     .busy_us = host_long_turns(daemon->host).total_us};
     daemon_metrics_append(&metrics, out);
     guest_service_append_metrics(daemon->guests, out);
+    resp_server_append_metrics(daemon->redis, out);
 }
 
 static uint64_t room_bytes(void *context)
@@ -652,7 +671,7 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
 static void on_watchdog(uv_timer_t *handle)
 {
     (void)handle;
-    service_notify("WATCHDOG=1");
+    service_feed_watchdog();
 }
 
 // Clients and nodes can connect from now on, though it may wait for others before it serves.

@@ -104,6 +104,9 @@ void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out
         metrics->net != NULL ? net_tcp_counters(metrics->net) : (struct net_tcp_counters){0};
     append_build(out);
     append_process(out);
+    exposition_add(out, "brusio_busy_seconds_total", EXPOSITION_COUNTER,
+                   "Total time for which single pieces of work have kept all clients waiting.",
+                   (double)metrics->busy_us / 1e6);
     append_store(out, metrics);
     append_net(out, &counters);
     if (certificate_expiry_s() > 0)

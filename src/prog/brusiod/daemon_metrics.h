@@ -11,6 +11,7 @@ struct daemon_metrics {
     const char *directory;
     struct store_logged *data;
     const struct net_tcp *net;
+    uint64_t busy_us; // the total length of the long turns of the event loop
 };
 
 void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out);

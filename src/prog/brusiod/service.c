@@ -44,3 +44,8 @@ uint64_t service_watchdog_ms(void)
         return 0;
     return us / 1000 / PINGS_PER_TIMEOUT + 1;
 }
+
+void service_feed_watchdog(void)
+{
+    service_notify("WATCHDOG=1");
+}

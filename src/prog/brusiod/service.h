@@ -11,5 +11,6 @@ void service_notify(const char *state);
 
 // Returns the interval at which to send "WATCHDOG=1", or 0 if systemd's watchdog is disabled.
 uint64_t service_watchdog_ms(void);
+void service_feed_watchdog(void);
 
 #endif

@@ -424,6 +424,12 @@ uint64_t host_pauses(struct host *host)
     return host->pauses;
 }
 
+bool host_was_long_busy(struct host *host)
+{
+    (void)host;
+    return false;
+}
+
 struct store_lack host_lack(const struct host *host)
 {
     return host->lack;

@@ -234,8 +234,7 @@ static bool is_over(const struct callers *callers, const struct caller *caller, 
     return limit_us != UINT64_MAX && now >= caller->since_us + limit_us;
 }
 
-// Nothing more will come, and everything that came has been read.
-static bool has_hung_up(const struct caller *caller)
+bool caller_has_hung_up(const struct caller *caller)
 {
     char byte;
     return recv(caller->socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
@@ -259,7 +258,7 @@ static void cut_hung_up(struct callers *callers, uint64_t now)
             struct caller *caller = LIST_ITEM(at, struct caller, in_line);
             next = at->next;
             bool before = caller->hung_up;
-            caller->hung_up = has_hung_up(caller);
+            caller->hung_up = caller_has_hung_up(caller);
             if (before && caller->hung_up)
                 cut(caller);
         }

@@ -81,6 +81,9 @@ void caller_received(struct caller *caller, uint64_t bytes);
 // Was it sent a 503, so that nothing it asks may be carried out?
 bool caller_is_refused(const struct caller *caller);
 
+// Returns whether the client has closed its end, and all that it sent has been read.
+bool caller_has_hung_up(const struct caller *caller);
+
 // This process was stopped for long. Whoever has asked anything by now, if only half, is outdated:
 // nobody knows whether the client still waits. So are the next `newcomers`, who had connected.
 void callers_outdate(struct callers *callers, unsigned newcomers);

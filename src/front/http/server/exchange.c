@@ -326,6 +326,13 @@ static void refuse(struct exchange *exchange)
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 
+// Returns whether the client may have given up and written elsewhere (rule 37).
+static bool is_outdated(const struct exchange *exchange)
+{
+    return exchange->caller->is_outdated ||
+           (host_was_long_busy(exchange->front->host) && caller_has_hung_up(exchange->caller));
+}
+
 void exchange_ask(struct exchange *exchange, const struct request *request,
                   exchange_respond *respond)
 {
@@ -343,7 +350,7 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
                                         : access_narrow(&exchange->access, request, &room);
     if (allowed == NULL)
         refuse(exchange);
-    else if (exchange->caller->is_outdated && exchange->stream == NULL)
+    else if (is_outdated(exchange) && exchange->stream == NULL)
         on_reply(exchange, &(struct reply){.error = ERR_RETRY});
     else
         host_request(exchange->front->host, allowed, on_reply, exchange);

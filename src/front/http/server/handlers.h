@@ -52,6 +52,8 @@ void handle_watch(struct exchange *exchange);
 // lease.c: how long a silent node is waited for.
 void handle_lease(struct exchange *exchange);
 void handle_lease_change(struct exchange *exchange);
+void handle_time_limit(struct exchange *exchange);
+void handle_time_limit_change(struct exchange *exchange);
 
 // compaction.c: returning the unused disk space of this node's store.
 void handle_compaction(struct exchange *exchange);

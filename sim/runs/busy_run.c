@@ -1,0 +1,199 @@
+#include "sim/runs/busy_run.h"
+
+#include "sim/runs/redis_call.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    ROUNDS = 4,
+    THINK_US_MAX = 40 * 1000,
+    STEP_US_LEAST = 60 * 1000,
+    STEP_US_MOST = TIME_LIMIT_MS_DEFAULT * 1000,
+    REPEATED_STEP_US = 1500 * 1000,
+    POLL_MS = 20,
+    FAILOVER_MS_MAX = 1600,
+    // A dead node's last messages are read after one step, and its silence is seen after the next.
+    DETECTION_MS_MAX = 4 * REPEATED_STEP_US / 1000
+};
+
+struct client {
+    struct run *run;
+    struct sim_node *node;
+    bool is_write;
+    uint64_t floor; // the counter was at least this when the request was sent
+};
+
+struct run {
+    struct scripted_run script;
+    struct client clients[CLUSTER_SIM_NODES_MAX];
+    uint64_t highest;    // value of the counter in any reply
+    uint64_t increments; // that were sent
+    bool allows_errors;
+    bool has_ended;
+};
+
+// --- clients
+
+static void send_request(void *context, void *argument);
+
+static void on_reply(void *context, const struct reply *reply)
+{
+    struct client *client = context;
+    struct run *run = client->run;
+    struct cluster_sim *cluster = &run->script.cluster;
+    struct result result;
+    enum err error = redis_call_result(reply, &result);
+    if (run->has_ended)
+        return;
+    if (error == ERR_OK) {
+        struct slice digits = redis_call_reply(result.body).value;
+        uint64_t value = digits.length > 0 ? strtoull((const char *)digits.bytes, NULL, 10) : 0;
+        if (value < client->floor + client->is_write || value > run->increments)
+            cluster_sim_violation(cluster, "the counter is %" PRIu64 ", which is stale or too high",
+                                  value);
+        run->highest = value > run->highest ? value : run->highest;
+    } else if (!run->allows_errors && client->node->state != SIM_NODE_DEAD) {
+        cluster_sim_violation(cluster, "a client of node %u got the error %s",
+                              client->node->index + 1, err_name(error));
+    }
+    uint64_t at_us =
+        scripted_run_now_us(&run->script) + 1 + rng_below(&run->script.rng, THINK_US_MAX);
+    timeline_add(cluster->timeline, at_us, send_request, client, NULL);
+}
+
+static void send_request(void *context, void *argument)
+{
+    struct client *client = context;
+    struct run *run = client->run;
+    (void)argument;
+    client->is_write = rng_one_in(&run->script.rng, 2);
+    client->floor = run->highest;
+    run->increments += client->is_write;
+    const struct request request = {.kind = REQUEST_RUN,
+                                    .slot = slot_of_key(slice_of_text("n")),
+                                    .run.for_primary = client->is_write};
+    redis_call_send(client->node, &request, on_reply, client, "%s n",
+                    client->is_write ? "incr" : "get");
+}
+
+// --- rounds
+
+static bool is_up(const struct run *run, const struct sim_node *node)
+{
+    return cluster_map_node_of_store(cluster_sim_map(&run->script.cluster), node->store_id)
+               ->state == NODE_UP;
+}
+
+static struct sim_node *choose_node(struct run *run)
+{
+    struct cluster_sim *cluster = &run->script.cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    const struct map_node *primary = cluster_map_node(map, map->keyspaces[0].sets[0].primary);
+    struct sim_node *node = scripted_run_any_node(&run->script);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].store_id == primary->store_id && rng_one_in(&run->script.rng, 2))
+            node = &cluster->nodes[i];
+    return node;
+}
+
+static struct sim_node *other_than(struct run *run, const struct sim_node *node)
+{
+    struct cluster_sim *cluster = &run->script.cluster;
+    uint64_t offset = 1 + rng_below(&run->script.rng, cluster->node_count - 1);
+    return &cluster->nodes[(node->index + offset) % cluster->node_count];
+}
+
+static void await_steps(struct run *run, const struct sim_node *node)
+{
+    while ((node->long_steps.left > 0 || long_step_is_running(node)) &&
+           run->script.cluster.violation == NULL)
+        scripted_run_wait(&run->script, POLL_MS, POLL_MS);
+}
+
+static void await_down(struct run *run, const struct sim_node *node, unsigned wait_ms_max)
+{
+    for (unsigned ms = 0; ms < wait_ms_max && is_up(run, node); ms += POLL_MS)
+        scripted_run_wait(&run->script, POLL_MS, POLL_MS);
+    if (is_up(run, node))
+        cluster_sim_violation(&run->script.cluster, "node %u is still up after %u ms",
+                              node->index + 1, wait_ms_max);
+}
+
+// Long steps alone must cause neither a new map nor an error.
+static void run_calmly(struct run *run, struct sim_node *first, struct sim_node *second)
+{
+    struct scripted_run *script = &run->script;
+    uint64_t epoch = cluster_sim_map(&script->cluster)->epoch;
+    uint64_t most_us = rng_one_in(&script->rng, 2) ? STEP_US_MOST : 10 * STEP_US_LEAST;
+    run->allows_errors = false;
+    long_steps_plan(first, 1 + (unsigned)rng_below(&script->rng, 6), STEP_US_LEAST, most_us);
+    long_steps_plan(second, 1 + (unsigned)rng_below(&script->rng, 3), STEP_US_LEAST, most_us);
+    await_steps(run, first);
+    await_steps(run, second);
+    scripted_run_wait(script, 6000, 6000);
+    if (cluster_sim_map(&script->cluster)->epoch != epoch)
+        cluster_sim_violation(&script->cluster, "long steps have changed the cluster map");
+    run->allows_errors = true;
+}
+
+static const char *run_healthy(struct run *run, struct sim_node *node)
+{
+    run_calmly(run, node, other_than(run, node));
+    return "long steps on two nodes";
+}
+
+// In a cluster of three, the other survivor needs the busy node's vote for its lease.
+static const char *run_degraded(struct run *run, struct sim_node *node)
+{
+    sim_node_crash(other_than(run, node));
+    scripted_run_wait(&run->script, 8000, 8000);
+    run_calmly(run, node, node);
+    return "long steps beside a dead node";
+}
+
+static const char *run_frozen(struct run *run, struct sim_node *node)
+{
+    long_step_begin(node, STEP_US_MOST);
+    scripted_run_wait(&run->script, 200, 3000);
+    long_steps_cancel(node);
+    await_down(run, node, FAILOVER_MS_MAX);
+    sim_node_continue(node);
+    return "a freeze in a long step";
+}
+
+static const char *run_repeated(struct run *run, struct sim_node *node)
+{
+    enum { MANY = 100 };
+    struct sim_node *victim = other_than(run, node);
+    long_steps_plan(node, MANY, REPEATED_STEP_US, REPEATED_STEP_US);
+    scripted_run_wait(&run->script, 1000, 4000);
+    sim_node_crash(victim);
+    await_down(run, victim, DETECTION_MS_MAX);
+    node->long_steps.left = 0;
+    await_steps(run, node);
+    return "a crash beside repeated long steps";
+}
+
+void busy_run(uint64_t seed, bool traces, struct scripted_result *out)
+{
+    static const char *(*const rounds[])(struct run *, struct sim_node *) = {
+        run_healthy, run_degraded, run_frozen, run_repeated};
+    struct run *run = memory_zeroed(1, sizeof *run);
+    struct cluster_sim *cluster = &run->script.cluster;
+    scripted_run_begin(&run->script, seed, traces);
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        run->clients[i] = (struct client){.run = run, .node = &cluster->nodes[i]};
+        send_request(&run->clients[i], NULL);
+    }
+    run->allows_errors = true;
+    out->fault = "no fault";
+    for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++) {
+        scripted_run_wait(&run->script, 6000, 7000);
+        out->fault = rounds[(seed + i) % (sizeof rounds / sizeof *rounds)](run, choose_node(run));
+        scripted_run_repair(&run->script);
+    }
+    run->has_ended = true;
+    scripted_run_end(&run->script, out);
+    free(run);
+}
