@@ -46,6 +46,7 @@ static struct place *find_script(struct engine *engine, const struct script_id *
 static struct place *take_place(struct engine *engine, struct place *place)
 {
     list_remove(&place->link);
+    CHECK(engine->idle.previous != &place->link); // static analysis cannot infer this
     engine->idle_count--;
     return place;
 }
