@@ -96,27 +96,32 @@ deb: ## build Debian packages of the programs of `make release` in build/deb
 # `make test-long` repeats all process tests with it. CHECK_LEAKS=yes or CHECK_LEAKS=no overrides either default.
 leaks = $(if $(filter yes,$(or $(CHECK_LEAKS),$(1))),--leaks)
 
-.PHONY: test
-test: ## run the unit tests, process tests and a few simulator seeds under the sanitizers
+.PHONY: test-programs
+test-programs:
 	@tools/install-deps test
 	$(call configure,build/test,sanitize)
 	$(call compile,build/test)
+
+.PHONY: test
+test: test-programs ## run the unit tests, process tests and a few simulator seeds under the sanitizers
 	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(call leaks,no)
 
-# The clang build adds that compiler's warnings. In the mutants build, tests disable protocol rules on purpose.
-.PHONY: test-long
-test-long: ## run many seeds, the models, linters and fuzzers, and the leak, browser, upgrade and packaging tests
+# The fuzz build also compiles the programs and benchmarks, for clang's warnings. build/clang is only configured, for
+# the linter. In the mutants build, tests disable protocol rules on purpose.
+.PHONY: test-long-programs
+test-long-programs:
 	@tools/install-deps test-long
-	$(call configure,build/test,sanitize)
-	$(call compile,build/test)
+	@$(MAKE) --no-print-directory programs mutants
 	$(call configure,build/clang,clang)
-	$(call compile,build/clang,$(PROGRAMS) brusio-sim benches)
-	@$(MAKE) --no-print-directory mutants
 	$(call configure,build/fuzz,fuzz)
-	$(call compile,build/fuzz,fuzzers)
+	$(call compile,build/fuzz,fuzzers $(PROGRAMS) brusio-sim benches)
 	@tools/timed "compile release $(RELEASE)" tools/build-release $(RELEASE) $(JOBS)
+
+.PHONY: test-long
+test-long: test-long-programs ## run many seeds, the models, linters and fuzzers, and the leak, browser, upgrade and packaging tests
+	@$(MAKE) --no-print-directory test-programs
 	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
-		--older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) $(call leaks,yes)
+		--optimized build --older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) $(call leaks,yes)
 
 .PHONY: mutants
 mutants: build/mutants/training.log ## build build/mutants/brusio-sim, the fast simulator whose rules can be disabled

@@ -16,11 +16,10 @@ FAKETIME = (glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1") or [""])[0]
 
 def unsanitized() -> str:
     """A brusiod that can run under libfaketime, which hangs below a sanitizer; empty without one."""
-    for folder in (os.environ.get("BRUSIO_CLANG_DIR") or cluster.BUILD, cluster.BUILD):
+    for folder in (os.environ.get("BRUSIO_OPTIMIZED_DIR") or cluster.BUILD, cluster.BUILD):
         program = os.path.join(folder, "brusiod")
-        linked = subprocess.run(["ldd", program], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
-                                check=False)
-        if linked.returncode == 0 and "libasan" not in linked.stdout:
+        symbols = subprocess.run(["nm", program], capture_output=True, text=True, check=False)
+        if symbols.returncode == 0 and "__asan_init" not in symbols.stdout:
             return program
     return ""
 
