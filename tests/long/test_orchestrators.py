@@ -1,6 +1,6 @@
 """Runs the command lines and probes of packaging/compose.yaml and packaging/kubernetes.yaml with real processes.
 
-The test takes the place of the orchestrator. docs/containers.md lists what it does not cover.
+The test takes the place of the orchestrator. docs/internals/testing.md lists what it does not cover.
 """
 
 from __future__ import annotations
