@@ -21,6 +21,7 @@ import typing
 import urllib.request
 
 KEYS = 100000
+ETCD_KEYS = 10000  # etcd would need a minute to load more
 VALUE_BYTES = 100
 CONNECTIONS = 50
 GROUP = 3
@@ -80,6 +81,9 @@ class Side:
     connections: int = CONNECTIONS
     fill: str = ""  # the kind of batch.c that prepares the data
     trial: int = 2000  # operations of the run that estimates the throughput
+
+    def keys(self) -> int:
+        return ETCD_KEYS if self.servers == "etcd" else KEYS
 
 
 def free_ports(count: int) -> list[int]:
@@ -261,8 +265,8 @@ class Bench:
             else:
                 self.running[name] = self.start_bare()
             if kind != BARE:
-                protocol = "etcd" if kind == "etcd" else "redis"
-                self.drive(self.running[name], Side(name, f"{protocol}-fill", depth=1 if kind == "etcd" else 16), KEYS)
+                fill = Side(name, "etcd-fill") if kind == "etcd" else Side(name, "redis-fill", depth=16)
+                self.drive(self.running[name], fill, fill.keys())
         return self.running[name]
 
     def prepare(self, side: Side) -> Servers:
@@ -276,8 +280,8 @@ class Bench:
 
     def settle(self) -> None:
         """Waits until no server has deferred work, which would slow down the next measurement."""
-        wait_until("brusio has not flushed its memtables", lambda: all(group.is_flushed() for group in
-                                                                        self.running.values() if group.directory))
+        clusters = [group for group in self.running.values() if group.directory]
+        wait_until("brusio has not flushed its memtables", lambda: all(group.is_flushed() for group in clusters))
 
     # --- the load
 
@@ -285,8 +289,8 @@ class Bench:
               per_second: float = 0) -> dict[str, float]:
         ports = servers.ports[side.load.partition("-")[0]]
         command = [self.drive_path, side.load, ",".join(map(str, ports if side.reads else ports[:1])),
-                   str(side.connections), str(side.depth), str(max(1, operations // side.commands)), str(KEYS),
-                   str(value_bytes), str(per_second)]
+                   str(side.connections), str(side.depth), str(max(1, operations // side.commands)),
+                   str(side.keys()), str(value_bytes), str(per_second)]
         if side.load.startswith(BULLMQ):
             command = ["node", os.path.join(os.path.dirname(os.path.abspath(__file__)), "bullmq.mjs"), str(ports[0]),
                        str(operations), str(side.connections), side.load.removeprefix(BULLMQ)]
