@@ -30,6 +30,8 @@ struct cluster_sim {
     uint32_t sync_range_items; // 0: the default
     uint32_t page_entries_max; // of collections; 0: the default
     struct delay sync;
+    unsigned miss_one_in;      // so often a read of a data store misses the page cache; 0: never
+    struct delay fetch;        // how long a miss takes
     int32_t rate_ppm_max;      // how far new clocks run fast or slow
     bool steady;               // data stores are of durability `interval`
     uint64_t *map_hashes;      // of each epoch; 0: not seen

@@ -1,6 +1,7 @@
 #include "sim/cluster/sim_node.h"
 
 #include "adapter/lua/script_lua.h"
+#include "adapter/os/fiber_os.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "sim/cluster/cluster_sim.h"
@@ -12,6 +13,9 @@
 // When simulations begin.
 enum { TURN_US_MAX = 200, CLOCK_START_US_MAX = 1000000000, LATE_US_MAX = 2000 };
 
+// Where reads miss the page cache, they also lose their turn now and then.
+enum { READ_TURN_UNITS_PER_MISS = 8 };
+
 // A request that the node has not answered.
 struct waiting_request {
     struct list link;
@@ -21,13 +25,20 @@ struct waiting_request {
     struct request *deferred; // a copy of the request while its node is paused
 };
 
-enum kept_kind { KEPT_MESSAGE, KEPT_DATA_DONE, KEPT_VOTER_DONE, KEPT_WAKE, KEPT_REQUEST };
+enum kept_kind {
+    KEPT_MESSAGE,
+    KEPT_DATA_DONE,
+    KEPT_FETCHED,
+    KEPT_VOTER_DONE,
+    KEPT_WAKE,
+    KEPT_REQUEST
+};
 
 // What came in while the node was stopped.
 struct kept {
     struct list link;
     enum kept_kind kind;
-    uint64_t number; // the peer of a message, the batch of a completion
+    uint64_t number; // the peer of a message, the batch of a completion, the tag of a fetch
     enum err error;
     struct waiting_request *waiting;
     size_t length; // of a message, or of a request, encoded
@@ -133,6 +144,18 @@ static void on_data_done(void *context, uint64_t batch, enum err error)
         return;
     }
     host_on_data_done(node->host, batch, error);
+    after_event(node);
+}
+
+static void on_fetched(void *context, uint64_t tag)
+{
+    struct sim_node *node = context;
+    coverage_met(&node->cluster->coverage, COVERAGE_FETCHED);
+    if (node->state == SIM_NODE_STOPPED) {
+        keep(node, &(struct kept){.kind = KEPT_FETCHED, .number = tag}, slice_of(NULL, 0));
+        return;
+    }
+    host_on_data_fetched(node->host, tag);
     after_event(node);
 }
 
@@ -320,11 +343,15 @@ static enum err open_host(struct sim_node *node)
         .repair_delay_ms = cluster->repair_delay_ms,
         .claim = store_sim_is_suspect(node->data) ? CLAIM_SUSPECT : CLAIM_WHOLE,
         .seed = rng_u64(&cluster->rng),
+        .fibers = &fiber_os_ops,
+        .read_turn_units = READ_TURN_UNITS_PER_MISS * cluster->miss_one_in,
         .roams = node->roams};
     struct host_ports ports = {.data = store_sim_open(node->data, on_data_done, node),
                                .voter = store_sim_open(node->voter, on_voter_done, node),
                                .clock = clock_sim_port(node->clock)};
     config.script_engine = node->script_engine = script_lua_open();
+    if (cluster->miss_one_in != 0)
+        store_sim_simulate_misses(node->data, cluster->miss_one_in, &cluster->fetch, on_fetched);
     struct errmsg detail;
     enum err error = host_new(&config, &ports, &node->host, &detail);
     if (error == ERR_OK)
@@ -465,6 +492,9 @@ static void hand_over(struct sim_node *node, const struct kept *kept)
         break;
     case KEPT_DATA_DONE:
         host_on_data_done(node->host, kept->number, kept->error);
+        break;
+    case KEPT_FETCHED:
+        host_on_data_fetched(node->host, kept->number);
         break;
     case KEPT_VOTER_DONE:
         host_on_voter_done(node->host, kept->number, kept->error);

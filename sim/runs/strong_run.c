@@ -284,6 +284,17 @@ static void draw_strategy(struct run *run)
         run->cluster.replication_factor = 2;
 }
 
+// Two runs in five have data that does not fit into memory. A few fetches stall for seconds.
+static void set_misses(const struct strong_run_setting *setting, struct cluster_sim *cluster)
+{
+    static const unsigned miss_one_in[] = {0, 2, 0, 0, 8};
+    cluster->miss_one_in = miss_one_in[setting->seed % 5];
+    cluster->fetch = (struct delay){.us_min = 50,
+                                    .us_max = setting->seed % 3 == 0 ? 20000 : 2000,
+                                    .tail_one_in = 500,
+                                    .tail_us_max = 3 * SECOND_US};
+}
+
 static void begin(const struct strong_run_setting *setting, struct run *run)
 {
     draw_plan(setting, run);
@@ -293,6 +304,7 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
     cluster_sim_init(&run->cluster, rng_u64(&run->rng), &net);
     run->cluster.tracing = setting->trace;
     run->cluster.steady = is_steady(setting);
+    set_misses(setting, &run->cluster);
     draw_strategy(run);
     // Soon in some runs, in others not before they end.
     run->cluster.repair_delay_ms =

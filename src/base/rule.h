@@ -39,13 +39,14 @@
     X(CONFIRM_WAITER, "confirm-waiter")     /* a pop for a remote waiter needs its confirmation */ \
     X(BUSY, "busy")                         /* timeouts wait for a member that sends BUSY */       \
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
-    X(EXCLUSION, "exclusion")       /* broken links and slow disks keep a member down */           \
-    X(FRESH_ORIGIN, "fresh-origin") /* a run writes under an origin of its own */                  \
-    X(LIVE_FIRST, "live-first")     /* a write names what is live before all else */               \
-    X(TIDY_CONTEXT, "tidy-context") /* a header goes only if others cover all it covers */         \
-    X(HORIZON, "horizon")           /* garbage is dropped under the horizon only */                \
-    X(CLOSE_LAST, "close-last")     /* knowledge is taken over when a session ends well */         \
-    X(BEHIND, "behind")             /* who missed what was dropped since compares everything */    \
+    X(READ_SNAPSHOT, "read-snapshot") /* a suspended read continues on a snapshot */               \
+    X(EXCLUSION, "exclusion")         /* broken links and slow disks keep a member down */         \
+    X(FRESH_ORIGIN, "fresh-origin")   /* a run writes under an origin of its own */                \
+    X(LIVE_FIRST, "live-first")       /* a write names what is live before all else */             \
+    X(TIDY_CONTEXT, "tidy-context")   /* a header goes only if others cover all it covers */       \
+    X(HORIZON, "horizon")             /* garbage is dropped under the horizon only */              \
+    X(CLOSE_LAST, "close-last")       /* knowledge is taken over when a session ends well */       \
+    X(BEHIND, "behind")               /* who missed what was dropped since compares everything */  \
     X(DROP_UNDER_HORIZON, "drop-under-horizon") /* what is dead elsewhere is dropped */            \
     X(BUNDLE_SINCE, "bundle-since") /* a bundle's close counts for who knows its beginning */      \
     X(LIST_AGAIN, "list-again")     /* what became live behind the list is listed again */         \

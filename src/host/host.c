@@ -391,6 +391,12 @@ void host_on_data_done(struct host *host, uint64_t batch, enum err error)
         run(host, &event);
 }
 
+void host_on_data_fetched(struct host *host, uint64_t tag)
+{
+    struct node_event event = {.kind = NODE_EVENT_DATA_FETCHED, .token = tag};
+    run(host, &event);
+}
+
 void host_on_voter_done(struct host *host, uint64_t batch, enum err error)
 {
     uint64_t token = batches_end(&host->batches[EFFECT_VOTER], batch);

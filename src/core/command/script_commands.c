@@ -1,9 +1,9 @@
 // EVAL, EVALSHA and SCRIPT.
 //
-// A script runs at the primary, inside the transaction of its command, and only its writes are
-// replicated. The primary keeps compiled scripts in memory. If a script is not in that cache, the
-// primary uses call_attachment to involve the gateway (the node that holds the client's
-// connection):
+// A script runs inside the transaction of its command, and only its writes are replicated. It runs
+// at the primary, or at any replica if it may not write. Each node keeps compiled scripts in
+// memory. If a script is not in that cache, the node uses call_attachment to involve the gateway
+// (the node that holds the client's connection):
 //
 //   EVALSHA  The gateway fetches the body with SCRIPT SHOW and attaches it.
 //   EVAL     The gateway stores the body with SCRIPT KEEP, so that EVALSHA works on every node.

@@ -177,6 +177,8 @@ static void configure_strong(struct node *node, const struct node_config *config
     node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
     node->strong.execution.executor = executor_open();
     node->strong.local.progress = config->progress;
+    node->strong.execution.reads.fibers = config->fibers;
+    node->strong.execution.reads.yield_one_in = config->read_turn_units;
     if (config->sync_range_items != 0)
         node->strong.catch_up.sync_range_items = config->sync_range_items;
     node->strong.execution.txn.page_entries_max = config->page_entries_max;
@@ -600,7 +602,7 @@ static void tick_member(struct node *node, struct effects *effects)
     health_reporter_tick(&node->health_reporter, effects);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
     node->strong.execution.is_resuming = busy_is_resuming(&node->busy, effects->now_us);
-    busy_report_backlog(&node->busy, effects, node->strong.execution.backlog_us);
+    busy_report_backlog(&node->busy, effects, strong_delayed_since_us(&node->strong));
     strong_tick(&node->strong, effects);
 }
 
@@ -699,6 +701,10 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         disk_monitor_on_durable(&node->health_reporter.disk, event->token, event->now_us);
         strong_on_durable(&node->strong, effects, event->token);
         peering_on_durable(&node->peering, effects, event->token);
+        break;
+    case NODE_EVENT_DATA_FETCHED:
+        node->router.now_us = event->now_us;
+        strong_on_fetched(&node->strong, effects, event->token);
         break;
     case NODE_EVENT_VOTER_SYNCED:
         agreement_on_synced(&node->agreement, effects, event->token);

@@ -20,6 +20,7 @@
 #include "core/strong/strong.h"
 #include "model/cluster_time.h"
 #include "port/net_survey.h"
+#include "port/fiber.h"
 #include "port/script.h"
 
 #define JOIN_ADDRESSES_MAX (NET_SEEDS_MAX - 1) // one is left for where the node was before
@@ -52,10 +53,14 @@ struct node_config {
     uint32_t level_max;
     uint32_t sync_range_items;
     uint32_t page_entries_max;
+    // For the simulator, whose steps take no time: how many units of work make a read's turn, on
+    // average. 0 selects the usual turns.
+    uint32_t read_turn_units;
     uint64_t seed; // random; of everything that this run draws
     // Runs Lua scripts; borrowed. If it is zeroed, the node refuses scripts.
     struct progress_hook *progress; // set by the host; may be NULL
     struct script_engine script_engine;
+    const struct fiber_ops *fibers; // lets reads wait and take turns (rule 58); may be NULL
     // Fresh from the operating system: what a new node signs with from now on.
     struct signing_secret fresh_secret;
     // Takes part in optimistic keyspaces only, and is in no map: `join_address` is of any peer.
@@ -123,6 +128,7 @@ enum node_event_kind {
     NODE_EVENT_TICK,
     NODE_EVENT_MESSAGE,
     NODE_EVENT_DATA_DURABLE,
+    NODE_EVENT_DATA_FETCHED, // the data store has finished the fetch with the tag `token`
     NODE_EVENT_VOTER_SYNCED,
     NODE_EVENT_REQUEST,
     NODE_EVENT_TURN_END,    // the event loop is about to sleep; the turn's writes become batches

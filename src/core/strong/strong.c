@@ -7,7 +7,7 @@
 #include "core/strong/cleanup/sweep.h"
 #include "core/strong/execution/execute.h"
 #include "core/strong/execution/fast_read.h"
-#include "core/strong/execution/shard_view.h"
+#include "core/strong/execution/reads.h"
 #include "core/strong/replication/commits.h"
 #include "core/strong/replication/failover.h"
 #include "core/strong/replication/follow.h"
@@ -36,6 +36,7 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
 
 void strong_release(struct strong *strong)
 {
+    reads_release(&strong->execution);
     cleanup_release(&strong->cleanup);
     execution_release(&strong->execution);
     catch_up_release(&strong->catch_up);
@@ -62,6 +63,7 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     const struct identity *identity = &strong->local.agreement->identity;
     const struct map_node *node = cluster_map_node_of_store(map, identity->store_id);
     bool named = node != NULL && node->incarnation == identity->incarnation;
+    execute_restart_reads(&strong->execution, effects);
     replication_end_epoch(&strong->replication, effects);
     strong->local.self = named ? node->id : NODE_NONE;
     strong->local.live = named && node->state == NODE_UP && !strong->failed;
@@ -120,10 +122,17 @@ bool strong_read_now(const struct strong *strong, const struct request *request,
 
 bool strong_withdraw(struct strong *strong, uint64_t handle)
 {
-    struct queued_request *waiter = waiting_find(&strong->execution.waiting, handle);
-    if (waiter != NULL)
-        waiting_remove(&strong->execution.waiting, waiter);
-    return waiter != NULL;
+    return execute_withdraw(&strong->execution, handle);
+}
+
+void strong_on_fetched(struct strong *strong, struct effects *effects, uint64_t tag)
+{
+    execute_on_fetched(&strong->execution, effects, tag);
+}
+
+uint64_t strong_delayed_since_us(const struct strong *strong)
+{
+    return execute_delayed_since_us(&strong->execution);
 }
 
 void strong_give_back(struct strong *strong, struct effects *effects)
@@ -232,6 +241,7 @@ void strong_tick(struct strong *strong, struct effects *effects)
     housekeeping_tick(&strong->cleanup, effects);
     execute_tick(&strong->execution, effects);
     execute_waiting(&strong->execution, effects);
+    execute_continue(&strong->execution, effects);
     strong_end_loop_turn(strong, effects);
     prefix_tick(&strong->storage, effects);
     sweep_tick(&strong->cleanup, effects);

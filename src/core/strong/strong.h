@@ -62,6 +62,11 @@ void strong_request(struct strong *strong, struct effects *effects, uint64_t han
 // request has had no effect and gets no answer.
 bool strong_withdraw(struct strong *strong, uint64_t handle);
 
+// Takes the data store's report of a fetch (port/store.h).
+void strong_on_fetched(struct strong *strong, struct effects *effects, uint64_t tag);
+// Returns since when requests have waited for their turn or for the disk, or 0 if none does.
+uint64_t strong_delayed_since_us(const struct strong *strong);
+
 // Must be called at the end of each turn of the event loop while strong_has_turn_work is true. The
 // turn's writes become one batch per shard.
 void strong_end_loop_turn(struct strong *strong, struct effects *effects);

@@ -72,7 +72,7 @@ void batch_add(struct client *client, const struct command *command)
     struct batch *batch = &client->batch;
     program_append_command(&batch->program, client->arguments);
     program_append_resolved(&batch->resolved, command);
-    batch->flags |= command->flags;
+    batch->flags |= batch_flags_of(command);
     batch->is_stale |= client->stale > 0;
     batch->count++;
 }

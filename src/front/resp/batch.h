@@ -74,6 +74,13 @@ void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
 // Adds the client's current command to its batch, the pipelined commands that are submitted as one
 // request.
 void batch_add(struct client *client, const struct command *command);
+// Returns the flags that a command adds to its batch. A script that may not write counts as a plain
+// read, so that any replica can run it on a snapshot (rule 58).
+static inline unsigned batch_flags_of(const struct command *command)
+{
+    return (command->flags & READS) != 0 ? command->flags & ~(unsigned)SCRIPTED : command->flags;
+}
+
 // Adds a MULTI of `count` encoded and resolved commands with the combined flags `flags`, as the
 // only transaction.
 void batch_add_multi(struct client *client, struct slice watches, struct slice commands,

@@ -77,7 +77,7 @@ static bool queue_on_keys(struct client *client, const struct command *command)
     program_append_command(&transaction->commands, client->arguments);
     program_append_resolved(&transaction->resolved, command);
     transaction->command_count++;
-    transaction->flags |= command->flags;
+    transaction->flags |= batch_flags_of(command);
     return true;
 }
 

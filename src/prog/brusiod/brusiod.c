@@ -10,6 +10,7 @@
 #include "adapter/tls/certificate.h"
 #include "adapter/tls/client_tls.h"
 #include "adapter/os/clock_os.h"
+#include "adapter/os/fiber_os.h"
 #include "adapter/net/net_tcp.h"
 #include "store/lmdb/store_lmdb.h"
 #include "store/engine/store_logged.h"
@@ -97,6 +98,12 @@ static void on_data_done(void *context, uint64_t batch, enum err error)
 {
     struct daemon *daemon = context;
     host_on_data_done(daemon->host, batch, error);
+}
+
+static void on_data_fetched(void *context, uint64_t tag)
+{
+    struct daemon *daemon = context;
+    host_on_data_fetched(daemon->host, tag);
 }
 
 static void on_voter_done(void *context, uint64_t batch, enum err error)
@@ -476,6 +483,7 @@ static enum err open_data(struct daemon *daemon, const char *path, struct errmsg
                                          .durability = daemon->options->durability,
                                          .notify = notify,
                                          .done = on_data_done,
+                                         .fetched = on_data_fetched,
                                          .context = daemon};
     return store_logged_open(&config, &daemon->data, detail);
 }
@@ -580,6 +588,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                .clock = clock_os_port(daemon->clock),
                                .on_busy = service_watchdog_ms() > 0 ? service_feed_watchdog : NULL};
     config.script_engine = daemon->script_engine = script_lua_open();
+    config.fibers = &fiber_os_ops;
     guest_service_configure_node(daemon->guests, &config);
     enum err error = host_new(&config, &ports, &daemon->host, detail);
     if (error == ERR_OK)

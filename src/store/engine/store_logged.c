@@ -38,6 +38,7 @@ struct store_logged {
     struct log_syncer *syncer;
     struct store_fetcher *fetcher;
     struct miss_predictor predictor;
+    uint64_t fetches;
     _Atomic bool ticked;
     uint64_t last_at_tick; // record
     unsigned idle_ticks;
@@ -93,6 +94,7 @@ static void on_fetch_ended(void *context)
 static void on_fetched(void *context, const struct store_span *span, uint64_t tag, uint64_t faults)
 {
     struct store_logged *store = context;
+    store->fetches++;
     miss_predictor_on_fetched(&store->predictor, span, faults);
     store->config.fetched(store->config.context, tag);
 }
@@ -461,6 +463,11 @@ uint64_t store_logged_spare_bytes(const struct store_logged *store)
 {
     struct store_budget budget = store_lmdb_budget(store->lmdb);
     return store_budget_spare(&budget);
+}
+
+uint64_t store_logged_fetches(const struct store_logged *store)
+{
+    return store->fetches;
 }
 
 struct log_syncer_counters store_logged_syncs(const struct store_logged *store)

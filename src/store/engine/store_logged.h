@@ -87,6 +87,9 @@ size_t store_logged_backlog_bytes(const struct store_logged *store);
 // What users may still add, as LMDB knew it last.
 uint64_t store_logged_spare_bytes(const struct store_logged *store);
 
+// Returns how many fetches have ended since the store was opened.
+uint64_t store_logged_fetches(const struct store_logged *store);
+
 // How the log was synced since the store was opened.
 struct log_syncer_counters store_logged_syncs(const struct store_logged *store);
 

@@ -2,7 +2,7 @@
 
 #include "base/rule.h"
 #include "core/strong/listing/key_listing.h"
-#include "core/strong/execution/shard_view.h"
+#include "core/strong/execution/reads.h"
 #include "core/strong/replication/held.h"
 
 // Limits on the size of uncommitted records (the tail), for one replication group (shard) and for
@@ -20,9 +20,13 @@
 #define OFFER_DOUBLINGS_MAX 16
 // The blocked commands are checked for timeouts less often the more of them there are.
 #define TIMEOUT_CHECK_US_PER_WAITER 5
+// If the store finishes no fetch for this long, requests read on the event loop again. A disk that
+// hangs then stops the node, so that the cluster replaces it.
+#define FETCH_STALL_US (2 * 1000 * 1000)
 
-// OFFERED: the request was answered with ERR_CONFIRM.
-enum outcome { ANSWERED, OFFERED, PARKED, BLOCKED };
+// OFFERED: the request was answered with ERR_CONFIRM. SUSPENDED: it continues on a fiber (reads.h).
+// A request that is PARKED with pending fetches waits for those.
+enum outcome { ANSWERED, OFFERED, SUSPENDED, PARKED, BLOCKED };
 
 struct call {
     struct execution *execution;
@@ -33,6 +37,8 @@ struct call {
     bool needs_confirmation;
     struct shard *shard;
     uint16_t slot;
+    unsigned restarts; // of a read
+    struct prefetch *prefetch;
 };
 
 static enum outcome answer(const struct call *call, const struct reply *reply)
@@ -65,6 +71,11 @@ static void add_receipt(const struct call *call, const struct reply *reply, uint
                                       .slot = call->slot,
                                       .reply = buf_slice(bytes)};
     shard_add_receipt(call->execution->replication, call->shard, &data, batch);
+}
+
+static bool is_blocking(const struct request *request)
+{
+    return request->kind == REQUEST_RUN && request->run.wait_since_ms != 0;
 }
 
 // Runs the request. Returns the number of the newest uncommitted replication batch that the request
@@ -178,19 +189,17 @@ static enum outcome try_write(const struct call *call)
                                             .awaited = (set->in_sync | set->target) & ~live});
     }
     error = check_capacity(call);
+    if (error == ERR_OK && request_kinds[request->kind].member == MEMBER_ITEM &&
+        prefetch_keys(call->prefetch, request->keyspace, &request->key, 1))
+        return PARKED;
     return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
 }
 
-static enum outcome try_read(const struct call *call)
+static enum outcome finish_read(const struct call *call, const struct reply *reply, uint64_t batch)
 {
-    struct reply reply;
-    bool is_local = call->request->consistency == CONSISTENCY_LOCAL;
-    if (!is_local && !local_serves(call->execution->local, call->shard->keyspace, call->slot))
-        return refuse(call, ERR_RETRY);
-    uint64_t batch = run(call, false, &reply);
-    if (is_local)
-        return reply.error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, &reply);
-    if (reply.error == ERR_RETRY) {
+    if (call->request->consistency == CONSISTENCY_LOCAL)
+        return reply->error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, reply);
+    if (reply->error == ERR_RETRY) {
         // The read has found an expired key and must delete it. Only the primary may do that, so
         // the request runs again as a write (rule 40).
         enum err error = shard_view_check_primary(call->execution, call->shard);
@@ -206,9 +215,38 @@ static enum outcome try_read(const struct call *call)
     // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
     // that, this node may have only part of the writes that an early build of 0.1.0 was
     // replicating, because that build replicated each key independently.
-    if (reply.error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
+    if (reply->error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
         return PARKED;
-    return hold(call, &reply, batch);
+    return hold(call, reply, batch);
+}
+
+// Makes sure that a suspended read gets its turn, and that its delay is reported (rule 56).
+static void watch_delay(const struct execution *execution, struct effects *effects, bool is_ready)
+{
+    uint64_t interval_us = busy_interval_us(&execution->local->agreement->map);
+    effects_wake(effects, effects->now_us + (is_ready ? 0 : interval_us));
+}
+
+static enum outcome try_read(const struct call *call)
+{
+    struct execution *execution = call->execution;
+    if (call->request->consistency != CONSISTENCY_LOCAL &&
+        !local_serves(execution->local, call->shard->keyspace, call->slot))
+        return refuse(call, ERR_RETRY);
+    struct read *read = reads_take(execution, call->handle, call->request, call->restarts);
+    if (read == NULL) {
+        struct reply reply;
+        uint64_t batch = run(call, false, &reply);
+        return finish_read(call, &reply, batch);
+    }
+    read_start(read, call->shard, call->slot, call->effects->now_us);
+    if (!read->has_ended) {
+        watch_delay(execution, call->effects, read->prefetch.pending == 0);
+        return SUSPENDED;
+    }
+    enum outcome outcome = finish_read(call, &read->reply, read->view.batch);
+    reads_return(execution, read);
+    return outcome;
 }
 
 static enum outcome try_call(struct call *call)
@@ -219,7 +257,8 @@ static enum outcome try_call(struct call *call)
          call->execution->replication->held_bytes >= HELD_BYTES_MAX))
         return PARKED;
     if (request_kinds[request->kind].is_listing)
-        return key_listing_run(call->execution->listings, call->effects, call->handle, request)
+        return key_listing_run(call->execution->listings, call->effects, call->handle, request,
+                               call->prefetch)
                    ? ANSWERED
                    : PARKED;
     call->slot = request_slot(request);
@@ -227,11 +266,6 @@ static enum outcome try_call(struct call *call)
     if (call->shard == NULL)
         return refuse(call, ERR_RETRY);
     return request_is_write(request) ? try_write(call) : try_read(call);
-}
-
-static bool is_blocking(const struct request *request)
-{
-    return request->kind == REQUEST_RUN && request->run.wait_since_ms != 0;
 }
 
 static bool needs_confirmation(const struct execution *execution, uint64_t now_us,
@@ -244,10 +278,35 @@ static bool needs_confirmation(const struct execution *execution, uint64_t now_u
            RULE(CONFIRM_WAITER);
 }
 
+// Puts a request whose outcome is PARKED or BLOCKED into the state in which it waits.
+static void postpone(const struct call *call, struct queued_request *waiter, enum outcome outcome)
+{
+    struct execution *execution = call->execution;
+    if (outcome == BLOCKED) {
+        if (waiter->place_count == 0)
+            waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
+    } else if (call->prefetch->pending > 0) {
+        waiting_fetch(&execution->waiting, waiter, call->prefetch->pending, call->effects->now_us);
+        watch_delay(execution, call->effects, false);
+    } else {
+        waiting_park(&execution->waiting, waiter);
+    }
+}
+
+static bool must_wait(enum outcome outcome)
+{
+    return outcome == PARKED || outcome == BLOCKED;
+}
+
 static enum outcome try_waiter(struct execution *execution, struct effects *effects,
                                struct queued_request *waiter)
 {
+    struct prefetch prefetch = {.tail = &execution->storage->tail,
+                                .handle = waiter->handle,
+                                .rounds = waiter->fetch_rounds};
     struct call call = {.execution = execution,
+                        .restarts = waiter->restarts,
+                        .prefetch = &prefetch,
                         .effects = effects,
                         .handle = waiter->handle,
                         .request = &waiter->request,
@@ -255,12 +314,10 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                         .needs_confirmation =
                             needs_confirmation(execution, effects->now_us, waiter)};
     enum outcome outcome = try_call(&call);
-    if (outcome == ANSWERED || outcome == OFFERED)
+    if (must_wait(outcome))
+        postpone(&call, waiter, outcome);
+    else
         waiting_remove(&execution->waiting, waiter);
-    else if (outcome == PARKED)
-        waiting_park(&execution->waiting, waiter);
-    else if (waiter->place_count == 0)
-        waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
     return outcome;
 }
 
@@ -319,8 +376,12 @@ static void note_backlog(struct execution *execution, struct effects *effects)
 void execute_request(struct execution *execution, struct effects *effects, uint64_t handle,
                      const struct request *request)
 {
-    struct call call = {
-        .execution = execution, .effects = effects, .handle = handle, .request = request};
+    struct prefetch prefetch = {.tail = &execution->storage->tail, .handle = handle};
+    struct call call = {.execution = execution,
+                        .effects = effects,
+                        .handle = handle,
+                        .request = request,
+                        .prefetch = &prefetch};
     if (request_wait_ms(request) > 0)
         call.deadline_us = effects->now_us + request_wait_ms(request) * UINT64_C(1000);
     if (execution->waiting.bytes + execution->replication->held_bytes >= WAITING_BYTES_MAX) {
@@ -335,12 +396,11 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
     enum outcome outcome = is_queued ? PARKED : try_call(&call);
     if (is_queued)
         note_backlog(execution, effects);
-    if (outcome != ANSWERED) {
-        struct queued_request *waiter =
-            waiting_add(&execution->waiting, handle, request, effects->now_us, call.deadline_us);
-        if (outcome == BLOCKED)
-            waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
-    }
+    if (must_wait(outcome))
+        postpone(
+            &call,
+            waiting_add(&execution->waiting, handle, request, effects->now_us, call.deadline_us),
+            outcome);
     // Do not run the waiting requests after a key listing. The listing may have been requested from
     // inside execute_waiting, and it writes nothing that could unblock another request.
     if (!is_listing)
@@ -384,6 +444,114 @@ void execute_waiting(struct execution *execution, struct effects *effects)
     effects_wake(effects, waiting->deadline_us);
 }
 
+// --- requests that wait for the disk or for their turn (rule 58)
+
+// Answers a read that has ended after it was suspended, or queues it to run again.
+static void end_read(struct execution *execution, struct effects *effects, struct read *read)
+{
+    struct prefetch prefetch = {.tail = &execution->storage->tail, .handle = read->prefetch.handle};
+    const struct call call = {.execution = execution,
+                              .effects = effects,
+                              .handle = prefetch.handle,
+                              .request = &read->request,
+                              .shard = read->view.shard,
+                              .slot = read->txn.setting.slot,
+                              .prefetch = &prefetch};
+    enum outcome outcome =
+        read->is_abandoned ? PARKED : finish_read(&call, &read->reply, read->view.batch);
+    if (must_wait(outcome)) {
+        struct queued_request *waiter =
+            waiting_add(&execution->waiting, call.handle, call.request, effects->now_us, 0);
+        waiter->restarts = read->restarts + 1;
+        postpone(&call, waiter, outcome);
+        execution->waiting.may_proceed = true;
+        effects_wake(effects, effects->now_us);
+    }
+    reads_return(execution, read);
+}
+
+static void continue_read(struct execution *execution, struct effects *effects, struct read *read)
+{
+    read_resume(read, effects->now_us);
+    if (read->has_ended)
+        end_read(execution, effects, read);
+    else
+        watch_delay(execution, effects, read->prefetch.pending == 0);
+}
+
+void execute_on_fetched(struct execution *execution, struct effects *effects, uint64_t handle)
+{
+    struct queued_request *waiter = waiting_find(&execution->waiting, handle);
+    struct read *read = waiter == NULL ? reads_find(execution, handle) : NULL;
+    execution->fetched_us = effects->now_us;
+    if (read != NULL && read->prefetch.pending > 0 && --read->prefetch.pending == 0)
+        continue_read(execution, effects, read);
+    if (waiter != NULL && waiter->pending_fetches > 0 && --waiter->pending_fetches == 0) {
+        waiting_park(&execution->waiting, waiter);
+        if (execution->backlog_us != 0 || must_yield(execution))
+            note_backlog(execution, effects);
+        else
+            (void)try_waiter(execution, effects, waiter);
+    }
+    execute_waiting(execution, effects);
+}
+
+void execute_continue(struct execution *execution, struct effects *effects)
+{
+    bool has_stalled = effects->now_us >= execution->fetched_us + FETCH_STALL_US;
+    uint64_t stalled_us = has_stalled ? effects->now_us - FETCH_STALL_US : 0;
+    struct queued_request *waiter;
+    while ((waiter = waiting_first_fetching(&execution->waiting)) != NULL &&
+           waiter->fetching_us < stalled_us) {
+        waiter->fetch_rounds = PREFETCH_ROUNDS_MAX;
+        waiting_park(&execution->waiting, waiter);
+        note_backlog(execution, effects);
+    }
+    struct read *read = execution->is_resuming ? NULL : reads_next(execution, stalled_us);
+    if (read != NULL)
+        continue_read(execution, effects, read);
+    if (waiter != NULL || reads_oldest(execution) != NULL)
+        watch_delay(execution, effects, reads_next(execution, stalled_us) != NULL);
+}
+
+void execute_restart_reads(struct execution *execution, struct effects *effects)
+{
+    for (struct read *read; (read = reads_oldest(execution)) != NULL;) {
+        read_abandon(read);
+        end_read(execution, effects, read);
+    }
+}
+
+bool execute_withdraw(struct execution *execution, uint64_t handle)
+{
+    struct queued_request *waiter = waiting_find(&execution->waiting, handle);
+    struct read *read = waiter == NULL ? reads_find(execution, handle) : NULL;
+    if (waiter != NULL)
+        waiting_remove(&execution->waiting, waiter);
+    if (read != NULL) {
+        read_abandon(read);
+        reads_return(execution, read);
+    }
+    return waiter != NULL || read != NULL;
+}
+
+static uint64_t earlier_us(uint64_t since_us, uint64_t other_us)
+{
+    return since_us != 0 && since_us < other_us ? since_us : other_us;
+}
+
+uint64_t execute_delayed_since_us(const struct execution *execution)
+{
+    const struct read *read = reads_oldest(execution);
+    const struct queued_request *waiter = waiting_first_fetching(&execution->waiting);
+    uint64_t since_us = execution->backlog_us;
+    if (read != NULL)
+        since_us = earlier_us(since_us, read->began_us);
+    return waiter != NULL ? earlier_us(since_us, waiter->fetching_us) : since_us;
+}
+
+// --- time and maps
+
 void execute_tick(struct execution *execution, struct effects *effects)
 {
     struct waiting *waiting = &execution->waiting;
@@ -421,6 +589,7 @@ void execute_give_back(struct execution *execution, struct effects *effects)
 {
     struct list *link;
     execute_unblock_all(execution);
+    list_move_all(&execution->waiting.parked, &execution->waiting.fetching);
     while ((link = list_take_first(&execution->waiting.parked)) != NULL) {
         struct queued_request *waiter = LIST_ITEM(link, struct queued_request, link);
         replication_answer(execution->replication, effects, waiter->handle,

@@ -12,6 +12,19 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
 // blocking commands whose keys have been written.
 void execute_waiting(struct execution *execution, struct effects *effects);
 
+// Takes the store's report of a fetch, and continues the request that waited for it.
+void execute_on_fetched(struct execution *execution, struct effects *effects, uint64_t handle);
+// Gives one suspended read its turn, and stops waiting for fetches that have stalled. Call it in
+// each tick, after the other requests have run.
+void execute_continue(struct execution *execution, struct effects *effects);
+// Abandons the suspended reads, and queues them to run again. Call it before the shards are
+// discarded.
+void execute_restart_reads(struct execution *execution, struct effects *effects);
+
+// Implements strong_withdraw and strong_delayed_since_us.
+bool execute_withdraw(struct execution *execution, uint64_t handle);
+uint64_t execute_delayed_since_us(const struct execution *execution);
+
 // Wakes the blocking commands whose deadline has passed, so that they can reply.
 void execute_tick(struct execution *execution, struct effects *effects);
 

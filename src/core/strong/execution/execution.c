@@ -9,6 +9,8 @@ void execution_init(struct execution *execution, struct listings *listings, uint
     txn_init(&execution->txn);
     rng_init(&execution->rng, seed);
     waiting_init(&execution->waiting);
+    list_init(&execution->reads.suspended);
+    list_init(&execution->reads.idle);
 }
 
 void execution_release(struct execution *execution)

@@ -6,6 +6,17 @@
 #include "core/strong/execution/waiting.h"
 #include "core/strong/listing/listings.h"
 #include "model/cluster_time.h"
+#include "port/fiber.h"
+
+// The reads that run on fibers (reads.h).
+struct read_pool {
+    const struct fiber_ops *fibers; // set by the node; if NULL, no read is ever suspended
+    unsigned yield_one_in;          // for the simulator: so often a unit of work ends a read's turn
+    struct list suspended;          // oldest first
+    struct list idle;
+    unsigned idle_count;
+    unsigned taken_count;
+};
 
 struct execution {
     const struct local_node *local;
@@ -13,9 +24,11 @@ struct execution {
     struct replication *replication;
     struct listings *listings;
     struct executor executor; // set by the node
-    struct txn txn;           // reused by all requests
+    struct txn txn;           // reused by all requests that have no fiber
     struct rng rng;
     struct waiting waiting;
+    struct read_pool reads;
+    uint64_t fetched_us;      // when the store last finished a fetch
     node_set full;            // the members that have reported a full store
     struct cluster_time time; // set by the node
     bool is_resuming;         // set by the node: requests wait after a long turn (rule 56)

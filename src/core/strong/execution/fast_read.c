@@ -55,6 +55,9 @@ bool fast_read(const struct execution *execution, const struct request *request,
     if (request->consistency == CONSISTENCY_STRONG &&
         (!local_serves(execution->local, request->keyspace, slot) || !is_settled(shard, entry)))
         return false;
+    const struct store_span span = {.table = STORE_RECORDS, .first = store_key_slice(&name)};
+    if (entry == NULL && !store_is_cached(execution->storage->data, &span))
+        return false;
     *reply = (struct reply){
         .error = tail_read(&execution->storage->tail, entry, store_key_slice(&name), &record)};
     if (reply->error == ERR_OK && shard != NULL && record.stamp.counter < shard->flushed.counter)

@@ -10,6 +10,7 @@ void waiting_init(struct waiting *waiting)
 {
     *waiting = (struct waiting){.deadline_us = UINT64_MAX};
     list_init(&waiting->parked);
+    list_init(&waiting->fetching);
     list_init(&waiting->blocked);
     list_init(&waiting->ready);
     list_init(&waiting->suspended);
@@ -20,6 +21,7 @@ void waiting_init(struct waiting *waiting)
 void waiting_release(struct waiting *waiting)
 {
     struct list *link;
+    list_move_all(&waiting->parked, &waiting->fetching);
     list_move_all(&waiting->parked, &waiting->blocked);
     while ((link = list_take_first(&waiting->parked)) != NULL)
         waiting_remove(waiting, LIST_ITEM(link, struct queued_request, link));
@@ -61,6 +63,7 @@ static void unblock(struct waiting *waiting, struct queued_request *waiter)
     free(waiter->places);
     waiter->places = NULL;
     waiter->place_count = 0;
+    waiter->pending_fetches = 0;
     list_remove(&waiter->link);
 }
 
@@ -76,6 +79,23 @@ void waiting_park(struct waiting *waiting, struct queued_request *waiter)
 {
     unblock(waiting, waiter);
     list_append(&waiting->parked, &waiter->link);
+}
+
+void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,
+                   uint64_t now_us)
+{
+    unblock(waiting, waiter);
+    waiter->pending_fetches = count;
+    waiter->fetch_rounds++;
+    waiter->fetching_us = now_us;
+    list_append(&waiting->fetching, &waiter->link);
+}
+
+struct queued_request *waiting_first_fetching(const struct waiting *waiting)
+{
+    return list_empty(&waiting->fetching)
+               ? NULL
+               : LIST_ITEM(waiting->fetching.next, struct queued_request, link);
 }
 
 static bool has_name(const struct table_node *node, const void *name)

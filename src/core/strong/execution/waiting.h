@@ -1,11 +1,12 @@
-// The client requests that wait on a replica. A request waits in one of two states:
+// The client requests that wait on a replica. A request waits in one of three states:
 //
 //   - Parked: it has not run, because of a failover, a pending change of the cluster map or too
 //     many uncommitted writes.
+//   - Fetching: it has not run, because the store is reading its records from the disk.
 //   - Blocked: it is a blocking command that has found nothing, and waits for a write to one of its
 //     keys.
 //
-// A parked or blocked request has had no effect and can be withdrawn. The reply to a request that
+// A waiting request has had no effect and can be withdrawn. The reply to a request that
 // has run waits in replication/held.h.
 #ifndef BRUSIO_CORE_STRONG_EXECUTION_WAITING_H
 #define BRUSIO_CORE_STRONG_EXECUTION_WAITING_H
@@ -17,11 +18,15 @@
 
 // A request that was postponed ("parked"), or a blocking command that waits for a write.
 struct queued_request {
-    struct list link; // links the request into the `parked` or `blocked` list of struct waiting
+    struct list link;       // links the request into the list of its state in struct waiting
     struct table_node node; // in `by_handle`
     uint64_t handle;
     uint64_t deadline_us; // when a blocking command must stop waiting
     uint64_t since_us;
+    uint64_t fetching_us;     // when it last began to wait for fetches
+    unsigned fetch_rounds;    // how often it has waited for fetches
+    unsigned pending_fetches; // 0 unless it is fetching
+    unsigned restarts;        // how often it was abandoned as a suspended read (reads.h)
     bool has_blocked;
     size_t size;
     size_t place_count;
@@ -52,8 +57,9 @@ struct wait_queue {
 
 struct waiting {
     struct list parked;
+    struct list fetching; // ordered by `fetching_us`
     struct list blocked;
-    struct table by_handle; // all parked and blocked requests
+    struct table by_handle; // all waiting requests
     struct table queues;
     uint64_t block_count; // calls of waiting_block
     struct list ready;
@@ -73,6 +79,11 @@ struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
                                    uint64_t deadline_us);
 void waiting_remove(struct waiting *waiting, struct queued_request *waiter);
 void waiting_park(struct waiting *waiting, struct queued_request *waiter);
+// Makes a request wait for `count` fetches.
+void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,
+                   uint64_t now_us);
+// Returns the request that has been fetching for the longest time, or NULL.
+struct queued_request *waiting_first_fetching(const struct waiting *waiting);
 // Makes a request wait for a write to any of the keys in `names`, a list of length-prefixed store
 // keys.
 void waiting_block(struct waiting *waiting, struct queued_request *waiter, struct slice names);

@@ -14,14 +14,20 @@
 
 #include <stdlib.h>
 
-enum { VISITS_MAX = 16384, VISITED_BYTES_MAX = 64 << 20, PAGE_BYTES_MAX = 1 << 20 };
+enum {
+    VISITS_MAX = 16384,
+    FETCHED_VISITS_MAX = 1024,
+    VISITED_BYTES_MAX = 64 << 20,
+    PAGE_BYTES_MAX = 1 << 20
+};
 
 struct page {
     const struct request *request;
+    struct prefetch *prefetch;
     struct stamp flushed;
     struct buf entries;
     unsigned count;
-    unsigned visits;
+    unsigned visits_left;
     size_t visited_bytes;
     bool is_full;
     struct store_key last;
@@ -42,7 +48,7 @@ static bool visit(void *context, struct slice name, const struct record *record)
         page->count++;
     }
     page->visited_bytes += record_header_bytes(name);
-    page->is_full = page->count >= page->request->list.limit || ++page->visits >= VISITS_MAX ||
+    page->is_full = page->count >= page->request->list.limit || --page->visits_left == 0 ||
                     page->visited_bytes >= VISITED_BYTES_MAX ||
                     page->entries.length >= PAGE_BYTES_MAX;
     if (page->is_full)
@@ -98,10 +104,19 @@ static struct reply read_page(const struct listings *listings, struct page *page
     if (request->list.cursor.key.length > 0)
         store_key_after(&first, store_key_slice(&first));
     store_key_make(&end, request->keyspace, end_slot, slice_of(NULL, 0));
-    store_limit_values(listings->storage->data, record_header_bytes);
-    struct reply reply = {.error = tail_scan(&listings->storage->tail, store_key_slice(&first),
-                                             store_key_slice(&end), visit, page),
-                          .cursor.slot = (uint16_t)end_slot};
+    bool has_filter = request->list.prefix.length > 0 || request->list.only_type != 0;
+    const struct store_span span = {.table = STORE_RECORDS,
+                                    .first = store_key_slice(&first),
+                                    .end = store_key_slice(&end),
+                                    .count = has_filter ? FETCHED_VISITS_MAX : request->list.limit,
+                                    .limit = record_header_bytes};
+    if (prefetch_span(page->prefetch, &span))
+        return (struct reply){.error = ERR_BUSY};
+    page->visits_left = page->prefetch->rounds > 0 ? span.count : VISITS_MAX;
+    store_limit_values(listings->storage->data, span.limit);
+    struct reply reply = {
+        .error = tail_scan(&listings->storage->tail, span.first, span.end, visit, page),
+        .cursor.slot = (uint16_t)end_slot};
     store_limit_values(listings->storage->data, NULL);
     reply.entries = buf_slice(&page->entries);
     if (page->is_full) {
@@ -150,14 +165,14 @@ static struct reply read_reply(struct listings *listings, struct effects *effect
     case REQUEST_FEED:
         return feed_page_read(listings, page->request, &page->entries);
     case REQUEST_RANGE:
-        return range_read(listings, page->request, &page->entries);
+        return range_read(listings, page->request, page->prefetch, &page->entries);
     default:
         return read_page(listings, page);
     }
 }
 
 bool key_listing_run(struct listings *listings, struct effects *effects, uint64_t handle,
-                     const struct request *request)
+                     const struct request *request, struct prefetch *prefetch)
 {
     size_t count = 0;
     if (!local_serves(listings->local, request->keyspace, request_slot(request))) {
@@ -172,11 +187,14 @@ bool key_listing_run(struct listings *listings, struct effects *effects, uint64_
     if (dependencies == NULL)
         return false;
     struct page page = {.request = request,
+                        .prefetch = prefetch,
                         .flushed = shards_last_flush(listings->replication, request->keyspace)};
     buf_init(&page.entries, RANGE_PAGE_BYTES_MAX);
     struct reply reply = read_reply(listings, effects, &page);
-    held_add(listings->replication, effects, handle, &reply, dependencies, count);
+    bool has_run = prefetch->pending == 0;
+    if (has_run)
+        held_add(listings->replication, effects, handle, &reply, dependencies, count);
     buf_release(&page.entries);
     free(dependencies);
-    return true;
+    return has_run;
 }

@@ -10,10 +10,12 @@
 #define BRUSIO_CORE_STRONG_LISTING_KEY_LISTING_H
 
 #include "core/strong/listing/listings.h"
+#include "core/strong/storage/prefetch.h"
 
 // Runs a list, range, count or change feed request. Returns false if the request must be tried
-// again later, because a failover is unfinished or the key index of a new keyspace is not ready.
+// again later, because it has started fetches, a failover is unfinished, or the key index of a
+// new keyspace is not ready.
 bool key_listing_run(struct listings *listings, struct effects *effects, uint64_t handle,
-                     const struct request *request);
+                     const struct request *request, struct prefetch *prefetch);
 
 #endif

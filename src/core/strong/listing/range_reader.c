@@ -12,6 +12,7 @@ enum { VISITS_MAX = 8192, VISITED_BYTES_MAX = 64 << 20 };
 struct reader {
     const struct listings *listings;
     const struct request *request;
+    struct prefetch *prefetch;
     struct range_query query;
     struct stamp flushed;
     struct key_position from; // the sort position of the next key to read
@@ -104,7 +105,11 @@ static bool read_key(struct reader *reader, struct slice name, struct range_entr
     const struct tail *tail = &reader->listings->storage->tail;
     struct record record;
     struct slice value;
-    store_limit_values(tail->store, reader->query.with_values ? NULL : record_header_bytes);
+    store_value_limit *limit = reader->query.with_values ? NULL : record_header_bytes;
+    // Assume that the key is listed, so that one pass finds all records that the page needs.
+    if (prefetch_record(reader->prefetch, name, limit))
+        return true;
+    store_limit_values(tail->store, limit);
     enum err error = tail_read(tail, tail_find(tail, name), name, &record);
     store_limit_values(tail->store, NULL);
     if (error != ERR_OK) {
@@ -190,17 +195,33 @@ static void read_entries(struct reader *reader)
     key_iterator_release(&iterator);
 }
 
+static bool prefetch_index(struct reader *reader)
+{
+    uint32_t keyspace = reader->request->keyspace;
+    struct index_key first;
+    struct index_key end;
+    const struct store_span span = {
+        .table = STORE_KEY_INDEX,
+        .first = index_key_make(&first, keyspace, key_position_slice(&reader->from)),
+        .end = index_key_make(&end, keyspace, key_position_slice(&reader->end)),
+        .count = reader->query.limit + 1};
+    return prefetch_span(reader->prefetch, &span);
+}
+
 struct reply range_read(const struct listings *listings, const struct request *request,
-                        struct buf *out)
+                        struct prefetch *prefetch, struct buf *out)
 {
     struct reader reader = {.listings = listings,
                             .request = request,
+                            .prefetch = prefetch,
                             .flushed = shards_last_flush(listings->replication, request->keyspace)};
     if (!range_query_decode(request->value, &reader.query))
         return (struct reply){.error = ERR_INVALID};
     if (key_index_state(listings->storage, request->keyspace) != KEY_INDEX_READY)
         return (struct reply){.error = ERR_NOT_YET};
     set_bounds(&reader);
+    if (prefetch_index(&reader))
+        return (struct reply){.error = ERR_BUSY};
     find_missing_slots(listings, request->keyspace, &reader.page.missing);
     buf_init(&reader.entries, RANGE_PAGE_BYTES_MAX);
     buf_init(&reader.assembled, LONG_KEY_BYTES_MAX + VALUE_BYTES_MAX);

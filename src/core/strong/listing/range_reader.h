@@ -7,10 +7,12 @@
 #define BRUSIO_CORE_STRONG_LISTING_RANGE_READER_H
 
 #include "core/strong/listing/listings.h"
+#include "core/strong/storage/prefetch.h"
 
 // Answers a REQUEST_RANGE from the newest records, committed or not. The reply borrows `out`. Fails
 // with ERR_NOT_YET if the keyspace's index is not ready.
+// The reply is invalid if this has started fetches.
 struct reply range_read(const struct listings *listings, const struct request *request,
-                        struct buf *out);
+                        struct prefetch *prefetch, struct buf *out);
 
 #endif

@@ -176,6 +176,7 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
 {
     // A node never adds a record to a batch that it has already applied.
     CHECK(number > shard->applied);
+    read_snapshots_save(&replication->storage->snapshots, old, write->name);
     struct tail_entry *entry = tail_put(&replication->storage->tail, old, write);
     struct slice name = entry->write.name;
     progress_count_bytes(replication->local->progress, entry->encoded.slice.length);

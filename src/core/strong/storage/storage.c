@@ -10,6 +10,7 @@ enum err storage_init(struct storage *storage, const struct local_node *local,
 {
     *storage = (struct storage){.local = local, .data = data};
     tail_init(&storage->tail, data);
+    read_snapshots_init(&storage->snapshots, &storage->tail);
     list_init(&storage->key_counts);
     list_init(&storage->index_scans);
     buf_init(&storage->note, STORE_VALUE_BYTES_MAX);

@@ -7,6 +7,7 @@
 
 #include "core/strong/storage/expiry.h"
 #include "core/strong/storage/local_node.h"
+#include "core/strong/storage/read_snapshot.h"
 #include "core/strong/storage/slot_past.h"
 #include "core/strong/storage/tail.h"
 #include "wire/slot_set.h"
@@ -30,6 +31,7 @@ struct storage {
     const struct store *data; // reader
     uint64_t durable_token;   // the last one that the store has reported
     struct tail tail;
+    struct read_snapshots snapshots;
     struct expiries expiries;
     struct slot_pasts pasts;
     struct list key_counts;  // key_counts.h

@@ -1,0 +1,25 @@
+// Collects the cache misses of one request, and has the store fetch them in the background.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_PREFETCH_H
+#define BRUSIO_CORE_STRONG_STORAGE_PREFETCH_H
+
+#include "core/strong/storage/tail.h"
+
+// A request that is run again after its fetches waits for at most this many rounds of them. After
+// that, it reads from the disk on the event loop.
+#define PREFETCH_ROUNDS_MAX 2u
+
+struct prefetch {
+    const struct tail *tail;
+    uint64_t handle;  // of the request; the store reports each fetch with it
+    unsigned rounds;  // how often the request has already waited for fetches
+    unsigned pending; // the fetches that the request must wait for
+};
+
+// These functions return true if they have started a fetch. `limit` may be NULL.
+bool prefetch_span(struct prefetch *prefetch, const struct store_span *span);
+bool prefetch_record(struct prefetch *prefetch, struct slice name, store_value_limit *limit);
+// Fetches the records of user keys.
+bool prefetch_keys(struct prefetch *prefetch, uint32_t keyspace, const struct slice *keys,
+                   size_t count);
+
+#endif
