@@ -247,8 +247,9 @@ static void find_matches(struct search *search)
         search_range(search, ranges[i]);
     bool is_sorted = search->order != ORDER_NONE || (search->count > 0 && !search->takes_any);
     if (is_sorted && search->match_count > 1)
-        qsort(search->matches, search->match_count, sizeof *search->matches,
-              search->order == ORDER_FARTHEST_FIRST ? farthest_first : nearest_first);
+        progress_sort(search->call->txn->setting.progress, search->matches, search->match_count,
+                      sizeof *search->matches,
+                      search->order == ORDER_FARTHEST_FIRST ? farthest_first : nearest_first);
     if (search->count > 0 && search->match_count > (uint64_t)search->count)
         search->match_count = (size_t)search->count;
 }
@@ -286,7 +287,7 @@ static void store_matches(const struct search *search)
         members[i] = (struct scored_member){match->member, search->stores_distance ? match->distance
                                                                                    : match->score};
     }
-    sorted_set_sort(members, search->match_count);
+    sorted_set_sort(call->txn, members, search->match_count);
     sorted_set_fill(&set, members, search->match_count);
     free(members);
     call_finish_store(call, &set,

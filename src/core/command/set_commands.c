@@ -226,7 +226,7 @@ typedef void set_operator(struct operation *operation);
 
 static void count_step(struct operation *operation)
 {
-    if (++operation->steps > STEPS_MAX)
+    if (txn_work(operation->txn) && ++operation->steps > STEPS_MAX)
         txn_fail(operation->txn, ERR_TOO_LARGE);
 }
 

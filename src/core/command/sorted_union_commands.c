@@ -132,7 +132,7 @@ static bool take_step(struct combination *combination)
 {
     if (++combination->steps > STEPS_MAX)
         txn_fail(combination->call->txn, ERR_TOO_LARGE);
-    return combination->call->txn->error == ERR_OK;
+    return txn_work(combination->call->txn);
 }
 
 // Returns the member at a cursor, with its weighted score. Like Redis, it turns NaN into 0.
@@ -303,7 +303,7 @@ static void compute(struct combination *combination)
         writer_integer(combination->call->out, (int64_t)combination->result_count);
         return;
     }
-    sorted_set_sort(combination->results, combination->result_count);
+    sorted_set_sort(combination->call->txn, combination->results, combination->result_count);
     (combination->output == OUTPUT_STORE ? store_results : reply_results)(combination);
 }
 

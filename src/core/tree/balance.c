@@ -1,10 +1,13 @@
 #include "core/tree/balance.h"
 
+#include "core/tree/search.h"
+
 // Whether an entry was inserted at either end of the tree. Queues and logs grow at one end.
 // Splitting a page at that end, instead of in the middle, leaves their pages full.
 enum edge { EDGE_NONE, EDGE_FIRST, EDGE_LAST };
 
 struct update {
+    struct tree_cursor *cursor;
     struct tree *tree;
     struct pager *pager;
     int64_t added;
@@ -23,17 +26,21 @@ static enum edge edge_of(const struct tree_cursor *cursor)
     return is_last ? EDGE_LAST : is_first ? EDGE_FIRST : EDGE_NONE;
 }
 
-bool balance_is_overfull(const struct pager *pager, const struct page *page)
+static bool is_overfull(const struct pager *pager, size_t size, unsigned count)
 {
     unsigned entries_max = pager->txn->page_entries_max;
-    return page_size(page) > PAGE_SPLIT_BYTES || (entries_max != 0 && page->count > entries_max);
+    return size > PAGE_SPLIT_BYTES || (entries_max != 0 && count > entries_max);
 }
 
-static bool is_underfull(const struct pager *pager, const struct page *page)
+bool balance_is_overfull(const struct pager *pager, const struct page *page)
+{
+    return is_overfull(pager, page_size(page), page->count);
+}
+
+static bool is_underfull(const struct pager *pager, size_t size, unsigned count)
 {
     unsigned entries_max = pager->txn->page_entries_max;
-    return entries_max != 0 ? page->count <= entries_max / 2
-                            : page_size(page) < PAGE_SPLIT_BYTES / 4;
+    return entries_max != 0 ? count <= entries_max / 2 : size < PAGE_SPLIT_BYTES / 4;
 }
 
 // Returns the margin to add to a page's entry count `total` when the parent stores only an upper
@@ -63,6 +70,53 @@ static uint64_t updated_weight(const struct update *update, const struct page *p
     return old >= total && old - total <= 2 * slack ? old : total + slack;
 }
 
+static uint8_t *edit_root(struct tree *tree, const struct page_edit *edit)
+{
+    struct buf *root = &tree->root_bytes;
+    if (edit->size > root->length)
+        (void)buf_extend(root, edit->size - root->length);
+    root->length = edit->size;
+    return root->bytes;
+}
+
+// Changes the page `cursor->path[depth]` in place. Returns false after an error.
+static bool edit_page(const struct update *update, unsigned depth, const struct page_edit *edit)
+{
+    struct tree_step *step = &update->cursor->path[depth];
+    if (edit->size > PAGE_BYTES_MAX)
+        txn_fail(update->pager->txn, ERR_CORRUPT);
+    if (pager_has_failed(update->pager))
+        return false;
+    uint8_t *bytes =
+        depth == 0 ? edit_root(update->tree, edit) : pager_edit(update->pager, step->number, edit);
+    if (bytes == NULL)
+        return false;
+    step->page = page_edit_apply(edit, bytes);
+    if (depth == 0)
+        update->tree->root = step->page;
+    return true;
+}
+
+// Corrects the weights above `page`, the new contents of `cursor->path[depth]`. A longer weight can
+// make a page slightly overfull. It is then split when its entries next change.
+static void update_weights(const struct update *update, unsigned depth, const struct page *page)
+{
+    struct page_edit edit;
+    for (; depth > 0; depth--) {
+        const struct tree_step *above = &update->cursor->path[depth - 1];
+        uint64_t old = page_weight(&above->page, above->index);
+        uint64_t weight = updated_weight(update, page, old);
+        if (weight == old)
+            return;
+        struct entry reference = pager_entry(update->pager, &above->page, above->index);
+        reference.weight = weight;
+        page_edit_init(&edit, &above->page, above->index, 1, &reference);
+        if (!edit_page(update, depth - 1, &edit))
+            return;
+        page = &above->page;
+    }
+}
+
 // Appends the page's entries from index `first` on to `out`. In an inner page, the key of the first
 // copied entry is replaced with `separator`.
 static void copy_rest(struct pager *pager, const struct page *page, unsigned first,
@@ -76,15 +130,22 @@ static void copy_rest(struct pager *pager, const struct page *page, unsigned fir
     page_draft_copy(out, page, first, page->count);
 }
 
-void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,
-                           unsigned end, struct page_draft *out)
+static void free_blobs(struct pager *pager, const struct page *page, unsigned first, unsigned end)
 {
-    bool loses_separator = page->level > 0 && first == 0 && end < page->count;
-    for (unsigned i = first; i < end + loses_separator; i++) {
+    for (unsigned i = first; i < end; i++) {
         struct entry entry = pager_entry(pager, page, i);
         pager_free_cell(pager, &entry.key);
         pager_free_cell(pager, &entry.value);
     }
+}
+
+// Builds a copy of `page` in `out` without the entries with first <= index < end, and frees their
+// blobs.
+static void draft_without(struct pager *pager, const struct page *page, unsigned first,
+                          unsigned end, struct page_draft *out)
+{
+    bool loses_separator = page->level > 0 && first == 0 && end < page->count;
+    free_blobs(pager, page, first, end + loses_separator);
     page_draft_init(out, page->level);
     page_draft_copy(out, page, 0, first);
     if (loses_separator)
@@ -191,35 +252,31 @@ static bool merge_with_sibling(const struct update *update, const struct tree_st
             merge(update, above, above->index, page, parent));
 }
 
-// Writes `draft` as the child page that `above` points at, and splits, merges or frees it as
+// Writes `draft` as the page `cursor->path[depth]`, and splits, merges or frees it as
 // needed. Returns true if the parent must change too; `parent` then holds its new contents.
-static bool store_child(const struct update *update, const struct tree_step *above,
-                        struct page_draft *draft, struct page_draft *parent)
+static bool store_child(const struct update *update, unsigned depth, struct page_draft *draft,
+                        struct page_draft *parent)
 {
     struct pager *pager = update->pager;
+    const struct tree_step *above = &update->cursor->path[depth - 1];
     struct page page = page_draft_view(draft);
     struct entry reference = pager_entry(pager, &above->page, above->index);
     if (page.count == 0) {
         pager_free(pager, reference.child);
-        balance_draft_without(pager, &above->page, above->index, above->index + 1, parent);
+        draft_without(pager, &above->page, above->index, above->index + 1, parent);
         return true;
     }
     page_draft_init(parent, above->page.level);
-    if (update->added < 0 && is_underfull(pager, &page) &&
+    if (update->added < 0 && is_underfull(pager, page_size(&page), page.count) &&
         merge_with_sibling(update, above, &page, parent))
         return true;
-    if (balance_is_overfull(pager, &page)) {
-        page_draft_copy(parent, &above->page, 0, above->index);
-        split(update, &page, reference, parent);
-    } else {
-        uint64_t weight = updated_weight(update, &page, reference.weight);
+    if (!balance_is_overfull(pager, &page)) {
         pager_write(pager, reference.child, page_draft_encode(draft));
-        if (weight == reference.weight)
-            return false;
-        reference.weight = weight;
-        page_draft_copy(parent, &above->page, 0, above->index);
-        page_draft_add(parent, &reference);
+        update_weights(update, depth, &page);
+        return false;
     }
+    page_draft_copy(parent, &above->page, 0, above->index);
+    split(update, &page, reference, parent);
     page_draft_copy(parent, &above->page, above->index + 1, above->page.count);
     return true;
 }
@@ -261,18 +318,25 @@ static void store_root(const struct update *update, struct page_draft *draft,
     shorten(update->tree);
 }
 
+static struct update begin_update(struct tree_cursor *cursor, int64_t added)
+{
+    struct tree *tree = cursor->tree;
+    cursor->is_valid = false;
+    tree->count += (uint64_t)added;
+    tree->pager->is_changed = true;
+    return (struct update){cursor, tree, tree->pager, added, EDGE_NONE};
+}
+
 void balance_store(struct tree_cursor *cursor, unsigned depth, struct page_draft *draft,
                    int64_t added)
 {
     struct tree *tree = cursor->tree;
-    struct update update = {tree, tree->pager, added, added > 0 ? edge_of(cursor) : EDGE_NONE};
+    struct update update = begin_update(cursor, added);
     struct page_draft second;
     struct page_draft *spare = &second;
-    cursor->is_valid = false;
-    tree->count += (uint64_t)added;
-    tree->pager->is_changed = true;
+    update.edge = added > 0 ? edge_of(cursor) : EDGE_NONE;
     for (; depth > 0; depth--) {
-        if (!store_child(&update, &cursor->path[depth - 1], draft, spare))
+        if (!store_child(&update, depth, draft, spare))
             return;
         struct page_draft *stored = draft;
         draft = spare;
@@ -281,4 +345,44 @@ void balance_store(struct tree_cursor *cursor, unsigned depth, struct page_draft
     store_root(&update, draft, spare);
     if ((tree->count == 0) != (tree->root.count == 0))
         txn_fail(tree->pager->txn, ERR_CORRUPT);
+}
+
+static void edit_leaf(struct tree_cursor *cursor, const struct page_edit *edit)
+{
+    const struct page *leaf = &search_leaf(cursor)->page;
+    const struct update update = begin_update(cursor, (int64_t)edit->count - leaf->count);
+    if (edit_page(&update, cursor->height - 1, edit))
+        update_weights(&update, cursor->height - 1, leaf);
+}
+
+bool balance_put_in_place(struct tree_cursor *cursor, const struct entry *entry, bool replaces)
+{
+    const struct tree *tree = cursor->tree;
+    const struct tree_step *leaf = search_leaf(cursor);
+    struct page_edit edit;
+    if (leaf->page.count == 0)
+        return false;
+    page_edit_init(&edit, &leaf->page, leaf->index, replaces, entry);
+    if (tree->is_small ? !tree_fits_small(tree, edit.size, edit.count)
+                       : is_overfull(tree->pager, edit.size, edit.count))
+        return false;
+    edit_leaf(cursor, &edit);
+    return true;
+}
+
+void balance_remove(struct tree_cursor *cursor, unsigned depth, unsigned end, uint64_t weight)
+{
+    struct pager *pager = cursor->tree->pager;
+    const struct tree_step *step = &cursor->path[depth];
+    struct page_edit edit;
+    struct page_draft draft;
+    page_edit_init(&edit, &step->page, step->index, end - step->index, NULL);
+    if (step->page.level == 0 && edit.count > 0 &&
+        (depth == 0 || !is_underfull(pager, edit.size, edit.count))) {
+        free_blobs(pager, &step->page, step->index, end);
+        edit_leaf(cursor, &edit);
+        return;
+    }
+    draft_without(pager, &step->page, step->index, end, &draft);
+    balance_store(cursor, depth, &draft, -(int64_t)weight);
 }

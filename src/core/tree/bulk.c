@@ -64,8 +64,10 @@ static struct hashed *sort_by_hash(const struct tree *tree, const struct bulk *k
     CHECK(keys->count <= UINT32_MAX);
     struct hashed *order = memory_new(keys->count * sizeof *order);
     struct hashed *spare = memory_new(keys->count * sizeof *spare);
-    for (size_t i = 0; i < keys->count; i++)
+    for (size_t i = 0; i < keys->count; i++) {
         order[i] = (struct hashed){search_hash(tree, key_at(keys, i)), (uint32_t)i};
+        progress_count(tree->pager->txn->setting.progress);
+    }
     for (unsigned shift = 0; shift < 8 * TREE_HASH_BYTES; shift += 2 * RADIX_BITS) {
         sort_by_digit(order, keys->count, shift, spare);
         sort_by_digit(spare, keys->count, shift + RADIX_BITS, order);
@@ -179,8 +181,8 @@ void bulk_push(struct tree *tree, const struct bulk *values, bool is_at_start)
 {
     struct run run = {.tree = tree, .bulk = values};
     CHECK(tree->order == TREE_LIST);
-    if (is_at_start && tree->count == 0 && has_more(&run))
-        tree_insert(tree, 0, value_at(values, run.done++));
+    if ((values->count == 1 || (is_at_start && tree->count == 0)) && has_more(&run))
+        tree_insert(tree, is_at_start ? 0 : tree->count, value_at(values, run.done++));
     (is_at_start ? prepend : append)(&run);
 }
 

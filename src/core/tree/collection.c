@@ -11,8 +11,6 @@
 
 #define COUNT_MAX (UINT64_C(1) << 60)
 
-enum { HEAD_BYTES_MAX = (COLLECTION_TREES_MAX + 1) * PAGE_BYTES_MAX };
-
 static const struct layout {
     unsigned tree_count;
     enum tree_order first;
@@ -131,13 +129,11 @@ void collection_encode(const struct collection *collection, struct buf *out)
 
 static void write_head(struct collection *collection)
 {
-    struct buf head;
-    buf_init(&head, HEAD_BYTES_MAX);
-    collection_encode(collection, &head);
-    CHECK(!head.overflown);
-    key_put(collection->pager.txn, &collection->key, (uint8_t)collection->type, buf_slice(&head),
+    struct buf *head = &collection->pager.txn->scratch;
+    buf_clear(head);
+    collection_encode(collection, head);
+    key_put(collection->pager.txn, &collection->key, (uint8_t)collection->type, buf_slice(head),
             collection->expiry_ms);
-    buf_release(&head);
 }
 
 // Writes the collection's key, or deletes it if the collection is empty. Returns true if an

@@ -263,6 +263,74 @@ static void write_cell(uint8_t **at, const struct cell *cell)
     (void)slice_copy_to(at, cell->bytes);
 }
 
+// Returns the length of the encoded entry.
+static size_t write_entry(uint8_t *start, unsigned level, const struct entry *entry)
+{
+    uint8_t *at = start;
+    if (level > 0) {
+        write_varint(&at, entry->weight);
+        write_varint(&at, entry->child);
+    }
+    write_cell(&at, &entry->key);
+    if (level == 0)
+        write_cell(&at, &entry->value);
+    return (size_t)(at - start);
+}
+
+static void write_trailer(uint8_t *at, unsigned count, unsigned level)
+{
+    store_u16(at, count);
+    at[END_BYTES] = (uint8_t)level;
+}
+
+// Copies `count` entry offsets and adds `shift` to each, modulo 2^16.
+static void copy_ends(uint8_t *to, const uint8_t *from, size_t count, size_t shift)
+{
+    if (shift == 0)
+        memcpy(to, from, count * END_BYTES);
+    for (size_t i = 0; shift != 0 && i < count; i++)
+        store_u16(to + i * END_BYTES, load_u16(from + i * END_BYTES) + shift);
+}
+
+void page_edit_init(struct page_edit *edit, const struct page *page, unsigned index,
+                    unsigned removed, const struct entry *entry)
+{
+    size_t freed = page_offset(page, index + removed) - page_offset(page, index);
+    edit->index = index;
+    edit->removed = removed;
+    edit->length = entry != NULL ? write_entry(edit->entry, page->level, entry) : 0;
+    edit->count = page->count - removed + (entry != NULL);
+    edit->old_size = page_size(page);
+    edit->size = page_offset(page, page->count) - freed + edit->length +
+                 (size_t)edit->count * END_BYTES + PAGE_TRAILER_BYTES;
+}
+
+struct page page_edit_apply(const struct page_edit *edit, uint8_t *bytes)
+{
+    uint8_t ends[PAGE_BYTES_MAX];
+    size_t added = edit->length > 0;
+    size_t next = (size_t)edit->index + edit->removed;
+    struct page page = {bytes, NULL, (unsigned)(edit->count + edit->removed - added),
+                        bytes[edit->old_size - 1]};
+    size_t total = edit->old_size - PAGE_TRAILER_BYTES - (size_t)page.count * END_BYTES;
+    page.ends = bytes + total;
+    size_t start = page_offset(&page, edit->index);
+    size_t stop = page_offset(&page, (unsigned)next);
+    size_t shift = start + edit->length - stop;
+    if (shift != 0 || added != edit->removed) {
+        copy_ends(ends, page.ends, edit->index, 0);
+        store_u16(ends + (size_t)edit->index * END_BYTES, start + edit->length);
+        copy_ends(ends + (edit->index + added) * END_BYTES, page.ends + next * END_BYTES,
+                  page.count - next, shift);
+        memmove(bytes + start + edit->length, bytes + stop, total - stop);
+        total += shift;
+        memcpy(bytes + total, ends, (size_t)edit->count * END_BYTES);
+        write_trailer(bytes + edit->size - PAGE_TRAILER_BYTES, edit->count, page.level);
+    }
+    memcpy(bytes + start, edit->entry, edit->length);
+    return (struct page){bytes, bytes + total, edit->count, page.level};
+}
+
 // Checks that the draft can still be encoded after it has grown.
 static void check_room(const struct page_draft *draft, size_t count, size_t bytes)
 {
@@ -273,16 +341,8 @@ static void check_room(const struct page_draft *draft, size_t count, size_t byte
 
 void page_draft_add(struct page_draft *draft, const struct entry *entry)
 {
-    uint8_t *at = draft->entries + draft->length;
     check_room(draft, 1, ENTRY_BYTES_MAX);
-    if (draft->level > 0) {
-        write_varint(&at, entry->weight);
-        write_varint(&at, entry->child);
-    }
-    write_cell(&at, &entry->key);
-    if (draft->level == 0)
-        write_cell(&at, &entry->value);
-    draft->length = (size_t)(at - draft->entries);
+    draft->length += write_entry(draft->entries + draft->length, draft->level, entry);
     store_u16(draft->ends + (size_t)draft->count++ * END_BYTES, draft->length);
 }
 
@@ -296,13 +356,8 @@ void page_draft_copy(struct page_draft *draft, const struct page *page, unsigned
     size_t count = end - first;
     check_room(draft, count, bytes);
     memcpy(draft->entries + draft->length, page->entries + start, bytes);
-    const uint8_t *from = page->ends + (size_t)first * END_BYTES;
-    uint8_t *to = draft->ends + (size_t)draft->count * END_BYTES;
-    size_t shift = draft->length - start;
-    if (shift == 0)
-        memcpy(to, from, count * END_BYTES);
-    for (size_t i = 0; shift != 0 && i < count; i++)
-        store_u16(to + i * END_BYTES, load_u16(from + i * END_BYTES) + shift);
+    copy_ends(draft->ends + (size_t)draft->count * END_BYTES,
+              page->ends + (size_t)first * END_BYTES, count, draft->length - start);
     draft->count += (unsigned)count;
     draft->length += bytes;
 }
@@ -317,7 +372,6 @@ struct slice page_draft_encode(struct page_draft *draft)
     size_t ends = (size_t)draft->count * END_BYTES;
     uint8_t *at = draft->entries + draft->length;
     memcpy(at, draft->ends, ends);
-    store_u16(at + ends, draft->count);
-    at[ends + END_BYTES] = (uint8_t)draft->level;
+    write_trailer(at + ends, draft->count, draft->level);
     return slice_of(draft->entries, draft->length + ends + PAGE_TRAILER_BYTES);
 }

@@ -61,6 +61,17 @@ struct page_draft {
     uint8_t entries[2 * (PAGE_BYTES_MAX + ENTRY_BYTES_MAX + 2)];
 };
 
+// A change that replaces some consecutive entries of an encoded page with at most one.
+struct page_edit {
+    unsigned index;
+    unsigned removed;
+    unsigned count; // of the resulting page
+    size_t size;    // of the resulting page
+    size_t old_size;
+    size_t length; // of the encoded `entry`; 0 if there is none
+    uint8_t entry[ENTRY_BYTES_MAX];
+};
+
 // Returns false if the bytes are not a page. The entries are checked only when they are read.
 bool page_decode(struct slice bytes, struct page *out);
 
@@ -96,6 +107,13 @@ uint64_t page_weight_before(const struct page *page, unsigned index);
 // Appends the number of each page and blob that the entries with first <= index < end refer to, as
 // 8 big-endian bytes. Returns false if an entry is malformed.
 bool page_list_references(const struct page *page, unsigned first, unsigned end, struct buf *out);
+
+// Prepares to replace `removed` entries from `index` on with `entry`, which may be NULL and may
+// point into the page.
+void page_edit_init(struct page_edit *edit, const struct page *page, unsigned index,
+                    unsigned removed, const struct entry *entry);
+// Changes the encoded page in `bytes`, which must have room for the result, and returns its view.
+struct page page_edit_apply(const struct page_edit *edit, uint8_t *bytes);
 
 void page_draft_init(struct page_draft *draft, unsigned level);
 void page_draft_add(struct page_draft *draft, const struct entry *entry);

@@ -39,6 +39,12 @@ void pager_write(struct pager *pager, uint64_t number, struct slice bytes)
     txn_put(pager->txn, name_of(pager, number, &name), &(struct record){.value = bytes});
 }
 
+uint8_t *pager_edit(struct pager *pager, uint64_t number, const struct page_edit *edit)
+{
+    struct store_key name;
+    return txn_edit(pager->txn, name_of(pager, number, &name), edit->old_size, edit->size);
+}
+
 void pager_free(struct pager *pager, uint64_t number)
 {
     struct store_key name;

@@ -34,6 +34,8 @@ uint64_t pager_allocate(struct pager *pager, bool is_blob);
 // If the record is missing, the function fails the transaction and returns an empty slice.
 struct slice pager_read(struct pager *pager, uint64_t number);
 void pager_write(struct pager *pager, uint64_t number, struct slice bytes);
+// Returns the bytes of a page for page_edit_apply, or NULL after an error.
+uint8_t *pager_edit(struct pager *pager, uint64_t number, const struct page_edit *edit);
 void pager_free(struct pager *pager, uint64_t number);
 
 // Reads and decodes a page, which must be at tree level `level` (0 is a leaf) and must not be

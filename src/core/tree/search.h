@@ -31,6 +31,11 @@ static inline unsigned tree_small_entries_max(const struct tree *tree)
     return entries_max != 0 ? 2 * entries_max : TREE_SMALL_ENTRIES_MAX;
 }
 
+static inline bool tree_fits_small(const struct tree *tree, size_t size, unsigned count)
+{
+    return size <= PAGE_BYTES_MAX && count <= tree_small_entries_max(tree);
+}
+
 static inline struct tree_step *search_leaf(struct tree_cursor *cursor)
 {
     return &cursor->path[cursor->height - 1];

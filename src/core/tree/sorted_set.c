@@ -99,10 +99,10 @@ static int compare_members(const void *left, const void *right)
                                 : slice_compare(a->member, b->member);
 }
 
-void sorted_set_sort(struct scored_member *members, size_t count)
+void sorted_set_sort(struct txn *txn, struct scored_member *members, size_t count)
 {
-    if (count > 1)
-        qsort(members, count, sizeof *members, compare_members);
+    if (count > 1 && txn_work(txn))
+        progress_sort(txn->setting.progress, members, count, sizeof *members, compare_members);
 }
 
 struct filling {

@@ -37,7 +37,7 @@ struct scored_member {
 };
 
 // Sorts members in the order of a sorted set.
-void sorted_set_sort(struct scored_member *members, size_t count);
+void sorted_set_sort(struct txn *txn, struct scored_member *members, size_t count);
 // Fills an empty set with distinct members, which are in the order of a sorted set.
 void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count);
 

@@ -19,11 +19,6 @@ static void draft_leaf(struct tree_cursor *cursor, const struct entry *entry, un
     page_draft_copy(out, &leaf->page, leaf->index + replaced, leaf->page.count);
 }
 
-static bool fits_small(const struct tree *tree, const struct page *page)
-{
-    return page_size(page) <= PAGE_BYTES_MAX && page->count <= tree_small_entries_max(tree);
-}
-
 // Converts a small tree, which is one page in insertion order, into a B+tree in hash order. `page`
 // holds the entries. Their overflow records (blobs) are reused.
 static void grow_large(struct tree *tree, const struct page *page)
@@ -47,11 +42,11 @@ static void write_entry(struct tree_cursor *cursor, const struct entry *entry, b
 {
     struct tree *tree = cursor->tree;
     struct page_draft draft;
-    if (pager_has_failed(tree->pager))
+    if (pager_has_failed(tree->pager) || balance_put_in_place(cursor, entry, replaces))
         return;
     draft_leaf(cursor, entry, replaces, &draft);
     struct page page = page_draft_view(&draft);
-    if (tree->is_small && !fits_small(tree, &page))
+    if (tree->is_small && !tree_fits_small(tree, page_size(&page), page.count))
         grow_large(tree, &page);
     else
         balance_store(cursor, cursor->height - 1, &draft, !replaces);
@@ -119,12 +114,8 @@ void tree_insert(struct tree *tree, uint64_t rank, struct slice value)
 
 void tree_remove_at(struct tree_cursor *cursor)
 {
-    const struct tree_step *leaf = search_leaf(cursor);
-    struct page_draft draft;
-    if (!cursor->is_valid)
-        return;
-    balance_draft_without(cursor->tree->pager, &leaf->page, leaf->index, leaf->index + 1, &draft);
-    balance_store(cursor, cursor->height - 1, &draft, -1);
+    if (cursor->is_valid)
+        balance_remove(cursor, cursor->height - 1, search_leaf(cursor)->index + 1, 1);
 }
 
 bool tree_remove(struct tree *tree, struct slice key)
@@ -142,7 +133,6 @@ bool tree_remove(struct tree *tree, struct slice key)
 static uint64_t remove_run(struct tree_cursor *cursor, uint64_t count, struct buf *subtrees)
 {
     struct pager *pager = cursor->tree->pager;
-    struct page_draft draft;
     unsigned depth = cursor->height - 1;
     while (depth > 0 && cursor->path[depth].index == 0 &&
            page_weight(&cursor->path[depth - 1].page, cursor->path[depth - 1].index) <= count)
@@ -157,8 +147,7 @@ static uint64_t remove_run(struct tree_cursor *cursor, uint64_t count, struct bu
     }
     if (removed == 0)
         txn_fail(pager->txn, ERR_CORRUPT);
-    balance_draft_without(pager, &step->page, step->index, end, &draft);
-    balance_store(cursor, depth, &draft, -(int64_t)removed);
+    balance_remove(cursor, depth, end, removed);
     return removed;
 }
 

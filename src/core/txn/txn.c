@@ -3,10 +3,13 @@
 #include "base/check.h"
 #include "base/hash.h"
 
+#include <sanitizer/asan_interface.h>
 #include <stdlib.h>
 
 enum {
     STAT_BYTES_MAX = 256, // txn_stat copies values up to this size, which saves a second lookup
+    ARENA_BYTES = 32 << 10,
+    SPARE_BYTES = 192, // room for a value to grow in place
     OUTPUT_KEPT_BYTES = 256 << 10,
     BUCKETS_KEPT = 1024,
     READS_PER_REPORT = 8,       // a read may wait for the disk
@@ -21,6 +24,9 @@ struct entry {
     struct txn_write write;
     size_t read_number;  // the value of txn->reads after the record was loaded
     size_t cached_bytes; // the entry's share of txn->cached_bytes; 0 if it is written
+    uint8_t *value;      // the end of `bytes`
+    size_t capacity;     // the room at `value`
+    bool is_in_arena;
     bool is_written;
     bool is_sorted; // the store key is in txn->sorted
     bool lacks_value;
@@ -54,18 +60,43 @@ static int64_t stored_size(const struct txn_write *write)
     return write->record.dead ? 0 : (int64_t)written_size(write);
 }
 
-static struct entry *entry_new(const struct txn_write *write, bool with_value)
+// Returns NULL if the arena has no room. The address sanitizer treats unused parts as freed.
+static void *take_from_arena(struct txn *txn, size_t bytes)
 {
-    struct slice value = with_value ? write->record.value : slice_of(NULL, 0);
-    size_t bytes = sizeof(struct entry) + write->name.length + value.length +
-                   write->record.done.length + write->long_key.length;
-    struct entry *entry = memory_new(bytes);
+    size_t padded = (bytes + _Alignof(struct entry)) & ~(_Alignof(struct entry) - 1);
+    if (padded > ARENA_BYTES - txn->arena_bytes)
+        return NULL;
+    if (txn->arena == NULL) {
+        txn->arena = memory_new(ARENA_BYTES);
+        ASAN_POISON_MEMORY_REGION(txn->arena, ARENA_BYTES);
+    }
+    void *memory = txn->arena + txn->arena_bytes;
+    txn->arena_bytes += padded;
+    ASAN_UNPOISON_MEMORY_REGION(memory, bytes);
+    return memory;
+}
+
+// Copies a write, but puts `value` into the entry, with room for at least `capacity` bytes.
+static struct entry *entry_new(struct txn *txn, const struct txn_write *write, struct slice value,
+                               size_t capacity)
+{
+    size_t bytes = sizeof(struct entry) + write->name.length + write->record.done.length +
+                   write->long_key.length + capacity;
+    struct entry *entry = take_from_arena(txn, bytes + SPARE_BYTES);
+    bool is_in_arena = entry != NULL;
+    if (!is_in_arena)
+        entry = memory_new(bytes);
     uint8_t *at = entry->bytes;
-    *entry = (struct entry){.write = *write, .cached_bytes = bytes, .lacks_value = !with_value};
+    entry->write = *write;
     entry->write.name = slice_copy_to(&at, write->name);
     entry->write.record.done = slice_copy_to(&at, write->record.done);
     entry->write.long_key = slice_copy_to(&at, write->long_key);
-    entry->write.record.value.bytes = with_value ? slice_copy_to(&at, value).bytes : NULL;
+    entry->value = at;
+    entry->write.record.value.bytes = slice_copy_to(&at, value).bytes;
+    entry->capacity = capacity + (is_in_arena ? SPARE_BYTES : 0);
+    entry->cached_bytes = bytes;
+    entry->is_in_arena = is_in_arena;
+    entry->is_written = entry->is_sorted = entry->lacks_value = false;
     return entry;
 }
 
@@ -75,7 +106,13 @@ static void entry_free(struct txn *txn, struct entry *entry)
     list_remove(&entry->link);
     txn->cached_bytes -= entry->cached_bytes;
     progress_count(txn->setting.progress);
-    free(entry);
+    if (txn->recent == &entry->node)
+        txn->recent = NULL;
+    if (entry->is_in_arena)
+        ASAN_POISON_MEMORY_REGION(entry,
+                                  (size_t)(entry->value - (uint8_t *)entry) + entry->capacity);
+    else
+        free(entry);
 }
 
 static void free_entries(struct txn *txn, struct list *entries)
@@ -90,6 +127,7 @@ void txn_init(struct txn *txn)
     *txn = (struct txn){.error = ERR_OK};
     buf_init(&txn->output, RUN_REPLY_BYTES_MAX);
     buf_init(&txn->waits, WAITS_BYTES_MAX);
+    buf_init(&txn->scratch, VALUE_BYTES_MAX);
     table_init(&txn->entries);
     list_init(&txn->read);
     list_init(&txn->written);
@@ -101,6 +139,9 @@ void txn_release(struct txn *txn)
     txn_abort(txn);
     buf_release(&txn->output);
     buf_release(&txn->waits);
+    buf_release(&txn->scratch);
+    free(txn->arena);
+    txn->arena = NULL;
     table_release(&txn->entries);
 }
 
@@ -120,6 +161,7 @@ void txn_abort(struct txn *txn)
     }
     txn->request_bytes += txn->read_bytes + txn->written_bytes;
     txn->reads = txn->read_bytes = txn->writes = txn->written_bytes = 0;
+    txn->arena_bytes = 0;
     txn->grown_bytes = 0;
     txn->deadline_us = 0;
     txn->flushed = (struct stamp){0};
@@ -221,9 +263,14 @@ uint8_t *txn_allocate(struct txn *txn, size_t length)
     count_read(txn, 0);
     if (txn->error != ERR_OK)
         return NULL;
-    struct entry *entry = memory_new(sizeof *entry + length);
-    *entry = (struct entry){.cached_bytes = sizeof *entry + length};
-    return cache_entry(txn, entry, txn->reads)->bytes;
+    struct entry *entry = entry_new(txn, &(struct txn_write){0}, slice_of(NULL, 0), length);
+    return cache_entry(txn, entry, txn->reads)->value;
+}
+
+// The head of a collection is always needed.
+static bool is_copied_by_stat(const struct record *record)
+{
+    return record->value.length <= (record->type != 0 ? TXN_STAT_BYTES : STAT_BYTES_MAX);
 }
 
 static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, bool wants_value)
@@ -232,16 +279,25 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
     check_slot(txn, name);
     if (txn->error != ERR_OK)
         return NULL;
-    enum err error = txn->setting.ops->get(txn->setting.source, name, &found.record);
+    const struct txn_source_ops *ops = txn->setting.ops;
+    enum err error = (wants_value || ops->stat == NULL ? ops->get : ops->stat)(txn->setting.source,
+                                                                               name, &found.record);
     if (error == ERR_NOT_FOUND)
         found.record = (struct record){.dead = true};
     else if (error != ERR_OK)
         txn_fail(txn, error);
     else
         found.former = (struct txn_former){true, found.record.stamp, found.record.expiry_ms};
-    bool with_value = wants_value || found.record.value.length <= STAT_BYTES_MAX;
-    count_read(txn, name.length + (with_value ? found.record.value.length : 0));
-    return txn->error == ERR_OK ? cache_entry(txn, entry_new(&found, with_value), hash) : NULL;
+    bool with_value = wants_value || is_copied_by_stat(&found.record);
+    struct slice value = with_value ? found.record.value : slice_of(NULL, 0);
+    count_read(txn, name.length + value.length);
+    if (txn->error != ERR_OK)
+        return NULL;
+    struct entry *entry = entry_new(txn, &found, value, value.length);
+    entry->lacks_value = !with_value;
+    if (!with_value)
+        entry->write.record.value.bytes = NULL;
+    return cache_entry(txn, entry, hash);
 }
 
 // Returns the transaction's cached entry for a store key, and loads it if necessary. Returns NULL
@@ -250,14 +306,18 @@ static struct entry *look_up(struct txn *txn, struct slice name, bool wants_valu
 {
     if (!txn_work(txn))
         return NULL;
-    uint64_t hash = hash64(name, 0);
-    struct table_node *node = table_find(&txn->entries, hash, has_name, &name);
-    if (node != NULL && !(wants_value && entry_of(node)->lacks_value))
-        return entry_of(node);
-    struct entry *loaded = load(txn, name, hash, wants_value);
-    if (node != NULL)
-        entry_free(txn, entry_of(node));
-    return loaded;
+    bool is_recent = txn->recent != NULL && has_name(txn->recent, &name);
+    uint64_t hash = is_recent ? txn->recent->hash : hash64(name, 0);
+    struct table_node *node =
+        is_recent ? txn->recent : table_find(&txn->entries, hash, has_name, &name);
+    struct entry *entry = node != NULL ? entry_of(node) : NULL;
+    if (entry == NULL || (wants_value && entry->lacks_value)) {
+        entry = load(txn, name, hash, wants_value);
+        if (node != NULL)
+            entry_free(txn, entry_of(node));
+    }
+    txn->recent = entry != NULL ? &entry->node : NULL;
+    return entry;
 }
 
 static bool copy_record(const struct entry *entry, struct record *out)
@@ -304,34 +364,97 @@ struct stamp txn_flushed(struct txn *txn)
                                        : txn->flushed;
 }
 
+// Counts a write that replaces `old` towards the limits. Returns false if it is not allowed.
+static bool admit(struct txn *txn, const struct entry *old, const struct txn_write *write)
+{
+    txn->written_bytes += written_size(write);
+    txn->grown_bytes += stored_size(write) - stored_size(&old->write);
+    txn->written_bytes -= old->is_written ? written_size(&old->write) : 0;
+    txn->writes += !old->is_written;
+    txn_reserve(txn, 0);
+    if (write->record.value.length > VALUE_BYTES_MAX || txn->writes > TXN_WRITES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+    if (!txn->setting.may_write)
+        txn_fail(txn, ERR_RETRY);
+    return txn->error == ERR_OK;
+}
+
+// A record that is written again keeps its position in the list of writes, so that keyspace events
+// are reported in the order of the commands.
+static void mark_written(struct txn *txn, struct entry *entry)
+{
+    if (entry->is_written)
+        return;
+    list_remove(&entry->link);
+    list_append(&txn->written, &entry->link);
+    txn->cached_bytes -= entry->cached_bytes;
+    entry->cached_bytes = 0;
+    entry->is_written = true;
+}
+
+// Puts `entry` into the place of `old`, which is written, and frees `old`.
+static struct entry *substitute(struct txn *txn, struct entry *old, struct entry *entry)
+{
+    uint64_t hash = old->node.hash;
+    entry->is_written = true;
+    entry->is_sorted = old->is_sorted;
+    entry->cached_bytes = 0;
+    list_append(&old->link, &entry->link);
+    entry_free(txn, old);
+    table_add(&txn->entries, &entry->node, hash);
+    txn->recent = &entry->node;
+    return entry;
+}
+
+// An entry is not reused for a much shorter value, because its memory would exceed the limits.
+static bool can_reuse(const struct entry *entry, const struct txn_write *write)
+{
+    size_t length = write->record.value.length;
+    return write->record.done.length == 0 && write->long_key.length == 0 &&
+           length <= entry->capacity &&
+           (entry->is_in_arena || entry->capacity - length <= SPARE_BYTES);
+}
+
 static void replace(struct txn *txn, struct entry *old, const struct record *record,
                     struct slice long_key)
 {
     struct txn_write write = old->write;
+    struct slice value = record->value;
     write.record = *record;
     write.record.stamp = txn->setting.stamp;
     write.long_key = long_key;
-    txn->written_bytes += written_size(&write);
-    txn->grown_bytes += stored_size(&write) - stored_size(&old->write);
-    txn->written_bytes -= old->is_written ? written_size(&old->write) : 0;
-    txn->writes += !old->is_written;
-    txn_reserve(txn, 0);
-    if (record->value.length > VALUE_BYTES_MAX || txn->writes > TXN_WRITES_MAX)
-        txn_fail(txn, ERR_TOO_LARGE);
-    if (!txn->setting.may_write)
-        txn_fail(txn, ERR_RETRY);
-    if (txn->error != ERR_OK)
+    if (!admit(txn, old, &write))
         return;
-    struct entry *entry = entry_new(&write, true);
-    entry->is_written = true;
-    entry->is_sorted = old->is_sorted;
-    entry->cached_bytes = 0;
-    // A record that is written again keeps its position in the list of writes, so that keyspace
-    // events are reported in the order of the commands.
-    list_append(old->is_written ? &old->link : &txn->written, &entry->link);
-    uint64_t hash = old->node.hash;
-    entry_free(txn, old);
-    table_add(&txn->entries, &entry->node, hash);
+    mark_written(txn, old);
+    if (!can_reuse(old, &write)) {
+        (void)substitute(txn, old, entry_new(txn, &write, value, value.length));
+        return;
+    }
+    if (value.length > 0)
+        memmove(old->value, value.bytes, value.length);
+    write.record.value.bytes = old->value;
+    old->write = write;
+    old->lacks_value = false;
+}
+
+uint8_t *txn_edit(struct txn *txn, struct slice name, size_t old_length, size_t length)
+{
+    struct entry *entry = look_up(txn, name, true);
+    if (entry == NULL)
+        return NULL;
+    struct txn_write write = entry->write;
+    struct slice old = write.record.value;
+    if (write.record.dead || old.length != old_length)
+        txn_fail(txn, ERR_CORRUPT);
+    write.record.stamp = txn->setting.stamp;
+    write.record.value.length = length;
+    if (!admit(txn, entry, &write))
+        return NULL;
+    mark_written(txn, entry);
+    if (length > entry->capacity)
+        return substitute(txn, entry, entry_new(txn, &write, old, length + SPARE_BYTES))->value;
+    entry->write = write;
+    return entry->value;
 }
 
 void txn_put(struct txn *txn, struct slice name, const struct record *record)

@@ -30,6 +30,7 @@
 // Limits the memory of the records that a transaction has read and not evicted.
 #define TXN_READ_BYTES_MAX (256u << 20)
 #define TXN_EXPECTED_MAX 16u
+#define TXN_STAT_BYTES 3072u
 // The reply to a request that writes is replicated, so it has a lower limit than other replies.
 #define TXN_WRITE_REPLY_BYTES_MAX (64u << 20)
 
@@ -58,6 +59,9 @@ struct txn_source_ops {
     // Reads the newest record of a store key, or returns ERR_NOT_FOUND. `out` is valid until the
     // next call of the source.
     enum err (*get)(void *source, struct slice name, struct record *out);
+    // Like `get`, but only the length and the first TXN_STAT_BYTES of the value need to be valid.
+    // May be NULL.
+    enum err (*stat)(void *source, struct slice name, struct record *out);
     // Visits the live records with first <= name < end.
     enum err (*scan)(void *source, struct slice first, struct slice end, txn_visit *visit,
                      void *context);
@@ -142,6 +146,10 @@ struct txn {
     struct buf output;    // memory for the value of the request's reply
     struct buf waits;     // the length-prefixed store keys that a blocking command waits for
     struct table entries; // the records that the transaction has read or written
+    struct table_node *recent; // the entry of the last lookup, or NULL
+    uint8_t *arena;            // the memory of the first entries, which saves a malloc for each
+    size_t arena_bytes;        // how much of it is in use
+    struct buf scratch;        // for a value that is encoded and then written at once
     struct list read;
     struct list written;
     struct ordered sorted; // the store keys that were written before the last txn_scan
@@ -208,6 +216,10 @@ void txn_reserve(struct txn *txn, uint64_t bytes);
 // Writes a copy of `record` with the transaction's version. `record` may point into the version
 // that it replaces.
 void txn_put(struct txn *txn, struct slice name, const struct record *record);
+// Writes a record that the transaction has read, by changing its value in place. The value has
+// `old_length` bytes, and gets `length`. Returns the old bytes, in memory that has room for the new
+// ones and is valid like the result of txn_get. Returns NULL if the transaction has failed.
+uint8_t *txn_edit(struct txn *txn, struct slice name, size_t old_length, size_t length);
 // Deletes a record, if it exists. If the user's key is too long to be part of the store key `name`,
 // the caller passes it in `long_key`.
 void txn_remove(struct txn *txn, struct slice name, struct slice long_key);

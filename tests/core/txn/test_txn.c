@@ -234,3 +234,21 @@ TXN_TEST(test_txn__an_idempotency_key_outlives_overwrites_and_deletes)
     assert_int_equal(write_once(REQUEST_DELETE, "", 2).error, ERR_OK);
     assert_true(has(slice_of_text("a"), "3"));
 }
+
+TXN_TEST(test_txn__an_edit_in_place_is_a_write_that_an_abort_undoes)
+{
+    struct key key;
+    put(slice_of_text("key"), "old", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    for (int is_committed = 0; is_committed <= 1; is_committed++) {
+        assert_true(has(slice_of_text("key"), "old"));
+        assert_true(key_open(&source.txn, slice_of_text("key"), &key));
+        struct slice name = store_key_slice(&key.name);
+        memset(txn_edit(&source.txn, name, 3, 100000) + 3, 'x', 100000 - 3);
+        txn_edit(&source.txn, name, 100000, 4)[0] = 'O';
+        if (is_committed)
+            assert_int_equal(txn_commit(&source.txn), ERR_OK);
+        txn_abort(&source.txn);
+    }
+    assert_true(has(slice_of_text("key"), "Oldx"));
+}

@@ -17,17 +17,39 @@ static void depend_on(struct shard_view *view, uint64_t batch)
         view->batch = batch;
 }
 
-static enum err get(void *source, struct slice name, struct record *out)
+// `limit` is NULL if the whole value is needed.
+static enum err read_record(struct shard_view *view, struct slice name, store_value_limit *limit,
+                            struct record *out)
 {
-    struct shard_view *view = source;
     const struct tail *tail = &view->execution->storage->tail;
     const struct tail_entry *entry = tail_find(tail, name);
     if (entry != NULL && !entry->is_committed && RULE(HOLD_READS))
         depend_on(view, entry->batch);
+    bool is_limited = limit != NULL && entry == NULL;
+    if (is_limited)
+        store_limit_values(tail->store, limit);
     enum err error = tail_read(tail, entry, name, out);
+    if (is_limited)
+        store_limit_values(tail->store, NULL);
     if (error == ERR_NOT_FOUND && entry == NULL && store_key_kind(name) == RECORD_SYSTEM)
         return repeats_read(view->execution->storage->data, name, out);
     return error;
+}
+
+static enum err get(void *source, struct slice name, struct record *out)
+{
+    return read_record(source, name, NULL, out);
+}
+
+static size_t stat_bytes(struct slice name)
+{
+    (void)name;
+    return RECORD_OVERHEAD_MAX + TXN_STAT_BYTES;
+}
+
+static enum err stat_record(void *source, struct slice name, struct record *out)
+{
+    return read_record(source, name, stat_bytes, out);
 }
 
 static enum err scan(void *source, struct slice first, struct slice end, txn_visit *visit,
@@ -125,6 +147,7 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
                              struct shard *shard, uint16_t slot, bool may_write, bool may_wait)
 {
     static const struct txn_source_ops ops = {.get = get,
+                                              .stat = stat_record,
                                               .scan = scan,
                                               .write = write_record,
                                               .expect = expect,
