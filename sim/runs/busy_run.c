@@ -181,7 +181,8 @@ void busy_run(uint64_t seed, bool traces, struct scripted_result *out)
         run_healthy, run_degraded, run_frozen, run_repeated};
     struct run *run = memory_zeroed(1, sizeof *run);
     struct cluster_sim *cluster = &run->script.cluster;
-    scripted_run_begin(&run->script, seed, traces);
+    scripted_run_init(&run->script, seed, traces);
+    scripted_run_form(&run->script, 5);
     for (unsigned i = 0; i < cluster->node_count; i++) {
         run->clients[i] = (struct client){.run = run, .node = &cluster->nodes[i]};
         send_request(&run->clients[i], NULL);
