@@ -112,6 +112,15 @@ class MonitoringTest(cluster.ClusterTest):
             self.assertEqual(blocked.read_response(), b"PONG")
             self.assertFalse(client.client_unblock(blocked_id))
 
+    def test_a_blocked_consumer_soon_learns_that_its_stream_is_gone(self) -> None:
+        client = self.connect()
+        client.xgroup_create("stream", "group", mkstream=True)
+        blocked = self.send(1, "XREADGROUP GROUP group consumer BLOCK 0 STREAMS stream >")
+        cluster.wait_for("a blocked client", lambda: client.info("clients")["blocked_clients"] == 1)
+        client.delete("stream")
+        self.assertTrue(blocked.can_read(timeout=20))
+        self.assertRaisesRegex(redis.ResponseError, "NOGROUP", blocked.read_response)
+
     def test_client_reply_suppresses_replies(self) -> None:
         connection = self.send(2, "SET n 0", "CLIENT REPLY SKIP", "INCR n", "INCR n", "CLIENT REPLY OFF",
                                *["INCR n", "GET n", "PUBLISH c x", "NOTHING"] * 100, "CLIENT REPLY ON", "GET n")

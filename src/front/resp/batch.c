@@ -9,7 +9,8 @@ enum {
     // How long commands are retried while the node refuses them as overloaded.
     REFUSED_US_MAX = 30 * 1000 * 1000,
     // The minimum interval between retries of a blocking command, such as BLPOP.
-    POLL_US_LEAST = 2000
+    POLL_US_LEAST = 2000,
+    GROUP_WAIT_MS_MAX = RUN_WAIT_MS_MAX_0_1
 };
 
 void batch_init(struct batch *batch)
@@ -308,9 +309,13 @@ static void prepare_wait(struct client *client, struct request *request)
     struct cursor in = transactions_of(batch);
     uint64_t now_us = resp_now_us(client->resp);
     uint64_t left_ms = batch->deadline_us > now_us ? (batch->deadline_us - now_us) / 1000 + 1 : 1;
-    (void)program_read_command(&in, &client->resp->arguments);
+    struct arguments arguments = program_read_command(&in, &client->resp->arguments);
     request->value.length -= cursor_left(&in);
-    uint32_t max_ms = request_wait_ms_max(host_map(client->resp->host)->level);
+    // A deletion or a flush wakes no waiter, so XREADGROUP must run again to notice that its group
+    // is gone. That also keeps its consumer from appearing idle.
+    uint32_t max_ms = argument_is(arguments.items[0], "xreadgroup")
+                          ? GROUP_WAIT_MS_MAX
+                          : request_wait_ms_max(host_map(client->resp->host)->level);
     request->run.wait_ms = batch->deadline_us == 0 || left_ms > max_ms ? max_ms : (uint32_t)left_ms;
     request->run.wait_since_ms = batch->blocked_ms;
     batch->polled_us = now_us;
