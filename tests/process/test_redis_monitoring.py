@@ -112,6 +112,19 @@ class MonitoringTest(cluster.ClusterTest):
             self.assertEqual(blocked.read_response(), b"PONG")
             self.assertFalse(client.client_unblock(blocked_id))
 
+    def test_a_blocked_client_ignores_a_value_of_another_type(self) -> None:
+        client = self.connect()
+        for waiting, arriving in (("BLPOP k 0", "RPUSH k job"), ("BLMOVE k done LEFT LEFT 0", "RPUSH k job"),
+                                  ("BZPOPMIN k 0", "ZADD k 1 job"), ("XREAD BLOCK 0 STREAMS k 0", "XADD k * f job")):
+            blocked = self.send(2, waiting)
+            cluster.wait_for("a blocked client", lambda: self.connect(2).info("clients")["blocked_clients"] == 1)
+            client.set("k", "text")
+            self.assertRaisesRegex(redis.ResponseError, "WRONGTYPE", client.execute_command, *waiting.split())
+            client.delete("k")
+            client.execute_command(*arriving.split())
+            self.assertIn("job", str(blocked.read_response()))
+            client.delete("k")
+
     def test_a_blocked_consumer_soon_learns_that_its_stream_is_gone(self) -> None:
         client = self.connect()
         client.xgroup_create("stream", "group", mkstream=True)

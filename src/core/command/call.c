@@ -89,6 +89,13 @@ bool call_open_parts(struct call *call, size_t i, struct key *key)
     return call->txn->error == ERR_OK;
 }
 
+bool call_passes_over(struct call *call, size_t i, enum value_type type)
+{
+    struct key key;
+    return call->has_blocked && key_stat(call->txn, call_argument(call, i), &key) &&
+           key.type != type;
+}
+
 void call_ok(struct call *call)
 {
     buf_append_slice(&call->out->bytes, slice_of_text("+OK\r\n"));

@@ -59,6 +59,7 @@ struct call {
     struct writer *out;
     const struct command *command; // set by command_call
     enum call_origin origin;
+    bool has_blocked; // the command has blocked before, and is running again
     const struct caller *caller;
     struct command_context *context; // the state of this process (context.h)
     struct call_effects *effects;
@@ -109,6 +110,10 @@ bool call_timeout(struct call *call, size_t i, uint64_t *timeout_ms);
 bool call_open(struct call *call, size_t i, enum value_type type, struct key *key);
 // Like call_open, for a string that the command uses through key_part.h.
 bool call_open_parts(struct call *call, size_t i, struct key *key);
+
+// Returns whether a blocked command must pass over the key in argument `i`, because it has received
+// a value of another type. As in Redis, the client keeps waiting. Writes no reply.
+bool call_passes_over(struct call *call, size_t i, enum value_type type);
 
 // --- replies
 

@@ -143,6 +143,8 @@ static bool pop_first(struct call *call, const struct multi_pop *from, bool is_a
 {
     struct collection list;
     for (size_t i = from->first_key; i < from->first_key + from->key_count; i++) {
+        if (call_passes_over(call, i, VALUE_LIST))
+            continue;
         if (!call_open_collection(call, i, VALUE_LIST, &list))
             return true;
         if (list.key.exists) {
@@ -229,6 +231,8 @@ static bool try_move(struct call *call, struct move move)
 {
     struct collection source;
     struct collection destination;
+    if (call_passes_over(call, 1, VALUE_LIST))
+        return false;
     if (!call_open_collection(call, 1, VALUE_LIST, &source))
         return true;
     bool exists = source.key.exists;

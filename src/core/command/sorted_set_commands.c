@@ -276,6 +276,8 @@ static bool pop_from_first(struct call *call, const struct multi_pop *request, b
 {
     struct collection set;
     for (size_t i = request->first_key; i < request->first_key + request->key_count; i++) {
+        if (call_passes_over(call, i, VALUE_SORTED_SET))
+            continue;
         if (!call_open_collection(call, i, VALUE_SORTED_SET, &set))
             return true;
         uint64_t count = pop_count(&set, request->count);

@@ -127,6 +127,12 @@ static bool check_id(const struct read *read, size_t i)
     return call_stream_id(call, i, &id);
 }
 
+// A blocked XREADGROUP fails instead, because its group is gone.
+static bool passes_over(const struct read *read, size_t key)
+{
+    return !read->is_for_group && call_passes_over(read->call, key, VALUE_STREAM);
+}
+
 static bool open_source(const struct read *read, size_t key, struct stream *stream,
                         struct stream_group *group)
 {
@@ -143,6 +149,8 @@ static bool check_sources(const struct read *read)
     struct stream stream;
     struct stream_group group;
     for (size_t key = read->first_key; key < read->first_key + read->key_count; key++) {
+        if (passes_over(read, key))
+            continue;
         if (!open_source(read, key, &stream, &group))
             return false;
         collection_close(&stream.collection);
@@ -330,6 +338,8 @@ static void read_streams(struct call *call, bool is_for_group)
     if (!parse_options(&read) || !check_sources(&read))
         return;
     for (size_t key = read.first_key; key < read.first_key + read.key_count; key++) {
+        if (passes_over(&read, key))
+            continue;
         if (!open_source(&read, key, &stream, &group))
             return;
         if (!is_for_group)

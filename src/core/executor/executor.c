@@ -28,7 +28,7 @@ static enum err run_payload(void *context, struct txn *txn, const struct request
     case REQUEST_ENTRY_PAGE:
         return entry_page_run(txn, request);
     default:
-        return runner_run(context, txn, request->value, request->run.resolved);
+        return runner_run(context, txn, request);
     }
 }
 

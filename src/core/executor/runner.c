@@ -202,10 +202,10 @@ static enum err run_transactions(struct runner *runner)
     return ERR_OK;
 }
 
-enum err runner_run(struct command_context *context, struct txn *txn, struct slice program,
-                    struct slice resolved)
+enum err runner_run(struct command_context *context, struct txn *txn, const struct request *request)
 {
-    struct runner runner = {.in = cursor_of(program), .resolved = cursor_of(resolved)};
+    struct runner runner = {.in = cursor_of(request->value),
+                            .resolved = cursor_of(request->run.resolved)};
     struct program_header header = program_read_header(&runner.in);
     if (cursor_left(&runner.in) == 0)
         return ERR_INVALID;
@@ -213,6 +213,7 @@ enum err runner_run(struct command_context *context, struct txn *txn, struct sli
     runner.out = (struct writer){.bytes = txn->output, .version = header.version};
     runner.call = (struct call){.txn = txn,
                                 .out = &runner.out,
+                                .has_blocked = request->run.wait_ms > 0,
                                 .caller = &header.caller,
                                 .context = context,
                                 .effects = &runner.effects,

@@ -23,8 +23,7 @@ static struct reply run_on_empty_view(struct resp *resp, const struct request *r
     ops.scan = scan_nothing;
     resp->txn.setting.ops = &ops;
     resp->txn.setting.may_write = false;
-    struct reply reply = {
-        .error = runner_run(&resp->commands, &resp->txn, request->value, request->run.resolved)};
+    struct reply reply = {.error = runner_run(&resp->commands, &resp->txn, request)};
     if (reply.error == ERR_OK)
         reply.value = buf_slice(&resp->txn.output);
     remote_view_release(&view);

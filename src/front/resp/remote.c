@@ -156,7 +156,9 @@ static void run_command(struct client *client)
     buf_clear(results);
     remote->attempts++;
     remote_view_begin(&remote->view, &resp->txn, &resp->rng, resp_utc_ms(resp));
-    enum err error = runner_run(&resp->commands, &resp->txn, remote->program, remote->resolved);
+    struct request request = {
+        .kind = REQUEST_RUN, .value = remote->program, .run.resolved = remote->resolved};
+    enum err error = runner_run(&resp->commands, &resp->txn, &request);
     buf_append_slice(results, buf_slice(&resp->txn.output));
     if (error == ERR_OK && remote->view.write != NULL)
         submit_write(client);
