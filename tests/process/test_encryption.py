@@ -13,6 +13,7 @@ import daemons
 
 ALL_PROTOCOLS = 3
 ETHERNET_BYTES = 14
+HEARD_BYTES_LEAST = 20000
 SECRET = b"a value that nobody else may read"
 
 
@@ -58,7 +59,13 @@ class Encryption(unittest.TestCase):
         listener = Listener({nodes.peer_port(1), nodes.peer_port(2)})
         self.addCleanup(listener.end)
         self.write_and_read(nodes)
-        cluster.wait_for("something was heard", lambda: len(listener.seen) > 2 * len(SECRET))
+
+        # The capture drops packets while other tests fill the loopback interface, so the write is repeated.
+        def has_heard_enough() -> bool:
+            nodes.client(1).put("key", SECRET)
+            return SECRET in listener.seen or (not options and len(listener.seen) > HEARD_BYTES_LEAST)
+
+        cluster.wait_for("the writes were heard", has_heard_enough)
         nodes.stop()
         return listener.seen
 
