@@ -11,10 +11,10 @@ from typing import Any
 import cluster
 import daemons
 
-BOOKMARKS = 700
+BOOKMARKS = 1100
 UNDATED = 20  # the first of them
 TEXT = "Worth reading again. " * 190  # some 200 bookmarks with such a text are a piece
-ROOM_BYTES = 4 << 20  # less than all of them need
+ROOM_BYTES = 4 << 20  # less than their texts alone, however soon the store flushes them
 
 
 class Cutter(http.server.ThreadingHTTPServer):
