@@ -360,7 +360,8 @@ static bool is_cached(void *self, const struct store_span *span)
 {
     struct store_sim *store = self;
     CHECK(store->open && !store->scanning);
-    return store->fetched == NULL || (span != NULL && !rng_one_in(&store->rng, store->miss_one_in));
+    return store->fetched == NULL || store->miss_one_in == 0 ||
+           (span != NULL && !rng_one_in(&store->rng, store->miss_one_in));
 }
 
 static void on_fetched(void *context, void *argument)
@@ -405,6 +406,11 @@ void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
     store->miss_one_in = miss_one_in;
     store->fetch_delay = *delay;
     store->fetched = fetched;
+}
+
+void store_sim_end_misses(struct store_sim *store)
+{
+    store->miss_one_in = 0;
 }
 
 static enum store_room store_room(void *self)

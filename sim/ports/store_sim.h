@@ -56,6 +56,8 @@ bool store_sim_is_open(const struct store_sim *store);
 // A fetch takes `delay`, and is reported to `fetched` from the timeline.
 void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
                                const struct delay *delay, store_fetched *fetched);
+// From now on, every record is cached.
+void store_sim_end_misses(struct store_sim *store);
 
 // How many batches were committed since it was opened, and how many of them are not reported yet.
 uint64_t store_sim_committed(const struct store_sim *store);

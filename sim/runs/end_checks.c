@@ -136,6 +136,9 @@ static void on_local(void *context, const struct reply *reply)
 
 static void compare_replicas(struct workload_sim *workload)
 {
+    // The replicas are compared at one instant, so no read may wait for the disk.
+    for (unsigned i = 0; i < workload->cluster->node_count; i++)
+        store_sim_end_misses(workload->cluster->nodes[i].data);
     const struct cluster_map *map = cluster_sim_map(workload->cluster);
     for (unsigned key = 0; key < workload->key_count; key++) {
         struct slice name = slice_of_text(workload->keys[key].name);
