@@ -88,7 +88,9 @@ class LockTest(cluster.ClusterTest):
         holder, child = self.begin_stubborn("terminated", "1m")
 
         def exits_on_sigterm() -> bool:
-            holder.terminate()
+            # A further signal would interrupt the release of the lock.
+            if cluster.is_alive(child):
+                holder.terminate()
             return holder.poll() is not None
 
         cluster.wait_for("the holder to exit", exits_on_sigterm)
