@@ -67,7 +67,7 @@ class LongCommandsTest(cluster.ClusterTest):
         subscriber = self.send(self.primary, "SUBSCRIBE", "news")
         subscriber.read_response()
         worker = self.send(self.other, "BRPOP", "jobs", 0)
-        scripts = [self.send(node, "EVAL", SPIN, 0, seconds) for node, seconds in ((self.gateway, 3.5), (self.other, 2))]
+        scripts = [self.send(self.gateway, "EVAL", SPIN, 0, 3.5), self.send(self.other, "EVAL", SPIN, 0, 2)]
         self.await_busy()
         writes = [self.send(node, "SET", "key", "x" * 1000000) for node in self.cluster.numbers()]
         self.assertEqual(self.connect(self.gateway).publish("news", "text"), 1)

@@ -116,7 +116,7 @@ class MigrationTest(test_redis.RedisTest):
 
     def test_a_refused_restore_changes_nothing(self) -> None:
         self.target.set("key", "old")
-        self.source.rpush("large", *[b"x" * (7 << 20)] * 5)
+        self.source.set("large", b"x" * (9 << 20))
         for payload in (unchecked(b"\x01\x02\x01a"), unchecked(b"\x02\x00"), unchecked(b"\x02\x02\x01a\x01a"),
                         self.source.dump("large")):
             with self.assertRaises(redis.ResponseError):

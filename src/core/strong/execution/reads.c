@@ -321,8 +321,9 @@ void reads_release(struct execution *execution)
         read_abandon(read);
         reads_return(execution, read);
     }
-    while (execution->reads.idle_count > 0)
-        read_free(execution, take_idle(&execution->reads));
+    for (struct list *link; (link = list_take_first(&execution->reads.idle)) != NULL;)
+        read_free(execution, read_of(link));
+    execution->reads.idle_count = 0;
 }
 
 struct read *reads_oldest(const struct execution *execution)
