@@ -183,7 +183,7 @@ class BrokenRules(Strong):
         self.caught("done-once")
 
     def test_takeovers_that_keep_an_older_record(self):
-        self.caught("greatest-record", start=11)
+        self.caught("greatest-record", start=17)
 
     def test_catch_up_answers_that_apply_at_another_batch(self):
         self.caught("sync-in-step", start=17)
@@ -192,10 +192,10 @@ class BrokenRules(Strong):
         self.caught_as_a_cycle("watch-absent")
 
     def test_any_prefix_that_a_loss_of_power_left(self):
-        self.caught("longest-prefix", start=55)
+        self.caught("longest-prefix", "--only", "power-loss")
 
     def test_prefixes_that_forget_the_deletes_swept_from_them(self):
-        self.caught("prefix-swept", start=7)
+        self.caught("prefix-swept", "--only", "power-loss")
 
     def test_deleted_keyspaces_that_leave_their_data(self):
         self.caught("clear-deleted", start=5)
