@@ -186,7 +186,7 @@ class BrokenRules(Strong):
         self.caught("greatest-record", start=17)
 
     def test_catch_up_answers_that_apply_at_another_batch(self):
-        self.caught("sync-in-step", start=17)
+        self.caught("sync-in-step", start=86)
 
     def test_watches_that_miss_a_key_that_was_created_and_deleted(self):
         self.caught_as_a_cycle("watch-absent")
