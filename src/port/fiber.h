@@ -10,12 +10,12 @@ struct fiber;
 struct fiber_ops {
     // Returns a fiber that has not started, or NULL if there is no memory for its stack.
     struct fiber *(*create)(void (*run)(void *context), void *context);
-    // Continues the fiber until it suspends itself or `run` returns. If `run` is not under way,
-    // calls it again.
+    // Runs the fiber until it suspends itself or `run` returns. If the fiber is not suspended,
+    // `run` starts from the beginning.
     void (*resume)(struct fiber *fiber);
     // Called on the fiber. Makes `resume` return.
     void (*suspend)(struct fiber *fiber);
-    // `run` must not be under way.
+    // The fiber must be neither running nor suspended.
     void (*destroy)(struct fiber *fiber);
 };
 

@@ -81,7 +81,7 @@ static struct iovec part_of(struct slice slice)
 static enum err file_write(void *self, struct file *file, uint64_t offset, struct slice head,
                            struct rope_view body, size_t zeros)
 {
-    enum { VIEWS = 3, PARTS_MAX = 1024 }; // Linux takes no more parts in one call
+    enum { VIEWS = 3, PARTS_MAX = 1024 }; // PARTS_MAX is IOV_MAX on Linux
     static const uint8_t nothing[FILE_PAGE_BYTES];
     struct rope_view views[VIEWS] = {rope_view_of(head), body,
                                      rope_view_of(slice_of(nothing, zeros))};
