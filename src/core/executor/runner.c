@@ -34,8 +34,8 @@ static bool are_unchanged(struct txn *txn, struct slice watches)
     return true;
 }
 
-// Prefetches the records of the next few commands into the CPU cache, so that their cache misses
-// overlap. It assumes that each command's first argument is a key.
+// Prefetches the records of the next few commands from the disk and into the CPU cache, so that
+// their misses overlap. It assumes that each command's first argument is a key.
 static void prefetch(struct runner *runner)
 {
     const struct txn_setting *setting = &runner->call.txn->setting;
@@ -48,7 +48,7 @@ static void prefetch(struct runner *runner)
             keys[count++] = arguments.items[1];
     }
     runner->prefetched = in.next;
-    if (count > 1 && setting->ops->expect != NULL)
+    if (count > 0 && setting->ops->expect != NULL)
         setting->ops->expect(setting->source, keys, count);
 }
 

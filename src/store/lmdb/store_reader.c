@@ -21,8 +21,6 @@ int store_reader_open(struct store_reader *reader, struct store_env *env)
     *reader = (struct store_reader){.env = env};
     buf_init(&reader->value, STORE_VALUE_BYTES_MAX);
     int result = mdb_txn_begin(env->lmdb, NULL, MDB_RDONLY, &reader->txn);
-    for (int i = 0; i < STORE_ENV_TABLES && result == MDB_SUCCESS; i++)
-        result = mdb_cursor_open(reader->txn, env->tables[i], &reader->cursors[i]);
     if (result == MDB_SUCCESS)
         mdb_txn_reset(reader->txn);
     return result;
@@ -50,8 +48,11 @@ void store_reader_reset(struct store_reader *reader)
 
 static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out)
 {
-    *out = reader->cursors[table];
-    return mdb_cursor_renew(reader->txn, *out);
+    MDB_cursor **cursor = &reader->cursors[table];
+    int result = *cursor != NULL ? mdb_cursor_renew(reader->txn, *cursor)
+                                 : mdb_cursor_open(reader->txn, reader->env->tables[table], cursor);
+    *out = *cursor;
+    return result;
 }
 
 // Verifies a stored value's checksum and copies the value into `reader->value`, reassembling it if

@@ -3,6 +3,7 @@
 #include "base/rule.h"
 #include "core/strong/listing/key_listing.h"
 #include "core/strong/execution/reads.h"
+#include "core/strong/execution/write_prefetch.h"
 #include "core/strong/replication/held.h"
 
 // Limits on the size of uncommitted records (the tail), for one replication group (shard) and for
@@ -83,14 +84,17 @@ static bool is_blocking(const struct request *request)
 static uint64_t run(const struct call *call, bool may_write, struct reply *reply)
 {
     struct execution *execution = call->execution;
-    struct shard_view view;
+    struct write_prefetch write;
     bool may_wait =
         (may_write || call->needs_confirmation) && call->effects->now_us < call->deadline_us;
     struct txn *txn =
-        shard_view_begin(&view, execution, call->shard, call->slot, may_write, may_wait);
+        shard_view_begin(&write.view, execution, call->shard, call->slot, may_write, may_wait);
+    // A blocking command that waited for a fetch would lose its place in the queue of its key.
+    if (may_write && !is_blocking(call->request))
+        write_prefetch_attach(&write, txn, call->prefetch);
     execution->executor.run(execution->executor.context, txn, call->request, reply);
-    shard_view_end(&view);
-    return view.batch;
+    shard_view_end(&write.view);
+    return write.view.batch;
 }
 
 static enum outcome offer(const struct call *call)

@@ -19,7 +19,7 @@ void record_store_expect(const struct store *store, uint32_t keyspace, const str
 {
     struct store_key names[STORE_EXPECTED_MAX];
     struct slice slices[STORE_EXPECTED_MAX];
-    if (store->ops->expect == NULL)
+    if (store->ops->expect == NULL || count == 1) // a single miss has nothing to overlap with
         return;
     CHECK(count <= STORE_EXPECTED_MAX);
     for (size_t i = 0; i < count; i++) {

@@ -1,0 +1,21 @@
+#include "core/strong/execution/write_prefetch.h"
+
+static void expect(void *source, const struct slice *keys, size_t count)
+{
+    struct write_prefetch *write = LIST_ITEM(source, struct write_prefetch, view);
+    if (prefetch_keys(write->prefetch, write->view.shard->keyspace, keys, count) &&
+        !write->has_expected)
+        txn_fail(&write->view.execution->txn, ERR_BUSY);
+    write->has_expected = true;
+}
+
+void write_prefetch_attach(struct write_prefetch *write, struct txn *txn, struct prefetch *prefetch)
+{
+    if (!store_may_miss(prefetch->tail->store))
+        return;
+    write->ops = *txn->setting.ops;
+    write->ops.expect = expect;
+    write->prefetch = prefetch;
+    write->has_expected = false;
+    txn->setting.ops = &write->ops;
+}
