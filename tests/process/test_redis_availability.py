@@ -1,7 +1,9 @@
 """A node that cannot serve sends its Redis clients away, and no client silently misses a message or invalidation."""
 
+import functools
 import signal
 import socket
+import time
 import unittest
 
 import redis  # type: ignore[import]
@@ -45,6 +47,9 @@ class AvailabilityTest(cluster.ClusterTest):
         with socket.socket() as probe:
             return probe.connect_ex((self.network.host(node), PORT)) == 0
 
+    def refuses(self, node):
+        return not self.accepts(node)
+
     def expect_closed(self, connection):
         self.assertRaises(redis.ConnectionError, connection.read_response)
 
@@ -82,6 +87,17 @@ class AvailabilityTest(cluster.ClusterTest):
             self.assertRaisesRegex(redis.ResponseError, "CLUSTERDOWN", self.run_command, bystander, command)
         self.assertEqual(self.run_command(bystander, "SENTINEL MASTERS"), [])
         self.assertTrue(self.accepts(3))
+
+    def test_a_node_that_was_cut_off_accepts_clients_only_once_it_serves(self):
+        for number in range(1, 4):
+            self.network.cut([number], [other for other in range(1, 4) if other != number])
+            cluster.wait_for("the node refuses connections", functools.partial(self.refuses, number))
+            self.connect(number % 3 + 1, "INCR rounds")
+            self.network.heal()
+            deadline = time.monotonic() + SECONDS
+            while self.refuses(number):  # without a pause, because the node returns within milliseconds
+                self.assertLess(time.monotonic(), deadline)
+            self.assertEqual(self.run_command(self.connect(number), "GET rounds"), b"%d" % number)
 
     def test_clients_of_an_optimistic_keyspace_stay(self):
         self.expect(self.nodes.client(1).post("/v1/keyspaces", {"name": "loose", "mode": "optimistic"}), 201)

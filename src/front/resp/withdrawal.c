@@ -57,8 +57,15 @@ static bool must_withdraw(struct resp *resp)
         withdrawal->stalled_us = resp->run_us;
     withdrawal->pauses = resp->pauses;
     uint64_t stall_us = resp->run_us - withdrawal->stalled_us;
-    return (withdrawal->is_active || stall_us >= cluster_map_paced_us(map, PATIENCE_US)) &&
-           others_serve_sooner(resp, stall_us);
+    if (!withdrawal->is_active && stall_us < cluster_map_paced_us(map, PATIENCE_US))
+        return false;
+    if (others_serve_sooner(resp, stall_us)) {
+        withdrawal->needed_us = resp->run_us;
+        return true;
+    }
+    // The node hears from the others again before it has their map and a lease.
+    return withdrawal->is_active && is_quorum(map, resp_possibly_running(resp)) &&
+           resp->run_us - withdrawal->needed_us < cluster_map_paced_us(map, REJOINING_US);
 }
 
 static bool stores_optimistic_database(const struct resp *resp)
