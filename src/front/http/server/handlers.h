@@ -49,7 +49,7 @@ void handle_events(struct exchange *exchange);
 // watch.c: what changes in a strong keyspace.
 void handle_watch(struct exchange *exchange);
 
-// lease.c: how long a silent node is waited for.
+// durations.c: the lease length and the time limit.
 void handle_lease(struct exchange *exchange);
 void handle_lease_change(struct exchange *exchange);
 void handle_time_limit(struct exchange *exchange);
