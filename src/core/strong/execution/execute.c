@@ -103,10 +103,16 @@ static enum outcome offer(const struct call *call)
     return OFFERED;
 }
 
+// Returns the member that received the request from the client, or NULL if it has left.
+static const struct map_node *gateway_of(const struct call *call)
+{
+    return cluster_map_node_of_store(&call->execution->local->agreement->map,
+                                     call->request->identity.gateway.store_id);
+}
+
 static bool is_gateway_down(const struct call *call)
 {
-    const struct map_node *gateway = cluster_map_node_of_store(
-        &call->execution->local->agreement->map, call->request->identity.gateway.store_id);
+    const struct map_node *gateway = gateway_of(call);
     return gateway == NULL || gateway->state == NODE_DOWN;
 }
 
@@ -152,13 +158,13 @@ static enum err check_capacity(const struct call *call)
 // Returns whether the node that received the write from the client (the gateway) still waits for
 // the reply. If it does not, the write must not run: an earlier attempt may have been applied, and
 // the stored reply that would show this may already have been removed.
-static bool is_awaited(const struct execution *execution, const struct request *request)
+static bool is_awaited(const struct call *call)
 {
-    const struct map_node *gateway = cluster_map_node_of_store(&execution->local->agreement->map,
-                                                               request->identity.gateway.store_id);
-    return gateway != NULL && gateway->incarnation == request->identity.gateway.incarnation &&
-           !receipts_is_finished(&execution->replication->receipts, request->identity.gateway,
-                                 request->identity.number);
+    const struct write_identity *identity = &call->request->identity;
+    const struct map_node *gateway = gateway_of(call);
+    return gateway != NULL && gateway->incarnation == identity->gateway.incarnation &&
+           !receipts_is_finished(&call->execution->replication->receipts, identity->gateway,
+                                 identity->number);
 }
 
 static enum outcome repeat_reply(const struct call *call, const struct receipt *receipt)
@@ -184,7 +190,7 @@ static enum outcome try_write(const struct call *call)
             &execution->replication->receipts, request->identity.gateway, request->identity.number);
         if (receipt != NULL)
             return repeat_reply(call, receipt);
-        if (request->identity.is_lookup || !is_awaited(execution, request))
+        if (request->identity.is_lookup || !is_awaited(call))
             return refuse(call, ERR_UNKNOWN);
     }
     if (!call->shard->has_min_in_sync) {
