@@ -159,6 +159,12 @@ static void on_fetched(void *context, uint64_t tag)
     after_event(node);
 }
 
+void sim_node_report_stall(struct sim_node *node)
+{
+    host_on_data_stalled(node->host);
+    after_event(node);
+}
+
 static void on_voter_done(void *context, uint64_t batch, enum err error)
 {
     struct sim_node *node = context;

@@ -86,6 +86,9 @@ void sim_node_lose_power(struct sim_node *node, bool lucky);
 void sim_node_stop(struct sim_node *node);
 void sim_node_continue(struct sim_node *node);
 
+// Tells a running node that its data store has a write stall, and that the flush has advanced.
+void sim_node_report_stall(struct sim_node *node);
+
 // A request to a node, as host_request. Borrowed for the call.
 void sim_node_request(struct sim_node *node, const struct request *request, host_reply *reply,
                       void *context);

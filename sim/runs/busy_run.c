@@ -6,11 +6,13 @@
 #include <stdlib.h>
 
 enum {
-    ROUNDS = 4,
+    ROUNDS = 5,
     THINK_US_MAX = 40 * 1000,
     STEP_US_LEAST = 60 * 1000,
     STEP_US_MOST = TIME_LIMIT_MS_DEFAULT * 1000,
     REPEATED_STEP_US = 1500 * 1000,
+    STALL_US_LEAST = 1000 * 1000,
+    STALL_US_MOST = 20 * 1000 * 1000,
     POLL_MS = 20,
     FAILOVER_MS_MAX = 1600,
     // A dead node's last messages are read after one step, and its silence is seen after the next.
@@ -175,10 +177,31 @@ static const char *run_repeated(struct run *run, struct sim_node *node)
     return "a crash beside repeated long steps";
 }
 
+// One sync stands for the flush that the node's writes wait for.
+static const char *run_stalled(struct run *run, struct sim_node *node)
+{
+    struct scripted_run *script = &run->script;
+    uint64_t epoch = cluster_sim_map(&script->cluster)->epoch;
+    uint64_t stall_us = STALL_US_LEAST + rng_below(&script->rng, STALL_US_MOST - STALL_US_LEAST);
+    run->allows_errors = false;
+    store_sim_set_sync(node->data, &(struct delay){.us_min = stall_us, .us_max = stall_us});
+    for (uint64_t us = 0; us < stall_us + STALL_US_LEAST; us += POLL_MS * UINT64_C(1000)) {
+        if (us == STALL_US_LEAST)
+            store_sim_set_sync(node->data, &(struct delay){.us_min = 50, .us_max = 2000});
+        if (store_sim_unreported(node->data) > 0)
+            sim_node_report_stall(node);
+        scripted_run_wait(script, POLL_MS, POLL_MS);
+    }
+    if (cluster_sim_map(&script->cluster)->epoch != epoch)
+        cluster_sim_violation(&script->cluster, "a write stall has changed the cluster map");
+    run->allows_errors = true;
+    return "a write stall";
+}
+
 void busy_run(uint64_t seed, bool traces, struct scripted_result *out)
 {
     static const char *(*const rounds[])(struct run *, struct sim_node *) = {
-        run_healthy, run_degraded, run_frozen, run_repeated};
+        run_healthy, run_degraded, run_frozen, run_repeated, run_stalled};
     struct run *run = memory_zeroed(1, sizeof *run);
     struct cluster_sim *cluster = &run->script.cluster;
     scripted_run_init(&run->script, seed, traces);

@@ -38,6 +38,7 @@
     X(CLUSTER_TIME, "cluster-time")         /* keys expire by the median of the voters' clocks */  \
     X(CONFIRM_WAITER, "confirm-waiter")     /* a pop for a remote waiter needs its confirmation */ \
     X(BUSY, "busy")                         /* timeouts wait for a member that sends BUSY */       \
+    X(WRITE_STALL, "write-stall")           /* timeouts wait for a flush that advances */          \
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
     X(READ_SNAPSHOT, "read-snapshot") /* a suspended read continues on a snapshot */               \
     X(EXCLUSION, "exclusion")         /* broken links and slow disks keep a member down */         \

@@ -1,6 +1,7 @@
 #include "host/host.h"
 
 #include "base/check.h"
+#include "core/map/busy_members.h"
 #include "host/identity.h"
 #include "host/watched_store.h"
 
@@ -95,8 +96,10 @@ static const struct cluster_map *map_with_busy(const struct host *host)
 static void send_busy(struct host *host, const struct cluster_map *map)
 {
     enum { BUSY_BYTES_MAX = 128 };
-    struct message message = {
-        .kind = MESSAGE_BUSY, .epoch = map->epoch, .from_incarnation = host->effects.incarnation};
+    struct message message = {.kind = MESSAGE_BUSY,
+                              .epoch = map->epoch,
+                              .from_incarnation = host->effects.incarnation,
+                              .busy.cause = BUSY_LONG_TURN};
     struct buf bytes;
     buf_init(&bytes, BUSY_BYTES_MAX);
     message_encode(&bytes, &message);
@@ -394,6 +397,12 @@ void host_on_data_done(struct host *host, uint64_t batch, enum err error)
 void host_on_data_fetched(struct host *host, uint64_t tag)
 {
     struct node_event event = {.kind = NODE_EVENT_DATA_FETCHED, .token = tag};
+    run(host, &event);
+}
+
+void host_on_data_stalled(struct host *host)
+{
+    struct node_event event = {.kind = NODE_EVENT_DATA_STALLED};
     run(host, &event);
 }
 

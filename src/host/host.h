@@ -45,6 +45,8 @@ void host_connect(struct host *host, const struct net *net);
 void host_on_message(struct host *host, uint64_t peer, struct slice message);
 void host_on_data_done(struct host *host, uint64_t batch, enum err error);
 void host_on_data_fetched(struct host *host, uint64_t tag);
+// The data store holds its completions back until a flush ends, and that flush has just advanced.
+void host_on_data_stalled(struct host *host);
 void host_on_voter_done(struct host *host, uint64_t batch, enum err error);
 void host_on_wake(struct host *host);
 // Another node says, or somebody says after it, that it is at `address` ("host:port"; borrowed).

@@ -5,11 +5,20 @@
 
 #include "model/cluster_map.h"
 
+// The `cause` of a BUSY message.
+enum busy_cause {
+    BUSY_LONG_TURN,  // the sender reads no messages
+    BUSY_BACKLOG,    // its requests wait for their turn or for the disk
+    BUSY_WRITE_STALL // its writes wait for a flush
+};
+
 struct busy_members {
     // When each member, including this node, was last known to be in a long turn of its event loop.
     uint64_t turn_us[NODES_MAX + 1];
     uint64_t any_turn_us; // the latest of those times
-    // When each member was last known to delay requests, by a long turn or by a backlog.
+    // When each member was last known to delay acknowledgments, by a long turn or a write stall.
+    uint64_t stall_us[NODES_MAX + 1];
+    // When each member was last known to delay requests, for any cause.
     uint64_t delay_us[NODES_MAX + 1];
     uint64_t any_delay_us;
 };

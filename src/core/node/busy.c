@@ -14,10 +14,16 @@ static void note_delay(struct busy_members *members, node_id id, uint64_t now_us
     members->delay_us[id] = members->any_delay_us = now_us;
 }
 
+static void note_stall(struct busy_members *members, node_id id, uint64_t now_us)
+{
+    members->stall_us[id] = now_us;
+    note_delay(members, id, now_us);
+}
+
 static void note_long_turn(struct busy_members *members, node_id id, uint64_t now_us)
 {
     members->turn_us[id] = members->any_turn_us = now_us;
-    note_delay(members, id, now_us);
+    note_stall(members, id, now_us);
 }
 
 bool busy_begin_step(struct busy *busy, struct effects *effects, uint64_t busy_us)
@@ -69,6 +75,13 @@ bool busy_is_resuming(const struct busy *busy, uint64_t now_us)
             (!lease_is_held(&agreement->lease) || awaits_map(agreement, now_us)));
 }
 
+static void send_busy(const struct agreement *agreement, struct effects *effects,
+                      enum busy_cause cause)
+{
+    agreement_send_all(agreement, effects, cluster_map_members(&agreement->map),
+                       &(struct message){.kind = MESSAGE_BUSY, .busy.cause = cause});
+}
+
 void busy_report_backlog(struct busy *busy, struct effects *effects, uint64_t since_us)
 {
     struct agreement *agreement = busy->agreement;
@@ -78,8 +91,18 @@ void busy_report_backlog(struct busy *busy, struct effects *effects, uint64_t si
         return;
     busy->backlog_sent_us = effects->now_us;
     note_delay(&agreement->busy, agreement_self(agreement), effects->now_us);
-    agreement_send_all(agreement, effects, cluster_map_members(&agreement->map),
-                       &(struct message){.kind = MESSAGE_BUSY, .busy.is_backlog = true});
+    send_busy(agreement, effects, BUSY_BACKLOG);
+}
+
+void busy_report_stall(struct busy *busy, struct effects *effects)
+{
+    struct agreement *agreement = busy->agreement;
+    if (!agreement_is_named(agreement) ||
+        effects->now_us < busy->stall_sent_us + busy_interval_us(&agreement->map))
+        return;
+    busy->stall_sent_us = effects->now_us;
+    note_stall(&agreement->busy, agreement_self(agreement), effects->now_us);
+    send_busy(agreement, effects, BUSY_WRITE_STALL);
 }
 
 // BUSY neither brings a down node back, nor makes a proposal wait for the sender's release.
@@ -91,13 +114,15 @@ node_id busy_on_message(struct busy *busy, struct effects *effects, uint64_t pee
     if (from == NULL || message->from_incarnation != from->incarnation ||
         from->state == NODE_DOWN || !RULE(BUSY))
         return NODE_NONE;
-    if (message->busy.is_backlog) {
+    if (message->busy.cause == BUSY_LONG_TURN) {
+        note_long_turn(&agreement->busy, from->id, effects->now_us);
+        agreement->grants.heard_us[from->id] = effects->now_us;
+        health_on_heard(busy->health, from->id, effects->now_us);
+        parcels_excuse(effects->parcels, peer, effects->now_us);
+    } else if (message->busy.cause == BUSY_WRITE_STALL) {
+        note_stall(&agreement->busy, from->id, effects->now_us);
+    } else {
         note_delay(&agreement->busy, from->id, effects->now_us);
-        return from->id;
     }
-    note_long_turn(&agreement->busy, from->id, effects->now_us);
-    agreement->grants.heard_us[from->id] = effects->now_us;
-    health_on_heard(busy->health, from->id, effects->now_us);
-    parcels_excuse(effects->parcels, peer, effects->now_us);
     return from->id;
 }

@@ -18,6 +18,7 @@ struct busy {
     bool is_reading;          // no tick has run since the last long turn
     bool lacks_lease;         // no lease was held since the last long turn
     uint64_t backlog_sent_us; // when this node last reported a backlog
+    uint64_t stall_sent_us;   // when this node last reported a write stall
 };
 
 // Call this at the start of each step, with the time at which the host last sent BUSY. Returns
@@ -32,6 +33,9 @@ bool busy_is_resuming(const struct busy *busy, uint64_t now_us);
 
 // Tells the members if requests have waited for their turn since `since_us`, which may be 0.
 void busy_report_backlog(struct busy *busy, struct effects *effects, uint64_t since_us);
+
+// Tells the members that this node's writes wait for a flush that advances.
+void busy_report_stall(struct busy *busy, struct effects *effects);
 
 // Takes a BUSY message. Returns its sender, or NODE_NONE if the message is ignored.
 node_id busy_on_message(struct busy *busy, struct effects *effects, uint64_t peer,

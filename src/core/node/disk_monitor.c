@@ -1,5 +1,7 @@
 #include "core/node/disk_monitor.h"
 
+#include "base/rule.h"
+
 enum {
     PROBE_INTERVAL_US = 200 * 1000,
     TICK_GAP_MAX_US = 250 * 1000, // a longer gap is a pause of the process, not a slow disk
@@ -26,6 +28,18 @@ void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint6
         monitor->slow_for_us = 0;
     if (monitor->was_last_slow || !monitor->is_slow)
         monitor->latency_us = latency_us;
+}
+
+bool disk_monitor_on_flush_step(struct disk_monitor *monitor, uint64_t now_us)
+{
+    bool is_fast = now_us - monitor->flushed_us < DISK_SLOW_LATENCY_US && RULE(WRITE_STALL);
+    monitor->flushed_us = now_us;
+    if (is_fast) {
+        monitor->started_us = now_us;
+        monitor->was_last_slow = false;
+        monitor->slow_for_us = 0;
+    }
+    return is_fast;
 }
 
 void disk_monitor_excuse(struct disk_monitor *monitor, uint64_t from_us, uint64_t to_us)

@@ -24,6 +24,7 @@ struct disk_monitor {
     bool was_last_slow;    // the last timed batch was slow
     uint64_t slow_for_us;  // for how long all batches have been slow
     uint64_t seen_slow_us; // when `slow_for_us` was last at DISK_SLOW_AFTER_US or more
+    uint64_t flushed_us;   // when the flush last advanced during a write stall
     uint64_t ticked_us;
     unsigned relapses;
 };
@@ -33,6 +34,10 @@ void disk_monitor_on_batch(struct disk_monitor *monitor, const struct effects *e
 
 // Call this when the writes up to `token` have become durable.
 void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint64_t now_us);
+
+// Call this when the flush advances during a write stall. Returns whether that step was fast. If it
+// was, the timed batch waits for the volume of earlier writes, and not for a slow disk.
+bool disk_monitor_on_flush_step(struct disk_monitor *monitor, uint64_t now_us);
 
 // Call this several times per second.
 void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects);

@@ -706,6 +706,10 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         node->router.now_us = event->now_us;
         strong_on_fetched(&node->strong, effects, event->token);
         break;
+    case NODE_EVENT_DATA_STALLED:
+        if (disk_monitor_on_flush_step(&node->health_reporter.disk, event->now_us))
+            busy_report_stall(&node->busy, effects);
+        break;
     case NODE_EVENT_VOTER_SYNCED:
         agreement_on_synced(&node->agreement, effects, event->token);
         break;

@@ -129,6 +129,7 @@ enum node_event_kind {
     NODE_EVENT_MESSAGE,
     NODE_EVENT_DATA_DURABLE,
     NODE_EVENT_DATA_FETCHED, // the data store has finished the fetch with the tag `token`
+    NODE_EVENT_DATA_STALLED, // the data store has a write stall, and its flush has advanced
     NODE_EVENT_VOTER_SYNCED,
     NODE_EVENT_REQUEST,
     NODE_EVENT_TURN_END,    // the event loop is about to sleep; the turn's writes become batches

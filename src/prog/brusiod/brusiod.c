@@ -106,6 +106,12 @@ static void on_data_fetched(void *context, uint64_t tag)
     host_on_data_fetched(daemon->host, tag);
 }
 
+static void on_data_stalled(void *context)
+{
+    struct daemon *daemon = context;
+    host_on_data_stalled(daemon->host);
+}
+
 static void on_voter_done(void *context, uint64_t batch, enum err error)
 {
     struct daemon *daemon = context;
@@ -484,6 +490,7 @@ static enum err open_data(struct daemon *daemon, const char *path, struct errmsg
                                          .notify = notify,
                                          .done = on_data_done,
                                          .fetched = on_data_fetched,
+                                         .stalled = on_data_stalled,
                                          .context = daemon};
     return store_logged_open(&config, &daemon->data, detail);
 }

@@ -282,8 +282,7 @@ static uint64_t good_of(const struct hot_store *store)
     return syncs && synced < store->applied ? synced : store->applied;
 }
 
-// The base does not keep up.
-static bool is_crowded(const struct hot_store *store)
+bool hot_store_is_crowded(const struct hot_store *store)
 {
     return store->has_frozen && !store->lacks_room &&
            store->shards.bytes >=
@@ -297,7 +296,7 @@ void hot_store_poll(struct hot_store *store)
         hot_store_flush_next(store);
     hot_store_shrink_log(store);
     enum err failed = store->failed;
-    if (failed == ERR_OK && is_crowded(store))
+    if (failed == ERR_OK && hot_store_is_crowded(store))
         return;
     uint64_t reported = store->reported;
     uint64_t good = good_of(store);

@@ -143,6 +143,9 @@ struct hot_position hot_store_position(const struct hot_store *store);
 // How many changes the open batch has.
 uint64_t hot_store_changes(const struct hot_store *store);
 
+// Returns whether reports are held back, because the base does not keep up.
+bool hot_store_is_crowded(const struct hot_store *store);
+
 // Filling the base waits for a sync of the log.
 bool hot_store_awaits_sync(const struct hot_store *store);
 

@@ -39,6 +39,7 @@ struct store_logged {
     struct store_fetcher *fetcher;
     struct miss_predictor predictor;
     uint64_t fetches;
+    struct progress_hook *progress; // borrowed; may be NULL
     _Atomic bool ticked;
     uint64_t last_at_tick; // record
     unsigned idle_ticks;
@@ -118,19 +119,22 @@ static struct store_budget budget_of_base(void *context)
     return store_lmdb_budget(store->lmdb);
 }
 
-// Takes over what the threads have done.
-static void catch_up(struct store_logged *store)
+// Takes over what the threads have done. Returns whether LMDB's thread has advanced.
+static bool catch_up(struct store_logged *store)
 {
+    uint64_t transactions = store_lmdb_transactions(store->lmdb);
     while (sem_trywait(&store->news) == 0)
         continue;
     store_lmdb_poll(store->lmdb);
+    bool has_advanced = store_lmdb_transactions(store->lmdb) != transactions;
     if (store->syncer == NULL)
-        return;
+        return has_advanced;
     // The error first: what was synced before it counts.
     enum err error = log_syncer_error(store->syncer);
     hot_store_synced(store->hot, log_syncer_synced(store->syncer));
     if (error != ERR_OK)
         hot_store_sync_failed(store->hot, error);
+    return has_advanced;
 }
 
 static void hurry(struct store_logged *store)
@@ -154,7 +158,8 @@ static void wait_for_news(void *context)
     hurry(store);
     while (sem_wait(&store->news) != 0)
         CHECK(errno == EINTR);
-    catch_up(store);
+    if (catch_up(store))
+        progress_report(store->progress);
 }
 
 // --- the port: the hot store's, with the threads told
@@ -281,6 +286,7 @@ struct store store_logged_port(struct store_logged *store)
 
 void store_logged_set_progress(struct store_logged *store, struct progress_hook *progress)
 {
+    store->progress = progress;
     hot_store_set_progress(store->hot, progress);
 }
 
@@ -444,7 +450,8 @@ struct compactor store_logged_compactor(struct store_logged *store)
 
 void store_logged_poll(struct store_logged *store)
 {
-    catch_up(store);
+    if (catch_up(store) && hot_store_is_crowded(store->hot) && store->config.stalled != NULL)
+        store->config.stalled(store->config.context);
     if (atomic_exchange(&store->ticked, false))
         tick(store);
     continue_trim(store);
@@ -492,7 +499,7 @@ void store_logged_close(struct store_logged *store)
     store_fetcher_free(store->fetcher);
     miss_predictor_release(&store->predictor);
     if (store->syncer != NULL)
-        catch_up(store);
+        (void)catch_up(store);
     enum err synced = log_syncer_stop(store->syncer);
     store->syncer = NULL;
     if (synced != ERR_OK)

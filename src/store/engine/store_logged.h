@@ -53,7 +53,10 @@ struct store_logged_config {
     store_done *done; // called by store_logged_poll
     // Called by store_logged_poll. If it is NULL, every span counts as cached.
     store_fetched *fetched;
-    void *context; // given to all three
+    // Called by store_logged_poll during a write stall, each time that the flush has advanced. It
+    // may be NULL.
+    void (*stalled)(void *context);
+    void *context; // given to all four
 };
 
 struct store_logged;

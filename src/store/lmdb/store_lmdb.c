@@ -305,6 +305,11 @@ void store_lmdb_poll(struct store_lmdb *store)
         store->done(store->context, progress.ended, progress.error);
 }
 
+uint64_t store_lmdb_transactions(const struct store_lmdb *store)
+{
+    return store->states;
+}
+
 void store_lmdb_close(struct store_lmdb *store)
 {
     if (store == NULL)

@@ -84,6 +84,9 @@ uint64_t store_lmdb_fill(struct store_lmdb *store, const struct hot_table *table
 // but not close it.
 void store_lmdb_poll(struct store_lmdb *store);
 
+// Returns a number that grows with each transaction of LMDB's thread, as of the last poll.
+uint64_t store_lmdb_transactions(const struct store_lmdb *store);
+
 // What is left of the store, as of the last transaction and, on its disk, of about
 // STORE_ROOM_STALE_MS ago, with nothing taken off for what waits.
 struct store_budget store_lmdb_budget(const struct store_lmdb *store);
