@@ -43,8 +43,8 @@ def begin_writer(test: unittest.TestCase, *words: str, listening: list[int], tok
 class ClientsTest(cluster.ClusterTest):
     def setUp(self) -> None:
         self.ports = ports.free(NODES)
-        self.nodes = daemons.Daemons(NODES, "--durability", "interval", redis_ports=self.ports,
-                                     lease_ms=cluster.DEFAULT_LEASE_MS)
+        # A node that restarts more slowly than its lease expires is marked as down, and closes its subscriptions.
+        self.nodes = daemons.Daemons(NODES, "--durability", "interval", redis_ports=self.ports)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()
