@@ -64,8 +64,16 @@ test("annotations are listed by channel, by search text and by time, with pagina
         const notes = page.getByRole("list", { name: "Links" }).getByText(/^number \d+$/);
         await notes.nth(29).waitFor();
         assert.equal(await notes.count(), 30);
+        // A reload that is under way must not discard the page that the user asks for meanwhile.
+        const held = [];
+        const isFirstPage = (url) => url.pathname === "/v1/links" && !url.searchParams.has("cursor");
+        await page.route(isFirstPage, (route) => (held.length === 0 ? held.push(route) : route.continue()));
+        await annotate({ channel: "many", link: "https://example.org/35", text: "number 35" });
+        await until(() => held.length > 0);
         await button(page, "Show more").click();
         await notes.nth(34).waitFor();
+        await held[0].continue();
+        await notes.nth(35).waitFor();
         await show(page, "number 17");
         await page.getByRole("heading", { name: "Results for" }).waitFor();
         await notes.first().waitFor();

@@ -186,7 +186,7 @@ export function useResource(path) {
 
 /**
  * Fetches a paginated listing. `loadMore` appends the next page to `items`. `reload` fetches the first page again,
- * which discards the appended pages.
+ * which discards the pages that were requested before the call.
  * @template Item
  * @template {string} Name
  * @param {string} path
@@ -234,15 +234,27 @@ export function useListing(path, name, itemsMin = 1) {
             setExtended({ ...pages, error });
         }
     };
-    const isShort = (pages.items?.length ?? 0) < itemsMin && pages.cursor !== null && !pages.error;
+    // The first page may be replaced after the user has asked for more, by a reload that was already under way.
+    const requested = useRef({ path, count: 0 });
+    const requestMore = () => {
+        requested.current = { path, count: (pages.items?.length ?? 0) + 1 };
+        return loadMore();
+    };
+    const reload = useCallback(() => {
+        requested.current.count = 0;
+        first.reload();
+    }, [first.reload]);
+    if (requested.current.path !== path) requested.current = { path, count: 0 };
+    const countMin = Math.max(itemsMin, requested.current.count);
+    const isShort = (pages.items?.length ?? 0) < countMin && pages.cursor !== null && !pages.error;
     useEffect(() => {
         if (isShort) loadMore();
-    }, [isShort, pages.items]);
+    }, [pages.items]);
     return {
         items: pages.items,
         error: first.error ?? pages.error,
-        loadMore: pages.cursor === null ? null : loadMore,
+        loadMore: pages.cursor === null ? null : requestMore,
         isFirstPage: pages !== extended,
-        reload: first.reload,
+        reload,
     };
 }
