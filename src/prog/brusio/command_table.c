@@ -214,7 +214,7 @@ static const struct command files[] = {
                "snapshot. Optimistic keyspaces are saved from the local copy of the node that\n"
                "handles the request.\n"
                "A backup of all keyspaces also contains the token hashes, the lease length,\n"
-               "and the people with their private keys.\n"
+               "the time limit, and the people with their private keys.\n"
                "An existing FILE is replaced only once the backup is complete. Only the owner\n"
                "of the file can read it.",
      .examples = "brusio backup monday.backup",
@@ -230,8 +230,8 @@ static const struct command files[] = {
                "overwrites keyspaces that have keys. With --keyspace, restores only that\n"
                "keyspace. If the backup holds a single keyspace, --keyspace can give it a new\n"
                "name. A damaged or truncated file is rejected before anything is written.\n"
-               "Tokens, people, bans and the lease length are restored only into a new cluster.\n"
-               "Anything that is not restored is listed on standard error.",
+               "Tokens, people, bans, the lease length and the time limit are restored only\n"
+               "into a new cluster. Anything that is not restored is listed on standard error.",
      .examples = "brusio restore monday.backup\n"
                  "brusio restore monday.backup --keyspace orders --replace",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE),

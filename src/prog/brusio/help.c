@@ -30,7 +30,7 @@ static const char exit_code_help[] =
     "  1  the operation failed; the reason is on standard error\n"
     "  2  invalid command line\n"
     "  3  key or annotation not found (get, delete; annotate show, edit, rm)\n"
-    "  4  the condition of --if-match or --if-absent failed, or the lock is taken\n"
+    "  4  a condition failed (--if-match, --if-absent, txn), or the lock is taken\n"
     "  5  unavailable: connection failure, timeout, no replica, no quorum, or an\n"
     "     unknown outcome (the write may or may not have taken effect)\n";
 

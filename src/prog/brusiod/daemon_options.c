@@ -101,8 +101,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                "HTTPS certificate"),
     [OPTION_TRUSTED_PROXY] = SPEC_TEXT("trusted-proxy", "IP[/BITS]",
                                        "address or CIDR range of a reverse proxy whose\n"
-                                       "X-Forwarded-For, -Proto and -Prefix headers are\n"
-                                       "accepted; may be repeated (default: none)"),
+                                       "X-Forwarded-For, -Host, -Proto and -Prefix headers\n"
+                                       "are accepted; may be repeated (default: none)"),
     [OPTION_INIT] = SPEC_FLAG("init", "bootstrap a new cluster in an empty data directory.\n"
                                       "With --join, bootstrap only if no listed node is in a\n"
                                       "cluster; that combination is safe to leave set on\n"
