@@ -114,7 +114,8 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
-            timeoutSeconds: 2
+            # A node answers late while it runs a long command.
+            timeoutSeconds: 15
           resources:
             requests: {cpu: 500m, memory: 1Gi}
           securityContext:

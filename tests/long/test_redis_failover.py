@@ -15,6 +15,8 @@ import threading
 import time
 import unittest
 
+import redis  # type: ignore[import]
+
 import cluster
 import daemons
 import namespaces
@@ -23,6 +25,7 @@ PORT = 6379
 START_SECONDS = 120
 # The outage is below 5 s on a quiet machine. Tests share a loaded one.
 OUTAGE_SECONDS_MAX = 15
+SPIN = "local stop = os.clock() + ARGV[1] while os.clock() < stop do end return redis.call('incr', 'runs')"
 APPLICATIONS = os.path.join(cluster.ROOT, "tests", "clients", "failover")
 HAS_ALL = (importlib.util.find_spec("celery") and shutil.which("sidekiq") and shutil.which("haproxy")
            and os.path.isdir(os.path.join(cluster.ROOT, "tools", "npm", "node_modules", "bullmq")))
@@ -120,6 +123,20 @@ class Failover(cluster.ClusterTest):
         print(f"{failure}: seconds until a new job is finished: {dict(sorted(outages.items()))}", flush=True)
         self.await_jobs(time.time(), 30)
         self.assertLess(max(outages.values()), OUTAGE_SECONDS_MAX, "".join(self.output[-200:]))
+
+    def test_haproxy_keeps_the_clients_of_a_busy_node(self):
+        def is_proxied():
+            with contextlib.suppress(redis.ConnectionError):
+                return client.ping()
+
+        self.finished, self.output = {}, []
+        with contextlib.ExitStack() as cleanups:
+            self.start_nodes(cleanups)
+            self.start_proxy(cleanups)
+            client = cleanups.enter_context(redis.Redis(port=PORT, password=self.nodes.token, socket_timeout=60))
+            cluster.wait_for("HAProxy forwards", is_proxied)
+            for runs in 1, 2:
+                self.assertEqual(client.eval(SPIN, 0, 3), runs)
 
     def test_job_queues_resume(self):
         for failure in os.environ.get("BRUSIO_FAILURES", "cut").split():

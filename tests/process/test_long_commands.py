@@ -78,6 +78,14 @@ class LongCommandsTest(cluster.ClusterTest):
         self.assertEqual(self.metric(self.gateway, "brusio_epoch"), epoch)
         self.assertGreater(self.metric(self.primary, "brusio_busy_seconds_total"), 5)
 
+    def test_a_node_stays_ready_between_long_scripts(self):
+        self.use_default_lease()
+        self.cluster.settle()
+        scripts = [self.send(self.gateway, "EVAL", SPIN, 0, 1.5) for _ in range(3)]
+        while not all(script.can_read() for script in scripts):
+            answer = self.cluster.client(self.primary).ask("GET", "/readyz?check=serving")
+            self.assertEqual(answer.status, 200, answer)
+
     def test_a_write_whose_client_has_given_up_does_not_run(self):
         self.use_default_lease()
         direct = self.send(self.primary, "PING")

@@ -852,6 +852,7 @@ struct node_status node_status(const struct node *node)
                                 .incarnation = node->agreement.identity.incarnation,
                                 .epoch = node->agreement.map.epoch,
                                 .serving = node_is_serving(node),
+                                .is_resuming = strong->local.live && strong_is_resuming(strong),
                                 .is_catching_up = !node->has_caught_up,
                                 .roams = node->membership.roams,
                                 .is_old_copy = node->rollback_check.is_old_copy,

@@ -90,6 +90,7 @@ struct node_status {
     uint64_t epoch; // of the newest map, 0 before there is one
     // a replica that may answer: named by the map, up, nothing released, takeover done
     bool serving;
+    bool is_resuming;      // renews its lease after a long turn, and queues requests meanwhile
     bool is_catching_up;   // see readiness.h
     bool roams;            // is no member: keeps optimistic keyspaces only
     bool is_old_copy;      // others had heard of more than its stores had when it was started

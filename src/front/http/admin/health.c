@@ -73,7 +73,7 @@ void handle_readyz(struct exchange *exchange)
         return;
     struct host *host = exchange->front->host;
     struct node_status status = host_status(host);
-    bool ready = status.serving || (status.roams && status.epoch > 0);
+    bool ready = status.serving || status.is_resuming || (status.roams && status.epoch > 0);
     if (!ready) {
         exchange_fail(exchange, 503, "unavailable", "this node is not serving: %s",
                       reason(host_map(host), &status));
