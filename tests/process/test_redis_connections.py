@@ -139,6 +139,12 @@ class ConnectionsTest(cluster.ClusterTest):
         run(writer, "SET mine:b 1")
         self.assertEqual(tracker.read(), [b">", b"$tracking-redir-broken", b":" + target.encode()])
 
+    def test_a_broadcast_has_one_message_for_each_prefix(self):
+        reader = self.connect(2, "CLIENT TRACKING ON BCAST PREFIX a: PREFIX b: PREFIX unused:")
+        self.connect(1, "MSET a:1 1 b:1 1 c:1 1 a:2 1")
+        self.assertEqual([reader.read(), reader.read()], [invalidation(b"a:1", b"a:2"), invalidation(b"b:1")])
+        self.assertEqual(run(reader, "PING"), b"+PONG")
+
     def test_a_key_whose_changes_the_node_cannot_see_is_invalidated_at_once(self):
         self.cluster.succeed("keyspaces", "create", "loose", "--mode", "optimistic")
         reader = self.connect(1)

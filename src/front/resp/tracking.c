@@ -347,22 +347,41 @@ static void begin_message(struct writer *out)
     writer_text(out, out->version == RESP3 ? "invalidate" : TRACKING_CHANNEL);
 }
 
-// Like Redis, this sends one message for each key, but one for all keys in broadcast mode.
+// Writes one message with those of the keys that begin with the prefix, if there are any.
+static void write_broadcast(struct writer *out, struct cursor keys, struct slice prefix)
+{
+    size_t mark = 0;
+    size_t count = 0;
+    while (cursor_left(&keys) > 0) {
+        struct slice key = cursor_counted(&keys);
+        if (!slice_begins(key, prefix))
+            continue;
+        if (count++ == 0) {
+            begin_message(out);
+            mark = writer_mark(out);
+        }
+        writer_bytes(out, key);
+    }
+    if (count > 0)
+        writer_array_at(out, mark, count);
+}
+
+// Like Redis, this sends one message for each key, but one for each prefix in broadcast mode.
 static void write_messages(struct writer *out, const struct tracking *tracking)
 {
-    struct cursor in = cursor_of(buf_slice(&tracking->invalidated));
+    struct cursor keys = cursor_of(buf_slice(&tracking->invalidated));
     if (tracking->must_flush) {
         begin_message(out);
         writer_null(out);
-        return;
-    }
-    while (cursor_left(&in) > 0) {
-        begin_message(out);
-        size_t mark = writer_mark(out);
-        size_t count = 0;
-        for (; cursor_left(&in) > 0 && (count == 0 || tracking->options.is_broadcast); count++)
-            writer_bytes(out, cursor_counted(&in));
-        writer_array_at(out, mark, count);
+    } else if (tracking->options.is_broadcast) {
+        for (struct cursor in = cursor_of(buf_slice(&tracking->prefixes)); cursor_left(&in) > 0;)
+            write_broadcast(out, keys, cursor_counted(&in));
+    } else {
+        while (cursor_left(&keys) > 0) {
+            begin_message(out);
+            writer_array(out, 1);
+            writer_bytes(out, cursor_counted(&keys));
+        }
     }
 }
 
