@@ -145,6 +145,19 @@ class ConnectionsTest(cluster.ClusterTest):
         self.assertEqual([reader.read(), reader.read()], [invalidation(b"a:1", b"a:2"), invalidation(b"b:1")])
         self.assertEqual(run(reader, "PING"), b"+PONG")
 
+    def test_the_oldest_tracked_keys_are_invalidated_at_the_limit(self):
+        admin = self.connect(2, "CLIENT TRACKING ON BCAST PREFIX x: PREFIX y:")
+        self.addCleanup(run, admin, "CONFIG SET tracking-table-max-keys 1000000")
+        first = self.connect(2, "CLIENT TRACKING ON", "MGET old:1 old:2 old:3")
+        second = self.connect(2, "CLIENT TRACKING ON", "GET old:3")
+        self.assertIn(b"tracking_total_keys:3\r\ntracking_total_items:4\r\ntracking_total_prefixes:2\r\n",
+                      run(admin, "INFO stats"))
+        self.assertEqual(run(admin, "CONFIG SET tracking-table-max-keys 2"), OK)
+        self.assertEqual(first.read(), invalidation(b"old:1"))
+        self.assertEqual(run(second, "GET old:4"), b"_")
+        self.assertEqual(first.read(), invalidation(b"old:2"))
+        self.assertIn(b"tracking_total_keys:2\r\ntracking_total_items:3\r\n", run(admin, "INFO stats"))
+
     def test_a_key_whose_changes_the_node_cannot_see_is_invalidated_at_once(self):
         self.cluster.succeed("keyspaces", "create", "loose", "--mode", "optimistic")
         reader = self.connect(1)

@@ -107,14 +107,6 @@ static bool check_overlap(struct client *client, struct slice prefix, struct cur
     return true;
 }
 
-static size_t count_prefixes(struct slice prefixes)
-{
-    size_t count = 0;
-    for (struct cursor in = cursor_of(prefixes); cursor_left(&in) > 0; count++)
-        (void)cursor_counted(&in);
-    return count;
-}
-
 static struct slice prefixes_of(const struct client *client)
 {
     return client->tracking != NULL ? buf_slice(&client->tracking->prefixes) : slice_of(NULL, 0);
@@ -123,7 +115,7 @@ static struct slice prefixes_of(const struct client *client)
 static bool check_prefixes(struct client *client, struct slice added)
 {
     struct slice old = prefixes_of(client);
-    if (count_prefixes(old) + count_prefixes(added) > PREFIXES_MAX ||
+    if (tracking_count_prefixes(old) + tracking_count_prefixes(added) > PREFIXES_MAX ||
         old.length + added.length > TRACKING_PREFIXES_BYTES_MAX)
         return refuse(client, "a connection can track 1024 prefixes with 1 MiB in total: use "
                               "fewer and shorter prefixes");
@@ -241,7 +233,7 @@ void client_tracking_info(struct client *client)
     writer_text(out, "redirect");
     writer_integer(out, tracking_redirection(client->tracking));
     writer_text(out, "prefixes");
-    writer_array(out, count_prefixes(prefixes_of(client)));
+    writer_array(out, tracking_count_prefixes(prefixes_of(client)));
     for (struct cursor in = cursor_of(prefixes_of(client)); cursor_left(&in) > 0;)
         writer_bytes(out, cursor_counted(&in));
 }

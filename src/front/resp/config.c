@@ -23,6 +23,7 @@ enum setting {
     SLOWLOG_THRESHOLD,
     SLOWLOG_LENGTH,
     TIMEOUT,
+    TRACKED_KEYS,
     SETTINGS
 };
 
@@ -39,6 +40,7 @@ static const char *const names[SETTINGS] = {
     [SLOWLOG_THRESHOLD] = "slowlog-log-slower-than",
     [SLOWLOG_LENGTH] = "slowlog-max-len",
     [TIMEOUT] = "timeout",
+    [TRACKED_KEYS] = "tracking-table-max-keys",
 };
 
 struct values {
@@ -61,6 +63,7 @@ static struct values current_values(const struct client *client)
     snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%d", COMMAND_ARGUMENT_BYTES_MAX);
     snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog.threshold_us);
     snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog.length_max);
+    snprintf(values.of[TRACKED_KEYS], VALUE_BYTES, "%" PRId64, resp->tracker.keys_max);
     return values;
 }
 
@@ -104,6 +107,7 @@ struct changes {
     bool is_given[SETTINGS];
     int64_t slowlog_threshold_us;
     int64_t slowlog_length;
+    int64_t tracked_keys;
     struct slice notices;
 };
 
@@ -128,6 +132,8 @@ static bool read_value(struct client *client, enum setting setting, struct slice
         return read_number(client, setting, value, -1, INT64_MAX, &changes->slowlog_threshold_us);
     if (setting == SLOWLOG_LENGTH)
         return read_number(client, setting, value, 0, SLOWLOG_LENGTH_MAX, &changes->slowlog_length);
+    if (setting == TRACKED_KEYS)
+        return read_number(client, setting, value, 0, INT64_MAX, &changes->tracked_keys);
     if (setting == NOTIFY_KEYSPACE_EVENTS) {
         changes->notices = value;
         if (topics_are_notices(value))
@@ -141,7 +147,8 @@ static bool read_value(struct client *client, enum setting setting, struct slice
         return true;
     writer_error(&client->out,
                  SET_FAILED "the value is always '%s'; only notify-keyspace-events, "
-                            "slowlog-log-slower-than and slowlog-max-len can be changed",
+                            "slowlog-log-slower-than, slowlog-max-len and tracking-table-max-keys "
+                            "can be changed",
                  names[setting], current.of[setting]);
     return false;
 }
@@ -185,6 +192,8 @@ static void config_set(struct client *client)
     slowlog->length_max = changes.slowlog_length;
     if (changes.is_given[NOTIFY_KEYSPACE_EVENTS])
         topics_set_notices(client->resp, changes.notices);
+    if (changes.is_given[TRACKED_KEYS])
+        tracker_set_keys_max(&client->resp->tracker, changes.tracked_keys);
     writer_status(&client->out, "OK");
 }
 
@@ -203,7 +212,7 @@ static const struct command config_subcommands[] = {
     {"config|resetstat", NULL, 2, 0, .serve = config_resetstat, .syntax = "",
      .summary = "Reset the command statistics and the counts of hits, misses and expired keys"},
     {"config|set", NULL, -4, 0, .serve = config_set, .syntax = "name value [name value ...]",
-     .summary = "Configure keyspace notifications or the slow log"},
+     .summary = "Configure keyspace notifications, the slow log or client-side caching"},
     {0},
 };
 

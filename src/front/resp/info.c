@@ -97,8 +97,11 @@ static void info_stats(struct buf *out, const struct client *client)
         "\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
         stats_expired_keys(resp), resp->stats.hits, resp->stats.misses,
         resp->topics.tables[TOPIC_CHANNEL].count, resp->topics.tables[TOPIC_PATTERN].count);
-    buf_append_format(out, "pubsubshard_channels:%zu\r\ntracking_total_items:%zu\r\n",
-                      resp->topics.tables[TOPIC_SHARD_CHANNEL].count, resp->tracker.keys.count);
+    buf_append_format(out,
+                      "pubsubshard_channels:%zu\r\ntracking_total_keys:%zu\r\n"
+                      "tracking_total_items:%zu\r\ntracking_total_prefixes:%zu\r\n",
+                      resp->topics.tables[TOPIC_SHARD_CHANNEL].count, resp->tracker.key_count,
+                      resp->tracker.keys.count, tracker_prefix_count(&resp->tracker));
 }
 
 static void info_commandstats(struct buf *out, const struct client *client)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 enum {
+    KEYS_MAX_DEFAULT = 1000000,
     KEY_BYTES_TOTAL_MAX = 64 << 20,
     // A client with more pending invalidations than this gets a flush message instead.
     INVALIDATED_BYTES_MAX = 1 << 20
@@ -28,6 +29,7 @@ void tracker_init(struct tracker *tracker)
     list_init(&tracker->broadcast_clients);
     list_init(&tracker->keys_by_age);
     table_init(&tracker->keys);
+    tracker->keys_max = KEYS_MAX_DEFAULT;
 }
 
 void tracker_release(struct tracker *tracker)
@@ -64,6 +66,7 @@ static void remove_key(struct tracker *tracker, struct tracked_key *entry)
     list_remove(&entry->of_client);
     list_remove(&entry->by_age);
     tracker->key_bytes -= sizeof *entry + entry->length;
+    tracker->key_count -= find_key(tracker, slice_of(entry->bytes, entry->length), NULL) == NULL;
     free(entry);
 }
 
@@ -88,6 +91,20 @@ static void invalidate_entry(struct tracker *tracker, struct tracked_key *entry)
     remove_key(tracker, entry);
 }
 
+static void enforce_limits(struct tracker *tracker)
+{
+    while (tracker->key_bytes > KEY_BYTES_TOTAL_MAX ||
+           (tracker->keys_max > 0 && tracker->key_count > (uint64_t)tracker->keys_max))
+        invalidate_entry(
+            tracker, LIST_ITEM(list_take_first(&tracker->keys_by_age), struct tracked_key, by_age));
+}
+
+void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max)
+{
+    tracker->keys_max = keys_max;
+    enforce_limits(tracker);
+}
+
 static void add_key(struct tracker *tracker, struct tracking *tracking, struct slice key)
 {
     if (find_key(tracker, key, tracking) != NULL)
@@ -97,13 +114,12 @@ static void add_key(struct tracker *tracker, struct tracking *tracking, struct s
     entry->length = key.length;
     if (key.length > 0)
         memcpy(entry->bytes, key.bytes, key.length);
+    tracker->key_count += find_key(tracker, key, NULL) == NULL;
     table_add(&tracker->keys, &entry->node, hash64(key, 0));
     list_append(&tracking->keys, &entry->of_client);
     list_append(&tracker->keys_by_age, &entry->by_age);
     tracker->key_bytes += sizeof *entry + key.length;
-    while (tracker->key_bytes > KEY_BYTES_TOTAL_MAX)
-        invalidate_entry(
-            tracker, LIST_ITEM(list_take_first(&tracker->keys_by_age), struct tracked_key, by_age));
+    enforce_limits(tracker);
 }
 
 static void flush_clients(const struct list *clients)
@@ -120,6 +136,26 @@ static void flush_all(const struct tracker *tracker)
 {
     flush_clients(&tracker->clients);
     flush_clients(&tracker->broadcast_clients);
+}
+
+// --- prefixes
+
+size_t tracking_count_prefixes(struct slice prefixes)
+{
+    size_t count = 0;
+    for (struct cursor in = cursor_of(prefixes); cursor_left(&in) > 0; count++)
+        (void)cursor_counted(&in);
+    return count;
+}
+
+size_t tracker_prefix_count(const struct tracker *tracker)
+{
+    const struct list *clients = &tracker->broadcast_clients;
+    size_t count = 0;
+    for (struct list *at = clients->next; at != clients; at = at->next)
+        count +=
+            tracking_count_prefixes(buf_slice(&LIST_ITEM(at, struct tracking, link)->prefixes));
+    return count;
 }
 
 // --- the change feed

@@ -9,7 +9,7 @@
 //  2. A key that the feed does not cover is invalidated as soon as it has been read. A client in
 //     broadcast mode is disconnected if the feed stops covering its database.
 //  3. A key is tracked from before it is read, and its invalidation is sent after the read's reply.
-//  4. The tracked keys use limited memory. The oldest are invalidated to make room.
+//  4. The tracked keys are limited in number and memory. The oldest are invalidated to make room.
 #ifndef BRUSIO_FRONT_RESP_TRACKING_H
 #define BRUSIO_FRONT_RESP_TRACKING_H
 
@@ -52,6 +52,9 @@ static inline int64_t tracking_redirection(const struct tracking *tracking)
     return tracking == NULL ? -1 : (int64_t)tracking->options.redirect_id;
 }
 
+// Returns the number of items in a list of length-prefixed prefixes.
+size_t tracking_count_prefixes(struct slice prefixes);
+
 // The state that all of a node's tracking clients share.
 struct tracker {
     struct list clients;
@@ -59,6 +62,8 @@ struct tracker {
     struct table keys; // one entry for each key and client
     struct list keys_by_age;
     size_t key_bytes;
+    size_t key_count;     // of distinct keys
+    int64_t keys_max;     // the setting tracking-table-max-keys; 0 for no limit
     uint64_t last_commit; // sequence number of the last commit that was handled
     // The keyspaces of which the feed has every commit.
     uint32_t covered[KEYSPACES_MAX];
@@ -68,6 +73,11 @@ struct tracker {
 void tracker_init(struct tracker *tracker);
 // All clients must already have disconnected.
 void tracker_release(struct tracker *tracker);
+
+// Changes the limit on distinct keys, and invalidates the oldest keys that exceed it.
+void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max);
+// Returns the number of prefixes, summed over all clients in broadcast mode.
+size_t tracker_prefix_count(const struct tracker *tracker);
 
 // Finds the keyspaces that the change feed covers. Call it periodically and for each new map.
 void tracker_update(struct resp *resp);
