@@ -208,6 +208,14 @@ class ConnectionsTest(cluster.ClusterTest):
         self.assertEqual(run(connection, "ROLE"), [b"*", b"$master", b":0", [b"*"]])
         self.assertIn(b"NOPERM", run(self.connect(1), "PUBLISH +switch-master forged"))
 
+    def test_a_scoped_token_subscribes_to_sentinel_events_but_receives_no_other_messages(self):
+        listener = self.connect(2, protocol=2, token=self.create_token("jedis", "--prefix", "app:"))
+        self.assertEqual(run(listener, "SUBSCRIBE +switch-master +sdown -sdown +slave"),
+                         [b"*", b"$subscribe", b"$+switch-master", b":1"])
+        self.assertEqual([listener.read()[2] for _ in range(3)], [b"$+sdown", b"$-sdown", b"$+slave"])
+        self.connect(1, "PUBLISH -sdown secret")
+        self.assertEqual(run(listener, "PING"), [b"*", b"$pong", b"$"])
+
 
 if __name__ == "__main__":
     unittest.main()

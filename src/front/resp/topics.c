@@ -130,10 +130,10 @@ static bool is_sentinel_channel(struct slice name)
 }
 
 // Returns whether the name is one of those to which Sentinel clients subscribe, such as
-// "+switch-master" and "[-+]sdown".
+// "+switch-master", "-sdown" and "[-+]sdown".
 static bool is_for_sentinel(struct slice name)
 {
-    return text_begins(name, "+") || text_begins(name, "[-+]") ||
+    return text_begins(name, "+") || text_begins(name, "-") || text_begins(name, "[-+]") ||
            slice_equal(name, slice_of_text("switch-master"));
 }
 
