@@ -45,11 +45,13 @@ class PipelinesTest(cluster.ClusterTest):
             self.assertEqual(connection.read_response(), key.encode())
 
     def test_commands_without_keys_keep_their_place_in_a_transaction(self) -> None:
-        connection = self.send(2, ("MULTI",), ("PING",), ("SET", "m", "1"), ("CLIENT", "SETNAME", "me"), ("INFO",),
-                               ("INCR", "m"), ("PUBLISH", "c", "x"), ("FLUSHDB",), ("GET", "m"), ("EXEC",), ("PING",))
-        *_, replies, last = [connection.read_response() for _ in range(11)]
-        self.assertIn(b"# Keyspace", replies.pop(3))
-        self.assertEqual((replies, last), ([b"PONG", b"OK", b"OK", 2, 0, b"OK", None], b"PONG"))
+        commands = [("MULTI",), ("PING",), ("SET", "m", "1"), ("CLIENT", "SETNAME", "me"), ("INFO",), ("INCR", "m"),
+                    ("PUBLISH", "c", "x"), ("FLUSHDB",), ("GET", "m"), ("DBSIZE",), ("KEYS", "*"), ("EXEC",), ("PING",)]
+        for node in self.cluster.numbers():  # the primary runs the transaction itself, and the other node forwards it
+            connection = self.send(node, *commands)
+            *_, replies, last = [connection.read_response() for _ in commands]
+            self.assertIn(b"# Keyspace", replies.pop(3))
+            self.assertEqual((replies, last), ([b"PONG", b"OK", b"OK", 2, 0, b"OK", None, 0, []], b"PONG"))
 
     def test_a_key_stays_watched_after_select(self) -> None:
         other = str(self.create_database("watched", strategy="full", primaries="one"))

@@ -75,7 +75,8 @@ static bool queue_on_keys(struct client *client, const struct command *command)
     if (!client_keyspace(client, &keyspace))
         return false;
     program_append_command(&transaction->commands, client->arguments);
-    program_append_resolved(&transaction->resolved, command);
+    // The executor has its own FLUSHDB, DBSIZE and KEYS, and must look them up itself.
+    program_append_resolved(&transaction->resolved, command->serve == NULL ? command : NULL);
     transaction->command_count++;
     transaction->flags |= batch_flags_of(command);
     return true;
