@@ -17,13 +17,16 @@ scheme = "sentinel" if way == "sentinel" else "redis"
 app = celery.Celery("tasks", broker=";".join(f"{scheme}://:{token}@{address}" for address in addresses))
 app.conf.task_default_queue = f"celery-{way}"
 if way == "sentinel":
-    app.conf.broker_transport_options = {
-        "master_name": "mymaster",
-        "sentinel_kwargs": {"password": token, "socket_connect_timeout": 0.1, "socket_timeout": 0.5},
-        "socket_timeout": 5,
-        "socket_connect_timeout": 0.25,
+    keepalive = {
         "socket_keepalive": True,
         "socket_keepalive_options": {socket.TCP_KEEPIDLE: 1, socket.TCP_KEEPINTVL: 1, socket.TCP_USER_TIMEOUT: 1000},
+    }
+    app.conf.broker_transport_options = {
+        "master_name": "mymaster",
+        "sentinel_kwargs": {"password": token, "socket_connect_timeout": 0.1, "socket_timeout": 0.5, **keepalive},
+        "socket_timeout": 5,
+        "socket_connect_timeout": 0.25,
+        **keepalive,
     }
 
 
