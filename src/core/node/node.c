@@ -658,6 +658,16 @@ static void post(struct node *node, struct effects *effects, const struct node_e
     effects_reply(effects, event->handle, &reply);
 }
 
+static void on_request(struct node *node, struct effects *effects, const struct node_event *event)
+{
+    if (event->request->kind == REQUEST_CANCEL)
+        cancel(node, effects, event);
+    else if (event->request->kind == REQUEST_POST)
+        post(node, effects, event);
+    else if (!peering_request(&node->peering, effects, event->handle, event->request))
+        request_elsewhere(node, effects, event);
+}
+
 // Was this process stopped since its last step? If its lease ran out meanwhile, others may have
 // taken over, and what it was asked before must not be done over what they wrote.
 static bool has_slept(struct node *node, const struct node_event *event, struct effects *effects)
@@ -716,12 +726,8 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     case NODE_EVENT_REQUEST:
         if (slept)
             effects_reply(effects, event->handle, &(struct reply){.error = ERR_RETRY});
-        else if (event->request->kind == REQUEST_CANCEL)
-            cancel(node, effects, event);
-        else if (event->request->kind == REQUEST_POST)
-            post(node, effects, event);
-        else if (!peering_request(&node->peering, effects, event->handle, event->request))
-            request_elsewhere(node, effects, event);
+        else
+            on_request(node, effects, event);
         break;
     case NODE_EVENT_TURN_END:
         strong_end_loop_turn(&node->strong, effects);
