@@ -186,6 +186,13 @@ static bool is_for_primary(const struct request *request)
     return request_is_write(request) || request->kind == REQUEST_FEED;
 }
 
+// Returns whether this node has released its epoch and expects the next map, which other nodes may
+// already have.
+static bool awaits_map(const struct router *router)
+{
+    return router->agreement->releasing && router_cut_off_us(router) == 0;
+}
+
 static bool can_here(const struct router *router, const struct request *request)
 {
     const struct strong *strong = router->strong;
@@ -202,9 +209,8 @@ static bool can_here(const struct router *router, const struct request *request)
                 node_set_has(map_keyspace_slot(keyspace, request_slot(request))->in_sync,
                              agreement_self(router->agreement)));
     // A node that has released its epoch queues writes for the next one, unless it is cut off.
-    bool awaits_map = router->agreement->releasing && router_cut_off_us(router) == 0;
     return keyspace != NULL && strong_takes_writes(strong) &&
-           (agreement_serves(router->agreement) || awaits_map || is_resuming) &&
+           (agreement_serves(router->agreement) || awaits_map(router) || is_resuming) &&
            strong_is_primary(strong, request->keyspace, request_slot(request));
 }
 
@@ -280,12 +286,15 @@ static bool needs_no_lease(const struct router *router, const struct relay *rela
 static void try_change(struct router *router, struct effects *effects, struct relay *relay)
 {
     bool has_lease = lease_is_held(&router->agreement->lease) || needs_no_lease(router, relay);
+    enum err refusal = next_map_check_change(&router->agreement->map, relay->request.change);
+    bool is_decided =
+        refusal != ERR_OK || next_map_satisfies(&router->agreement->map, relay->request.change);
     if (!has_lease && is_cut_off(router, relay)) {
         finish_error(router, effects, relay, ERR_CUT_OFF);
-    } else if (!has_lease) {
+    } else if (!has_lease || (is_decided && awaits_map(router))) {
         wait_and_retry(router, effects, relay);
-    } else if (next_map_satisfies(&router->agreement->map, relay->request.change)) {
-        finish_error(router, effects, relay, ERR_OK);
+    } else if (is_decided) {
+        finish_error(router, effects, relay, refusal);
     } else {
         relay->state = RELAY_CHANGE;
         router->changes_dirty = true;
@@ -356,7 +365,7 @@ static void begin_change(struct router *router, struct effects *effects, uint64_
     struct change change = *request->change;
     const struct map_node *node = cluster_map_node(map, change.node);
     enum err error = next_map_check_change(map, &change);
-    if (error != ERR_OK) {
+    if (error != ERR_OK && !awaits_map(router)) {
         effects_reply(effects, handle, &(struct reply){.error = error});
         return;
     }
@@ -738,7 +747,9 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
         bool again =
             (relay->state == RELAY_WAITING && (new_map || router->now_us >= relay->retry_us)) ||
             (relay->state == RELAY_SENT && router->now_us >= relay->retry_us);
-        if (change && new_map && next_map_satisfies(&router->agreement->map, wished))
+        // A map that refuses a change can have made it only if the change was proposed.
+        if (change && new_map && (refused == ERR_OK || relay->state == RELAY_CHANGE) &&
+            next_map_satisfies(&router->agreement->map, wished))
             finish_error(router, effects, relay, ERR_OK);
         else if (refused != ERR_OK)
             finish_error(router, effects, relay, refused);
