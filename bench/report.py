@@ -31,6 +31,7 @@ import servers
 
 PARTS = ("compare", "bytes", "nodes", "sizes", "rate", "growth")
 RECORDS = (1000, 10000, 100000, 1000000)
+BULLMQ_PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tools/npm/node_modules/bullmq")
 
 
 def machine() -> str:
@@ -47,10 +48,12 @@ def chosen_cases(arguments: argparse.Namespace) -> list[compare.Case]:
 
 def missing_programs(arguments: argparse.Namespace) -> list[str]:
     sides = [side for case in chosen_cases(arguments) for side in case.sides]
+    runs_bullmq = any(side.load.startswith(servers.BULLMQ) for side in sides)
     wanted = {servers.redis_program(): bool(sides) or "bytes" in arguments.only,
               os.environ.get("ETCD", "etcd"): any(side.servers == "etcd" for side in sides),
-              "node": any(side.load.startswith(servers.BULLMQ) for side in sides)}
-    return [name for name, is_wanted in wanted.items() if is_wanted and shutil.which(name) is None]
+              "node": runs_bullmq}
+    missing = [name for name, is_wanted in wanted.items() if is_wanted and shutil.which(name) is None]
+    return missing + (["BullMQ"] if runs_bullmq and not os.path.isdir(BULLMQ_PACKAGE) else [])
 
 
 @contextlib.contextmanager
@@ -89,7 +92,8 @@ class Report:
 
     def scale(self, bench: servers.Bench, growth: str) -> None:
         scaling = scale.Scale(bench, self.arguments.rounds, self.arguments.seconds)
-        measures = {"nodes": scaling.by_nodes, "sizes": scaling.by_size, "rate": scaling.at_a_rate}
+        # by_size is last, because it leaves gigabytes of large values in the cluster that at_a_rate also uses.
+        measures = {"nodes": scaling.by_nodes, "rate": scaling.at_a_rate, "sizes": scaling.by_size}
         for name, measure in measures.items():
             if name in self.arguments.only:
                 self.add(name, measure())
