@@ -92,6 +92,18 @@ static const struct cluster_map *map_with_busy(const struct host *host)
                : NULL;
 }
 
+static void excuse_connection(struct host *host, uint64_t peer)
+{
+    if (host->net.ops->excuse != NULL)
+        host->net.ops->excuse(host->net.self, peer);
+}
+
+// Returns when this node or another member last reported a long turn.
+static uint64_t last_long_turn_us(const struct host *host)
+{
+    return host->node != NULL ? host_agreement(host)->busy.any_turn_us : 0;
+}
+
 // This runs in the middle of a step, so it bypasses the effects.
 static void send_busy(struct host *host, const struct cluster_map *map)
 {
@@ -103,9 +115,13 @@ static void send_busy(struct host *host, const struct cluster_map *map)
     struct buf bytes;
     buf_init(&bytes, BUSY_BYTES_MAX);
     message_encode(&bytes, &message);
-    for (unsigned i = 0; i < map->node_count; i++)
-        if (map->nodes[i].store_id != host->identity.store_id && host->net.ops->send_now != NULL)
-            host->net.ops->send_now(host->net.self, map->nodes[i].store_id, buf_slice(&bytes));
+    for (unsigned i = 0; i < map->node_count; i++) {
+        uint64_t peer = map->nodes[i].store_id;
+        if (peer == host->identity.store_id || host->net.ops->send_now == NULL)
+            continue;
+        host->net.ops->send_now(host->net.self, peer, buf_slice(&bytes));
+        excuse_connection(host, peer);
+    }
     buf_release(&bytes);
     if (host->ports.on_busy != NULL)
         host->ports.on_busy();
@@ -505,7 +521,10 @@ void host_connect(struct host *host, const struct net *net)
 void host_on_message(struct host *host, uint64_t peer, struct slice message)
 {
     struct node_event event = {.kind = NODE_EVENT_MESSAGE, .peer = peer, .message = message};
+    uint64_t long_turn_us = last_long_turn_us(host);
     run(host, &event);
+    if (last_long_turn_us(host) != long_turn_us)
+        excuse_connection(host, peer);
 }
 
 void host_on_beacon(struct host *host, uint64_t store_id, struct slice address)

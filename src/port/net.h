@@ -52,6 +52,11 @@ struct net_ops {
     // Writes an urgent message at once, if there is a connection to the peer. It may be called at
     // any point of a turn, and neither connects nor calls back. May be NULL.
     void (*send_now)(void *net, uint64_t peer, struct slice message);
+
+    // Reports that this node or the peer is in a long turn and does not use its sockets. For the
+    // next few seconds, unread bulk messages do not close the connection. The conditions of
+    // send_now apply.
+    void (*excuse)(void *net, uint64_t peer);
 };
 
 struct net {

@@ -67,16 +67,22 @@ class LongCommandsTest(cluster.ClusterTest):
         subscriber = self.send(self.primary, "SUBSCRIBE", "news")
         subscriber.read_response()
         worker = self.send(self.other, "BRPOP", "jobs", 0)
-        scripts = [self.send(self.gateway, "EVAL", SPIN, 0, 3.5), self.send(self.other, "EVAL", SPIN, 0, 2)]
+        writes = [self.send(node, "PING") for node in self.cluster.numbers()]
+        self.assertEqual([write.read_response() for write in writes], [b"PONG"] * 3)
+        scripts = [self.send(self.gateway, "EVAL", SPIN, 0, 6.5)]
         self.await_busy()
-        writes = [self.send(node, "SET", "key", "x" * 1000000) for node in self.cluster.numbers()]
-        self.assertEqual(self.connect(self.gateway).publish("news", "text"), 1)
+        scripts.append(self.send(self.other, "EVAL", SPIN, 0, 1.5))
+        # The forwarded data fills the primary's sockets for longer than a peer may otherwise leave them unread.
+        for write in writes:
+            write.send_command("SET", "key", "x" * 1000000)
+        publishers = [self.send(self.gateway, "PUBLISH", "news", "x" * 3000) for _ in range(200)]
+        self.assertEqual([publisher.read_response() for publisher in publishers], [1] * 200)
         self.assertEqual([write.read_response() for write in writes], [b"OK"] * 3)
         self.assertEqual(sorted(script.read_response() for script in scripts), [1, 2])
         self.connect(self.gateway).lpush("jobs", "job")
         self.assertEqual(worker.read_response(), [b"jobs", b"job"])
         self.assertEqual(self.metric(self.gateway, "brusio_epoch"), epoch)
-        self.assertGreater(self.metric(self.primary, "brusio_busy_seconds_total"), 5)
+        self.assertGreater(self.metric(self.primary, "brusio_busy_seconds_total"), 7)
 
     def test_a_node_stays_ready_between_long_scripts(self):
         self.use_default_lease()

@@ -165,9 +165,7 @@ static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
                            (unsigned)length);
 }
 
-// How long what was sent may stay unacknowledged; by its lane, so an acceptor's first bound is only
-// good for the handshake.
-static void bound_silence(struct net_connection *connection)
+void net_connection_bound_silence(struct net_connection *connection)
 {
     // Without it the retransmission timer, which doubles all through an outage, would delay
     // everything long after the outage's end.
@@ -176,6 +174,8 @@ static void bound_silence(struct net_connection *connection)
         connection->lane == NET_LANE_URGENT ? NET_VANISHED_URGENT_MS : NET_VANISHED_BULK_MS;
     if (connection->context->unread_ms_max > 0)
         vanished_ms = connection->context->unread_ms_max;
+    if (connection->excused_until_ms != 0)
+        vanished_ms = 0;
     if (uv_fileno((const uv_handle_t *)&connection->tcp, &socket) == 0)
         (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &vanished_ms, sizeof vanished_ms);
 }
@@ -193,7 +193,7 @@ static void become_ready(struct net_connection *connection)
     uv_timer_stop(&connection->deadline);
     connection->lane = net_handshake_lane(&connection->handshake);
     connection->is_ready = true;
-    bound_silence(connection);
+    net_connection_bound_silence(connection);
     connection->events->ready(connection->owner);
 }
 
@@ -334,7 +334,7 @@ static void set_options(struct net_connection *connection)
     (void)uv_tcp_keepalive(&connection->tcp, 1, KEEPALIVE_S);
     int length = sizeof connection->other_end;
     (void)uv_tcp_getpeername(&connection->tcp, (struct sockaddr *)&connection->other_end, &length);
-    bound_silence(connection);
+    net_connection_bound_silence(connection);
 }
 
 static enum err begin(struct net_connection *connection, enum net_role role, uint64_t expected)

@@ -59,9 +59,10 @@ struct net_connection {
     struct net_frames input;
     struct net_outbox filling;
     struct net_outbox sending;
-    struct rope_view unsent; // what comes after `wire` in `sending`
-    size_t queued_bytes;     // of `sending`, when its progress was last looked at
-    uint64_t read_turn;      // of the loop, that `read_left` is about
+    struct rope_view unsent;   // what comes after `wire` in `sending`
+    size_t queued_bytes;       // of `sending`, when its progress was last looked at
+    uint64_t excused_until_ms; // 0 while the socket has its usual timeout
+    uint64_t read_turn;        // of the loop, that `read_left` is about
     size_t read_left;
 };
 
@@ -83,7 +84,7 @@ bool net_connection_ready(const struct net_connection *connection);
 // The store id that the other end of a ready connection has proven.
 uint64_t net_connection_peer(const struct net_connection *connection);
 
-// The three below are for a ready connection only.
+// The four below are for a ready connection only.
 
 // Queues the message, or drops and counts it where invariant 5 leaves no room.
 void net_connection_queue(struct net_connection *connection, struct rope_view message);
@@ -94,6 +95,9 @@ void net_connection_adopt(struct net_connection *connection, struct net_outbox *
 
 // Writes what is queued; what does not go at once follows by itself. May tell `lost` from inside.
 void net_connection_flush(struct net_connection *connection);
+
+// Suspends the timeouts for unread data for NET_STALLED_MS_MAX.
+void net_connection_excuse(struct net_connection *connection);
 
 // The other end, for people.
 void net_connection_describe(const struct net_connection *connection,

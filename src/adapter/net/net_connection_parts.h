@@ -12,6 +12,10 @@ void net_connection_lose(struct net_connection *connection, enum err error, cons
 // The same, with an error of libuv.
 void net_connection_lose_by_status(struct net_connection *connection, int status);
 
+// Sets how long the operating system lets sent data stay unacknowledged or unread. The limit
+// depends on the lane, so an acceptor calls this again after the handshake.
+void net_connection_bound_silence(struct net_connection *connection);
+
 // Counts what was not written as dropped. What is under way stays in its buffer, which the
 // operating system may still read.
 void net_connection_drop_queued(struct net_connection *connection);

@@ -42,12 +42,37 @@ static size_t still_queued(const struct net_connection *connection)
            uv_stream_get_write_queue_size((const uv_stream_t *)&connection->tcp);
 }
 
+static unsigned stalled_ms_max(const struct net_connection *connection)
+{
+    unsigned set_ms = connection->context->unread_ms_max;
+    return set_ms > 0 ? set_ms : NET_STALLED_MS_MAX;
+}
+
+void net_connection_excuse(struct net_connection *connection)
+{
+    bool was_excused = connection->excused_until_ms != 0;
+    connection->excused_until_ms = uv_now(connection->context->loop) + stalled_ms_max(connection);
+    if (!was_excused)
+        net_connection_bound_silence(connection);
+}
+
+static void expire_excuse(struct net_connection *connection)
+{
+    if (connection->excused_until_ms == 0 ||
+        uv_now(connection->context->loop) < connection->excused_until_ms)
+        return;
+    connection->excused_until_ms = 0;
+    net_connection_bound_silence(connection);
+}
+
 static void demand_progress(struct net_connection *connection);
 
 static void on_progress_due(uv_timer_t *timer)
 {
     struct net_connection *connection = timer->data;
-    if (connection->queued_bytes < still_queued(connection) + NET_PROGRESS_BYTES_MIN)
+    expire_excuse(connection);
+    if (connection->excused_until_ms == 0 &&
+        connection->queued_bytes < still_queued(connection) + NET_PROGRESS_BYTES_MIN)
         net_connection_lose(connection, ERR_TIMEOUT, "the peer has read almost nothing for %u ms",
                             connection->deadline_ms);
     else
@@ -57,8 +82,7 @@ static void on_progress_due(uv_timer_t *timer)
 static void demand_progress(struct net_connection *connection)
 {
     connection->queued_bytes = still_queued(connection);
-    unsigned set_ms = connection->context->unread_ms_max;
-    connection->deadline_ms = set_ms > 0 ? set_ms : NET_STALLED_MS_MAX;
+    connection->deadline_ms = stalled_ms_max(connection);
     CHECK(uv_timer_start(&connection->deadline, on_progress_due, connection->deadline_ms, 0) == 0);
 }
 
@@ -142,6 +166,7 @@ void net_connection_flush(struct net_connection *connection)
 {
     CHECK(net_connection_ready(connection));
     invariants(connection);
+    expire_excuse(connection);
     write_filled(connection);
 }
 

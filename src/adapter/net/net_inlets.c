@@ -191,6 +191,13 @@ void net_inlets_send_now(struct net_inlets *inlets, uint64_t peer, struct slice 
     net_connection_flush(inlet->connection);
 }
 
+void net_inlets_excuse(struct net_inlets *inlets, uint64_t peer)
+{
+    struct inlet *inlet = find_proven(inlets, peer, NET_LANE_BULK);
+    if (inlet != NULL)
+        net_connection_excuse(inlet->connection);
+}
+
 void net_inlets_flush(struct net_inlets *inlets)
 {
     struct list *node;

@@ -49,6 +49,9 @@ bool net_inlets_send(struct net_inlets *inlets, uint64_t peer, enum net_lane lan
 // Writes an urgent message at once, if the peer has made a connection for that lane.
 void net_inlets_send_now(struct net_inlets *inlets, uint64_t peer, struct slice message);
 
+// Calls net_connection_excuse for the peer's bulk connection, if the peer has made one.
+void net_inlets_excuse(struct net_inlets *inlets, uint64_t peer);
+
 // Writes what is queued, urgent messages first.
 void net_inlets_flush(struct net_inlets *inlets);
 

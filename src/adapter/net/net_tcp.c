@@ -209,11 +209,22 @@ static void net_tcp_send_now(void *self, uint64_t peer, struct slice message)
     net_link_flush(route->links[NET_LANE_URGENT]);
 }
 
+static void net_tcp_excuse(void *self, uint64_t peer)
+{
+    struct net_tcp *net = self;
+    const struct net_route *route = find_route(net, peer);
+    uv_update_time(net->context.loop);
+    if (route != NULL && net_route_is_ready(route, NET_LANE_BULK))
+        net_connection_excuse(route->links[NET_LANE_BULK]->connection);
+    net_inlets_excuse(&net->inlets, peer);
+}
+
 static const struct net_ops net_tcp_ops = {
     .send = net_tcp_send,
     .route = net_tcp_route,
     .flush = net_tcp_flush,
     .send_now = net_tcp_send_now,
+    .excuse = net_tcp_excuse,
 };
 
 struct net net_tcp_port_ops(struct net_tcp *net)

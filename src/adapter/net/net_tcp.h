@@ -19,7 +19,8 @@
 //  6. A connection whose other end vanished, stopped reading, or reads less than
 //     NET_PROGRESS_BYTES_MIN in NET_STALLED_MS_MAX while more is waiting, is ended. When the urgent
 //     connection to a peer times out, the bulk one is made anew too. So a peer that can be reached
-//     again is reached within about a second, however long it was gone.
+//     again is reached within about a second, however long it was gone. For NET_STALLED_MS_MAX
+//     after `excuse`, only the urgent connection can time out.
 //  7. Of more peers than it may have connections with it keeps those it speaks with now: one that
 //     gave way is made again when there is something to send.
 //  8. Whoever answers at an address is looked for there too: so a peer that is not where its route

@@ -70,6 +70,32 @@ TEST(test_net_link__ends_a_connection_that_is_read_byte_by_byte)
     outlast_a_reader(1);
 }
 
+TEST(test_net_link__keeps_an_unread_connection_only_while_it_is_excused)
+{
+    enum { MESSAGES = 40, LENGTH = 1 << 20, UNREAD_MS = 500 };
+    struct testbed bed;
+    struct testbed_node a;
+    int listener;
+    testbed_init(&bed);
+    testbed_start_limited(&bed, &a, ID_A, (struct testbed_limits){.unread_ms = UNREAD_MS});
+    int raw = testbed_route_to_raw_acceptor(&bed, &a, &listener);
+    for (uint64_t i = 0; i < MESSAGES; i++)
+        testbed_send_numbered(&a, ID_RAW, i, LENGTH);
+    a.port.ops->excuse(a.port.self, ID_RAW);
+    testbed_flush(&a);
+    for (uint64_t end_ms = uv_now(&bed.loop) + UINT64_C(4) * UNREAD_MS;
+         uv_now(&bed.loop) < end_ms;) {
+        a.port.ops->excuse(a.port.self, ID_RAW);
+        testbed_turn(&bed);
+        assert_int_equal(testbed_counters(&a).connected, 1);
+    }
+    TESTBED_UNTIL(&bed, testbed_counters(&a).connected == 0);
+    close(raw);
+    close(listener);
+    testbed_stop(&a);
+    testbed_release(&bed);
+}
+
 enum { OUTLETS = 2, OTHERS = 3 };
 
 // Sends one message and waits for it.
