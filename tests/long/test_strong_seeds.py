@@ -75,9 +75,9 @@ class Busy(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_ignored_busy_messages_and_early_timeouts_are_found(self):
-        for rule in ("busy", "resume", "write-stall"):
+        for rule, fault in (("busy", "long steps"), ("resume", "long steps"), ("write-stall", "a write stall")):
             run = self.simulate(seeds.FAST, "--seeds", "1..12", "--break", rule)
-            self.assertIn("failed with long steps", run.stdout)
+            self.assertIn(f"failed with {fault}", run.stdout)
 
 
 class Clocks(seeds.SeedsTest):
