@@ -224,7 +224,10 @@ class MigrationTest(test_redis.RedisTest):
         self.target.hset("hash", "a", 1)
         self.target.rpush("large", *["x" * 10000] * 300)
         body = self.cluster.client(1).ask("GET", "/v1/values/default?collections=small&key=hash&key=large").body
-        self.assertEqual((body[0], body.endswith(b"\xff\x00\x05large\x00"), len(body) < 200), (2, True, True), body)
+        # The hash has its type and contents, which include random bytes. The list is only marked as too large.
+        self.assertTrue(body.startswith(b"\x02\x00\x04\x00\x04hash"), body)
+        self.assertTrue(body.endswith(b"\xff\x00\x05large\x00"), body)
+        self.assertLess(len(body), 200)
 
     def test_a_large_collection_is_exported_as_it_was_at_one_moment(self) -> None:
         jobs = [f"{number:03}" + "x" * 10000 for number in range(300)]
