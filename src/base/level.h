@@ -24,6 +24,7 @@
 enum level {
     LEVEL_0_1 = 12, // the last build of release 0.1.0; earlier builds used the lower numbers
     LEVEL_0_2,
+    LEVEL_0_3,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
