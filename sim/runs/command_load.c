@@ -14,6 +14,7 @@ enum {
     THINK_US_MAX = 300,
     VALUE_MAX = 99,
     SHORT_WAIT_MS_MAX = 20,
+    LONG_WAIT_MS_MAX = 900,
     // Only one in this many randomly chosen FLUSHDBs is sent, so that collections have time to
     // grow.
     FLUSH_ONE_IN = 8,
@@ -139,7 +140,7 @@ static void plan_request(struct command_load *load, struct command_call *call)
         call->transactions[0] = draw_single(
             load, FAMILY_QUEUE, rng_one_in(&load->rng, 3) ? MODEL_WRITES : MODEL_BLOCKS);
     call->wait_ms =
-        1 + draw_below(load, rng_one_in(&load->rng, 2) ? SHORT_WAIT_MS_MAX : RUN_WAIT_MS_MAX_0_1);
+        1 + draw_below(load, rng_one_in(&load->rng, 2) ? SHORT_WAIT_MS_MAX : LONG_WAIT_MS_MAX);
 }
 
 // --- clients

@@ -22,8 +22,7 @@
 #define BRUSIO_BASE_LEVEL_H
 
 enum level {
-    LEVEL_0_1 = 12, // the last build of release 0.1.0; earlier builds used the lower numbers
-    LEVEL_0_2,
+    LEVEL_0_2 = 13, // the builds of release 0.1.0 used the lower numbers
     LEVEL_0_3,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
@@ -31,7 +30,7 @@ enum level {
     LEVEL_END
 };
 
-#define LEVEL_OLDEST LEVEL_0_1
+#define LEVEL_OLDEST LEVEL_0_2
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
 // Expands to its arguments in test builds, which have the dummy cluster version LEVEL_MADE_UP, and

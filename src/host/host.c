@@ -86,10 +86,7 @@ static const struct store *store_of(const struct host *host, enum effect_store s
 static const struct cluster_map *map_with_busy(const struct host *host)
 {
     const struct cluster_map *map = host_map(host);
-    return map != NULL && cluster_map_speaks(map, LEVEL_0_2) && !host->config.roams &&
-                   host->failure == ERR_OK
-               ? map
-               : NULL;
+    return !host->config.roams && host->failure == ERR_OK ? map : NULL;
 }
 
 static void excuse_connection(struct host *host, uint64_t peer)

@@ -20,7 +20,7 @@ enum change_kind {
     CHANGE_PERMIT_REVOKE,     // permit, as the map has it
     CHANGE_KEYSPACE_DELETE,   // keyspace, of either kind
     CHANGE_COUNTERS,          // epoch, next_keyspace_id: raises the map's values to at least these
-    CHANGE_TIME_LIMIT,        // time_limit_ms; needs LEVEL_0_2
+    CHANGE_TIME_LIMIT,        // time_limit_ms
     CHANGE_KIND_COUNT
 };
 

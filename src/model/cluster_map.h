@@ -107,7 +107,6 @@ struct map_node {
     char zone[ZONE_BYTES_MAX + 1]; // empty if the node has no zone
     // The node has joined a cluster that uses zones, and gets no slots until it announces its own.
     bool awaits_zone;
-    // The remaining fields are zero below LEVEL_0_2.
     uint8_t restart_count;
     struct restart restarts[RESTARTS_MAX]; // the newest ones, oldest first
     // The cluster has dealt with any writes that the store lost before this incarnation.
@@ -137,7 +136,7 @@ struct cluster_map {
     uint64_t epoch;      // 1 for the first map
     node_set voters;
     uint32_t lease_ms;
-    uint32_t time_limit_ms; // of a transaction; 0 stands for the default, and below LEVEL_0_2
+    uint32_t time_limit_ms; // of a transaction; 0 stands for the default
     uint32_t level;         // what members say to each other by now; it never sinks
     uint32_t next_keyspace_id;
     uint8_t node_count;

@@ -60,7 +60,8 @@ bool scan_entry_next(struct cursor *in, struct scan_entry *out)
 enum err err_at_level(enum err error, uint32_t level)
 {
     IF_MADE_UP(if (error == ERR_MADE_UP && level < LEVEL_MADE_UP) return ERR_NOT_FOUND;)
-    return error == ERR_CONFIRM && level < LEVEL_0_2 ? ERR_RETRY : error;
+    (void)level;
+    return error;
 }
 
 void list_cursor_encode(struct buf *out, const struct list_cursor *cursor)

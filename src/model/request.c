@@ -19,7 +19,6 @@ const struct request_traits request_kinds[REQUEST_KIND_COUNT] = {
     [REQUEST_KEPT]            = {"kept",          MEMBER_LIST,   ROUTE_NONE,   false, true,  0},
     [REQUEST_EXCHANGE]        = {"exchange",      MEMBER_BUNDLE, ROUTE_NONE,   false, false, 0},
     [REQUEST_POST]            = {"post",          MEMBER_NONE,   ROUTE_NONE,   false, false, VALUE_BYTES_MAX},
-    [REQUEST_GROUP]           = {"group",         MEMBER_ITEM,   ROUTE_KEY,    true,  false, VALUE_BYTES_MAX},
     [REQUEST_RUN]             = {"run",           MEMBER_RUN,    ROUTE_SLOT,   false, false, RUN_BYTES_MAX},
     [REQUEST_CANCEL]          = {"cancel",        MEMBER_RUN,    ROUTE_NONE,   false, false, 0},
     [REQUEST_COUNT]           = {"count",         MEMBER_NONE,   ROUTE_SLOT,   false, true,  RUN_BYTES_MAX},
@@ -42,8 +41,7 @@ static bool is_valid_item(const struct request *request)
            item->ttl_ms <= expiry_ms_max &&
            (request->kind == REQUEST_READ || request->consistency == CONSISTENCY_STRONG) &&
            (key_is_valid(request->key) ||
-            (request->kind != REQUEST_GROUP && request->key.length <= LONG_KEY_BYTES_MAX &&
-             item->expiry_ms == 0));
+            (request->key.length <= LONG_KEY_BYTES_MAX && item->expiry_ms == 0));
 }
 
 static bool is_valid_list(const struct request *request)
@@ -88,7 +86,8 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    return request_wait_ms(request) > RUN_WAIT_MS_MAX_0_1 ? LEVEL_0_2 : LEVEL_OLDEST;
+    (void)request;
+    return LEVEL_OLDEST;
 }
 
 // --- copies

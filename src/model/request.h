@@ -26,7 +26,6 @@ enum request_kind {
     REQUEST_KEPT,     // as a list of `prefix`; values are told as versions
     REQUEST_EXCHANGE, // a session with a peer (`bundle.since`), or any (0), now
     REQUEST_POST,     // `value` to whoever hears the channel `key` at any member
-    REQUEST_GROUP,    // a commit of the registry; only gateways of release 0.1.0 send it
     REQUEST_RUN,      // Redis commands in `value` (core/command/program.h)
     REQUEST_CANCEL,   // ends the wait of this node's REQUEST_RUN that has the same `tag`
     // The number of keys in the slots that `value` names (wire/slot_set.h), routed by `slot`. The
@@ -101,7 +100,6 @@ enum consistency { CONSISTENCY_STRONG, CONSISTENCY_LOCAL, CONSISTENCY_COUNT };
 #define RUN_BYTES_MAX (64u << 20)
 // A blocking command waits on the primary for at most this long, and is then sent again.
 #define RUN_WAIT_MS_MAX 60000
-#define RUN_WAIT_MS_MAX_0_1 900 // applies while the cluster version is LEVEL_0_1
 
 // Identifies the process that received a request from a client.
 struct gateway {
@@ -224,11 +222,6 @@ static inline uint16_t request_slot(const struct request *request)
 static inline uint32_t request_wait_ms(const struct request *request)
 {
     return request->kind == REQUEST_RUN ? request->run.wait_ms : 0;
-}
-
-static inline uint32_t request_wait_ms_max(uint32_t level)
-{
-    return level >= LEVEL_0_2 ? RUN_WAIT_MS_MAX : RUN_WAIT_MS_MAX_0_1;
 }
 
 // Returns the lowest cluster version in which all nodes understand the request.

@@ -15,19 +15,13 @@ struct wire_form {
 };
 
 // The missing wire numbers are reserved. REQUEST_RUN comes last, because it has no marker to match.
-static const struct wire_form forms[] = {{REQUEST_READ, 0, MARKER_NONE},
-                                         {REQUEST_PUT, 1, MARKER_NONE},
-                                         {REQUEST_DELETE, 2, MARKER_NONE},
-                                         {REQUEST_LIST, 3, MARKER_NONE},
-                                         {REQUEST_GROUP, 14, MARKER_NONE},
-                                         {REQUEST_COUNT, 17, MARKER_NONE},
-                                         {REQUEST_FEED, 18, MARKER_NONE},
-                                         {REQUEST_RANGE, 19, MARKER_NONE},
-                                         {REQUEST_LOAD, WIRE_RUN, 0},
-                                         {REQUEST_CONDITIONAL, WIRE_RUN, 4},
-                                         {REQUEST_COLLECTION_PAGE, WIRE_RUN, 5},
-                                         {REQUEST_ENTRY_PAGE, WIRE_RUN, 6},
-                                         {REQUEST_RUN, WIRE_RUN, MARKER_NONE}};
+static const struct wire_form forms[] = {
+    {REQUEST_READ, 0, MARKER_NONE},     {REQUEST_PUT, 1, MARKER_NONE},
+    {REQUEST_DELETE, 2, MARKER_NONE},   {REQUEST_LIST, 3, MARKER_NONE},
+    {REQUEST_COUNT, 17, MARKER_NONE},   {REQUEST_FEED, 18, MARKER_NONE},
+    {REQUEST_RANGE, 19, MARKER_NONE},   {REQUEST_LOAD, WIRE_RUN, 0},
+    {REQUEST_CONDITIONAL, WIRE_RUN, 4}, {REQUEST_COLLECTION_PAGE, WIRE_RUN, 5},
+    {REQUEST_ENTRY_PAGE, WIRE_RUN, 6},  {REQUEST_RUN, WIRE_RUN, MARKER_NONE}};
 
 enum { FORM_COUNT = sizeof forms / sizeof forms[0] };
 

@@ -15,7 +15,7 @@ enum value_type {
     VALUE_TYPE_COUNT
 };
 
-// The record of a string that is stored in pages (core/txn/paged_string.h). It needs LEVEL_0_2.
+// The record of a string that is stored in pages (core/txn/paged_string.h).
 #define VALUE_PAGED_STRING 64
 
 // Returns the type that clients see for a record's type.

@@ -84,7 +84,8 @@ bool message_keeps_order(enum message_kind kind)
 enum level message_level(enum message_kind kind)
 {
     IF_MADE_UP(if (kind == MESSAGE_MADE_UP) return LEVEL_MADE_UP;)
-    return kind <= MESSAGE_PUBSUB_ANSWER ? LEVEL_0_1 : LEVEL_0_2;
+    (void)kind;
+    return LEVEL_OLDEST;
 }
 
 #define F_NONE (void)body;

@@ -400,10 +400,9 @@ static const struct command function_subcommands[] = {
 
 const struct command function_commands[] = {
     {"fcall", fcall, -3, SCRIPTED, .syntax = "function numkeys [key ...] [argument ...]",
-     .summary = "Call a stored Lua function", .more_keys = keys_counted_at_2, .level = LEVEL_0_2},
+     .summary = "Call a stored Lua function", .more_keys = keys_counted_at_2},
     {"fcall_ro", fcall, -3, SCRIPTED | READS, .syntax = "function numkeys [key ...] [argument ...]",
-     .summary = "Call a stored Lua function that does not write", .more_keys = keys_counted_at_2,
-     .level = LEVEL_0_2},
+     .summary = "Call a stored Lua function that does not write", .more_keys = keys_counted_at_2},
     {"function", NULL, -2, SCRIPTED, .syntax = "", .summary = "Manage libraries of Lua functions",
      .subcommands = function_subcommands},
     {0},

@@ -131,17 +131,13 @@ static void geopos(struct call *call)
 const struct command geo_commands[] = {
     {"geoadd", geoadd, -5, WRITES | GROWS, {1, 1, 1},
      .syntax = "key [NX|XX] [CH] longitude latitude member [longitude latitude member ...]",
-     .summary = "Add members to a geo index, or move them",
-     .level = LEVEL_0_2},
+     .summary = "Add members to a geo index, or move them"},
     {"geodist", geodist, -4, READS, {1, 1, 1}, .syntax = "key member1 member2 [M|KM|FT|MI]",
-     .summary = "Return the distance between two members of a geo index",
-     .level = LEVEL_0_2},
+     .summary = "Return the distance between two members of a geo index"},
     {"geohash", geohash, -2, READS, {1, 1, 1}, .syntax = "key [member ...]",
-     .summary = "Return the positions of members as geohash strings",
-     .level = LEVEL_0_2},
+     .summary = "Return the positions of members as geohash strings"},
     {"geopos", geopos, -2, READS, {1, 1, 1}, .syntax = "key [member ...]",
-     .summary = "Return the longitude and latitude of members",
-     .level = LEVEL_0_2},
+     .summary = "Return the longitude and latitude of members"},
     {0},
 };
 // clang-format on

@@ -75,13 +75,9 @@ void executor_close(struct executor *executor)
 
 void executor_set_time_limit(const struct executor *executor, const struct cluster_map *map)
 {
-    enum { WITHOUT_BUSY_US = 200 * 1000 }; // for the default lease
     struct command_context *context = executor->context;
     context->time_limit_ms = cluster_map_time_limit_ms(map);
-    context->scripts.time_limit_ms =
-        cluster_map_speaks(map, LEVEL_0_2)
-            ? context->time_limit_ms
-            : (uint32_t)(cluster_map_paced_us(map, WITHOUT_BUSY_US) / 1000);
+    context->scripts.time_limit_ms = context->time_limit_ms;
 }
 
 struct scripts *executor_scripts(const struct executor *executor)

@@ -150,11 +150,6 @@ static void write_stopped(struct runner *runner)
             &runner->out,
             "ERR the script was stopped and had no effect: it needs more than %u MiB of memory",
             SCRIPT_MEMORY_BYTES_MAX >> 20);
-    else if (reason == STOP_SCRIPT_TIME && context->scripts.time_limit_ms < context->time_limit_ms)
-        writer_error(&runner->out,
-                     "ERR the script was stopped and had no effect: scripts may run for %u ms (a "
-                     "fifth of the lease) until all nodes run release 0.2.0",
-                     context->scripts.time_limit_ms);
     else
         writer_error(&runner->out,
                      "ERR the %s was stopped and had no effect: it exceeded the time limit of %u "

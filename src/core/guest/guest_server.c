@@ -214,8 +214,7 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
     // guests, so a client could otherwise keep them busy.
     if (!client->is_greeted)
         note_address(server, local, client, hello->port);
-    if (guest_local_is_member(local) && client->channel_count > 0 &&
-        cluster_map_speaks(&local->node.agreement->map, LEVEL_0_2))
+    if (guest_local_is_member(local) && client->channel_count > 0)
         presence_record(local->gossip, local->effects, &local->config.control_secret,
                         client->identity.device);
     welcome(server, local, client, hello->view_hash, reply);

@@ -9,6 +9,9 @@
 // signature over both.
 static const char domain[] = "brusio guest view 1";
 
+// The cluster version whose map encoding the guest peers of all releases can read.
+enum { VIEW_LEVEL = 12 };
+
 static void copy_family(struct cluster_map *view, const struct optimistic_keyspace *family)
 {
     view->optimistic[view->optimistic_count++] = *family;
@@ -27,13 +30,13 @@ static void copy_public_fields(struct cluster_map *view, const struct cluster_ma
     view->epoch = map->epoch;
     view->voters = node_bit(map->nodes[0].id);
     view->lease_ms = LEASE_MS_DEFAULT;
-    view->level = LEVEL_0_1;
+    view->level = VIEW_LEVEL;
     view->node_count = map->node_count;
     for (unsigned i = 0; i < map->node_count; i++) {
         const struct map_node *member = &map->nodes[i];
         struct map_node *node = &view->nodes[i];
         *node = (struct map_node){
-            .id = member->id, .state = NODE_UP, .store_id = member->id, .level = LEVEL_0_1};
+            .id = member->id, .state = NODE_UP, .store_id = member->id, .level = VIEW_LEVEL};
         memcpy(node->key, member->key, sizeof node->key);
         memcpy(node->peer_address, addresses->of[member->id], sizeof node->peer_address);
     }

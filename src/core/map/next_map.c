@@ -430,10 +430,8 @@ static enum err check_deletion(const struct cluster_map *map, uint32_t id)
 enum err next_map_check_change(const struct cluster_map *map, const struct change *change)
 {
     if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE ||
-        change->kind == CHANGE_COUNTERS)
+        change->kind == CHANGE_COUNTERS || change->kind == CHANGE_TIME_LIMIT)
         return ERR_OK;
-    if (change->kind == CHANGE_TIME_LIMIT)
-        return cluster_map_speaks(map, LEVEL_0_2) ? ERR_OK : ERR_NOT_YET;
     if (change->kind == CHANGE_PERMIT_MAKE)
         return check_permit(map, &change->permit);
     if (change->kind == CHANGE_KEYSPACE_DELETE)

@@ -19,8 +19,6 @@ static bool is_in_sync(const struct cluster_map *map, node_id id)
 void rollback_note_restart(const struct cluster_map *map, struct map_node *node,
                            const struct want_admit *admit)
 {
-    if (!cluster_map_speaks(map, LEVEL_0_2))
-        return;
     // The cluster relies on this store only after a comparison or a catch-up.
     if (admit->claim != CLAIM_WHOLE || !is_in_sync(map, node->id)) {
         node->repaired_incarnation = admit->incarnation;

@@ -10,7 +10,7 @@ enum want_kind {
     WANT_STUCK,
     WANT_PART,
     WANT_ZONE,
-    WANT_READMIT // with LEVEL_0_2: WANT_ADMIT, followed by the store's position
+    WANT_READMIT // WANT_ADMIT, followed by the store's position
 };
 
 void wants_clear(struct wants *wants)

@@ -30,7 +30,7 @@ struct want_admit {
     char http_address[ADDRESS_BYTES_MAX + 1];
     uint8_t key[NODE_KEY_BYTES];
     uint32_t level; // the highest that it knows
-    // Where its data store ended when the process started. Zero below LEVEL_0_2.
+    // Where its data store ended when the process started.
     struct store_position origin;
 };
 

@@ -23,8 +23,8 @@ void cluster_clock_init(struct cluster_clock *clock, const struct agreement *agr
 
 static bool is_in_use(const struct cluster_clock *clock)
 {
-    return clock->clocks->is_told && !clock->agreement->roams &&
-           cluster_map_speaks(&clock->agreement->map, LEVEL_0_2) && RULE(CLUSTER_TIME);
+    return clock->clocks->is_told && !clock->agreement->roams && clock->agreement->map.epoch > 0 &&
+           RULE(CLUSTER_TIME);
 }
 
 static bool is_known(const struct cluster_clock *clock)

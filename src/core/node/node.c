@@ -90,8 +90,7 @@ static void hear_of_map(struct node *node, struct effects *effects)
     effects->epoch = node->epoch_seen;
     effects->level = node->agreement.map.level;
     rollback_halt_on_map(&node->halt, effects);
-    if (cluster_map_speaks(&node->agreement.map, LEVEL_0_2))
-        node->membership.self.origin = watermark_position(&node->rollback_check.own);
+    node->membership.self.origin = watermark_position(&node->rollback_check.own);
     bool named = agreement_is_named(&node->agreement);
     watermarks_on_map(&node->watermarks, effects, named ? node->agreement.identity.incarnation : 0);
     node_id self = named ? agreement_self(&node->agreement) : NODE_NONE;

@@ -23,8 +23,7 @@ static void begin(struct rollback_halt *halt, struct effects *effects, node_set 
 
 static bool takes_part(const struct rollback_halt *halt)
 {
-    return agreement_self(halt->agreement) != NODE_NONE &&
-           cluster_map_speaks(&halt->agreement->map, LEVEL_0_2) && RULE(HALT_ON_ROLLBACK);
+    return agreement_self(halt->agreement) != NODE_NONE && RULE(HALT_ON_ROLLBACK);
 }
 
 // Halts if `map` has admitted a node without a write that this node remembers.

@@ -569,19 +569,18 @@ static enum err age_error(const struct relay *relay)
     return write_error(relay, ERR_UNAVAILABLE);
 }
 
-// Makes every further attempt of this node's write a lookup, unless the cluster's version has none.
-static bool allow_only_lookups(const struct router *router, struct relay *relay)
+// Makes every further attempt of this node's write a lookup.
+static bool allow_only_lookups(struct relay *relay)
 {
-    relay->request.identity.is_lookup = relay->origin_peer == 0 &&
-                                        relay->request.identity.number != 0 &&
-                                        cluster_map_speaks(&router->agreement->map, LEVEL_0_2);
+    relay->request.identity.is_lookup =
+        relay->origin_peer == 0 && relay->request.identity.number != 0;
     return relay->request.identity.is_lookup;
 }
 
 static void cancel(struct router *router, struct effects *effects, struct relay *relay)
 {
     relay->is_cancelled = true;
-    (void)allow_only_lookups(router, relay);
+    (void)allow_only_lookups(relay);
     if (relay->request.kind == REQUEST_RUN)
         relay->request.run.wait_ms = 0;
     if (relay->state == RELAY_SENT)
@@ -794,7 +793,7 @@ void router_on_woken(struct router *router, struct effects *effects)
             continue;
         bool may_be_done =
             relay->state == RELAY_CHANGE || write_error(relay, ERR_RETRY) != ERR_RETRY;
-        if (may_be_done && !relay_is_large(relay) && allow_only_lookups(router, relay)) {
+        if (may_be_done && !relay_is_large(relay) && allow_only_lookups(relay)) {
             relay->is_outdated = true;
             cancel(router, effects, relay);
         } else {

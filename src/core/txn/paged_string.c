@@ -18,7 +18,7 @@ static size_t new_page_bytes(const struct txn *txn)
 
 bool paged_string_is_wanted(const struct txn *txn, size_t length)
 {
-    return txn->setting.level >= LEVEL_0_2 && length > WHOLE_PAGES_MAX * new_page_bytes(txn);
+    return length > WHOLE_PAGES_MAX * new_page_bytes(txn);
 }
 
 void paged_string_create(struct txn *txn, uint16_t slot, struct paged_string *out)

@@ -2,7 +2,6 @@
 
 #include "core/txn/idempotency.h"
 #include "core/txn/key_write.h"
-#include "model/request_codec.h"
 
 static struct reply read_key(struct txn *txn, const struct request *request)
 {
@@ -80,34 +79,9 @@ static struct reply write_key(struct txn *txn, const struct request *request)
     return reply;
 }
 
-// The value of a REQUEST_GROUP is a list of parts, each made of two unused fields and a request. A
-// read is a condition on its key, and precedes any write of that key.
-static struct reply run_group(struct txn *txn, const struct request *request)
-{
-    struct request part;
-    struct key key;
-    for (struct cursor in = cursor_of(request->value); cursor_left(&in) > 0;) {
-        (void)cursor_u8(&in);
-        (void)cursor_counted(&in);
-        if (request_decode(cursor_counted(&in), &part) != ERR_OK ||
-            request_kinds[part.kind].member != MEMBER_ITEM || part.kind == REQUEST_GROUP) {
-            txn_fail(txn, ERR_INVALID);
-        } else if (part.kind != REQUEST_READ) {
-            (void)write_key(txn, &part);
-        } else {
-            (void)key_stat(txn, part.key, &key);
-            if (!condition_holds(&part.item, &key))
-                txn_fail(txn, ERR_MISMATCH);
-        }
-    }
-    return (struct reply){.stamp = txn->setting.stamp};
-}
-
 void requests_run(struct txn *txn, const struct request *request, struct reply *reply)
 {
-    *reply = request->kind == REQUEST_READ    ? read_key(txn, request)
-             : request->kind == REQUEST_GROUP ? run_group(txn, request)
-                                              : write_key(txn, request);
+    *reply = request->kind == REQUEST_READ ? read_key(txn, request) : write_key(txn, request);
     buf_append_slice(&txn->output, reply->value);
     reply->value = buf_slice(&txn->output);
     enum err error = txn_commit(txn);

@@ -1,5 +1,5 @@
-// Executes the requests of the HTTP API on a transaction view: REQUEST_READ, REQUEST_PUT,
-// REQUEST_DELETE and REQUEST_GROUP. Each request is one transaction.
+// Executes the requests of the HTTP API on a transaction view: REQUEST_READ, REQUEST_PUT and
+// REQUEST_DELETE. Each request is one transaction.
 #ifndef BRUSIO_CORE_TXN_REQUESTS_H
 #define BRUSIO_CORE_TXN_REQUESTS_H
 

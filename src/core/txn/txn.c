@@ -352,9 +352,7 @@ bool txn_evict(struct txn *txn, struct txn_mark mark)
 
 void txn_reserve(struct txn *txn, uint64_t bytes)
 {
-    size_t limit =
-        txn->setting.level >= LEVEL_0_2 ? TXN_WRITTEN_BYTES_MAX : TXN_WRITTEN_BYTES_MAX_0_1;
-    if (bytes > limit || txn->written_bytes + bytes > limit)
+    if (bytes > TXN_WRITTEN_BYTES_MAX || txn->written_bytes + bytes > TXN_WRITTEN_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
 }
 

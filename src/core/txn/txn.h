@@ -25,7 +25,6 @@
 #include "model/store_key.h"
 
 #define TXN_WRITTEN_BYTES_MAX (256u << 20)
-#define TXN_WRITTEN_BYTES_MAX_0_1 (32u << 20) // applies while the cluster version is LEVEL_0_1
 #define TXN_WRITES_MAX (2u << 20)
 // Limits the memory of the records that a transaction has read and not evicted.
 #define TXN_READ_BYTES_MAX (256u << 20)

@@ -44,7 +44,7 @@ void announcements_send(struct resp *resp)
     struct announcements *announcements = &resp->announcements;
     const struct cluster_map *map = host_map(resp->host);
     const struct map_node *self = resp_own_member(resp);
-    if (self == NULL || !cluster_map_speaks(map, LEVEL_0_2) ||
+    if (self == NULL ||
         (map->epoch == announcements->epoch && resp->run_us < announcements->due_us))
         return;
     announcements->epoch = map->epoch;

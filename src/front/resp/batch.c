@@ -10,7 +10,7 @@ enum {
     REFUSED_US_MAX = 30 * 1000 * 1000,
     // The minimum interval between retries of a blocking command, such as BLPOP.
     POLL_US_LEAST = 2000,
-    GROUP_WAIT_MS_MAX = RUN_WAIT_MS_MAX_0_1
+    GROUP_WAIT_MS_MAX = 900
 };
 
 void batch_init(struct batch *batch)
@@ -313,9 +313,8 @@ static void prepare_wait(struct client *client, struct request *request)
     request->value.length -= cursor_left(&in);
     // A deletion or a flush wakes no waiter, so XREADGROUP must run again to notice that its group
     // is gone. That also keeps its consumer from appearing idle.
-    uint32_t max_ms = argument_is(arguments.items[0], "xreadgroup")
-                          ? GROUP_WAIT_MS_MAX
-                          : request_wait_ms_max(host_map(client->resp->host)->level);
+    uint32_t max_ms =
+        argument_is(arguments.items[0], "xreadgroup") ? GROUP_WAIT_MS_MAX : RUN_WAIT_MS_MAX;
     request->run.wait_ms = batch->deadline_us == 0 || left_ms > max_ms ? max_ms : (uint32_t)left_ms;
     request->run.wait_since_ms = batch->blocked_ms;
     batch->polled_us = now_us;

@@ -173,8 +173,7 @@ void query_begin(struct client *client, enum query_kind kind, query_finish *fini
     struct query *query = memory_new(sizeof *query);
     *query = (struct query){.client = client, .kind = kind, .finish = finish};
     // A Redis Cluster client asks each node itself.
-    query->is_local = (client->finds_nodes && !query_kind_publishes(kind)) ||
-                      (kind > QUERY_PATTERNS && !resp_has_level(client->resp, LEVEL_0_2));
+    query->is_local = client->finds_nodes && !query_kind_publishes(kind);
     list_init(&query->link);
     // Large enough for all messages that one script can publish.
     buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1);

@@ -40,7 +40,6 @@ enum query_kind {
     QUERY_NUMSUB,
     QUERY_CHANNELS,
     QUERY_PATTERNS,
-    // The remaining kinds need the cluster version LEVEL_0_2.
     QUERY_SHARD_PUBLISH,
     QUERY_SHARD_NUMSUB,
     QUERY_SHARD_CHANNELS,

@@ -331,7 +331,7 @@ const struct command pubsub_commands[] = {
     {"punsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_punsubscribe,
      .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
     {"spublish", NULL, 3, PUBLISHES, .serve = handle_spublish, .syntax = "channel text",
-     .summary = "Send a message to a shard channel's subscribers on all nodes", .level = LEVEL_0_2},
+     .summary = "Send a message to a shard channel's subscribers on all nodes"},
     {"ssubscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_ssubscribe,
      .syntax = "channel [channel ...]", .summary = "Subscribe to shard channels"},
     {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_subscribe_to,

@@ -135,7 +135,7 @@ static const struct command subcommands[] = {
 static const struct command function_subcommands[] = {
 #define X(name, arity, flags, arguments, purpose) \
     {"function|" #name, NULL, arity, flags, .serve = handle_script, .syntax = (arguments), \
-     .summary = (purpose), .level = LEVEL_0_2},
+     .summary = (purpose)},
     FUNCTION_SUBCOMMANDS(X)
 #undef X
     {"function|kill", NULL, 2, SCRIPTED, .serve = handle_kill, .syntax = "",

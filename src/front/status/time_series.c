@@ -8,7 +8,7 @@ static const double latency_quantile = 0.99;
 
 // The request kinds that count as reads and as writes. Administrative requests are excluded.
 static const enum request_kind reads[] = {REQUEST_READ, REQUEST_LIST, REQUEST_RANGE, REQUEST_SCAN};
-static const enum request_kind writes[] = {REQUEST_PUT, REQUEST_DELETE, REQUEST_GROUP};
+static const enum request_kind writes[] = {REQUEST_PUT, REQUEST_DELETE};
 enum { READS = sizeof reads / sizeof *reads, WRITES = sizeof writes / sizeof *writes };
 
 static void clear_step(struct time_series *time_series, uint64_t step)

@@ -80,13 +80,13 @@ COMMAND_TEST(test_hash_commands__a_write_over_the_limit_changes_nothing)
 {
     enum { PAIRS = 5 };
     static const char names[PAIRS] = "abcde";
-    char *large = calloc(1, VALUE_BYTES_MAX);
+    char *large = calloc(1, VALUE_BYTES_MAX + 1);
     struct slice words[2 + 2 * PAIRS] = {slice_of_text("hset"), slice_of_text("h")};
     for (size_t i = 0; i < PAIRS; i++) {
         words[2 + 2 * i] = slice_of(&names[i], 1);
         words[3 + 2 * i] = slice_of(large, VALUE_BYTES_MAX - 1024);
     }
-    fixture.source.txn.setting.level = LEVEL_0_1;
+    words[1 + 2 * PAIRS].length = VALUE_BYTES_MAX + 1;
     EXPECT("hset h a 1", ":1");
     assert_non_null(strstr(run_arguments((struct arguments){words, 2 + 2 * PAIRS}), "size limit"));
     EXPECT("hgetall h", "[a, 1]");

@@ -46,13 +46,13 @@ COMMAND_TEST(test_paged_strings__the_cost_of_a_part_does_not_depend_on_the_lengt
     assert_int_equal(pages(), 0);
 }
 
-COMMAND_TEST(test_paged_strings__need_all_nodes_on_the_new_release)
+COMMAND_TEST(test_paged_strings__a_long_whole_string_is_split_when_it_changes)
 {
-    fixture.source.txn.setting.level = LEVEL_0_1;
-    EXPECT("setrange k 100000 x", ":100001");
+    fixture.source.txn.page_entries_max = 1000;
+    EXPECT("setrange k 1000 x", ":1001");
     assert_int_equal(pages(), 0);
-    fixture.source.txn.setting.level = LEVEL_0_2;
-    EXPECT("setrange k 0 y", ":100001");
+    fixture.source.txn.page_entries_max = 3;
+    EXPECT("setrange k 0 y", ":1001");
     assert_int_equal(pages(), 2);
     EXPECT("getrange k -1 -1", "x");
 }
@@ -82,7 +82,7 @@ static const char *const formats[] = {"setbit %s %u 1",
                                       "scan 0 match %s count 99 type string"};
 
 // Returns the checksum of each reply to a fixed series of random commands.
-static void run_series(unsigned level, uint64_t *replies)
+static void run_series(bool is_paged, uint64_t *replies)
 {
     struct rng rng;
     char long_key[KEY_BYTES_MAX + 2] = {0};
@@ -90,8 +90,7 @@ static void run_series(unsigned level, uint64_t *replies)
     const char *const keys[] = {"a", "b", long_key};
     size_t most_pages = 0;
     rng_init(&rng, 1);
-    fixture.source.txn.setting.level = level;
-    fixture.source.txn.page_entries_max = 3;
+    fixture.source.txn.page_entries_max = is_paged ? 3 : 0;
     for (size_t i = 0; i < STEPS; i++) {
         const char *format = formats[rng_below(&rng, sizeof formats / sizeof *formats)];
         const char *key = keys[rng_below(&rng, 3)];
@@ -106,7 +105,7 @@ static void run_series(unsigned level, uint64_t *replies)
         if (i % 100 == 0)
             verify();
     }
-    assert_int_equal(most_pages > 0, level == LEVEL_0_2);
+    assert_int_equal(most_pages > 0, is_paged);
     (void)run_line("del a b %s", long_key);
     memory_source_run_due(&fixture.source, &fixture.executor);
     assert_int_equal(pages(), 0);
@@ -116,7 +115,7 @@ COMMAND_TEST(test_paged_strings__behave_like_whole_strings)
 {
     static uint64_t whole[STEPS];
     static uint64_t paged[STEPS];
-    run_series(LEVEL_0_1, whole);
-    run_series(LEVEL_0_2, paged);
+    run_series(false, whole);
+    run_series(true, paged);
     assert_memory_equal(whole, paged, sizeof whole);
 }

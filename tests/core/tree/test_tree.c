@@ -238,14 +238,14 @@ TREE_TEST(test_tree__renaming_back_or_deleting_ends_a_relocation)
 TREE_TEST(test_tree__a_copy_beyond_the_transaction_limit_changes_nothing)
 {
     struct slice large = slice_of(test_calloc(1, VALUE_BYTES_MAX), VALUE_BYTES_MAX);
-    source.txn.setting.level = LEVEL_0_1;
-    for (unsigned i = 0; i <= TXN_WRITTEN_BYTES_MAX_0_1 / VALUE_BYTES_MAX; i++) {
+    for (unsigned i = 0; i < 2; i++) {
         tree_insert(fixture_open(&source, "list", VALUE_LIST, &opened), 0, large);
         close_and_commit();
     }
     test_free((void *)(uintptr_t)large.bytes);
     struct key from = open_key("list");
     struct key to = open_key("copy");
+    source.txn.written_bytes = TXN_WRITTEN_BYTES_MAX - VALUE_BYTES_MAX;
     collection_copy(&source.txn, &from, &to);
     assert_int_equal(txn_commit(&source.txn), ERR_TOO_LARGE);
     assert_int_equal(source.counts[RECORD_KEY], 1);

@@ -101,12 +101,13 @@ TXN_TEST(test_txn__refuses_a_second_slot_a_foreign_prefix_and_too_many_bytes)
     char *large = calloc(1, VALUE_BYTES_MAX + 1);
     assert_non_null(large);
     memset(large, 'x', VALUE_BYTES_MAX);
-    for (unsigned level = LEVEL_0_1; level <= LEVEL_0_2; level++) {
+    for (size_t room = 4; room <= 6; room += 2) {
         assert_int_equal(source.writes, 0);
-        source.txn.setting.level = level;
+        put(slice_of_text("{a}"), "1", 0);
+        source.txn.written_bytes = TXN_WRITTEN_BYTES_MAX - room * VALUE_BYTES_MAX;
         for (char name[] = "{a}0"; name[3] < '5'; name[3]++)
             put(slice_of_text(name), large, 0);
-        assert_int_equal(txn_commit(&source.txn), level == LEVEL_0_1 ? ERR_TOO_LARGE : ERR_OK);
+        assert_int_equal(txn_commit(&source.txn), room == 4 ? ERR_TOO_LARGE : ERR_OK);
     }
     free(large);
     txn_reserve(&source.txn, TXN_WRITTEN_BYTES_MAX + 1);

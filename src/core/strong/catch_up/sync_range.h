@@ -42,7 +42,7 @@ struct range_bounds {
 // replicas can have different values with the same version (rule 53).
 static inline bool sync_range_needs_values(const struct cluster_map *map)
 {
-    return map->generation > 0 && cluster_map_speaks(map, LEVEL_0_2);
+    return map->generation > 0;
 }
 
 void sync_range_init(struct sync_range *range);

@@ -279,9 +279,7 @@ struct read *reads_take(struct execution *execution, uint64_t handle, const stru
                         unsigned restarts)
 {
     struct read_pool *pool = &execution->reads;
-    // An older gateway would not wait for a long read, but keep sending it to other replicas.
-    if (pool->fibers == NULL || pool->taken_count == READS_MAX || restarts >= READ_RESTARTS_MAX ||
-        !cluster_map_speaks(&execution->local->agreement->map, LEVEL_0_2))
+    if (pool->fibers == NULL || pool->taken_count == READS_MAX || restarts >= READ_RESTARTS_MAX)
         return NULL;
     struct read *read = pool->idle_count > 0 ? take_idle(pool) : read_new(execution);
     if (read == NULL)

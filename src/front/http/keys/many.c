@@ -119,9 +119,7 @@ static enum err check_entry(struct exchange *exchange, uint32_t keyspace,
     const struct permit *permit = &exchange->access.permit;
     if (entry->type != SNAPSHOT_LIBRARY)
         return access_has_key(&exchange->access, keyspace, entry->key) ? ERR_OK : ERR_FORBIDDEN;
-    if (permit_is_limited(permit) || !permit_allows_scripts(permit))
-        return ERR_FORBIDDEN;
-    return cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_2) ? ERR_OK : ERR_NOT_YET;
+    return permit_is_limited(permit) || !permit_allows_scripts(permit) ? ERR_FORBIDDEN : ERR_OK;
 }
 
 // Checks every entry before the first write, so that a forbidden request changes nothing.
