@@ -18,6 +18,14 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+// Tests also compare the text in byte buffers, which newer releases of cmocka no longer cast.
+#undef assert_string_equal
+#undef assert_string_not_equal
+#define assert_string_equal(a, b)                                                                  \
+    _assert_string_equal((const char *)(a), (const char *)(b), __FILE__, __LINE__)
+#define assert_string_not_equal(a, b)                                                              \
+    _assert_string_not_equal((const char *)(a), (const char *)(b), __FILE__, __LINE__)
+
 #define TESTS_MAX 100 // in one file
 
 #define TEST(name) TEST_WITH(name, NULL, NULL)
