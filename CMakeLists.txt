@@ -185,6 +185,8 @@ brusio_folder(store_lmdb src/store/lmdb store_wal store_memtable)
 target_link_libraries(store_lmdb PRIVATE PkgConfig::UV PkgConfig::LMDB)
 brusio_folder(store_engine src/store/engine store_lmdb)
 
+brusio_folder(guest src/guest registry app_annotations adapter_guest store_engine)
+
 brusio_folder(front_entry src/front/entry model)
 brusio_folder(front_status src/front/status host json)
 brusio_folder(front_http_server src/front/http/server front_status front_entry registry)
@@ -228,7 +230,7 @@ brusio_folder(sim_gossip sim/gossip sim_runs)
 
 brusio_folder(prog_offline src/prog/offline core_map store_engine)
 brusio_program(brusiod src/prog/brusiod
-  app_annotations_http front_resp adapter_lua adapter_guest adapter_tls prog_offline PkgConfig::UV)
+  app_annotations_http front_resp guest adapter_lua adapter_tls prog_offline PkgConfig::UV)
 brusio_program(brusio src/prog/brusio app_annotations_cli cli_cluster adapter_guest prog_offline)
 brusio_program(brusio-sim sim/main sim_gossip)
 

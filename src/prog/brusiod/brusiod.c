@@ -25,8 +25,8 @@
 #include "front/http/server.h"
 #include "front/resp/server.h"
 #include "host/guest_host.h"
-#include "prog/brusiod/guest_files.h"
-#include "prog/brusiod/guest_service.h"
+#include "guest/guest_files.h"
+#include "guest/guest_service.h"
 #include "prog/brusiod/health_watch.h"
 #include "prog/brusiod/rebuild.h"
 #include "prog/brusiod/reload.h"
@@ -759,7 +759,7 @@ static enum err start(struct daemon *daemon, struct errmsg *detail)
     if (options->https_certificate != NULL)
         error = certificate_load(options->https_certificate, options->https_key, detail);
     if (error == ERR_OK)
-        error = guest_service_new(options, &daemon->loop, &daemon->guests, detail);
+        error = guest_service_new(&options->guest, &daemon->loop, &daemon->guests, detail);
     if (error == ERR_OK)
         error = open_stores(daemon, detail);
     if (error == ERR_OK && !options->is_guest)

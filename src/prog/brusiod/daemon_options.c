@@ -2,6 +2,7 @@
 
 #include "adapter/net/beacon.h"
 #include "adapter/tls/certificate.h"
+#include "base/check.h"
 #include "base/manual.h"
 #include "base/option_spec.h"
 #include "base/secret_file.h"
@@ -588,6 +589,25 @@ static void fill_in_guest_port(struct daemon_options *out)
     out->guest_listen = out->guest_listen_default;
 }
 
+static void derive_guest_options(struct daemon_options *out)
+{
+    const char *const others[] = {out->http_advertised, out->peer_advertised};
+    char reached[NET_ADDRESS_TEXT_BYTES];
+    out->guest = (struct guest_options){.data_directory = out->data_directory,
+                                        .roams = out->roams,
+                                        .is_guest = out->is_guest,
+                                        .guest_listen = out->guest_listen,
+                                        .guest_advertised = out->guest_advertised,
+                                        .beacon_port = out->beacon_port,
+                                        .beacon_address = out->beacon_address,
+                                        .durability = out->durability,
+                                        .store_bytes_max = out->store_bytes_max};
+    if (out->guest_listen == NULL)
+        return;
+    address_reach(out->guest_listen, others, 2, reached);
+    CHECK(net_address_parse(reached, &out->guest.reached) == ERR_OK);
+}
+
 // What follows from other options where it was not given.
 static void fill_in(struct daemon_options *out)
 {
@@ -610,6 +630,7 @@ static void fill_in(struct daemon_options *out)
         out->sentinel_advertised = out->sentinel_reached;
     }
     out->peer_named = out->roams && is_wildcard(out->peer_advertised) ? "" : out->peer_advertised;
+    derive_guest_options(out);
 }
 
 // Loads the certificate and its key as a start would, and then discards them.

@@ -5,6 +5,7 @@
 #include "adapter/net/net_address.h"
 #include "base/log.h"
 #include "front/entry/trusted_proxies.h"
+#include "guest/guest_options.h"
 #include "model/keyspace.h"
 #include "model/zone.h"
 #include "port/net.h"
@@ -63,7 +64,8 @@ struct daemon_options {
     uint64_t store_bytes_max; // 0: the store's default
     enum log_level log_level;
     enum log_format log_format;
-    struct settings settings; // what all this was read from
+    struct guest_options guest; // derived from the fields above
+    struct settings settings;   // what all this was read from
 };
 
 enum options_outcome { OPTIONS_RUN, OPTIONS_DONE, OPTIONS_BAD };

@@ -1,4 +1,4 @@
-#include "prog/brusiod/guest_admission.h"
+#include "guest/guest_admission.h"
 
 #include "base/check.h"
 #include "base/log.h"

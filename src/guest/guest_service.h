@@ -3,11 +3,11 @@
 // A cluster member opens the port once the cluster has a certificate authority, which is created
 // with the first invitation or person. A guest opens the port at startup, and does all its
 // replication through it. A roaming peer (a non-member that has the cluster key) has no guest port.
-#ifndef BRUSIO_PROG_BRUSIOD_GUEST_SERVICE_H
-#define BRUSIO_PROG_BRUSIOD_GUEST_SERVICE_H
+#ifndef BRUSIO_GUEST_GUEST_SERVICE_H
+#define BRUSIO_GUEST_GUEST_SERVICE_H
 
 #include "host/host.h"
-#include "prog/brusiod/daemon_options.h"
+#include "guest/guest_options.h"
 
 struct guest_service;
 struct registry;
@@ -16,7 +16,7 @@ struct uv_loop_s;
 // Creates the service that runs the guest port. It borrows `options` and `loop`. On a guest node,
 // it also reads the credentials file. `*out` is set even after an error. guest_service_close and
 // guest_service_free accept NULL.
-WARN_UNUSED enum err guest_service_new(const struct daemon_options *options, struct uv_loop_s *loop,
+WARN_UNUSED enum err guest_service_new(const struct guest_options *options, struct uv_loop_s *loop,
                                        struct guest_service **out, struct errmsg *detail);
 // Closes the guest port. Call it after the user registry has been closed, and before the event loop
 // ends.

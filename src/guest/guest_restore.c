@@ -1,9 +1,9 @@
-#include "prog/brusiod/guest_restore.h"
+#include "guest/guest_restore.h"
 
 #include "app/annotations/annotation.h"
 #include "app/annotations/annotation_proof.h"
 #include "base/log.h"
-#include "prog/brusiod/guest_files.h"
+#include "guest/guest_files.h"
 #include "store/engine/store_logged.h"
 
 #include <inttypes.h>
@@ -94,7 +94,7 @@ static void ignore_completion(void *context, uint64_t batch, enum err error)
 }
 
 static void load_directory(struct guest_restore *restore, char *directory,
-                           const struct daemon_options *options, const struct guest_config *config)
+                           const struct guest_options *options, const struct guest_config *config)
 {
     char path[PATH_MAX];
     struct errmsg detail = {""};
@@ -118,7 +118,7 @@ static void load_directory(struct guest_restore *restore, char *directory,
                  directory, detail.text[0] != '\0' ? detail.text : err_sentence(error));
 }
 
-void guest_restore_load(struct guest_restore *restore, const struct daemon_options *options,
+void guest_restore_load(struct guest_restore *restore, const struct guest_options *options,
                         const struct guest_config *config)
 {
     struct buf pattern;

@@ -1,7 +1,7 @@
 // Sends the moderation decisions of a guest's user to a member, which checks the user's role
 // (guest_changes.h). Each decision has its own connection, so it never waits for a synchronization.
-#ifndef BRUSIO_PROG_BRUSIOD_GUEST_MODERATOR_H
-#define BRUSIO_PROG_BRUSIOD_GUEST_MODERATOR_H
+#ifndef BRUSIO_GUEST_GUEST_MODERATOR_H
+#define BRUSIO_GUEST_GUEST_MODERATOR_H
 
 #include "core/guest/guest_outbound.h"
 #include "registry/registry.h"

@@ -1,4 +1,4 @@
-#include "prog/brusiod/guest_moderator.h"
+#include "guest/guest_moderator.h"
 
 // Distinguishes these connections from those of guest_outbound.h, which counts up from 1.
 #define CONNECTION_MARK (GUEST_CONNECTION_OUTGOING | GUEST_CONNECTION_OUTGOING >> 1)

@@ -1,17 +1,17 @@
-#include "prog/brusiod/guest_service.h"
+#include "guest/guest_service.h"
 
 #include "adapter/guest/guest_tcp.h"
 #include "adapter/net/beacon.h"
 #include "adapter/os/clock_os.h"
 #include "base/check.h"
 #include "base/exposition.h"
+#include "base/log.h"
 #include "host/guest_host.h"
-#include "prog/brusiod/daemon_addresses.h"
-#include "prog/brusiod/guest_admission.h"
-#include "prog/brusiod/guest_changes.h"
-#include "prog/brusiod/guest_files.h"
-#include "prog/brusiod/guest_moderator.h"
-#include "prog/brusiod/guest_restore.h"
+#include "guest/guest_admission.h"
+#include "guest/guest_changes.h"
+#include "guest/guest_files.h"
+#include "guest/guest_moderator.h"
+#include "guest/guest_restore.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@ enum {
 };
 
 struct guest_service {
-    const struct daemon_options *options;
+    const struct guest_options *options;
     struct uv_loop_s *loop;
     struct host *host;
     struct clock_os *timer;
@@ -139,12 +139,11 @@ static enum err open_listener(struct guest_service *service, struct net_address 
 
 static void set_advertised(struct guest_service *service, const struct net_address *listening)
 {
-    const struct daemon_options *options = service->options;
-    const char *const others[] = {options->http_advertised, options->peer_advertised};
-    char text[NET_ADDRESS_TEXT_BYTES];
+    const struct guest_options *options = service->options;
+    struct net_address bound = options->reached;
     char reached[NET_ADDRESS_TEXT_BYTES];
-    net_address_write(listening, text);
-    address_reach(text, others, sizeof others / sizeof *others, reached);
+    bound.port = listening->port;
+    net_address_write(&bound, reached);
     const char *address = options->guest_advertised != NULL ? options->guest_advertised : reached;
     (void)address_copy(service->config.address, slice_of_text(address));
 }
@@ -219,7 +218,7 @@ static void try_member_port(struct guest_service *service)
 
 static enum err open_beacon(struct guest_service *service, struct errmsg *detail)
 {
-    const struct daemon_options *options = service->options;
+    const struct guest_options *options = service->options;
     const struct guest_admission *admission = &service->credentials.admission;
     char address[NET_ADDRESS_TEXT_BYTES];
     snprintf(address, sizeof address, "0.0.0.0:%u", service->config.port);
@@ -238,7 +237,7 @@ static enum err open_beacon(struct guest_service *service, struct errmsg *detail
 
 // --- the service's life
 
-enum err guest_service_new(const struct daemon_options *options, struct uv_loop_s *loop,
+enum err guest_service_new(const struct guest_options *options, struct uv_loop_s *loop,
                            struct guest_service **out, struct errmsg *detail)
 {
     struct guest_service *service = memory_zeroed(1, sizeof *service);

@@ -1,11 +1,11 @@
 // The daemon's part in recovering a guest's notes after its cluster was restored from a backup
 // (core/guest/guest_recovery.h). It reads the stores that were set aside, and marks each recovered
 // channel with a file next to its store, so that no channel is recovered twice.
-#ifndef BRUSIO_PROG_BRUSIOD_GUEST_RESTORE_H
-#define BRUSIO_PROG_BRUSIOD_GUEST_RESTORE_H
+#ifndef BRUSIO_GUEST_GUEST_RESTORE_H
+#define BRUSIO_GUEST_GUEST_RESTORE_H
 
 #include "core/guest/guest_recovery.h"
-#include "prog/brusiod/daemon_options.h"
+#include "guest/guest_options.h"
 
 #include <glob.h>
 
@@ -20,7 +20,7 @@ void guest_restore_release(struct guest_restore *restore);
 
 // Loads the channels that have not been recovered yet. A store that cannot be read is logged and
 // left for the next start.
-void guest_restore_load(struct guest_restore *restore, const struct daemon_options *options,
+void guest_restore_load(struct guest_restore *restore, const struct guest_options *options,
                         const struct guest_config *config);
 
 // Marks the channels whose recovery has become durable. `gossip` may be NULL.

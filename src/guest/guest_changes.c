@@ -1,4 +1,4 @@
-#include "prog/brusiod/guest_changes.h"
+#include "guest/guest_changes.h"
 
 #include "app/annotations/annotation.h"
 #include "base/check.h"

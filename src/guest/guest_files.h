@@ -1,6 +1,6 @@
 // The files in a node's data directory that belong to the guest port.
-#ifndef BRUSIO_PROG_BRUSIOD_GUEST_FILES_H
-#define BRUSIO_PROG_BRUSIOD_GUEST_FILES_H
+#ifndef BRUSIO_GUEST_GUEST_FILES_H
+#define BRUSIO_GUEST_GUEST_FILES_H
 
 #include "adapter/guest/guest_enrollment.h"
 

@@ -1,6 +1,6 @@
 // Redeems invitations that arrive on a member's guest port, and issues the devices' certificates.
-#ifndef BRUSIO_PROG_BRUSIOD_GUEST_ADMISSION_H
-#define BRUSIO_PROG_BRUSIOD_GUEST_ADMISSION_H
+#ifndef BRUSIO_GUEST_GUEST_ADMISSION_H
+#define BRUSIO_GUEST_GUEST_ADMISSION_H
 
 #include "adapter/guest/guest_enrollment.h"
 #include "registry/registry.h"

@@ -1,4 +1,4 @@
-#include "prog/brusiod/guest_files.h"
+#include "guest/guest_files.h"
 
 #include "adapter/os/file_note.h"
 #include "adapter/os/file_os.h"

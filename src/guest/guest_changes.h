@@ -1,7 +1,7 @@
 // Handles, on a cluster member, the requests with which a guest changes the registry: RENAME and
 // MODERATE (core/guest/guest_messages.def). The core has no access to the registry.
-#ifndef BRUSIO_PROG_BRUSIOD_GUEST_CHANGES_H
-#define BRUSIO_PROG_BRUSIOD_GUEST_CHANGES_H
+#ifndef BRUSIO_GUEST_GUEST_CHANGES_H
+#define BRUSIO_GUEST_GUEST_CHANGES_H
 
 #include "port/guest_net.h"
 #include "registry/registry.h"
