@@ -1,6 +1,6 @@
 // Any string that PFCOUNT is given: it is refused, or it encodes again to the same registers.
 #include "base/check.h"
-#include "base/hyperloglog.h"
+#include "redis_format/hyperloglog.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {

@@ -59,6 +59,7 @@ target_link_libraries(tests_disk PUBLIC port)
 
 brusio_tests(base base)
 brusio_tests(model model)
+brusio_tests(redis_format redis_format)
 brusio_tests(wire wire)
 brusio_tests(port port)
 brusio_tests(core/effect core_effect tests_disk)

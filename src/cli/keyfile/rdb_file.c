@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "cli/keyfile/append_only.h"
-#include "model/rdb_value.h"
+#include "redis_format/rdb_value.h"
 #include "model/request.h"
 
 #include <ctype.h>

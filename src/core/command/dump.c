@@ -3,7 +3,7 @@
 #include "core/command/dump_stream.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
-#include "model/rdb_value.h"
+#include "redis_format/rdb_value.h"
 
 // --- DUMP
 

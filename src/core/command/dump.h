@@ -1,4 +1,4 @@
-// DUMP and RESTORE of values of any type, in the format of Redis (model/rdb.h).
+// DUMP and RESTORE of values of any type, in the format of Redis (redis_format/rdb.h).
 //
 // Redis 5 and later can restore the output of dump_write, except that a stream needs Redis 7.
 #ifndef BRUSIO_CORE_COMMAND_DUMP_H

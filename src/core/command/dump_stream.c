@@ -1,7 +1,7 @@
 #include "core/command/dump_stream.h"
 
 #include "core/tree/stream_group.h"
-#include "model/rdb_stream.h"
+#include "redis_format/rdb_stream.h"
 
 // The default of Redis' stream-node-max-entries.
 enum { NODE_ENTRIES = 100 };

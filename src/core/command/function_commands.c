@@ -11,7 +11,7 @@
 #include "core/command/function_store.h"
 #include "core/command/glob.h"
 #include "core/command/script_call.h"
-#include "model/rdb.h"
+#include "redis_format/rdb.h"
 
 enum { QUOTED_BYTES_MAX = SCRIPT_NAME_BYTES_MAX };
 

@@ -4,7 +4,7 @@
 #ifndef BRUSIO_CORE_COMMAND_GEO_CALL_H
 #define BRUSIO_CORE_COMMAND_GEO_CALL_H
 
-#include "base/geo.h"
+#include "redis_format/geo.h"
 #include "core/command/collection_call.h"
 
 // Parses the longitude in argument `i` and the latitude that follows it.

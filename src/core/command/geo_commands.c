@@ -1,5 +1,5 @@
 // The geo commands that add or look up single members. A geo index is a sorted set whose scores are
-// geohashes (base/geo.h).
+// geohashes (redis_format/geo.h).
 #include "core/command/families.h"
 #include "core/command/geo_call.h"
 #include "core/tree/sorted_set.h"

@@ -1,8 +1,8 @@
-// HyperLogLog commands. A counter is a string (base/hyperloglog.h).
+// HyperLogLog commands. A counter is a string (redis_format/hyperloglog.h).
 //
 // Redis stores the result of PFCOUNT in the string. Here PFCOUNT only reads, so any replica can
 // serve it.
-#include "base/hyperloglog.h"
+#include "redis_format/hyperloglog.h"
 #include "core/command/command.h"
 
 // Adds the counter in argument `i`, if the key exists, to `counter`.

@@ -1,7 +1,7 @@
 // tests/process/test_redis_differential.py compares the geo commands with those of Redis.
 #include "command_test.h"
 
-#include "base/geo.h"
+#include "redis_format/geo.h"
 #include "base/random.h"
 
 #define SICILY "geoadd g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania"

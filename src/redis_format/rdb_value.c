@@ -1,7 +1,7 @@
-#include "model/rdb_value.h"
+#include "redis_format/rdb_value.h"
 
 #include "base/score.h"
-#include "model/rdb_stream.h"
+#include "redis_format/rdb_stream.h"
 
 enum { NODE_PLAIN = 1, NODE_PACKED = 2 };
 enum { TEXT_SCORE_INFINITY = 254, TEXT_SCORE_MINUS_INFINITY = 255 };

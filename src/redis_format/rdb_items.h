@@ -1,9 +1,9 @@
 // The state that the readers of values (rdb_value.c) and of streams (rdb_stream.c) share.
-#ifndef BRUSIO_MODEL_RDB_ITEMS_H
-#define BRUSIO_MODEL_RDB_ITEMS_H
+#ifndef BRUSIO_REDIS_FORMAT_RDB_ITEMS_H
+#define BRUSIO_REDIS_FORMAT_RDB_ITEMS_H
 
-#include "model/rdb_packed.h"
-#include "model/rdb_value.h"
+#include "redis_format/rdb_packed.h"
+#include "redis_format/rdb_value.h"
 
 struct rdb_items {
     struct rdb_reader *reader;

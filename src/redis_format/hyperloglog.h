@@ -7,8 +7,8 @@
 //   dense   all registers, packed from the lowest bit of each byte upwards
 //   sparse  runs of equal registers: 00xxxxxx is x + 1 zeros, 01xxxxxx yyyyyyyy is xy + 1 zeros,
 //           and 1vvvvvxx is x + 1 registers with the value v + 1
-#ifndef BRUSIO_BASE_HYPERLOGLOG_H
-#define BRUSIO_BASE_HYPERLOGLOG_H
+#ifndef BRUSIO_REDIS_FORMAT_HYPERLOGLOG_H
+#define BRUSIO_REDIS_FORMAT_HYPERLOGLOG_H
 
 #include "base/slice.h"
 

@@ -3,8 +3,8 @@
 //
 // The reader is safe on any bytes. Its errors are sticky: after one, every read returns 0 or
 // nothing.
-#ifndef BRUSIO_MODEL_RDB_H
-#define BRUSIO_MODEL_RDB_H
+#ifndef BRUSIO_REDIS_FORMAT_RDB_H
+#define BRUSIO_REDIS_FORMAT_RDB_H
 
 #include "base/input.h"
 

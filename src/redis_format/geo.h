@@ -6,8 +6,8 @@
 //
 // The protocol code (src/core) uses no floating point, so every real number in this interface is
 // encoded as a score (score.h).
-#ifndef BRUSIO_BASE_GEO_H
-#define BRUSIO_BASE_GEO_H
+#ifndef BRUSIO_REDIS_FORMAT_GEO_H
+#define BRUSIO_REDIS_FORMAT_GEO_H
 
 #include "base/score.h"
 

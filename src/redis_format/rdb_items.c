@@ -1,4 +1,4 @@
-#include "model/rdb_items.h"
+#include "redis_format/rdb_items.h"
 
 void rdb_items_emit(struct rdb_items *items, uint8_t part)
 {

@@ -8,10 +8,10 @@
 //   entry   flags, id.ms - base.ms, id.sequence - base.sequence,
 //           value... (with RDB_ENTRY_SAME_FIELDS) or number of fields, (field, value)...,
 //           number of preceding elements in the entry
-#ifndef BRUSIO_MODEL_RDB_STREAM_H
-#define BRUSIO_MODEL_RDB_STREAM_H
+#ifndef BRUSIO_REDIS_FORMAT_RDB_STREAM_H
+#define BRUSIO_REDIS_FORMAT_RDB_STREAM_H
 
-#include "model/rdb_items.h"
+#include "redis_format/rdb_items.h"
 
 enum { RDB_ENTRY_DELETED = 1, RDB_ENTRY_SAME_FIELDS = 2, RDB_STREAM_ID_BYTES = 16 };
 

@@ -1,7 +1,7 @@
-#include "model/rdb_packed.h"
+#include "redis_format/rdb_packed.h"
 
 #include "base/check.h"
-#include "model/rdb.h"
+#include "redis_format/rdb.h"
 
 enum {
     END_MARK = 0xff,

@@ -1,4 +1,4 @@
-#include "model/rdb_stream.h"
+#include "redis_format/rdb_stream.h"
 
 #include <stdlib.h>
 

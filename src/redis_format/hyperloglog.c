@@ -1,4 +1,4 @@
-#include "base/hyperloglog.h"
+#include "redis_format/hyperloglog.h"
 
 #include <math.h>
 

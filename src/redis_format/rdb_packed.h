@@ -1,8 +1,8 @@
 // Redis' packed arrays: ziplists, listpacks and intsets. An RDB file stores each as one string.
 //
 // The decoder is safe on any bytes. It reads only forwards, and ignores the back-links.
-#ifndef BRUSIO_MODEL_RDB_PACKED_H
-#define BRUSIO_MODEL_RDB_PACKED_H
+#ifndef BRUSIO_REDIS_FORMAT_RDB_PACKED_H
+#define BRUSIO_REDIS_FORMAT_RDB_PACKED_H
 
 #include "base/buf.h"
 #include "base/integer.h"

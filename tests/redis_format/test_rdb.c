@@ -1,5 +1,5 @@
 // Values as Redis dumps them.
-#include "model/rdb_value.h"
+#include "redis_format/rdb_value.h"
 
 #include "testing.h"
 

@@ -1,4 +1,4 @@
-#include "model/rdb.h"
+#include "redis_format/rdb.h"
 
 #include "base/integer.h"
 

@@ -1,4 +1,4 @@
-#include "base/geo.h"
+#include "redis_format/geo.h"
 
 #include "base/check.h"
 

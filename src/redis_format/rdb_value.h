@@ -2,11 +2,11 @@
 //
 // It keeps one element or one packed array in memory, and the pending entries of one consumer
 // group. It does not look for duplicate members.
-#ifndef BRUSIO_MODEL_RDB_VALUE_H
-#define BRUSIO_MODEL_RDB_VALUE_H
+#ifndef BRUSIO_REDIS_FORMAT_RDB_VALUE_H
+#define BRUSIO_REDIS_FORMAT_RDB_VALUE_H
 
 #include "model/chunk.h"
-#include "model/rdb.h"
+#include "redis_format/rdb.h"
 #include "model/value_type.h"
 
 // Receives each element of a value. `item` is valid only during the call. A string is delivered as
