@@ -2,70 +2,48 @@
 
 #include "base/text.h"
 
-static const char STANDARD[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-static const char FOR_URLS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+#include <sodium.h>
 
-static void append_with(struct buf *out, struct slice bytes, const char *alphabet, bool padded)
+// libsodium terminates its output, for which a buffer at its limit has no room.
+static void append_variant(struct buf *out, struct slice bytes, int variant)
 {
-    for (size_t i = 0; i < bytes.length; i += 3) {
-        size_t left = bytes.length - i;
-        uint32_t group = (uint32_t)bytes.bytes[i] << 16;
-        if (left > 1)
-            group |= (uint32_t)bytes.bytes[i + 1] << 8;
-        if (left > 2)
-            group |= bytes.bytes[i + 2];
-        char text[4] = {
-            alphabet[group >> 18],
-            alphabet[group >> 12 & 63],
-            left > 1 ? alphabet[group >> 6 & 63] : '=',
-            left > 2 ? alphabet[group & 63] : '=',
-        };
-        buf_append(out, text, padded || left > 2 ? 4 : left + 1);
+    enum { CHUNK_BYTES = 3 * 256 };
+    char text[CHUNK_BYTES / 3 * 4 + 1];
+    for (size_t at = 0; at < bytes.length; at += CHUNK_BYTES) {
+        size_t length = bytes.length - at < CHUNK_BYTES ? bytes.length - at : CHUNK_BYTES;
+        sodium_bin2base64(text, sizeof text, bytes.bytes + at, length, variant);
+        buf_append(out, text, strlen(text));
     }
 }
 
 void base64_append(struct buf *out, struct slice bytes)
 {
-    append_with(out, bytes, STANDARD, true);
+    append_variant(out, bytes, sodium_base64_VARIANT_ORIGINAL);
 }
 
 void base64url_append(struct buf *out, struct slice bytes)
 {
-    append_with(out, bytes, FOR_URLS, false);
+    append_variant(out, bytes, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
 }
 
-// `text` has no padding.
-static enum err decode(struct slice text, const char *alphabet, uint8_t *out, size_t max,
-                       size_t *length)
+static enum err decode(struct slice text, int variant, uint8_t *out, size_t max, size_t *length)
 {
-    size_t written = 0;
-    uint32_t bits = 0;
-    unsigned bit_count = 0;
-    for (size_t i = 0; i < text.length; i++) {
-        const char *place = text.bytes[i] != 0 ? strchr(alphabet, text.bytes[i]) : NULL;
-        if (place == NULL)
+    // libsodium 1.0.18 reads bytes above 127 as digits where `char` is signed.
+    for (size_t i = 0; i < text.length; i++)
+        if (text.bytes[i] > 127)
             return ERR_INVALID;
-        bits = bits << 6 | (uint32_t)(place - alphabet);
-        bit_count += 6;
-        if (bit_count < 8)
-            continue;
-        bit_count -= 8;
-        if (written == max)
-            return ERR_TOO_LARGE;
-        out[written++] = (uint8_t)(bits >> bit_count);
-        bits &= (1u << bit_count) - 1;
-    }
-    // Six leftover bits would be a lone digit; other leftovers must be zero, or two texts meant the
-    // same.
-    if (bit_count >= 6 || bits != 0)
+    *length = 0;
+    if (text.length > 0 && sodium_base642bin(out, max, (const char *)text.bytes, text.length, NULL,
+                                             length, NULL, variant) != 0)
         return ERR_INVALID;
-    *length = written;
     return ERR_OK;
 }
 
 enum err base64url_decode(struct slice text, uint8_t *out, size_t max, size_t *length)
 {
-    return decode(text, FOR_URLS, out, max, length);
+    if (text.length * 3 / 4 > max)
+        return ERR_TOO_LARGE;
+    return decode(text, sodium_base64_VARIANT_URLSAFE_NO_PADDING, out, max, length);
 }
 
 enum err base64_read(struct buf *out, struct slice text)
@@ -81,7 +59,7 @@ enum err base64_read(struct buf *out, struct slice text)
     uint8_t *bytes = buf_extend(out, length);
     if (bytes == NULL)
         return ERR_TOO_LARGE;
-    return decode(slice_of(text.bytes, text.length - padding), STANDARD, bytes, length, &length);
+    return decode(text, sodium_base64_VARIANT_ORIGINAL, bytes, length, &length);
 }
 
 // Returns the value of a digit of either alphabet, or -1.
