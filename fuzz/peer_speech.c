@@ -48,7 +48,7 @@ static void keep_run(struct peer_speech *speech, struct slice bytes)
 #define F_STAMP(field) keep_number(speech, from->field.counter);
 #define F_SLICE(field) keep_run(speech, from->field);
 #define F_REST(field) keep_run(speech, from->field);
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void hear_##name(struct peer_speech *speech, const struct message_##name *from)         \
     {                                                                                              \
         fields                                                                                     \
@@ -65,7 +65,7 @@ static void keep_run(struct peer_speech *speech, struct slice bytes)
 void peer_speech_hear(struct peer_speech *speech, const struct message *message)
 {
     switch (message->kind) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case MESSAGE_##NAME:                                                                           \
         hear_##name(speech, &message->name);                                                       \
         break;
@@ -243,7 +243,7 @@ static struct slice any_bytes(struct peer_speech *speech, struct cursor *input)
 #define F_STAMP(field) to->field = any_stamp(speech, input);
 #define F_SLICE(field) to->field = any_bytes(speech, input);
 #define F_REST(field) to->field = any_bytes(speech, input);
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void say_##name(struct peer_speech *speech, struct cursor *input,                       \
                            struct message_##name *to)                                              \
     {                                                                                              \
@@ -267,7 +267,7 @@ static struct slice any_bytes(struct peer_speech *speech, struct cursor *input)
     to->field.bytes = *at;                                                                         \
     *at += to->field.length;
 #define F_REST(field) F_SLICE(field)
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void place_##name(struct message_##name *to, const uint8_t **at)                        \
     {                                                                                              \
         (void)to, (void)at;                                                                        \
@@ -287,7 +287,7 @@ void peer_speech_message(struct peer_speech *speech, struct cursor *input, struc
     buf_clear(&speech->field);
     out->kind = (enum message_kind)input_below(input, MESSAGE_KIND_COUNT);
     switch (out->kind) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case MESSAGE_##NAME: {                                                                         \
         say_##name(speech, input, &out->name);                                                     \
         const uint8_t *at = speech->field.bytes;                                                   \

@@ -1,91 +1,47 @@
 #include "wire/message.h"
 
-const char *message_name(enum message_kind kind)
-{
-    static const char *const names[MESSAGE_KIND_COUNT] = {
-#define MESSAGE(number, name, NAME, fields) #NAME,
+static const struct {
+    const char *name;
+    uint8_t number;
+    enum message_owner owner;
+    enum level level;
+} kinds[MESSAGE_KIND_COUNT] = {
+#define MESSAGE(number, name, NAME, owner, since, fields) {#NAME, number, OWNER_##owner, since},
 #include "wire/messages.def"
 #undef MESSAGE
-    };
-    return (unsigned)kind < MESSAGE_KIND_COUNT ? names[kind] : "unknown";
+};
+
+const char *message_name(enum message_kind kind)
+{
+    return (unsigned)kind < MESSAGE_KIND_COUNT ? kinds[kind].name : "unknown";
+}
+
+enum message_owner message_owner(enum message_kind kind)
+{
+    return kinds[kind].owner;
 }
 
 bool message_is_urgent(enum message_kind kind)
 {
-    switch (kind) {
-    case MESSAGE_PING:
-    case MESSAGE_LEASE_WANT:
-    case MESSAGE_LEASE:
-    case MESSAGE_JOIN:
-    case MESSAGE_MAP:
-    case MESSAGE_MAP_WANT:
-    case MESSAGE_WANTS:
-    case MESSAGE_PREPARE:
-    case MESSAGE_PROMISE:
-    case MESSAGE_ACCEPT:
-    case MESSAGE_ACCEPTED:
-    case MESSAGE_REFUSE:
-    case MESSAGE_RELEASE_WANT:
-    case MESSAGE_RELEASE:
-    case MESSAGE_PAST:
-    case MESSAGE_HEALTH:
-    case MESSAGE_REJOIN:
-    case MESSAGE_HALT:
-    case MESSAGE_HALT_CHOICE:
-    case MESSAGE_CLOCK_ASK:
-    case MESSAGE_CLOCK:
-    case MESSAGE_BUSY:
-        return true;
-    default:
-        return false;
-    }
+    return kinds[kind].owner <= OWNER_BUSY;
 }
 
 bool message_is_optimistic(enum message_kind kind)
 {
-    switch (kind) {
-    case MESSAGE_PEER_HELLO:
-    case MESSAGE_RUMOR:
-    case MESSAGE_RUMOR_ANSWER:
-    case MESSAGE_RUMOR_OPERATIONS:
-    case MESSAGE_STABILITY:
-        return true;
-    default:
-        return message_is_of_session(kind);
-    }
-}
-
-bool message_is_of_session(enum message_kind kind)
-{
-    switch (kind) {
-    case MESSAGE_SESSION_OPEN:
-    case MESSAGE_SESSION_KNOWN:
-    case MESSAGE_SESSION_PORTION:
-    case MESSAGE_SESSION_TAKEN:
-    case MESSAGE_SESSION_CLOSE:
-    case MESSAGE_SESSION_END:
-    case MESSAGE_AUDIT_GROUPS:
-    case MESSAGE_AUDIT_SLOTS:
-    case MESSAGE_AUDIT_LIST:
-    case MESSAGE_AUDIT_VERDICT:
-        return true;
-    default:
-        return false;
-    }
+    return (unsigned)kind < MESSAGE_KIND_COUNT &&
+           (kinds[kind].owner == OWNER_GOSSIP || kinds[kind].owner == OWNER_SESSION);
 }
 
 bool message_keeps_order(enum message_kind kind)
 {
     return kind == MESSAGE_BATCH || kind == MESSAGE_RANGE_SYMBOLS ||
            kind == MESSAGE_RANGE_RECORDS || kind == MESSAGE_REQUESTS_OPEN ||
-           kind == MESSAGE_FORWARD_CANCEL || message_is_of_session(kind);
+           kind == MESSAGE_FORWARD_CANCEL || kinds[kind].owner == OWNER_SESSION;
 }
 
 enum level message_level(enum message_kind kind)
 {
-    IF_MADE_UP(if (kind == MESSAGE_MADE_UP) return LEVEL_MADE_UP;)
-    (void)kind;
-    return LEVEL_OLDEST;
+    return kinds[kind].level;
 }
 
 #define F_NONE (void)body;
@@ -94,7 +50,7 @@ enum level message_level(enum message_kind kind)
 #define F_STAMP(field) stamp_encode(out, body->field);
 #define F_SLICE(field) buf_append_counted(out, body->field);
 #define F_REST(field) buf_append_slice(out, body->field);
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void encode_##name(struct buf *out, const struct message_##name *body)                  \
     {                                                                                              \
         (void)out;                                                                                 \
@@ -115,7 +71,7 @@ enum level message_level(enum message_kind kind)
 #define F_STAMP(field)
 #define F_SLICE(field) +body->field.length
 #define F_REST(field) +body->field.length
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static size_t slices_length_##name(const struct message_##name *body)                          \
     {                                                                                              \
         (void)body;                                                                                \
@@ -133,7 +89,7 @@ enum level message_level(enum message_kind kind)
 size_t message_slices_length(const struct message *message)
 {
     switch (message->kind) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case MESSAGE_##NAME:                                                                           \
         return slices_length_##name(&message->name);
 #include "wire/messages.def"
@@ -146,19 +102,14 @@ size_t message_slices_length(const struct message *message)
 
 void message_encode(struct buf *out, const struct message *message)
 {
-    static const uint8_t numbers[MESSAGE_KIND_COUNT] = {
-#define MESSAGE(number, name, NAME, fields) number,
-#include "wire/messages.def"
-#undef MESSAGE
-    };
-    buf_append_u8(out, numbers[message->kind]);
+    buf_append_u8(out, kinds[message->kind].number);
     buf_append_varint(out, message->epoch);
     buf_append_varint(out, message->sequence);
     buf_append_varint(out, message->from_incarnation);
     buf_append_varint(out, message->to_incarnation);
     buf_append_varint(out, message->durable);
     switch (message->kind) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case MESSAGE_##NAME:                                                                           \
         encode_##name(out, &message->name);                                                        \
         break;
@@ -182,7 +133,7 @@ static bool decode_flag(struct cursor *in)
 #define F_STAMP(field) body->field = stamp_decode(in);
 #define F_SLICE(field) body->field = cursor_counted(in);
 #define F_REST(field) body->field = cursor_bytes(in, cursor_left(in));
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void decode_##name(struct cursor *in, struct message_##name *body)                      \
     {                                                                                              \
         (void)in;                                                                                  \
@@ -201,7 +152,7 @@ enum err message_decode(struct slice bytes, struct message *out)
     out->to_incarnation = cursor_varint(&in);
     out->durable = cursor_varint(&in);
     switch (wire_number) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case number:                                                                                   \
         out->kind = MESSAGE_##NAME;                                                                \
         decode_##name(&in, &out->name);                                                            \

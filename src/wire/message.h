@@ -9,10 +9,31 @@
 #include "model/stamp.h"
 
 enum message_kind {
-#define MESSAGE(number, name, NAME, fields) MESSAGE_##NAME,
+#define MESSAGE(number, name, NAME, owner, since, fields) MESSAGE_##NAME,
 #include "wire/messages.def"
 #undef MESSAGE
     MESSAGE_KIND_COUNT
+};
+
+// The module that receives a message (core/node/node.c).
+enum message_owner {
+    // These use the urgent lane.
+    OWNER_LIVENESS,
+    OWNER_MEMBERSHIP,
+    OWNER_AGREEMENT,
+    OWNER_COORDINATOR,
+    OWNER_HALT,
+    OWNER_CLOCK,
+    OWNER_BUSY,
+    // These use the bulk lane.
+    OWNER_PREFIXES,
+    OWNER_PARCELS,
+    OWNER_STRONG, // valid only in the sender's epoch
+    OWNER_ROUTER,
+    OWNER_POSTS,
+    OWNER_ADDRESSES,
+    OWNER_GOSSIP,
+    OWNER_SESSION, // gossip whose messages must not overtake each other
 };
 
 #define F_NONE uint8_t nothing;
@@ -21,7 +42,7 @@ enum message_kind {
 #define F_STAMP(field) struct stamp field;
 #define F_SLICE(field) struct slice field;
 #define F_REST(field) struct slice field;
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     struct message_##name {                                                                        \
         fields                                                                                     \
     };
@@ -42,7 +63,7 @@ struct message {
     uint64_t to_incarnation;   // the receiver's, as the sender's map has it; 0 when it has none
     uint64_t durable;          // the last token of the sender's data store that is; 0: none to tell
     union {
-#define MESSAGE(number, name, NAME, fields) struct message_##name name;
+#define MESSAGE(number, name, NAME, owner, since, fields) struct message_##name name;
 #include "wire/messages.def"
 #undef MESSAGE
     };
@@ -51,6 +72,8 @@ struct message {
 // "BATCH"; never NULL.
 const char *message_name(enum message_kind kind);
 
+enum message_owner message_owner(enum message_kind kind);
+
 // Whether a message of this kind must not wait behind data: leases and the agreement on the map.
 // None of these needs the order of links.
 bool message_is_urgent(enum message_kind kind);
@@ -58,10 +81,6 @@ bool message_is_urgent(enum message_kind kind);
 // Whether a message of this kind is of optimistic keyspaces (core/gossip): its epoch, sequence
 // and incarnations say nothing.
 bool message_is_optimistic(enum message_kind kind);
-
-// Whether a message of this kind is one of a session between peers, whose messages must not
-// overtake each other.
-bool message_is_of_session(enum message_kind kind);
 
 // Whether a message of this kind must queue behind the fragmented messages to the same peer.
 bool message_keeps_order(enum message_kind kind);

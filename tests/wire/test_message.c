@@ -41,7 +41,7 @@ static struct slice any_slice(void)
 #define F_STAMP(field) body->field = (struct stamp){.counter = any_u64(), .id = any_u64()};
 #define F_SLICE(field) body->field = any_slice();
 #define F_REST(field) body->field = any_slice();
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void fill_##name(struct message_##name *body)                                           \
     {                                                                                              \
         fields                                                                                     \
@@ -61,7 +61,7 @@ static struct slice any_slice(void)
 #define F_STAMP(field) assert_int_equal(stamp_compare(a->field, b->field), 0);
 #define F_SLICE(field) assert_true(slice_equal(a->field, b->field));
 #define F_REST(field) assert_true(slice_equal(a->field, b->field));
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     static void compare_##name(const struct message_##name *a, const struct message_##name *b)     \
     {                                                                                              \
         fields                                                                                     \
@@ -84,7 +84,7 @@ static struct message any_message(enum message_kind kind)
                               .to_incarnation = any_u64(),
                               .durable = any_u64()};
     switch (kind) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case MESSAGE_##NAME:                                                                           \
         fill_##name(&message.name);                                                                \
         break;
@@ -105,7 +105,7 @@ static void assert_message_equal(const struct message *a, const struct message *
     assert_int_equal(a->to_incarnation, b->to_incarnation);
     assert_int_equal(a->durable, b->durable);
     switch (a->kind) {
-#define MESSAGE(number, name, NAME, fields)                                                        \
+#define MESSAGE(number, name, NAME, owner, since, fields)                                          \
     case MESSAGE_##NAME:                                                                           \
         compare_##name(&a->name, &b->name);                                                        \
         break;

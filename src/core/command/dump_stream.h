@@ -1,4 +1,5 @@
-// Writes a stream with its consumer groups in the RDB encoding of Redis 7.0 (redis_format/rdb_stream.h).
+// Writes a stream with its consumer groups in the RDB encoding of Redis 7.0
+// (redis_format/rdb_stream.h).
 #ifndef BRUSIO_CORE_COMMAND_DUMP_STREAM_H
 #define BRUSIO_CORE_COMMAND_DUMP_STREAM_H
 

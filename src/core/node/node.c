@@ -270,62 +270,6 @@ void node_free(struct node *node)
     free(node);
 }
 
-// What is urgent needs no order: agreement takes it all, but for the ping, which is only heard, and
-// wishes. (JOIN is taken before.)
-static bool is_agreement(enum message_kind kind)
-{
-    return message_is_urgent(kind) && kind != MESSAGE_PING && kind != MESSAGE_WANTS;
-}
-
-// Of requests, which go on when the map changes.
-static bool is_of_clients(enum message_kind kind)
-{
-    return kind == MESSAGE_FORWARD || kind == MESSAGE_FORWARD_LOOKUP || kind == MESSAGE_ANSWER ||
-           kind == MESSAGE_FORWARD_ASK || kind == MESSAGE_FORWARD_STATE ||
-           kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_REQUESTS_ASK ||
-           kind == MESSAGE_REQUESTS_OPEN || kind == MESSAGE_POST || kind == MESSAGE_PUBSUB_QUERY ||
-           kind == MESSAGE_PUBSUB_ANSWER || kind == MESSAGE_ENTRANCE;
-}
-
-static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
-                    const struct message *message)
-{
-    const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
-    if (from == NULL && message->kind == MESSAGE_WANTS)
-        coordinator_on_peer_wants(&node->coordinator, message->wants.wants);
-    if (from == NULL)
-        return;
-    if (message->kind == MESSAGE_WANTS)
-        coordinator_on_wants(&node->coordinator, message->wants.wants);
-    else if (!message_order_takes(&node->order, from, node->agreement.identity.incarnation,
-                                  message))
-        return;
-    else if (message->kind == MESSAGE_ANSWER)
-        router_on_answer(&node->router, effects, &message->answer);
-    else if (message->kind == MESSAGE_FORWARD || message->kind == MESSAGE_FORWARD_LOOKUP)
-        router_on_forward(&node->router, effects, peer, message);
-    else if (message->kind == MESSAGE_FORWARD_ASK)
-        router_on_forward_ask(&node->router, effects, peer, message);
-    else if (message->kind == MESSAGE_FORWARD_STATE)
-        router_on_forward_state(&node->router, effects, &message->forward_state);
-    else if (message->kind == MESSAGE_FORWARD_CANCEL)
-        router_on_forward_cancel(&node->router, effects, peer, &message->forward_cancel);
-    else if (message->kind == MESSAGE_REQUESTS_ASK)
-        router_report_open(&node->router, effects, from->id);
-    else if (message->kind == MESSAGE_REQUESTS_OPEN)
-        strong_on_open_requests(&node->strong, effects,
-                                (struct gateway){peer, message->from_incarnation},
-                                &message->requests_open);
-    else if (message->kind == MESSAGE_POST)
-        receive_post(node, message->post.channel, message->post.text);
-    else if (message->kind == MESSAGE_PUBSUB_QUERY || message->kind == MESSAGE_PUBSUB_ANSWER)
-        posts_receive(&node->posts, &node->agreement, effects, from->id, message);
-    else if (message->kind == MESSAGE_ENTRANCE)
-        redis_addresses_record(&node->redis_addresses, from, message->entrance.address);
-    else
-        strong_on_message(&node->strong, effects, from->id, message);
-}
-
 // Epochs differ: whoever is behind gets the map.
 static bool is_of_this_epoch(struct node *node, struct effects *effects, uint64_t peer,
                              const struct message *message)
@@ -359,13 +303,23 @@ static void hear(struct node *node, struct effects *effects, uint64_t peer,
     }
     watermarks_hear(&node->watermarks, from, message);
     coordinator_on_heard(&node->coordinator, from->id, effects->now_us);
-    if (message->kind == MESSAGE_HEALTH)
+}
+
+static void on_liveness(struct node *node, struct effects *effects, uint64_t peer,
+                        const struct message *message)
+{
+    const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
+    if (from == NULL || message->from_incarnation != from->incarnation)
+        return;
+    if (message->kind == MESSAGE_HEALTH) {
         health_reporter_on_message(&node->health_reporter, from->id, &message->health,
                                    effects->now_us);
+        return;
+    }
     // Most often it was only overtaken by one that says more: the sender knows.
-    if (message->kind == MESSAGE_PING && watermarks_is_beyond(&node->watermarks, from, message))
+    if (watermarks_is_beyond(&node->watermarks, from, message))
         rollback_check_answer(&node->watermarks, effects, from);
-    if (message->kind != MESSAGE_PING || message->epoch != node->agreement.map.epoch)
+    if (message->epoch != node->agreement.map.epoch)
         return;
     strong_on_room(&node->strong, from->id, message->ping.full);
     coordinator_on_lapsed(&node->coordinator, from->id, message->ping.lapsed, effects->now_us);
@@ -454,21 +408,10 @@ static void on_map(struct node *node, struct effects *effects, uint64_t peer,
         hello_meet(&node->peering.gossip, effects, peer, slice_of_text(address), false);
 }
 
-// Others are to take this node's slots: what it ordered ends first.
-static void leave_slots(struct node *node, uint64_t now_us, bool is_current)
-{
-    if (is_current)
-        strong_settle(&node->strong, now_us);
-}
-
-// Returns false for a message that a missed rollback has consumed or makes unsafe (rule 53).
+// Returns false for a message that a missed rollback makes unsafe (rule 53).
 static bool passes_halt(struct node *node, struct effects *effects, uint64_t peer,
                         const struct message *message)
 {
-    if (message->kind == MESSAGE_HALT || message->kind == MESSAGE_HALT_CHOICE) {
-        rollback_halt_on_message(&node->halt, effects, peer, message);
-        return false;
-    }
     if (message->kind != MESSAGE_MAP)
         return !rollback_halt_is_active(&node->halt);
     bool is_divergent;
@@ -478,53 +421,149 @@ static bool passes_halt(struct node *node, struct effects *effects, uint64_t pee
     return passes;
 }
 
+static void on_membership(struct node *node, struct effects *effects, uint64_t peer,
+                          const struct message *message)
+{
+    if (message->kind == MESSAGE_JOIN) {
+        on_join(node, effects, peer, message, (struct store_position){0});
+    } else if (message->kind == MESSAGE_REJOIN) {
+        on_rejoin(node, effects, peer, message);
+    } else {
+        (void)is_of_this_epoch(node, effects, peer, message);
+        on_past(node, effects, peer, message);
+    }
+}
+
+static void on_agreement(struct node *node, struct effects *effects, uint64_t peer,
+                         const struct message *message)
+{
+    bool is_current = is_of_this_epoch(node, effects, peer, message);
+    if (message->kind == MESSAGE_MAP)
+        on_map(node, effects, peer, message);
+    else if (message->kind != MESSAGE_RELEASE_WANT || !message->release_want.leaves)
+        agreement_on_message(&node->agreement, effects, peer, message);
+    else if (is_current) // other nodes will take this node's slots, so its writes finish first
+        strong_settle(&node->strong, effects->now_us);
+}
+
+static void on_wants(struct node *node, struct effects *effects, uint64_t peer,
+                     const struct message *message)
+{
+    if (!is_of_this_epoch(node, effects, peer, message))
+        return;
+    if (cluster_map_node_of_store(&node->agreement.map, peer) != NULL)
+        coordinator_on_wants(&node->coordinator, message->wants.wants);
+    else
+        coordinator_on_peer_wants(&node->coordinator, message->wants.wants);
+}
+
+// Returns the member that sent a message, or NULL if the message is out of order.
+static const struct map_node *ordered_sender(struct node *node, uint64_t peer,
+                                             const struct message *message)
+{
+    const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
+    uint64_t incarnation = node->agreement.identity.incarnation;
+    return from != NULL && message_order_takes(&node->order, from, incarnation, message) ? from
+                                                                                         : NULL;
+}
+
+static void on_strong(struct node *node, struct effects *effects, uint64_t peer,
+                      const struct message *message)
+{
+    bool is_current = is_of_this_epoch(node, effects, peer, message);
+    if (message->kind == MESSAGE_TAIL_WANT) {
+        note_tail_want(node, peer, message->epoch);
+        return;
+    }
+    const struct map_node *from = is_current ? ordered_sender(node, peer, message) : NULL;
+    if (from != NULL)
+        strong_on_message(&node->strong, effects, from->id, message);
+}
+
+// Client requests continue when the map changes, so their messages are valid in any epoch.
+static void on_client_traffic(struct node *node, struct effects *effects, uint64_t peer,
+                              const struct message *message)
+{
+    (void)is_of_this_epoch(node, effects, peer, message);
+    const struct map_node *from = ordered_sender(node, peer, message);
+    if (from == NULL)
+        return;
+    if (message_owner(message->kind) == OWNER_ROUTER)
+        router_on_message(&node->router, effects, from, message);
+    else if (message_owner(message->kind) == OWNER_ADDRESSES)
+        redis_addresses_record(&node->redis_addresses, from, message->entrance.address);
+    else if (message->kind == MESSAGE_POST)
+        receive_post(node, message->post.channel, message->post.text);
+    else
+        posts_receive(&node->posts, &node->agreement, effects, from->id, message);
+}
+
+static void on_busy(struct node *node, struct effects *effects, uint64_t peer,
+                    const struct message *message)
+{
+    node_id from = busy_on_message(&node->busy, effects, peer, message);
+    if (from != NODE_NONE)
+        node->heard_us[from] = effects->now_us;
+}
+
+// A halted node drops these messages. For any other node, they show that the sender is alive.
+static bool is_member_protocol(enum message_owner owner)
+{
+    return owner != OWNER_GOSSIP && owner != OWNER_SESSION && owner != OWNER_CLOCK &&
+           owner != OWNER_BUSY && owner != OWNER_HALT;
+}
+
 static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
                      const struct message *message)
 {
-    if (gossip_takes(message->kind)) {
-        peering_on_message(&node->peering, effects, peer, message);
-        return;
+    enum message_owner owner = message_owner(message->kind);
+    if (is_member_protocol(owner)) {
+        if (!passes_halt(node, effects, peer, message))
+            return;
+        hear(node, effects, peer, message);
     }
-    if (message->kind == MESSAGE_CLOCK_ASK || message->kind == MESSAGE_CLOCK) {
+    switch (owner) {
+    case OWNER_LIVENESS:
+        on_liveness(node, effects, peer, message);
+        if (message->kind == MESSAGE_PING)
+            (void)is_of_this_epoch(node, effects, peer, message);
+        break;
+    case OWNER_MEMBERSHIP:
+        on_membership(node, effects, peer, message);
+        break;
+    case OWNER_AGREEMENT:
+        on_agreement(node, effects, peer, message);
+        break;
+    case OWNER_COORDINATOR:
+        on_wants(node, effects, peer, message);
+        break;
+    case OWNER_HALT:
+        rollback_halt_on_message(&node->halt, effects, peer, message);
+        break;
+    case OWNER_CLOCK:
         cluster_clock_on_message(&node->clock, effects, peer, message);
-        return;
-    }
-    if (message->kind == MESSAGE_BUSY) {
-        node_id from = busy_on_message(&node->busy, effects, peer, message);
-        if (from != NODE_NONE)
-            node->heard_us[from] = effects->now_us;
-        return;
-    }
-    if (!passes_halt(node, effects, peer, message))
-        return;
-    hear(node, effects, peer, message);
-    if (message->kind == MESSAGE_HEALTH)
-        return;
-    if (message->kind == MESSAGE_JOIN) {
-        on_join(node, effects, peer, message, (struct store_position){0});
-        return;
-    }
-    if (message->kind == MESSAGE_REJOIN) {
-        on_rejoin(node, effects, peer, message);
-        return;
-    }
-    if (message->kind == MESSAGE_PREFIX_WANT || message->kind == MESSAGE_PREFIX) {
+        break;
+    case OWNER_BUSY:
+        on_busy(node, effects, peer, message);
+        break;
+    case OWNER_PREFIXES:
         on_prefix(node, effects, peer, message);
-        return;
+        break;
+    case OWNER_STRONG:
+        on_strong(node, effects, peer, message);
+        break;
+    case OWNER_ROUTER:
+    case OWNER_POSTS:
+    case OWNER_ADDRESSES:
+        on_client_traffic(node, effects, peer, message);
+        break;
+    case OWNER_GOSSIP:
+    case OWNER_SESSION:
+        peering_on_message(&node->peering, effects, peer, message);
+        break;
+    case OWNER_PARCELS: // invalid inside another message's pieces
+        break;
     }
-    bool current = is_of_this_epoch(node, effects, peer, message);
-    if (message->kind == MESSAGE_PAST)
-        on_past(node, effects, peer, message);
-    else if (message->kind == MESSAGE_MAP)
-        on_map(node, effects, peer, message);
-    else if (message->kind == MESSAGE_RELEASE_WANT && message->release_want.leaves)
-        leave_slots(node, effects->now_us, current);
-    else if (message->kind == MESSAGE_TAIL_WANT)
-        note_tail_want(node, peer, message->epoch);
-    else if (is_agreement(message->kind))
-        agreement_on_message(&node->agreement, effects, peer, message);
-    else if ((current && message->kind != MESSAGE_PING) || is_of_clients(message->kind))
-        hand_on(node, effects, peer, message);
 }
 
 // Of a large message: it may be the one that several were waiting for.
@@ -551,7 +590,7 @@ static void on_message(struct node *node, struct effects *effects, uint64_t peer
     if (message_decode(bytes, &message) != ERR_OK)
         return;
     message_order_step(&node->order);
-    if (message.kind != MESSAGE_PIECE && message.kind != MESSAGE_PIECES_TAKEN) {
+    if (message_owner(message.kind) != OWNER_PARCELS) {
         on_whole(node, effects, peer, &message);
         return;
     }

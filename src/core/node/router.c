@@ -415,7 +415,7 @@ static bool answers_anew(struct router *router, uint64_t id, const struct reques
     return relay != NULL;
 }
 
-void router_on_forward(struct router *router, struct effects *effects, uint64_t peer,
+static void on_forward(struct router *router, struct effects *effects, uint64_t peer,
                        const struct message *message)
 {
     bool is_lookup = message->kind == MESSAGE_FORWARD_LOOKUP;
@@ -545,7 +545,7 @@ void router_answer(void *context, struct effects *effects, uint64_t handle,
         on_reply(router, effects, relay, reply);
 }
 
-void router_on_answer(struct router *router, struct effects *effects,
+static void on_answer(struct router *router, struct effects *effects,
                       const struct message_answer *answer)
 {
     struct reply reply;
@@ -614,7 +614,7 @@ void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
         give_up(router, effects, relay);
 }
 
-void router_on_forward_cancel(struct router *router, struct effects *effects, uint64_t peer,
+static void on_forward_cancel(struct router *router, struct effects *effects, uint64_t peer,
                               const struct message_forward_cancel *message)
 {
     struct relay *relay = relays_find_origin(&router->relays, peer, message->id);
@@ -634,7 +634,9 @@ void router_stop(struct router *router, struct effects *effects)
     }
 }
 
-void router_report_open(const struct router *router, struct effects *effects, node_id to)
+// Tells a replica which of this process's writes are still open, so that it can remove the receipts
+// of all others.
+static void report_open(const struct router *router, struct effects *effects, node_id to)
 {
     struct buf numbers;
     buf_init(&numbers, MESSAGE_BYTES_MAX);
@@ -651,7 +653,7 @@ void router_report_open(const struct router *router, struct effects *effects, no
     buf_release(&numbers);
 }
 
-void router_on_forward_ask(struct router *router, struct effects *effects, uint64_t peer,
+static void on_forward_ask(struct router *router, struct effects *effects, uint64_t peer,
                            const struct message *message)
 {
     uint64_t id = message->forward_ask.id;
@@ -661,7 +663,7 @@ void router_on_forward_ask(struct router *router, struct effects *effects, uint6
     effects_send(effects, peer, message->from_incarnation, &state);
 }
 
-void router_on_forward_state(struct router *router, struct effects *effects,
+static void on_forward_state(struct router *router, struct effects *effects,
                              const struct message_forward_state *state)
 {
     struct relay *relay = relays_find(&router->relays, state->id);
@@ -672,6 +674,38 @@ void router_on_forward_state(struct router *router, struct effects *effects,
         relay->heard_us = effects->now_us;
     else
         try_relay(router, effects, relay);
+}
+
+void router_on_message(struct router *router, struct effects *effects, const struct map_node *from,
+                       const struct message *message)
+{
+    uint64_t peer = from->store_id;
+    switch (message->kind) {
+    case MESSAGE_FORWARD:
+    case MESSAGE_FORWARD_LOOKUP:
+        on_forward(router, effects, peer, message);
+        break;
+    case MESSAGE_ANSWER:
+        on_answer(router, effects, &message->answer);
+        break;
+    case MESSAGE_FORWARD_ASK:
+        on_forward_ask(router, effects, peer, message);
+        break;
+    case MESSAGE_FORWARD_STATE:
+        on_forward_state(router, effects, &message->forward_state);
+        break;
+    case MESSAGE_FORWARD_CANCEL:
+        on_forward_cancel(router, effects, peer, &message->forward_cancel);
+        break;
+    case MESSAGE_REQUESTS_ASK:
+        report_open(router, effects, from->id);
+        break;
+    default:
+        CHECK(message->kind == MESSAGE_REQUESTS_OPEN);
+        strong_on_open_requests(router->strong, effects,
+                                (struct gateway){peer, message->from_incarnation},
+                                &message->requests_open);
+    }
 }
 
 // By the newest map, whoever has the write is not the primary. One that runs says what became of

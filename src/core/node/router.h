@@ -50,28 +50,12 @@ bool router_read_now(struct router *router, uint64_t now_us, const struct reques
 void router_request(struct router *router, struct effects *effects, uint64_t handle,
                     const struct request *request);
 
-// A FORWARD or FORWARD_LOOKUP of another gateway, and the answer to a request that this node
-// forwarded.
-void router_on_forward(struct router *router, struct effects *effects, uint64_t peer,
+// Handles a member's message whose owner is OWNER_ROUTER.
+void router_on_message(struct router *router, struct effects *effects, const struct map_node *from,
                        const struct message *message);
-void router_on_answer(struct router *router, struct effects *effects,
-                      const struct message_answer *answer);
 
-// Another gateway asks whether a write that it forwarded is still here; and the answer to such a
-// question of this node.
-void router_on_forward_ask(struct router *router, struct effects *effects, uint64_t peer,
-                           const struct message *message);
-void router_on_forward_state(struct router *router, struct effects *effects,
-                             const struct message_forward_state *state);
-
-// Ends the wait of a blocking command: one of this node's clients, or one that `peer` forwarded.
+// Ends the wait of a blocking command of one of this node's clients.
 void router_cancel(struct router *router, struct effects *effects, uint64_t tag);
-void router_on_forward_cancel(struct router *router, struct effects *effects, uint64_t peer,
-                              const struct message_forward_cancel *cancel);
-
-// Tells a replica which of this process's writes are still open, so that it can remove the receipts
-// of all others.
-void router_report_open(const struct router *router, struct effects *effects, node_id to);
 
 // The `answer` of core/strong; `context` is the router.
 void router_answer(void *context, struct effects *effects, uint64_t handle,
