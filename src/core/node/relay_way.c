@@ -83,7 +83,7 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
         !relay_is_at_primary(router, relay))
         return false;
     relay->retry_us = router->now_us + ask_interval_us(router, relay);
-    if (relay->is_cancelled || relay_is_stopped_waiter(router, relay))
+    if (relay->demand != DEMAND_RESULT || relay_is_stopped_waiter(router, relay))
         relay_recall(router, effects, relay);
     // Ask the primary whether the write has arrived, unless it is still being transferred. A small
     // write never is, because it does not queue behind large messages.

@@ -4,6 +4,21 @@
 
 #include <stdlib.h>
 
+void relay_move(struct relay *relay, enum relay_state to)
+{
+    static const unsigned legal[] = {
+        [RELAY_WAITING] =
+            1 << RELAY_WAITING | 1 << RELAY_HERE | 1 << RELAY_SENT | 1 << RELAY_CHANGE,
+        [RELAY_HERE] = 1 << RELAY_WAITING,
+        [RELAY_SENT] = 1 << RELAY_WAITING | 1 << RELAY_HERE | 1 << RELAY_SENT,
+        [RELAY_CHANGE] = 0,
+    };
+    CHECK((legal[relay->state] >> to & 1) != 0);
+    CHECK(to == RELAY_WAITING || (to == RELAY_CHANGE) == (relay->request.kind == REQUEST_CHANGE));
+    CHECK(to != RELAY_SENT || relay->origin_peer == 0); // invariant 3 of router.h
+    relay->state = to;
+}
+
 void relays_init(struct relays *relays, uint64_t first_id)
 {
     *relays = (struct relays){.next_id = first_id};

@@ -10,11 +10,22 @@
 // Size limit of the entries in one reply to a key listing.
 #define LIST_BYTES_MAX (4 << 20)
 
+// Every attempt starts in RELAY_WAITING, and its reply leads back there. Only a forwarded request
+// may be attempted again without a reply, because messages can be lost.
 enum relay_state {
     RELAY_WAITING, // not submitted anywhere; retried at retry_us or on a new cluster map
     RELAY_HERE,    // submitted to the local replica
     RELAY_SENT,    // forwarded to another node
     RELAY_CHANGE   // a requested change of the cluster map
+};
+
+// What the client still wants. It only moves down this list.
+enum relay_demand {
+    DEMAND_RESULT,
+    // The client has cancelled. It wants the result only if the request has already run.
+    DEMAND_CANCELLED,
+    // The same, because the process has paused since it received this write (rule 37).
+    DEMAND_OUTDATED
 };
 
 struct relay {
@@ -28,11 +39,10 @@ struct relay {
     uint64_t since_us;
     uint64_t wait_end_us; // when a blocking command stops waiting; not after `since_us` for others
     uint64_t retry_us;    // when to retry, or to poll the primary about a large write
-    enum relay_state state;
+    enum relay_state state; // changed only by relay_move
+    enum relay_demand demand;
     node_id sent_to;
     uint64_t sent_incarnation; // of `sent_to`
-    bool is_cancelled;         // its client no longer waits for the blocking command
-    bool is_outdated;          // the process has paused since it received this write
     bool for_primary;          // a replica could not serve this read, so it goes to the primary
     uint64_t sent_sequence;    // sequence number of the FORWARD message
     uint64_t heard_us;         // when the primary last confirmed that it has the request
@@ -53,6 +63,9 @@ struct relays {
     size_t change_count;    // requests of the kind REQUEST_CHANGE
     uint64_t next_id;
 };
+
+// Changes the state, and aborts if that transition is illegal.
+void relay_move(struct relay *relay, enum relay_state to);
 
 void relays_init(struct relays *relays, uint64_t first_id);
 void relays_release(struct relays *relays);

@@ -143,7 +143,7 @@ static void forward(struct router *router, struct effects *effects, struct relay
                              .forward_lookup = {.id = relay->id, .request = buf_slice(&bytes)}};
     agreement_send(router->agreement, effects, to, &message);
     buf_release(&bytes);
-    relay->state = RELAY_SENT;
+    relay_move(relay, RELAY_SENT);
     relay->sent_incarnation = cluster_map_node(&router->agreement->map, to)->incarnation;
     relay->sent_to = to;
     relay->sent_sequence = effects->sequence;
@@ -160,7 +160,7 @@ static void forward(struct router *router, struct effects *effects, struct relay
 
 static void wait_and_retry(struct router *router, struct effects *effects, struct relay *relay)
 {
-    relay->state = RELAY_WAITING;
+    relay_move(relay, RELAY_WAITING);
     relay->retry_us = router->now_us + RETRY_US;
     look_again(router, effects, relay->retry_us);
 }
@@ -176,7 +176,7 @@ static void wait_for_link(struct router *router, struct effects *effects, struct
 
 static void try_here(struct router *router, struct effects *effects, struct relay *relay)
 {
-    relay->state = RELAY_HERE;
+    relay_move(relay, RELAY_HERE);
     note_try(router, relay);
     strong_request(router->strong, effects, relay->id, &relay->request);
 }
@@ -296,7 +296,7 @@ static void try_change(struct router *router, struct effects *effects, struct re
     } else if (is_decided) {
         finish_error(router, effects, relay, refusal);
     } else {
-        relay->state = RELAY_CHANGE;
+        relay_move(relay, RELAY_CHANGE);
         router->changes_dirty = true;
     }
 }
@@ -474,15 +474,14 @@ static bool take_page(struct relay *relay, const struct reply *page)
 }
 
 static void on_page(struct router *router, struct effects *effects, struct relay *relay,
-                    const struct reply *page)
+                    const struct reply *page, bool was_here)
 {
     if (relay->origin_peer != 0) {
         finish(router, effects, relay, page);
     } else if (take_page(relay, page)) {
         // A page that ends inside a slot has used up a step's budget, so the event loop runs first.
         relay->since_us = router->now_us;
-        if (relay->state == RELAY_HERE && relay->request.list.cursor.key.length > 0) {
-            relay->state = RELAY_WAITING;
+        if (was_here && relay->request.list.cursor.key.length > 0) {
             relay->retry_us = router->now_us;
             look_again(router, effects, relay->retry_us);
         } else {
@@ -507,29 +506,32 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
 {
     bool again = reply->error == ERR_RETRY || reply->error == ERR_UNDECIDED ||
                  (reply->error == ERR_TIMEOUT && relay_is_stopped_waiter(router, relay) &&
-                  !relay->is_cancelled);
+                  relay->demand == DEMAND_RESULT);
     if (reply->error != ERR_UNDECIDED)
         relay->sent_epoch = 0; // this try ends with an answer
     bool is_refused_read = reply->error == ERR_RETRY && !request_is_write(&relay->request) &&
                            relay->request.kind != REQUEST_LIST;
-    bool was_here = relay->state == RELAY_HERE && !relay->for_primary;
+    bool was_here = relay->state == RELAY_HERE;
+    bool was_local_replica = was_here && !relay->for_primary;
     bool has_not_run =
         reply->error == ERR_RETRY || reply->error == ERR_CONFIRM || reply->error == ERR_TIMEOUT;
+    relay_move(relay, RELAY_WAITING);
     relay->for_primary |= is_refused_read;
     // The time for which a command was blocked on this node does not count against its deadline.
-    if (again && relay->state == RELAY_HERE && request_wait_ms(&relay->request) > 0)
+    if (again && was_here && request_wait_ms(&relay->request) > 0)
         relay->heard_us = router->now_us;
-    if (is_refused_read && was_here && relay->origin_peer == 0 &&
+    if (is_refused_read && was_local_replica && relay->origin_peer == 0 &&
         needs_other_primary(router, relay))
         try_relay(router, effects, relay);
-    else if (has_not_run && (relay->is_cancelled || relay->is_outdated) && !may_be_applied(relay))
-        finish_error(router, effects, relay, relay->is_outdated ? ERR_RETRY : ERR_TIMEOUT);
+    else if (has_not_run && relay->demand != DEMAND_RESULT && !may_be_applied(relay))
+        finish_error(router, effects, relay,
+                     relay->demand == DEMAND_OUTDATED ? ERR_RETRY : ERR_TIMEOUT);
     else if (reply->error == ERR_CONFIRM && relay->origin_peer == 0)
         confirm(router, effects, relay);
     else if (again && relay->origin_peer == 0)
         wait_and_retry(router, effects, relay);
     else if (reply->error == ERR_OK && relay->request.kind == REQUEST_LIST)
-        on_page(router, effects, relay, reply);
+        on_page(router, effects, relay, reply, was_here);
     else if (request_is_write(&relay->request) && write_error(relay, reply->error) != reply->error)
         finish_error(router, effects, relay, ERR_UNKNOWN);
     else
@@ -579,7 +581,8 @@ static bool allow_only_lookups(struct relay *relay)
 
 static void cancel(struct router *router, struct effects *effects, struct relay *relay)
 {
-    relay->is_cancelled = true;
+    if (relay->demand == DEMAND_RESULT)
+        relay->demand = DEMAND_CANCELLED;
     (void)allow_only_lookups(relay);
     if (relay->request.kind == REQUEST_RUN)
         relay->request.run.wait_ms = 0;
@@ -594,7 +597,7 @@ static void cancel(struct router *router, struct effects *effects, struct relay 
 static void give_up(struct router *router, struct effects *effects, struct relay *relay)
 {
     if (relay->state == RELAY_HERE && strong_withdraw(router->strong, relay->id)) {
-        relay->state = RELAY_WAITING;
+        relay_move(relay, RELAY_WAITING);
         relay->sent_epoch = 0;
     }
     finish_error(router, effects, relay, age_error(relay));
@@ -828,7 +831,7 @@ void router_on_woken(struct router *router, struct effects *effects)
         bool may_be_done =
             relay->state == RELAY_CHANGE || write_error(relay, ERR_RETRY) != ERR_RETRY;
         if (may_be_done && !relay_is_large(relay) && allow_only_lookups(relay)) {
-            relay->is_outdated = true;
+            relay->demand = DEMAND_OUTDATED;
             cancel(router, effects, relay);
         } else {
             finish_error(router, effects, relay, may_be_done ? ERR_UNKNOWN : ERR_RETRY);

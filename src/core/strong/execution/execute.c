@@ -1,5 +1,6 @@
 #include "core/strong/execution/execute.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/listing/key_listing.h"
 #include "core/strong/execution/reads.h"
@@ -51,8 +52,13 @@ static enum outcome answer(const struct call *call, const struct reply *reply)
 static enum outcome refuse(const struct call *call, enum err error)
 {
     node_set awaited = error == ERR_UNAVAILABLE ? call->shard->awaited : 0;
-    return error == ERR_BUSY ? PARKED
-                             : answer(call, &(struct reply){.error = error, .awaited = awaited});
+    return answer(call, &(struct reply){.error = error, .awaited = awaited});
+}
+
+// Handles the failure of a check on the shard, for which ERR_BUSY means "not yet".
+static enum outcome park_or_refuse(const struct call *call, enum err error)
+{
+    return error == ERR_BUSY ? PARKED : refuse(call, error);
 }
 
 static enum outcome hold(const struct call *call, const struct reply *reply, uint64_t batch)
@@ -184,7 +190,7 @@ static enum outcome try_write(const struct call *call)
     const struct replica_set *set = call->shard->set;
     enum err error = shard_view_check_primary(execution, call->shard);
     if (error != ERR_OK)
-        return refuse(call, error);
+        return park_or_refuse(call, error);
     if (request->identity.number != 0 && RULE(DONE_ONCE)) {
         const struct receipt *receipt = receipts_find(
             &execution->replication->receipts, request->identity.gateway, request->identity.number);
@@ -202,7 +208,7 @@ static enum outcome try_write(const struct call *call)
     if (error == ERR_OK && request_kinds[request->kind].member == MEMBER_ITEM &&
         prefetch_keys(call->prefetch, request->keyspace, &request->key, 1))
         return PARKED;
-    return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
+    return error == ERR_OK ? run_on_primary(call) : park_or_refuse(call, error);
 }
 
 static enum outcome finish_read(const struct call *call, const struct reply *reply, uint64_t batch)
@@ -215,7 +221,7 @@ static enum outcome finish_read(const struct call *call, const struct reply *rep
         enum err error = shard_view_check_primary(call->execution, call->shard);
         if (error == ERR_OK)
             error = check_capacity(call);
-        return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
+        return error == ERR_OK ? run_on_primary(call) : park_or_refuse(call, error);
     }
     // Only the primary knows whether the records that this read has seen can commit.
     if (batch != 0 && call->shard->awaited != 0)
@@ -293,7 +299,7 @@ static void postpone(const struct call *call, struct queued_request *waiter, enu
 {
     struct execution *execution = call->execution;
     if (outcome == BLOCKED) {
-        if (waiter->place_count == 0)
+        if (waiter->state != WAITER_BLOCKED)
             waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
     } else if (call->prefetch->pending > 0) {
         waiting_fetch(&execution->waiting, waiter, call->prefetch->pending, call->effects->now_us);
@@ -323,6 +329,7 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                         .deadline_us = waiter->deadline_us,
                         .needs_confirmation =
                             needs_confirmation(execution, effects->now_us, waiter)};
+    CHECK(waiter->state != WAITER_FETCHING);
     enum outcome outcome = try_call(&call);
     if (must_wait(outcome))
         postpone(&call, waiter, outcome);
@@ -349,6 +356,7 @@ static void serve_queue(struct execution *execution, struct effects *effects,
     struct wait_place *place = wait_queue_first(queue);
     while (place != NULL && !was_deleted(execution, queue)) {
         struct queued_request *waiter = place->waiter;
+        CHECK(waiter->state == WAITER_BLOCKED);
         const struct write_identity identity = waiter->request.identity;
         place = wait_place_next(place);
         if (try_waiter(execution, effects, waiter) == OFFERED && --offers == 0) {
@@ -496,7 +504,7 @@ void execute_on_fetched(struct execution *execution, struct effects *effects, ui
     execution->fetched_us = effects->now_us;
     if (read != NULL && read->prefetch.pending > 0 && --read->prefetch.pending == 0)
         continue_read(execution, effects, read);
-    if (waiter != NULL && waiter->pending_fetches > 0 && --waiter->pending_fetches == 0) {
+    if (waiter != NULL && waiter->state == WAITER_FETCHING && --waiter->pending_fetches == 0) {
         waiting_park(&execution->waiting, waiter);
         if (execution->backlog_us != 0 || must_yield(execution))
             note_backlog(execution, effects);
@@ -599,7 +607,9 @@ void execute_give_back(struct execution *execution, struct effects *effects)
 {
     struct list *link;
     execute_unblock_all(execution);
-    list_move_all(&execution->waiting.parked, &execution->waiting.fetching);
+    for (struct queued_request *waiter;
+         (waiter = waiting_first_fetching(&execution->waiting)) != NULL;)
+        waiting_park(&execution->waiting, waiter);
     while ((link = list_take_first(&execution->waiting.parked)) != NULL) {
         struct queued_request *waiter = LIST_ITEM(link, struct queued_request, link);
         replication_answer(execution->replication, effects, waiter->handle,

@@ -75,20 +75,35 @@ void waiting_remove(struct waiting *waiting, struct queued_request *waiter)
     free(waiter);
 }
 
+// A request runs only after its fetches have ended, and a blocked one never blocks again, because
+// it would lose its place in the queues.
+static void move(struct waiting *waiting, struct queued_request *waiter, enum waiter_state to)
+{
+    static const unsigned legal[] = {
+        [WAITER_PARKED] = 1 << WAITER_PARKED | 1 << WAITER_FETCHING | 1 << WAITER_BLOCKED,
+        [WAITER_FETCHING] = 1 << WAITER_PARKED,
+        [WAITER_BLOCKED] = 1 << WAITER_PARKED | 1 << WAITER_FETCHING,
+    };
+    struct list *lists[] = {&waiting->parked, &waiting->fetching, &waiting->blocked};
+    CHECK((legal[waiter->state] >> to & 1) != 0);
+    CHECK((waiter->state == WAITER_BLOCKED) == (waiter->place_count > 0));
+    unblock(waiting, waiter);
+    waiter->state = to;
+    list_append(lists[to], &waiter->link);
+}
+
 void waiting_park(struct waiting *waiting, struct queued_request *waiter)
 {
-    unblock(waiting, waiter);
-    list_append(&waiting->parked, &waiter->link);
+    move(waiting, waiter, WAITER_PARKED);
 }
 
 void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,
                    uint64_t now_us)
 {
-    unblock(waiting, waiter);
+    move(waiting, waiter, WAITER_FETCHING);
     waiter->pending_fetches = count;
     waiter->fetch_rounds++;
     waiter->fetching_us = now_us;
-    list_append(&waiting->fetching, &waiter->link);
 }
 
 struct queued_request *waiting_first_fetching(const struct waiting *waiting)
@@ -139,13 +154,12 @@ void waiting_block(struct waiting *waiting, struct queued_request *waiter, struc
     size_t count = 0;
     for (struct cursor in = cursor_of(names); cursor_left(&in) > 0; count++)
         (void)cursor_counted(&in);
-    unblock(waiting, waiter);
+    move(waiting, waiter, WAITER_BLOCKED);
     waiter->has_blocked = true;
     waiting->block_count++;
     waiter->places = memory_zeroed(count, sizeof *waiter->places);
     for (struct cursor in = cursor_of(names); cursor_left(&in) > 0;)
         enqueue(waiting, waiter, cursor_counted(&in));
-    list_append(&waiting->blocked, &waiter->link);
     if (waiter->deadline_us < waiting->deadline_us)
         waiting->deadline_us = waiter->deadline_us;
 }

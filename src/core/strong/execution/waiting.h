@@ -16,10 +16,13 @@
 #include "base/table.h"
 #include "model/request.h"
 
+enum waiter_state { WAITER_PARKED, WAITER_FETCHING, WAITER_BLOCKED };
+
 // A request that was postponed ("parked"), or a blocking command that waits for a write.
 struct queued_request {
     struct list link;       // links the request into the list of its state in struct waiting
     struct table_node node; // in `by_handle`
+    enum waiter_state state;
     uint64_t handle;
     uint64_t deadline_us; // when a blocking command must stop waiting
     uint64_t since_us;
@@ -27,7 +30,7 @@ struct queued_request {
     unsigned fetch_rounds;    // how often it has waited for fetches
     unsigned pending_fetches; // 0 unless it is fetching
     unsigned restarts;        // how often it was abandoned as a suspended read (reads.h)
-    bool has_blocked;
+    bool has_blocked;         // it is or has been in WAITER_BLOCKED
     size_t size;
     size_t place_count;
     struct wait_place *places; // the request's position in the queue of each key that it waits for
