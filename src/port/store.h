@@ -11,6 +11,9 @@
 //  5. A value is returned as it was put, or as ERR_CORRUPT, unless `limit_values` is in effect.
 //  6. A batch that adds no more than `headroom` does not fail with ERR_FULL, unless another program
 //     has just filled the file system.
+//  7. A damaged pair reads as ERR_CORRUPT until its key is put or removed, and the store goes on.
+//     After damage that put and remove cannot repair, the read returns ERR_CORRUPT too, but the
+//     store has failed: `room` returns STORE_ROOM_NONE.
 //
 // All functions are called from one thread, the event loop's. The store never calls back from
 // inside one of these functions; completions are handed to the `store_done` of its maker from that
@@ -66,6 +69,15 @@ struct store_lack {
 // only. Returning false ends the scan.
 typedef bool store_visit(void *context, struct slice key, struct slice value);
 
+// Called with the scan's context for each damaged pair. `key` is borrowed, and is the name under
+// which put and remove replace the pair. If the pair's key is damaged, the name may be one that was
+// never written, and may lie outside the range. Returning false ends the scan, with ERR_OK.
+typedef bool store_visit_damaged(void *context, struct slice key);
+
+// Called with the scan's context for each removed key that the scan has to step over, in order with
+// the visited pairs. `key` is borrowed. Returning false ends the scan.
+typedef bool store_visit_skipped(void *context, struct slice key);
+
 // Reports batches: every batch up to and including number `batch` has ended with `error` (ERR_OK,
 // ERR_FULL, ERR_IO, ERR_CORRUPT). Numbers are those that `commit` gave.
 typedef void store_done(void *context, uint64_t batch, enum err error);
@@ -119,6 +131,14 @@ struct store_ops {
     // go unnoticed. NULL: the store always reads whole values.
     void (*limit_values)(void *store, store_value_limit *limit);
 
+    // Until it is called with NULL, a scan reports damaged pairs to `visit` instead of returning
+    // ERR_CORRUPT. NULL: the store has no damaged pairs.
+    void (*visit_damaged)(void *store, store_visit_damaged *visit);
+
+    // Until it is called with NULL, a scan reports removed keys to `visit`, so that the caller can
+    // bound its work. NULL: removed keys cost a scan nothing.
+    void (*visit_skipped)(void *store, store_visit_skipped *visit);
+
     // Returns false if reading the span would probably wait for the disk. The answer is an
     // estimate, and never affects what a read returns. A NULL span stands for everything.
     // NULL: the store is in memory.
@@ -163,6 +183,18 @@ static inline void store_limit_values(const struct store *store, store_value_lim
 {
     if (store->ops->limit_values != NULL)
         store->ops->limit_values(store->self, limit);
+}
+
+static inline void store_on_damaged(const struct store *store, store_visit_damaged *visit)
+{
+    if (store->ops->visit_damaged != NULL)
+        store->ops->visit_damaged(store->self, visit);
+}
+
+static inline void store_on_skipped(const struct store *store, store_visit_skipped *visit)
+{
+    if (store->ops->visit_skipped != NULL)
+        store->ops->visit_skipped(store->self, visit);
 }
 
 static inline bool store_is_cached(const struct store *store, const struct store_span *span)

@@ -7,7 +7,8 @@
 #include <signal.h>
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; // serializes page_guard_install
-static struct sigaction former;
+static struct sigaction former_bus;
+static struct sigaction former_segv;
 
 // Where this thread resumes after an unreadable memory-mapped page. NULL outside page_guard_run.
 static _Thread_local sigjmp_buf *resume_point;
@@ -20,25 +21,31 @@ void page_guard_leave(void)
 
 static void on_signal(int number, siginfo_t *info, void *context)
 {
+    const struct sigaction *former = number == SIGBUS ? &former_bus : &former_segv;
     page_guard_leave();
-    if ((former.sa_flags & SA_SIGINFO) != 0)
-        former.sa_sigaction(number, info, context);
-    // Restore the previous SIGBUS action; the faulting read is retried and raises the signal again.
+    if ((former->sa_flags & SA_SIGINFO) != 0)
+        former->sa_sigaction(number, info, context);
     else
-        CHECK(sigaction(SIGBUS, &former, NULL) == 0);
+        CHECK(sigaction(number, former, NULL) == 0 && raise(number) == 0);
+}
+
+static void install(int number, struct sigaction *former)
+{
+    struct sigaction present;
+    // SA_NODEFER keeps the signal unblocked after the handler exits through siglongjmp.
+    struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_NODEFER};
+    sigemptyset(&action.sa_mask);
+    CHECK(pthread_mutex_lock(&mutex) == 0);
+    CHECK(sigaction(number, NULL, &present) == 0);
+    if ((present.sa_flags & SA_SIGINFO) == 0 || present.sa_sigaction != on_signal)
+        CHECK(sigaction(number, &action, former) == 0);
+    CHECK(pthread_mutex_unlock(&mutex) == 0);
 }
 
 void page_guard_install(void)
 {
-    struct sigaction present;
-    // SA_NODEFER keeps SIGBUS unblocked after the handler exits through siglongjmp.
-    struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_NODEFER};
-    sigemptyset(&action.sa_mask);
-    CHECK(pthread_mutex_lock(&mutex) == 0);
-    CHECK(sigaction(SIGBUS, NULL, &present) == 0);
-    if ((present.sa_flags & SA_SIGINFO) == 0 || present.sa_sigaction != on_signal)
-        CHECK(sigaction(SIGBUS, &action, &former) == 0);
-    CHECK(pthread_mutex_unlock(&mutex) == 0);
+    install(SIGBUS, &former_bus);
+    install(SIGSEGV, &former_segv);
 }
 
 bool page_guard_run(void (*work)(void *context), void *context)

@@ -1,5 +1,6 @@
 // Turns SIGBUS into an error return. Reading a memory-mapped file raises that signal if the disk
-// fails or another process truncates the file.
+// fails or another process truncates the file. SIGSEGV, which a damaged offset in the file can
+// cause, is treated in the same way.
 //
 // Guarantees
 //  1. A SIGBUS inside page_guard_run aborts `work` instead of the process. Each thread is guarded
@@ -15,7 +16,7 @@
 
 #include <stdbool.h>
 
-// Installs the SIGBUS handler, unless it is already installed.
+// Installs the signal handler, unless it is already installed.
 void page_guard_install(void);
 
 // Runs `work`. Returns false if it was aborted because a memory-mapped page could not be read.

@@ -145,6 +145,7 @@ static void expect(void *self, enum store_table table, const struct slice *keys,
 }
 
 struct scanning {
+    const struct hot_store *store;
     store_visit *visit;
     void *context;
     bool ended;
@@ -154,6 +155,20 @@ static bool visit_pair(void *context, struct slice key, struct slice value)
 {
     struct scanning *scanning = context;
     scanning->ended = !scanning->visit(scanning->context, key, value);
+    return !scanning->ended;
+}
+
+static bool report_damaged(void *context, struct slice key)
+{
+    struct scanning *scanning = context;
+    scanning->ended = !scanning->store->visit_damaged(scanning->context, key);
+    return !scanning->ended;
+}
+
+static bool report_skipped(void *context, struct slice key)
+{
+    struct scanning *scanning = context;
+    scanning->ended = !scanning->store->visit_skipped(scanning->context, key);
     return !scanning->ended;
 }
 
@@ -182,14 +197,30 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     struct hot_store *store = self;
     CHECK(!store->visiting);
     CHECK(table < STORE_TABLE_COUNT);
-    struct hot_range range = {.table = table, .first = first};
-    struct scanning scanning = {.visit = visit, .context = context};
+    struct hot_range range = {.table = table,
+                              .first = first,
+                              .visit_damaged = store->visit_damaged != NULL ? report_damaged : NULL,
+                              .visit_skipped =
+                                  store->visit_skipped != NULL ? report_skipped : NULL};
+    struct scanning scanning = {.store = store, .visit = visit, .context = context};
     if (table == STORE_META)
         range.hidden = log_checkpoint_key();
     store->visiting = true;
     enum err error = scan_shards(store, range, end, &scanning);
     store->visiting = false;
     return error;
+}
+
+static void visit_damaged(void *self, store_visit_damaged *visit)
+{
+    struct hot_store *store = self;
+    store->visit_damaged = visit;
+}
+
+static void visit_skipped(void *self, store_visit_skipped *visit)
+{
+    struct hot_store *store = self;
+    store->visit_skipped = visit;
 }
 
 // Returns the size of everything that LMDB lacks, including the open batch.
@@ -231,6 +262,8 @@ static const struct store_ops ops = {.put = put,
                                      .get = get,
                                      .expect = expect,
                                      .scan = scan,
+                                     .visit_damaged = visit_damaged,
+                                     .visit_skipped = visit_skipped,
                                      .room = room,
                                      .headroom = headroom,
                                      .lack = lack};

@@ -107,6 +107,9 @@ void hot_store_base_done(struct hot_store *store, uint64_t batch, enum err error
 // The log is synced up to record `sequence`.
 void hot_store_synced(struct hot_store *store, uint64_t sequence);
 
+// Makes the store fail with `error`, unless it has already failed.
+void hot_store_fail(struct hot_store *store, enum err error);
+
 // A sync of the log failed: nothing that was not reported yet will be reported as good. With
 // DURABILITY_INTERVAL the next opening is suspect, if the disk takes the note.
 void hot_store_sync_failed(struct hot_store *store, enum err error);

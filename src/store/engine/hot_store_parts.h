@@ -40,9 +40,9 @@ struct hot_store {
     enum err failed; // the first error; never reset
     bool sync_failed;
     bool visiting;
+    store_visit_damaged *visit_damaged;
+    store_visit_skipped *visit_skipped;
 };
-
-void hot_store_fail(struct hot_store *store, enum err error);
 
 // Applies the open write batch to the memtable. The batch must already be in the WAL.
 void hot_store_add(struct hot_store *store);

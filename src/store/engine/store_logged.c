@@ -119,12 +119,19 @@ static struct store_budget budget_of_base(void *context)
     return store_lmdb_budget(store->lmdb);
 }
 
+static void notice_damage(struct store_logged *store)
+{
+    if (store_lmdb_is_damaged(store->lmdb))
+        hot_store_fail(store->hot, ERR_CORRUPT);
+}
+
 // Takes over what the threads have done. Returns whether LMDB's thread has advanced.
 static bool catch_up(struct store_logged *store)
 {
     uint64_t transactions = store_lmdb_transactions(store->lmdb);
     while (sem_trywait(&store->news) == 0)
         continue;
+    notice_damage(store);
     store_lmdb_poll(store->lmdb);
     bool has_advanced = store_lmdb_transactions(store->lmdb) != transactions;
     if (store->syncer == NULL)
@@ -194,6 +201,7 @@ static uint64_t commit(void *self)
     struct store hot = hot_of(self);
     struct hot_position former = hot_store_position(store->hot);
     uint64_t changes = hot_store_changes(store->hot);
+    notice_damage(store);
     uint64_t batch = hot.ops->commit(hot.self);
     struct hot_position position = hot_store_position(store->hot);
     bool logged = position.sequence > former.sequence;
@@ -232,6 +240,18 @@ static void limit_values(void *self, store_value_limit *limit)
     store_limit_values(&base, limit);
 }
 
+static void visit_damaged(void *self, store_visit_damaged *visit)
+{
+    struct store hot = hot_of(self);
+    store_on_damaged(&hot, visit);
+}
+
+static void visit_skipped(void *self, store_visit_skipped *visit)
+{
+    struct store hot = hot_of(self);
+    store_on_skipped(&hot, visit);
+}
+
 static bool is_cached(void *self, const struct store_span *span)
 {
     struct store_logged *store = self;
@@ -250,6 +270,7 @@ static void fetch(void *self, const struct store_span *span, uint64_t tag)
 static enum store_room room(void *self)
 {
     struct store hot = hot_of(self);
+    notice_damage(self);
     return hot.ops->room(hot.self);
 }
 
@@ -273,6 +294,8 @@ static const struct store_ops ops = {.put = put,
                                      .expect = expect,
                                      .scan = scan,
                                      .limit_values = limit_values,
+                                     .visit_damaged = visit_damaged,
+                                     .visit_skipped = visit_skipped,
                                      .is_cached = is_cached,
                                      .fetch = fetch,
                                      .room = room,

@@ -7,24 +7,38 @@
 // also copy the neighbour that its leaf is merged with.
 enum { PUT_PAGES = 1, REMOVE_PAGES = 2, PAGE_BYTES_LEAST = 4096 };
 
-static MDB_val value_of(struct slice slice)
-{
-    return (MDB_val){.mv_size = slice.length, .mv_data = (void *)(uintptr_t)slice.bytes};
-}
+// How many of the next free pages each transaction checks: several times what a flush step takes.
+enum { FREE_PAGES_CHECKED = 1024 };
 
 int store_change_begin(struct store_change *change, const struct store_env *env, size_t pages_max)
 {
     *change = (struct store_change){.env = env, .pages_max = pages_max};
+    store_env_check(env, FREE_PAGES_CHECKED);
     return mdb_txn_begin(env->lmdb, NULL, 0, &change->txn);
 }
 
-static int open_cursor(struct store_change *change, int table, MDB_cursor **out)
+// Returns the table's cursor, ready for a put or a remove of `key`.
+static int open_cursor(struct store_change *change, int table, struct slice key, bool removes,
+                       MDB_cursor **out)
 {
-    MDB_cursor **cursor = &change->cursors[table];
-    int result = *cursor != NULL ? MDB_SUCCESS
-                                 : mdb_cursor_open(change->txn, change->env->tables[table], cursor);
-    *out = *cursor;
-    return result;
+    struct store_prepare *prepare = &change->tables[table];
+    if (prepare->cursor == NULL) {
+        prepare->table = table;
+        store_env_open_tree(change->env, change->txn, table, &prepare->tree);
+        int result = mdb_cursor_open(change->txn, change->env->tables[table], &prepare->cursor);
+        if (result != MDB_SUCCESS)
+            return result;
+    }
+    *out = prepare->cursor;
+    return change->appends ? MDB_SUCCESS : store_prepare_key(prepare, key, removes);
+}
+
+// count_former has prepared the operation's key, unless that was in an earlier transaction.
+static int resume_cursor(struct store_change *change, const struct store_op *op, MDB_cursor **out)
+{
+    *out = change->tables[op->table].cursor;
+    return *out != NULL ? MDB_SUCCESS
+                        : open_cursor(change, (int)op->table, op->key, op->removes, out);
 }
 
 // Returns an upper bound on the LMDB overflow pages of a stored value.
@@ -33,14 +47,11 @@ static size_t pages_of(size_t stored_bytes)
     return stored_bytes > STORE_LARGE_VALUE_BYTES ? stored_bytes / PAGE_BYTES_LEAST + 1 : 0;
 }
 
-static int remove_pair(struct store_change *change, int table, struct slice key)
+static int remove_pair(struct store_change *change, MDB_cursor *cursor, struct slice key)
 {
-    MDB_cursor *cursor = NULL;
-    MDB_val name = value_of(key);
+    MDB_val name = store_env_value(key);
     MDB_val former;
-    int result = open_cursor(change, table, &cursor);
-    if (result == MDB_SUCCESS)
-        result = mdb_cursor_get(cursor, &name, &former, MDB_SET);
+    int result = mdb_cursor_get(cursor, &name, &former, MDB_SET);
     if (result == MDB_SUCCESS) {
         change->pages += REMOVE_PAGES + pages_of(former.mv_size);
         result = mdb_cursor_del(cursor, 0);
@@ -55,8 +66,9 @@ static int put_chunk(struct store_change *change, const struct store_op *op, uin
     MDB_cursor *cursor = NULL;
     struct store_chunk_key key = store_chunk_key_of(op->table, op->key, number);
     MDB_val name = {.mv_size = key.length, .mv_data = key.bytes};
-    MDB_val chunk = value_of(store_chunk_of(op->value, number));
-    int result = open_cursor(change, STORE_ENV_PIECES, &cursor);
+    MDB_val chunk = store_env_value(store_chunk_of(op->value, number));
+    int result =
+        open_cursor(change, STORE_ENV_PIECES, slice_of(key.bytes, key.length), false, &cursor);
     change->pages += 1 + PUT_PAGES;
     return result == MDB_SUCCESS ? mdb_cursor_put(cursor, &name, &chunk, 0) : result;
 }
@@ -64,7 +76,10 @@ static int put_chunk(struct store_change *change, const struct store_op *op, uin
 static int drop_chunk(struct store_change *change, const struct store_op *op, uint32_t number)
 {
     struct store_chunk_key key = store_chunk_key_of(op->table, op->key, number);
-    return remove_pair(change, STORE_ENV_PIECES, slice_of(key.bytes, key.length));
+    struct slice name = slice_of(key.bytes, key.length);
+    MDB_cursor *cursor = NULL;
+    int result = open_cursor(change, STORE_ENV_PIECES, name, true, &cursor);
+    return result == MDB_SUCCESS ? remove_pair(change, cursor, name) : result;
 }
 
 // --- the entry under the key itself: a whole value, or the header of a chunked value
@@ -104,11 +119,11 @@ static void count_insertion(struct store_change *change, const struct store_op *
 static int count_former(struct store_change *change, const struct store_op *op, uint32_t *out)
 {
     MDB_cursor *cursor = NULL;
-    MDB_val name = value_of(op->key);
+    MDB_val name = store_env_value(op->key);
     MDB_val former = {0};
     struct store_head head;
     *out = 0;
-    int result = open_cursor(change, (int)op->table, &cursor);
+    int result = open_cursor(change, (int)op->table, op->key, op->removes, &cursor);
     if (result == MDB_SUCCESS)
         result = seek_neighbour(cursor, &name, &former);
     if (result == MDB_SUCCESS && slice_equal(slice_of(name.mv_data, name.mv_size), op->key)) {
@@ -123,16 +138,13 @@ static int count_former(struct store_change *change, const struct store_op *op, 
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 
-static int put_pair(struct store_change *change, const struct store_op *op)
+static int put_pair(struct store_change *change, MDB_cursor *cursor, const struct store_op *op)
 {
-    MDB_cursor *cursor = NULL;
-    MDB_val name = value_of(op->key);
+    MDB_val name = store_env_value(op->key);
     bool chunked = store_chunks_count(op->value.length) > 0;
     MDB_val sealed = {.mv_size = chunked ? STORE_HEAD_BYTES : op->value.length + STORE_SUM_BYTES};
-    int result = open_cursor(change, (int)op->table, &cursor);
-    if (result == MDB_SUCCESS)
-        result = mdb_cursor_put(cursor, &name, &sealed,
-                                MDB_RESERVE | (change->appends ? MDB_APPEND : 0));
+    int result =
+        mdb_cursor_put(cursor, &name, &sealed, MDB_RESERVE | (change->appends ? MDB_APPEND : 0));
     if (result != MDB_SUCCESS)
         return result;
     if (change->written == NULL)
@@ -164,7 +176,11 @@ static int step_drop(struct store_change *change, const struct store_op *op,
     if (result != MDB_SUCCESS || stage->chunk > kept)
         return result;
     *stage = (struct store_stage){.at = STAGE_PUT};
-    return op->removes ? remove_pair(change, (int)op->table, op->key) : put_pair(change, op);
+    MDB_cursor *cursor = NULL;
+    result = resume_cursor(change, op, &cursor);
+    if (result != MDB_SUCCESS)
+        return result;
+    return op->removes ? remove_pair(change, cursor, op->key) : put_pair(change, cursor, op);
 }
 
 static int step_put(struct store_change *change, const struct store_op *op,
@@ -213,6 +229,14 @@ int store_change_batch(struct store_change *change, const struct store_batch *ba
     for (size_t position = 0; result == MDB_SUCCESS && store_batch_next(batch, &position, &op);)
         result = apply(change, &op);
     return result;
+}
+
+int store_change_put_damaged(struct store_change *change, enum store_table table, struct slice name,
+                             struct slice remains)
+{
+    MDB_cursor *cursor = NULL;
+    int result = open_cursor(change, (int)table, name, false, &cursor);
+    return result == MDB_SUCCESS ? store_prepare_put_remains(cursor, name, remains) : result;
 }
 
 int store_change_commit(struct store_change *change, struct store_budget *budget)

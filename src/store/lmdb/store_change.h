@@ -10,20 +10,22 @@
 // Invariants
 //  1. A long value is stored as a header and numbered chunks (store_chunks.h). Every stored chunk
 //     has a number below the chunk count that its header implies. Chunks are therefore written
-//     after their header and deleted before it.
+//     after their header and deleted before it. Damage can leave chunks without a header, which
+//     take space until the next compaction.
 //
 // Operations are cheapest in key order, because each table has one cursor and the next key is often
-// on the same page. The functions return LMDB result codes.
+// on the same page. The functions return LMDB result codes, and structural damage leaves
+// page_guard_run.
 #ifndef BRUSIO_STORE_LMDB_STORE_CHANGE_H
 #define BRUSIO_STORE_LMDB_STORE_CHANGE_H
 
 #include "store/common/store_batch.h"
-#include "store/lmdb/store_env.h"
+#include "store/lmdb/store_prepare.h"
 
 struct store_change {
     const struct store_env *env;
     MDB_txn *txn;
-    MDB_cursor *cursors[STORE_ENV_TABLES]; // closed when the transaction ends
+    struct store_prepare tables[STORE_ENV_TABLES]; // their cursors end with the transaction
     size_t pages;           // upper estimate of the pages freed, excluding branch pages
     size_t inserted_bytes;  // bytes of new entries that are not counted in `pages` yet
     const uint8_t *written; // the last value written; its page is already dirty
@@ -51,6 +53,10 @@ int store_change_step(struct store_change *change, const struct store_op *op,
 
 // Applies all operations of `batch` in order, regardless of `pages_max`.
 int store_change_batch(struct store_change *change, const struct store_batch *batch);
+
+// Adds a damaged pair from another store, with what store_pair_remains returned for it.
+int store_change_put_damaged(struct store_change *change, enum store_table table, struct slice name,
+                             struct slice remains);
 
 // Returns true if the transaction has reached `pages_max`.
 static inline bool store_change_is_full(const struct store_change *change)

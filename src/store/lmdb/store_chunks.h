@@ -5,15 +5,12 @@
 // its length and checksum (see store_sum.h). The chunks are in a separate table, keyed by table,
 // key and chunk number, so writing a chunk again is idempotent.
 //
-// store_chunks_read verifies the length and checksum, and so detects chunks that are missing,
+// store_reader verifies the length and checksum, and so detects chunks that are missing,
 // corrupt or from another value. store_change writes the chunks.
 #ifndef BRUSIO_STORE_LMDB_STORE_CHUNKS_H
 #define BRUSIO_STORE_LMDB_STORE_CHUNKS_H
 
 #include "store/lmdb/store_sum.h"
-#include "base/buf.h"
-
-#include <lmdb.h>
 
 // A 4 KiB page minus LMDB's page header. This size is part of the on-disk format, even on machines
 // with larger pages.
@@ -22,9 +19,11 @@
 // Longer values are chunked, because they would not fit into a page together with their checksum.
 #define STORE_WHOLE_BYTES_MAX (STORE_CHUNK_BYTES - STORE_SUM_BYTES)
 
+#define STORE_CHUNK_KEY_BYTES_MAX (1 + STORE_KEY_BYTES_MAX + sizeof(uint16_t))
+
 // The key of a chunk in the chunk table.
 struct store_chunk_key {
-    uint8_t bytes[1 + STORE_KEY_BYTES_MAX + sizeof(uint16_t)];
+    uint8_t bytes[STORE_CHUNK_KEY_BYTES_MAX];
     size_t length;
 };
 
@@ -41,12 +40,5 @@ struct store_chunk_key store_chunk_key_of(enum store_table table, struct slice k
 
 // Returns chunk `number` of `value`.
 struct slice store_chunk_of(struct slice value, uint32_t number);
-
-// Replaces the contents of `out` with the reassembled value. `chunks` is a cursor on the chunk
-// table. Fails with ERR_CORRUPT or a translated LMDB error. The chunks after `wanted_bytes` are not
-// read: their bytes in `out` are undefined, and the checksum cannot be verified.
-WARN_UNUSED enum err store_chunks_read(MDB_cursor *chunks, enum store_table table, struct slice key,
-                                       struct store_head head, size_t wanted_bytes,
-                                       struct buf *out);
 
 #endif

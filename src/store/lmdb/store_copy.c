@@ -35,9 +35,10 @@ struct store_copy {
     struct store_batch pending; // operations that have not been applied to the new store yet
     // `table` and `key` identify the first entry that has not been copied.
     unsigned table;
-    uint8_t key[STORE_KEY_BYTES_MAX];
+    uint8_t key[STORE_KEY_BYTES_MAX + 1];
     size_t key_length;
     bool is_step_full;
+    struct slice damaged; // the name of the damaged pair that has ended this step, or empty
     uint64_t entries_left;
 };
 
@@ -157,6 +158,10 @@ static void write_transaction(void *context)
     transaction->change.appends = transaction->appends;
     if (transaction->result == MDB_SUCCESS)
         transaction->result = store_change_batch(&transaction->change, &copy->pending);
+    if (transaction->result == MDB_SUCCESS && copy->damaged.length > 0)
+        transaction->result =
+            store_change_put_damaged(&transaction->change, (enum store_table)copy->table,
+                                     copy->damaged, buf_slice(&copy->source.value));
     if (transaction->result == MDB_SUCCESS)
         transaction->result = store_change_commit(&transaction->change, &copy->budget);
 }
@@ -164,7 +169,7 @@ static void write_transaction(void *context)
 static enum err write_pending(struct store_copy *copy, bool appends)
 {
     struct transaction transaction = {.copy = copy, .appends = appends};
-    if (rope_length(&copy->pending.ops) == 0)
+    if (rope_length(&copy->pending.ops) == 0 && copy->damaged.length == 0)
         return ERR_OK;
     enum err error = check_space(copy, rope_length(&copy->pending.ops));
     if (error == ERR_OK)
@@ -173,6 +178,7 @@ static enum err write_pending(struct store_copy *copy, bool appends)
                     : ERR_IO;
     store_change_abort(&transaction.change);
     store_batch_clear(&copy->pending);
+    copy->damaged.length = 0;
     return error;
 }
 
@@ -195,10 +201,31 @@ static bool visit_entry(void *context, struct slice key, struct slice value)
     return true;
 }
 
+static bool is_copied(const struct store_copy *copy, unsigned table, struct slice key)
+{
+    return table != copy->table ? table < copy->table
+                                : slice_compare(key, slice_of(copy->key, copy->key_length)) < 0;
+}
+
+// A damaged pair is copied as damaged. Leaving it out would turn an error into "not found".
+static bool visit_damaged(void *context, struct slice key)
+{
+    struct store_copy *copy = context;
+    if (is_copied(copy, copy->table, key))
+        return true;
+    memcpy(copy->key, key.bytes, key.length);
+    copy->key[key.length] = 0;
+    copy->key_length = key.length + 1;
+    copy->damaged = slice_of(copy->key, key.length);
+    copy->is_step_full = true;
+    return false;
+}
+
 enum err store_copy_step(struct store_copy *copy, bool *out_ended)
 {
     enum err error = ERR_OK;
     copy->is_step_full = false;
+    copy->source.visit_damaged = visit_damaged;
     while (error == ERR_OK && !copy->is_step_full && copy->table < STORE_TABLE_COUNT) {
         error = store_reader_scan(&copy->source, (enum store_table)copy->table,
                                   slice_of(copy->key, copy->key_length), slice_of(NULL, 0),
@@ -213,12 +240,6 @@ enum err store_copy_step(struct store_copy *copy, bool *out_ended)
     if (error == ERR_OK)
         error = write_pending(copy, true);
     return error == ERR_OK ? sync_target(copy) : error;
-}
-
-static bool is_copied(const struct store_copy *copy, unsigned table, struct slice key)
-{
-    return table != copy->table ? table < copy->table
-                                : slice_compare(key, slice_of(copy->key, copy->key_length)) < 0;
 }
 
 static enum err mirror_op(struct store_copy *copy, const struct store_op *op)

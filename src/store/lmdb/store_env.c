@@ -3,6 +3,7 @@
 #include "adapter/os/page_guard.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "store/lmdb/store_header.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +17,9 @@
 // may stand for them.
 #define UNWRITTEN_BYTES_MAX ((off_t)1 << 20)
 
+// The same limit for an open store, where a false alarm would stop the node.
+#define UNWRITTEN_OPEN_BYTES_MAX ((uint64_t)64 << 20)
+
 // LMDB's lock file: what it takes for the readers that there may be by default, and more than that.
 #define LOCK_FILE_BYTES_LEAST ((off_t)8 << 10)
 #define LOCK_FILE_BYTES ((off_t)16 << 10)
@@ -23,7 +27,6 @@
 // LMDB's own tables.
 #define FREE_LIST ((MDB_dbi)0)
 #define TABLE_LIST ((MDB_dbi)1)
-#define ROOT_PAGES 2u
 
 #define FETCH_POLL_NS 1000000L
 
@@ -100,13 +103,41 @@ static enum err reserve_lock(const struct store_directory *directory, struct err
                       result == ENOSPC ? "; free some space and restart the node" : "");
 }
 
+static enum err cut_short(const struct store_directory *directory, off_t length, off_t needed,
+                          struct errmsg *detail)
+{
+    return errmsg_set(detail, ERR_CORRUPT, "%s/%s is truncated (%lld of %lld bytes): " STORE_REMEDY,
+                      directory->path, STORE_DATA_FILE, (long long)length, (long long)needed);
+}
+
+// LMDB divides by the header's page size, and maps as many pages as the header names.
+static enum err check_header(const struct store_directory *directory, off_t length,
+                             struct errmsg *detail)
+{
+    struct store_header header;
+    int fd = openat(directory->fd, STORE_DATA_FILE, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return failure(directory, errno, detail);
+    int result = store_header_read(fd, &header);
+    close(fd);
+    if (result == MDB_SUCCESS && header.last_page >= INT64_MAX / STORE_PAGE_BYTES_MAX)
+        result = MDB_INVALID;
+    if (result != MDB_SUCCESS)
+        return failure(directory, result, detail);
+    off_t needed = (off_t)(header.last_page + 1) * header.free_list.page_bytes;
+    return length < needed - UNWRITTEN_BYTES_MAX ? cut_short(directory, length, needed, detail)
+                                                 : ERR_OK;
+}
+
 // LMDB takes a missing or empty file for a new environment; after a first use that is a loss.
 static enum err check_present(const struct store_directory *directory, bool fresh,
                               struct errmsg *detail)
 {
     struct stat status;
     bool present = fstatat(directory->fd, STORE_DATA_FILE, &status, 0) == 0 && status.st_size > 0;
-    if (present || fresh)
+    if (present)
+        return check_header(directory, status.st_size, detail);
+    if (fresh)
         return ERR_OK;
     return errmsg_set(
         detail, ERR_CORRUPT,
@@ -140,13 +171,6 @@ static int count_free(MDB_env *lmdb, size_t first, size_t *out)
     if (txn != NULL)
         mdb_txn_abort(txn);
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
-}
-
-static enum err cut_short(const struct store_directory *directory, off_t length, off_t needed,
-                          struct errmsg *detail)
-{
-    return errmsg_set(detail, ERR_CORRUPT, "%s/%s is truncated (%lld of %lld bytes): " STORE_REMEDY,
-                      directory->path, STORE_DATA_FILE, (long long)length, (long long)needed);
 }
 
 // Gives the file the pages that it lacks, if they are all free, and leaves it as it is otherwise.
@@ -185,8 +209,6 @@ static enum err check_length(const struct store_directory *directory, MDB_env *l
     struct lengths lengths = {.present = status.st_size,
                               .needed = (off_t)(info.me_last_pgno + 1) * (off_t)pages.ms_psize,
                               .page = (off_t)pages.ms_psize};
-    if (lengths.present < lengths.needed - UNWRITTEN_BYTES_MAX)
-        return cut_short(directory, lengths.present, lengths.needed, detail);
     return lengths.present < lengths.needed ? lengthen(directory, lmdb, fd, &lengths, detail)
                                             : ERR_OK;
 }
@@ -213,13 +235,84 @@ static int open_tables(struct store_env *env, int created, size_t *out_pairs)
     return result;
 }
 
+// Sets `*out` to the address of the first key in the list of tables.
+static int find_first_table(MDB_env *lmdb, const uint8_t **out)
+{
+    MDB_txn *txn = NULL;
+    MDB_cursor *cursor = NULL;
+    MDB_val key = {0};
+    int result = mdb_txn_begin(lmdb, NULL, MDB_RDONLY, &txn);
+    if (result == MDB_SUCCESS)
+        result = mdb_cursor_open(txn, TABLE_LIST, &cursor);
+    if (result == MDB_SUCCESS)
+        result = mdb_cursor_get(cursor, &key, NULL, MDB_FIRST);
+    if (cursor != NULL)
+        mdb_cursor_close(cursor);
+    if (txn != NULL)
+        mdb_txn_abort(txn);
+    *out = key.mv_data;
+    return result;
+}
+
+// Sets `env->map` and checks the file, unless it has no tables yet. LMDB does not tell where it has
+// mapped the file, but that follows from the address of a key whose file offset is known.
+static int locate_map(struct store_env *env)
+{
+    struct store_header header;
+    const uint8_t *key = NULL;
+    size_t key_offset = 0;
+    int result = store_header_read(env->fd, &header);
+    if (result != MDB_SUCCESS || header.tables.depth == 0)
+        return result;
+    result = store_header_find_first_table(env->fd, &header, &key_offset);
+    if (result == MDB_SUCCESS)
+        result = find_first_table(env->lmdb, &key);
+    if (result != MDB_SUCCESS)
+        return result;
+    size_t page_bytes = header.free_list.page_bytes;
+    env->map = (struct store_pages){.bytes = key - key_offset,
+                                    .page_bytes = page_bytes,
+                                    .count = (size_t)env->file_bytes_max / page_bytes};
+    store_env_check(env, SIZE_MAX);
+    return MDB_SUCCESS;
+}
+
+// A table whose name is damaged must not be taken for one that an older release did not have.
+static int check_table_names(const struct store_env *env)
+{
+    MDB_txn *txn = NULL;
+    MDB_stat list;
+    size_t known = 0;
+    int result = mdb_env_stat(env->lmdb, &list);
+    if (result == MDB_SUCCESS)
+        result = mdb_txn_begin(env->lmdb, NULL, MDB_RDONLY, &txn);
+    if (result != MDB_SUCCESS)
+        return result;
+    for (int i = 0; i < STORE_ENV_TABLES; i++) {
+        MDB_dbi table;
+        known += mdb_dbi_open(txn, table_names[i], 0, &table) == MDB_SUCCESS;
+    }
+    mdb_txn_abort(txn);
+    return known == list.ms_entries ? MDB_SUCCESS : MDB_CORRUPTED;
+}
+
+static int add_tables(struct store_env *env, bool fresh, size_t *out_pairs)
+{
+    int result = check_table_names(env);
+    if (result == MDB_SUCCESS)
+        result = open_tables(env, fresh ? 0 : TABLES_FIRST, out_pairs);
+    return result == MDB_SUCCESS ? locate_map(env) : result;
+}
+
 static enum err check_tables(const struct store_directory *directory, bool fresh,
                              struct store_env *env, struct errmsg *detail)
 {
     size_t pairs = 0;
-    int result = open_tables(env, STORE_ENV_TABLES, &pairs);
+    int result = locate_map(env);
+    if (result == MDB_SUCCESS)
+        result = open_tables(env, STORE_ENV_TABLES, &pairs);
     if (result == MDB_NOTFOUND)
-        result = open_tables(env, fresh ? 0 : TABLES_FIRST, &pairs);
+        result = add_tables(env, fresh, &pairs);
     if (result == MDB_NOTFOUND)
         result = MDB_CORRUPTED;
     if (result != MDB_SUCCESS)
@@ -301,17 +394,37 @@ int store_env_measure(const struct store_env *env, MDB_txn *txn, struct store_bu
         result = add_pages(txn, TABLE_LIST, budget);
     for (int i = 0; i < STORE_ENV_TABLES && result == MDB_SUCCESS; i++)
         result = add_pages(txn, env->tables[i], budget);
-    budget->used_bytes += ROOT_PAGES * budget->page_bytes;
+    budget->used_bytes += STORE_HEADER_PAGES * budget->page_bytes;
     return result;
 }
 
-void store_env_lost_page(struct store_env *env)
+void store_env_open_tree(const struct store_env *env, MDB_txn *txn, int table,
+                         struct store_tree *out)
 {
-    if (atomic_exchange(&env->lost_page, true))
+    MDB_val name = store_env_value(slice_of_text(table_names[table]));
+    MDB_val entry;
+    store_require(mdb_get(txn, TABLE_LIST, &name, &entry) == MDB_SUCCESS);
+    store_tree_init(out, env->map, store_header_root_of(slice_of(entry.mv_data, entry.mv_size)));
+}
+
+void store_env_check(const struct store_env *env, size_t free_pages_max)
+{
+    struct store_pages file = env->map;
+    struct stat status;
+    if (fstat(env->fd, &status) == 0) {
+        uint64_t count = ((uint64_t)status.st_size + UNWRITTEN_OPEN_BYTES_MAX) / file.page_bytes;
+        file.count = count < file.count ? (size_t)count : file.count;
+    }
+    store_header_check(file, free_pages_max);
+}
+
+void store_env_note_damage(struct store_env *env)
+{
+    if (atomic_exchange(&env->is_damaged, true))
         return;
     log_line(LOG_ERROR,
-             "a page of %s/%s cannot be read: the disk is failing, or another program "
-             "truncated or modified the file",
+             "a page of %s/%s is damaged or cannot be read: the disk is failing, or another "
+             "program truncated or modified the file",
              env->path, STORE_DATA_FILE);
 }
 

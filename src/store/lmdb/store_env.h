@@ -15,6 +15,7 @@
 
 #include "store/common/store_directory.h"
 #include "store/common/store_budget.h"
+#include "store/lmdb/store_tree.h"
 #include "port/store.h"
 
 #include <lmdb.h>
@@ -31,7 +32,8 @@ struct store_env {
     MDB_dbi tables[STORE_ENV_TABLES];
     int fd; // LMDB's, of the data file
     uint64_t file_bytes_max;
-    _Atomic bool lost_page;
+    struct store_pages map;   // LMDB's memory map
+    _Atomic bool is_damaged;  // structurally, so that the store has failed
     _Atomic unsigned fetches; // that are queued or running (store_fetcher.h)
 };
 
@@ -47,8 +49,20 @@ void store_env_close(struct store_env *env);
 // Counts the pages that are in use as `txn` sees them; a result of LMDB.
 int store_env_measure(const struct store_env *env, MDB_txn *txn, struct store_budget *budget);
 
-// Logs, once, that a page could not be read.
-void store_env_lost_page(struct store_env *env);
+// Prepares a cursor on `table` as it was when `txn` began. Damage leaves page_guard_run.
+void store_env_open_tree(const struct store_env *env, MDB_txn *txn, int table,
+                         struct store_tree *out);
+
+// Runs store_header_check on the file.
+void store_env_check(const struct store_env *env, size_t free_pages_max);
+
+// Sets `is_damaged`, and logs the damage once.
+void store_env_note_damage(struct store_env *env);
+
+static inline MDB_val store_env_value(struct slice slice)
+{
+    return (MDB_val){.mv_size = slice.length, .mv_data = (void *)(uintptr_t)slice.bytes};
+}
 
 // What a result of LMDB means to the port's users: ERR_OK, ERR_NOT_FOUND, ERR_FULL, ERR_CORRUPT or
 // ERR_IO.

@@ -68,6 +68,11 @@ static bool count_down(void *context, struct slice key, struct slice value)
     return --*left > 0;
 }
 
+static bool count_damaged(void *context, struct slice key)
+{
+    return count_down(context, key, slice_of(NULL, 0));
+}
+
 static void read_span(struct store_env *env, const struct store_span *span)
 {
     struct opening opening = {.env = env};
@@ -76,6 +81,7 @@ static void read_span(struct store_env *env, const struct store_span *span)
     uint32_t left = span->count;
     if (page_guard_run(open_reader, &opening) && opening.result == MDB_SUCCESS) {
         reader->limit = span->limit;
+        reader->visit_damaged = count_damaged;
         if (left == 0)
             (void)!store_reader_get(reader, span->table, span->first, &value);
         else
@@ -156,13 +162,14 @@ void store_fetcher_free(struct store_fetcher *fetcher)
     free(fetcher);
 }
 
-// A worker receives only SIGBUS, which its own reads raise.
+// A worker receives only the signals that its own reads raise.
 static void start_thread(struct store_fetcher *fetcher)
 {
     sigset_t blocked;
     sigset_t former;
     sigfillset(&blocked);
     sigdelset(&blocked, SIGBUS);
+    sigdelset(&blocked, SIGSEGV);
     pthread_sigmask(SIG_SETMASK, &blocked, &former);
     if (pthread_create(&fetcher->threads[fetcher->thread_count], NULL, work, fetcher) == 0)
         fetcher->thread_count++;

@@ -90,6 +90,17 @@ static void limit_values(void *self, store_value_limit *limit)
     store->reader->limit = limit;
 }
 
+static void visit_damaged(void *self, store_visit_damaged *visit)
+{
+    struct store_lmdb *store = self;
+    store->reader->visit_damaged = visit;
+}
+
+bool store_lmdb_is_damaged(const struct store_lmdb *store)
+{
+    return store->reader->env->is_damaged;
+}
+
 struct store_env *store_lmdb_env(const struct store_lmdb *store)
 {
     return store->reader->env;
@@ -110,7 +121,9 @@ static enum store_room room(void *self)
     struct store_lmdb *store = self;
     struct store_writer_room left = store_writer_room(store->writer);
     store_load_join(&left.waiting, &store->open_batch->load);
-    return left.failed ? STORE_ROOM_NONE : store_budget_room(&left.budget, &left.waiting);
+    return left.failed || store_lmdb_is_damaged(store)
+               ? STORE_ROOM_NONE
+               : store_budget_room(&left.budget, &left.waiting);
 }
 
 static struct store_lack lack(void *self)
@@ -127,6 +140,7 @@ static const struct store_ops ops = {.put = put,
                                      .get = get,
                                      .scan = scan,
                                      .limit_values = limit_values,
+                                     .visit_damaged = visit_damaged,
                                      .room = room,
                                      .lack = lack};
 
@@ -192,7 +206,8 @@ static enum err open_env(struct store_lmdb *store, bool fresh, struct errmsg *de
     page_guard_install();
     if (page_guard_run(open_guarded, &opening))
         return opening.error;
-    return errmsg_set(detail, ERR_IO, "a page of %s/%s cannot be read: " STORE_REMEDY,
+    return errmsg_set(detail, ERR_CORRUPT,
+                      "a page of %s/%s is damaged or cannot be read: " STORE_REMEDY,
                       store->directory.path, STORE_DATA_FILE);
 }
 
@@ -282,9 +297,11 @@ struct compaction_status store_lmdb_compaction(const struct store_lmdb *store)
 static void renew_reader(struct store_lmdb *store)
 {
     bool (*covers)(void *, enum store_table, struct slice) = store->reader->covers;
+    store_visit_damaged *visit = store->reader->visit_damaged;
     store_reader_reset(store->reader);
     store->reader = store_writer_exchange_reader(store->writer, store->reader);
     store->reader->covers = covers;
+    store->reader->visit_damaged = visit;
     store->reader->context = store->context;
 }
 

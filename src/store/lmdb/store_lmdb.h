@@ -12,8 +12,7 @@
 //  3. The read transaction is never older than the last poll after which something was written.
 //
 // It neither retries nor repairs: after an error, of a sync too, the store stays failed (reads go
-// on) until it is opened again. Each value has a checksum, and damage shows when it is read; damage
-// to a key may hide it from get, and shows in a scan.
+// on) until it is opened again. Each value has a checksum, and damage shows when it is read.
 #ifndef BRUSIO_STORE_LMDB_STORE_LMDB_H
 #define BRUSIO_STORE_LMDB_STORE_LMDB_H
 
@@ -40,7 +39,7 @@ struct store_lmdb_config {
     // What is kept of the disk; 0: STORE_RESERVE_DISK_BYTES, for long values.
     uint64_t disk_reserve_bytes;
 
-    // Whether the caller has something newer of a key. A scan gives such a key with an empty value
+    // Whether the caller has something newer of a key. A scan skips such a key
     // where the stored one is damaged, as a long one is while it is written. NULL: it has nothing.
     bool (*covers)(void *context, enum store_table table, struct slice key);
 
@@ -63,6 +62,9 @@ WARN_UNUSED enum err store_lmdb_open(const struct store_lmdb_config *config,
 
 // The port; it lives as long as the store.
 struct store store_lmdb_port(struct store_lmdb *store);
+
+// Returns true once any thread has found structural damage.
+bool store_lmdb_is_damaged(const struct store_lmdb *store);
 
 // Returns the current environment, which is borrowed until the next store_lmdb_poll.
 struct store_env *store_lmdb_env(const struct store_lmdb *store);

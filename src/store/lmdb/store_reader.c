@@ -1,19 +1,19 @@
 #include "store/lmdb/store_reader.h"
 
 #include "adapter/os/page_guard.h"
-#include "store/lmdb/store_chunks.h"
+#include "store/lmdb/store_pair.h"
 #include "base/check.h"
 
-// The arguments and result of one read under page_guard_run: a point lookup, the first entry of a
-// scan at or after `key`, or the next entry of that scan.
+// The state of a get or a scan, which is passed through page_guard_run.
 struct reading {
     struct store_reader *reader;
     enum store_table table;
-    enum { READ_KEY, READ_FIRST, READ_NEXT } what;
     struct slice key;
     struct slice end; // exclusive end of a scan; empty for the end of the table
+    struct store_place *place;
+    enum { SCAN_START, SCAN_BEFORE_RANGE, SCAN_IN_RANGE, SCAN_AFTER_RANGE } stage;
     struct slice found;
-    enum err error;
+    enum err error; // ERR_CORRUPT stands for a damaged pair
 };
 
 int store_reader_open(struct store_reader *reader, struct store_env *env)
@@ -28,9 +28,6 @@ int store_reader_open(struct store_reader *reader, struct store_env *env)
 
 void store_reader_close(struct store_reader *reader)
 {
-    for (int i = 0; i < STORE_ENV_TABLES; i++)
-        if (reader->cursors[i] != NULL)
-            mdb_cursor_close(reader->cursors[i]);
     if (reader->txn != NULL)
         mdb_txn_abort(reader->txn);
     reader->txn = NULL;
@@ -42,136 +39,195 @@ void store_reader_reset(struct store_reader *reader)
     if (reader->live)
         mdb_txn_reset(reader->txn);
     reader->live = false;
+    memset(reader->has_tree, 0, sizeof reader->has_tree);
 }
 
 // --- code that reads mapped pages, and must run inside page_guard_run to catch I/O errors
 
-static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out)
+static struct store_tree *tree_of(struct store_reader *reader, int table)
 {
-    MDB_cursor **cursor = &reader->cursors[table];
-    int result = *cursor != NULL ? mdb_cursor_renew(reader->txn, *cursor)
-                                 : mdb_cursor_open(reader->txn, reader->env->tables[table], cursor);
-    *out = *cursor;
-    return result;
+    if (!reader->has_tree[table])
+        store_env_open_tree(reader->env, reader->txn, table, &reader->trees[table]);
+    reader->has_tree[table] = true;
+    return &reader->trees[table];
 }
 
-// Verifies a stored value's checksum and copies the value into `reader->value`, reassembling it if
-// it is stored in chunks.
-static enum err open_value(struct store_reader *reader, enum store_table table, struct slice key,
-                           MDB_val stored)
+static struct slice current_value(struct store_tree *tree)
 {
-    struct store_head head;
-    struct slice value;
-    struct slice sealed = slice_of(stored.mv_data, stored.mv_size);
-    buf_clear(&reader->value);
-    size_t wanted_bytes = reader->limit != NULL ? reader->limit(key) : SIZE_MAX;
-    // A store of format 2 has large values that are not split into chunks.
-    if (sealed.length > STORE_CHUNK_BYTES && sealed.length - STORE_SUM_BYTES > wanted_bytes) {
-        uint8_t *bytes = buf_extend(&reader->value, sealed.length - STORE_SUM_BYTES);
-        if (bytes != NULL)
-            memcpy(bytes, sealed.bytes, wanted_bytes);
-        return bytes != NULL ? ERR_OK : ERR_CORRUPT;
+    return store_tree_value(tree, store_tree_leaf(tree)->index);
+}
+
+// The chunks after `wanted_bytes` are not read, and the checksum then cannot be verified.
+static bool copy_chunks(struct store_reader *reader, enum store_table table,
+                        const struct store_pair *pair, size_t wanted_bytes)
+{
+    struct store_tree *chunks = tree_of(reader, STORE_ENV_PIECES);
+    struct buf *value = &reader->value;
+    struct store_place place;
+    for (uint32_t number = 0; number < store_chunks_count(pair->head.length); number++) {
+        size_t missing = pair->head.length - value->length;
+        if (value->length >= wanted_bytes)
+            return buf_extend(value, missing) != NULL;
+        struct store_chunk_key key = store_chunk_key_of(table, pair->name, number);
+        store_pair_seek(chunks, STORE_ENV_PIECES, slice_of(key.bytes, key.length), &place);
+        if (!place.is_found)
+            return false;
+        struct slice chunk = current_value(chunks);
+        if (chunk.length > missing)
+            return false;
+        buf_append_slice(value, chunk);
     }
-    enum err error = store_sum_open(table, key, sealed, &value);
-    if (error == ERR_OK) {
-        buf_append_slice(&reader->value, value);
+    struct store_head found = store_head_of(table, pair->name, buf_slice(value));
+    return found.length == pair->head.length && found.sum == pair->head.sum;
+}
+
+// A store of format 2 has large values that are not split into chunks.
+static bool copy_unchunked(struct store_reader *reader, enum store_table table, struct slice key,
+                           size_t wanted_bytes)
+{
+    struct slice sealed = current_value(tree_of(reader, (int)table));
+    struct slice value;
+    size_t length = sealed.length - STORE_SUM_BYTES;
+    uint8_t *bytes = buf_extend(&reader->value, length);
+    if (bytes == NULL)
+        return false;
+    memcpy(bytes, sealed.bytes, wanted_bytes < length ? wanted_bytes : length);
+    return wanted_bytes < length || store_sum_open(table, key, sealed, &value) == ERR_OK;
+}
+
+// Sets `reader->value`. Unless the pair is damaged, the cursor must be at it.
+static enum err copy_value(const struct reading *reading, const struct store_pair *pair)
+{
+    struct store_reader *reader = reading->reader;
+    buf_clear(&reader->value);
+    if (pair->state == PAIR_WHOLE) {
+        buf_append(&reader->value, pair->sealed.bytes, pair->sealed.length - STORE_SUM_BYTES);
         return ERR_OK;
     }
-    if (!store_head_open(table, key, sealed, &head))
-        return error;
-    MDB_cursor *chunks = NULL;
-    int result = renew_cursor(reader, STORE_ENV_PIECES, &chunks);
-    if (result != MDB_SUCCESS)
-        return store_env_error(result);
-    return store_chunks_read(chunks, table, key, head, wanted_bytes, &reader->value);
+    if (pair->state == PAIR_HEAD || pair->state == PAIR_UNCHECKED) {
+        size_t wanted_bytes = reader->limit != NULL ? reader->limit(pair->name) : SIZE_MAX;
+        if (pair->state == PAIR_HEAD
+                ? copy_chunks(reader, reading->table, pair, wanted_bytes)
+                : copy_unchunked(reader, reading->table, pair->name, wanted_bytes))
+            return ERR_OK;
+        buf_clear(&reader->value);
+    }
+    buf_append_slice(&reader->value, store_pair_remains(pair));
+    return ERR_CORRUPT;
 }
 
-static int find(struct reading *reading, MDB_val *key, MDB_val *stored)
+static bool is_covered(const struct reading *reading, struct slice name)
+{
+    const struct store_reader *reader = reading->reader;
+    return reader->covers != NULL && reader->covers(reader->context, reading->table, name);
+}
+
+// Returns true if a pair next to the wanted keys may be one of them.
+static bool is_suspect(const struct reading *reading, const struct store_pair *pair)
+{
+    return pair->state == PAIR_DAMAGED && !is_covered(reading, pair->name) &&
+           store_pair_is_unidentified(pair, (int)reading->table);
+}
+
+// Returns false, with the error set, if LMDB cannot begin a transaction.
+static bool seek(struct reading *reading)
 {
     struct store_reader *reader = reading->reader;
-    MDB_cursor *cursor = reader->cursors[reading->table];
-    *key =
-        (MDB_val){.mv_size = reading->key.length, .mv_data = (void *)(uintptr_t)reading->key.bytes};
-    if (reading->what == READ_KEY)
-        return mdb_get(reader->txn, reader->env->tables[reading->table], key, stored);
-    if (reading->what == READ_NEXT)
-        return mdb_cursor_get(cursor, key, stored, MDB_NEXT);
-    int result = renew_cursor(reader, (int)reading->table, &cursor);
-    if (result != MDB_SUCCESS)
-        return result;
-    return mdb_cursor_get(cursor, key, stored, key->mv_size > 0 ? MDB_SET_RANGE : MDB_FIRST);
+    int table = (int)reading->table;
+    reading->error = reader->live ? ERR_OK : store_env_error(mdb_txn_renew(reader->txn));
+    store_require(reading->error != ERR_CORRUPT);
+    reader->live = reading->error == ERR_OK;
+    if (reader->live)
+        store_pair_seek(tree_of(reader, table), table, reading->key, reading->place);
+    return reader->live;
 }
 
-static void read_pair(void *context)
+static void read_key(void *context)
 {
     struct reading *reading = context;
-    struct store_reader *reader = reading->reader;
-    MDB_val key;
-    MDB_val stored = {0};
-    reading->found = slice_of(NULL, 0);
-    int result = reader->live ? MDB_SUCCESS : mdb_txn_renew(reader->txn);
-    if (result == MDB_SUCCESS) {
-        reader->live = true;
-        result = find(reading, &key, &stored);
-    }
-    reading->error = store_env_error(result);
-    if (result != MDB_SUCCESS)
+    const struct store_place *place = reading->place;
+    if (!seek(reading))
         return;
-    reading->found = slice_of(key.mv_data, key.mv_size);
-    if (reading->what != READ_KEY) {
-        bool ends = reading->end.length > 0 && slice_compare(reading->found, reading->end) >= 0;
-        reading->error = ends                               ? ERR_NOT_FOUND
-                         : key.mv_size > sizeof reader->key ? ERR_CORRUPT
-                                                            : ERR_OK;
-        if (reading->error != ERR_OK)
-            return;
-        memcpy(reader->key, key.mv_data, key.mv_size);
-        reading->found = slice_of(reader->key, key.mv_size);
+    if (place->is_found)
+        reading->error = copy_value(reading, &place->pair);
+    else if (is_suspect(reading, &place->before) || is_suspect(reading, &place->pair))
+        reading->error = ERR_CORRUPT;
+    else
+        reading->error = ERR_NOT_FOUND;
+}
+
+// Returns the next pair that the scan reports, or NULL at its end.
+static const struct store_pair *advance(struct reading *reading)
+{
+    struct store_place *place = reading->place;
+    int table = (int)reading->table;
+    if (reading->stage == SCAN_START && is_suspect(reading, &place->before)) {
+        reading->stage = SCAN_BEFORE_RANGE;
+        return &place->before;
     }
-    reading->error = open_value(reader, reading->table, reading->found, stored);
+    if (reading->stage == SCAN_IN_RANGE)
+        store_pair_step(tree_of(reading->reader, table), table, 1, &place->pair);
+    if (reading->stage == SCAN_AFTER_RANGE || place->pair.state == PAIR_NONE)
+        return NULL;
+    bool is_in_range =
+        reading->end.length == 0 || slice_compare(place->pair.name, reading->end) < 0;
+    reading->stage = is_in_range ? SCAN_IN_RANGE : SCAN_AFTER_RANGE;
+    return is_in_range || is_suspect(reading, &place->pair) ? &place->pair : NULL;
+}
+
+static void read_next(void *context)
+{
+    struct reading *reading = context;
+    uint8_t *key = reading->reader->key;
+    if (reading->stage == SCAN_START && !seek(reading))
+        return;
+    const struct store_pair *pair = advance(reading);
+    reading->error = pair != NULL ? copy_value(reading, pair) : ERR_NOT_FOUND;
+    if (pair != NULL)
+        reading->found = slice_copy_to(&key, pair->name);
 }
 
 // --- callers of page_guard_run, which must not read mapped pages themselves
 
-static enum err read_guarded(struct reading *reading)
+// Returns false after structural damage.
+static bool read_guarded(void (*read)(void *context), struct reading *reading)
 {
-    struct store_reader *reader = reading->reader;
-    if (page_guard_run(read_pair, reading))
-        return reading->error;
-    store_env_lost_page(reader->env);
-    store_reader_reset(reader);
-    return ERR_IO;
+    if (page_guard_run(read, reading))
+        return true;
+    store_env_note_damage(reading->reader->env);
+    store_reader_reset(reading->reader);
+    return false;
 }
 
 enum err store_reader_get(struct store_reader *reader, enum store_table table, struct slice key,
                           struct slice *out)
 {
-    struct reading reading = {.reader = reader, .table = table, .what = READ_KEY, .key = key};
-    enum err error = read_guarded(&reading);
+    struct store_place place;
+    struct reading reading = {.reader = reader, .table = table, .key = key, .place = &place};
+    enum err error = read_guarded(read_key, &reading) ? reading.error : ERR_CORRUPT;
     *out = error == ERR_OK ? buf_slice(&reader->value) : slice_of(NULL, 0);
     return error;
-}
-
-static enum err read_for_scan(struct reading *reading)
-{
-    struct store_reader *reader = reading->reader;
-    enum err error = read_guarded(reading);
-    if (error != ERR_CORRUPT || reading->found.length == 0 || reader->covers == NULL ||
-        !reader->covers(reader->context, reading->table, reading->found))
-        return error;
-    buf_clear(&reader->value);
-    return ERR_OK;
 }
 
 enum err store_reader_scan(struct store_reader *reader, enum store_table table, struct slice first,
                            struct slice end, store_visit *visit, void *context)
 {
+    struct store_place place;
     struct reading reading = {
-        .reader = reader, .table = table, .what = READ_FIRST, .key = first, .end = end};
-    enum err error = read_for_scan(&reading);
-    while (error == ERR_OK && visit(context, reading.found, buf_slice(&reader->value))) {
-        reading.what = READ_NEXT;
-        error = read_for_scan(&reading);
+        .reader = reader, .table = table, .key = first, .end = end, .place = &place};
+    // The snapshot of an idle store can be days old, so a scan does not rely on earlier checks.
+    reader->has_tree[table] = false;
+    for (bool continues = true; continues;) {
+        if (!read_guarded(read_next, &reading))
+            return ERR_CORRUPT;
+        if (reading.error == ERR_CORRUPT && is_covered(&reading, reading.found))
+            continue;
+        if (reading.error == ERR_OK)
+            continues = visit(context, reading.found, buf_slice(&reader->value));
+        else if (reading.error == ERR_CORRUPT && reader->visit_damaged != NULL)
+            continues = reader->visit_damaged(context, reading.found);
+        else
+            return reading.error == ERR_NOT_FOUND ? ERR_OK : reading.error;
     }
-    return error == ERR_NOT_FOUND ? ERR_OK : error;
+    return ERR_OK;
 }

@@ -3,8 +3,10 @@
 // Guarantees
 //  1. Reads see one snapshot, taken at the first read after store_reader_reset. The snapshot's
 //     pages cannot be reused until the next reset.
-//  2. A read returns a verified copy of the value. Otherwise it fails with ERR_CORRUPT or ERR_IO;
-//     an unreadable page gives ERR_IO. A value that `limit` cuts short is not verified.
+//  2. A read returns a verified copy of the value. Otherwise it fails with ERR_CORRUPT, and
+//     structural damage also sets the environment's `is_damaged`. A value that `limit` cuts short
+//     is not verified.
+//  3. A key is reported as absent only if neither of its neighbours can be its damaged pair.
 #ifndef BRUSIO_STORE_LMDB_STORE_READER_H
 #define BRUSIO_STORE_LMDB_STORE_READER_H
 
@@ -14,16 +16,18 @@
 struct store_reader {
     // the LMDB environment; borrowed
     struct store_env *env;
-    // Optional. Returns true if the caller has a newer version of the key. A scan then ignores
+    // Optional. Returns true if the caller has a newer version of the key. A read then ignores
     // corruption in the stored value (see store_lmdb.h).
     bool (*covers)(void *context, enum store_table table, struct slice key);
     void *context;
-    store_value_limit *limit; // see `limit_values` in port/store.h; may be NULL
+    store_value_limit *limit;           // see `limit_values` in port/store.h; may be NULL
+    store_visit_damaged *visit_damaged; // see port/store.h; may be NULL
     MDB_txn *txn;
     bool live; // if false, `txn` must be renewed before use
-    MDB_cursor *cursors[STORE_ENV_TABLES];
+    struct store_tree trees[STORE_ENV_TABLES];
+    bool has_tree[STORE_ENV_TABLES];  // for the current snapshot
     uint8_t key[STORE_KEY_BYTES_MAX]; // the current key of a scan
-    struct buf value;                 // the value that was read last
+    struct buf value;                 // the last value read, or store_pair_remains of a damaged one
 };
 
 // Opens a reader on `env`, and returns an LMDB result code. Call store_reader_close even after a

@@ -4,7 +4,7 @@
 // that is whole (but for one chance in 2^64), and so is the head of a value that is cut into pieces
 // from a whole value.
 //
-// It does not repair, and a key that was damaged is merely not found.
+// It does not repair.
 #ifndef BRUSIO_STORE_LMDB_STORE_SUM_H
 #define BRUSIO_STORE_LMDB_STORE_SUM_H
 

@@ -135,11 +135,13 @@ static enum err write_guarded(struct store_writer *writer, struct store_flush *f
                               const struct store_batch *batch)
 {
     struct transaction transaction = {.writer = writer, .fill = fill, .batch = batch};
-    if (page_guard_run(write_transaction, &transaction))
-        return error_of(writer, transaction.result);
-    store_env_lost_page(writer->config.env);
+    enum err error = page_guard_run(write_transaction, &transaction)
+                         ? error_of(writer, transaction.result)
+                         : ERR_CORRUPT;
     store_change_abort(&transaction.change);
-    return ERR_IO;
+    if (error == ERR_CORRUPT)
+        store_env_note_damage(writer->config.env);
+    return error;
 }
 
 // Lets the loop see what was written, and let go of the pages that it replaced.
@@ -193,6 +195,8 @@ static enum err write_fill(struct store_writer *writer, const struct store_batch
 // A fill that lacks room can be begun anew, and is no failure of the store.
 static enum err write_next(struct store_writer *writer, const struct store_batch *batch)
 {
+    if (writer->failed == ERR_OK && writer->config.env->is_damaged)
+        writer->failed = ERR_CORRUPT;
     if (writer->failed != ERR_OK)
         return writer->failed;
     enum err error = ERR_OK;
@@ -287,7 +291,7 @@ static enum err continue_copy(struct store_writer *writer, const struct store_ba
                               enum err written)
 {
     bool has_ended = false;
-    enum err error = written;
+    enum err error = writer->config.env->is_damaged ? ERR_CORRUPT : written;
     if (error == ERR_OK && batch != NULL)
         error = store_copy_mirror(writer->copy, batch);
     if (error == ERR_OK)
@@ -421,6 +425,7 @@ enum err store_writer_start(const struct store_writer_config *config, struct sto
     sigset_t former;
     sigfillset(&all);
     sigdelset(&all, SIGBUS);
+    sigdelset(&all, SIGSEGV);
     pthread_sigmask(SIG_SETMASK, &all, &former);
     int result = pthread_create(&writer->thread, NULL, run, writer);
     pthread_sigmask(SIG_SETMASK, &former, NULL);

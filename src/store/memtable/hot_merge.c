@@ -4,7 +4,8 @@
 struct merge {
     struct hot_cursor newer;
     struct hot_cursor older;
-    struct slice hidden;
+    const struct hot_range *range;
+    enum err error;
     bool ended; // by the visitor
     store_visit *visit;
     void *context;
@@ -34,8 +35,10 @@ static bool visit_next(struct merge *merge)
         hot_cursor_next(&merge->newer);
     if (order >= 0)
         hot_cursor_next(&merge->older);
-    merge->ended = !entry->removed &&
-                   !merge->visit(merge->context, hot_entry_key(entry), hot_entry_value(entry));
+    if (!entry->removed)
+        merge->ended = !merge->visit(merge->context, hot_entry_key(entry), hot_entry_value(entry));
+    else if (merge->range->visit_skipped != NULL)
+        merge->ended = !merge->range->visit_skipped(merge->context, hot_entry_key(entry));
     return !merge->ended;
 }
 
@@ -53,9 +56,38 @@ static bool visit_pair(void *context, struct slice key, struct slice value)
         if (order == 0)
             return true;
     }
-    if (merge->hidden.length > 0 && slice_equal(key, merge->hidden))
+    if (slice_equal(key, merge->range->hidden))
         return true;
     merge->ended = !merge->visit(merge->context, key, value);
+    return !merge->ended;
+}
+
+static bool is_before(struct slice key, struct slice end)
+{
+    return end.length == 0 || slice_compare(key, end) < 0;
+}
+
+// Visits the tables' remaining entries in the range that are before `end`, which may be empty.
+static void visit_until(struct merge *merge, struct slice end)
+{
+    const struct hot_entry *next;
+    while (!merge->ended && (next = next_of(merge)) != NULL &&
+           is_before(hot_entry_key(next), end) && is_before(hot_entry_key(next), merge->range->end))
+        (void)visit_next(merge);
+}
+
+static bool visit_damaged(void *context, struct slice key)
+{
+    struct merge *merge = context;
+    const struct hot_range *range = merge->range;
+    visit_until(merge, key);
+    const struct hot_entry *next = next_of(merge);
+    bool is_replaced = next != NULL && slice_equal(hot_entry_key(next), key);
+    if (merge->ended || is_replaced || slice_equal(key, range->hidden))
+        return !merge->ended;
+    if (range->visit_damaged == NULL)
+        merge->error = ERR_CORRUPT;
+    merge->ended = range->visit_damaged == NULL || !range->visit_damaged(merge->context, key);
     return !merge->ended;
 }
 
@@ -65,17 +97,15 @@ enum err hot_merge_scan(const struct hot_table *newer, const struct hot_table *o
 {
     struct merge merge = {.newer = hot_table_seek(newer, range->table, range->first),
                           .older = hot_table_seek(older, range->table, range->first),
-                          .hidden = range->hidden,
+                          .range = range,
                           .visit = visit,
                           .context = context};
+    store_on_damaged(base, visit_damaged);
     enum err error =
         base->ops->scan(base->self, range->table, range->first, range->end, visit_pair, &merge);
-    while (error == ERR_OK && !merge.ended) {
-        const struct hot_entry *next = next_of(&merge);
-        if (next == NULL ||
-            (range->end.length > 0 && slice_compare(hot_entry_key(next), range->end) >= 0))
-            break;
-        (void)visit_next(&merge);
-    }
-    return error;
+    store_on_damaged(base, NULL);
+    if (error != ERR_OK)
+        return error;
+    visit_until(&merge, slice_of(NULL, 0));
+    return merge.error;
 }
