@@ -6,6 +6,7 @@
 #include "sim/main/sim_command.h"
 #include "sim/main/sim_epidemic.h"
 #include "sim/main/sim_guests.h"
+#include "sim/main/sim_progress.h"
 #include "sim/main/sim_scenarios.h"
 #include "sim/main/sim_sync.h"
 
@@ -300,6 +301,7 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
 {
     struct totals *totals = context;
     totals->seeds++;
+    sim_progress_count(totals->options->setting.seed, totals->options->last);
     totals->excused += result->is_excused;
     totals->virtual_us += result->virtual_us;
     totals->operations += result->operations;

@@ -4,6 +4,7 @@
 #include "sim/gossip/epidemic_quiet.h"
 #include "sim/gossip/epidemic_run.h"
 #include "sim/main/sim_command.h"
+#include "sim/main/sim_progress.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -120,6 +121,7 @@ static void take(const struct options *options, struct totals *totals, const str
     if (!told->ended)
         return;
     totals->seeds++;
+    sim_progress_count(options->first, options->last);
     epidemic_run_add(&totals->sum, result);
     if (options->verbose)
         printf("seed %" PRIu64 ": %s, %u peers, %" PRIu64 " operations, %" PRIu64

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "sim/gossip/guest_run.h"
 #include "sim/main/sim_command.h"
+#include "sim/main/sim_progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -106,8 +107,10 @@ int sim_guests(int count, char **arguments)
     CHECK(jobs > 0);
     uint64_t total = seeds.last - seeds.first + 1;
     for (uint64_t i = 0; i < total + jobs; i++) {
-        if (i >= jobs)
+        if (i >= jobs) {
             failed += !await_seed(seeds.first + i - jobs, pids[i % jobs]);
+            sim_progress_count(seeds.first, seeds.last);
+        }
         if (i < total)
             pids[i % jobs] = start_seed(seeds.first + i, numbers);
     }

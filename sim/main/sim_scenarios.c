@@ -1,6 +1,7 @@
 #include "sim/main/sim_scenarios.h"
 
 #include "sim/main/sim_command.h"
+#include "sim/main/sim_progress.h"
 #include "sim/runs/busy_run.h"
 #include "sim/runs/clock_run.h"
 #include "sim/runs/job_run.h"
@@ -167,8 +168,10 @@ static int run_seeds(const struct sim_command *command, seed_run *run, int count
     if (reading != SIM_READ)
         return sim_command_status(reading);
     uint64_t failed = 0;
-    for (uint64_t seed = seeds.first; seed <= seeds.last; seed++)
+    for (uint64_t seed = seeds.first; seed <= seeds.last; seed++) {
         failed += !run(seed, numbers[OPTION_TRACE] != 0, numbers[OPTION_VERBOSE] != 0);
+        sim_progress_count(seeds.first, seeds.last);
+    }
     printf("%" PRIu64 " seeds passed, %" PRIu64 " failed\n", seeds.last - seeds.first + 1 - failed,
            failed);
     return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -25,8 +25,10 @@ class SeedsTest(unittest.TestCase):
     chunk = 1         # of those, at once
 
     def simulate(self, program, *arguments):
-        return subprocess.run([program, *self.command, *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False)
+        run = subprocess.run([program, *self.command, *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True, check=False)
+        run.stdout = re.sub(r"progress: \d+ of \d+ seeds\n", "", run.stdout)
+        return run
 
     def run_all(self, program, first, last, *arguments):
         """None may fail; what they print."""
@@ -49,6 +51,8 @@ class SeedsTest(unittest.TestCase):
         self.assertIsNotNone(found, run.stdout)
         again = self.simulate(FAST, "--seeds", found.group(1), "--break", rule, *more)
         self.assertIn(found.group(0), again.stdout, "the seed that is named does not fail again")
+        intact = self.simulate(FAST, "--seeds", found.group(1), *more)
+        self.assertEqual(intact.returncode, 0, f"the seed also fails with {rule} intact: {intact.stdout}")
         return found.group(1)
 
 
