@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(brusio VERSION 0.3.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
@@ -14,8 +14,8 @@ option(BRUSIO_INSTALL "build the man pages, completions and systemd unit for ins
 option(BRUSIO_BENCH "build the benchmarks" OFF)
 option(BRUSIO_FUZZ "build the fuzz targets, and instrument all code for libFuzzer (clang only)" OFF)
 set(BRUSIO_PROFILE "" CACHE STRING "phase of profile-guided optimization with GCC: generate, use, or empty for none")
-# A newer compiler may add warnings, so only the developers' builds treat them as errors.
-option(BRUSIO_WERROR "treat compiler warnings as errors" ${BRUSIO_SANITIZE})
+# A newer compiler may add warnings, so the presets treat them as errors only in CI.
+option(BRUSIO_WERROR "treat compiler warnings as errors" OFF)
 
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
                     $<$<BOOL:${BRUSIO_WERROR}>:-Werror> -fno-strict-aliasing)
@@ -52,6 +52,9 @@ endif()
 if(BRUSIO_MUTANTS)
   add_compile_definitions(BRUSIO_MUTANTS)
 endif()
+if(BRUSIO_PROFILE)
+  set(CMAKE_C_COMPILER_LAUNCHER "") # a cached object would refer to the profile of another checkout
+endif()
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND BRUSIO_PROFILE STREQUAL "generate")
   add_compile_options(-fprofile-generate)
   add_link_options(-fprofile-generate)
@@ -63,17 +66,28 @@ elseif(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND BRUSIO_PROFILE STREQUAL "use")
 endif()
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
-pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
-pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls)
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-pkg_check_modules(NETTLE REQUIRED IMPORTED_TARGET nettle hogweed)
-pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
-pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn2)
-pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
+
+# brusio_require(name module version others...): defines the target PkgConfig::<name>. No minimum exceeds Ubuntu 22.04's version.
+function(brusio_require name module version)
+  pkg_check_modules(${name} IMPORTED_TARGET ${module}>=${version} ${ARGN})
+  if(NOT ${name}_FOUND)
+    message(FATAL_ERROR "Brusio needs the development files of ${module} ${version} or later. "
+                        "Install them, or add their location to PKG_CONFIG_PATH.")
+  endif()
+endfunction()
+
+brusio_require(UV libuv 1.40)
+brusio_require(LMDB lmdb 0.9.24)
+brusio_require(GNUTLS gnutls 3.7)
+brusio_require(MICROHTTPD libmicrohttpd 0.9.71)
+brusio_require(NETTLE nettle 3.7 hogweed)
+brusio_require(SODIUM libsodium 1.0.18)
+brusio_require(JANSSON jansson 2.13)
+brusio_require(CURL libcurl 7.74)
+brusio_require(EDIT libedit 3.0)
+brusio_require(IDN libidn2 2.3)
+brusio_require(GUMBO gumbo 0.10)
+brusio_require(XXHASH libxxhash 0.8)
 pkg_search_module(LUA51 REQUIRED IMPORTED_TARGET lua5.1 lua-5.1)
 find_library(UNISTRING unistring REQUIRED)
 
@@ -195,9 +209,11 @@ brusio_folder(front_http_server src/front/http/server front_status front_entry r
 target_link_libraries(front_http_server PRIVATE PkgConfig::MICROHTTPD)
 brusio_folder(front_http_keys src/front/http/keys front_http_server)
 brusio_folder(front_http_admin src/front/http/admin front_http_server)
-set_source_files_properties(src/front/http/admin/openapi.c PROPERTIES
-  OBJECT_DEPENDS ${CMAKE_SOURCE_DIR}/docs/openapi.json
-  COMPILE_DEFINITIONS OPENAPI_FILE="${CMAKE_SOURCE_DIR}/docs/openapi.json")
+# Neither the build tool nor a compiler cache sees the file that the assembler includes, so its hash is an argument.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS docs/openapi.json)
+file(SHA256 ${CMAKE_SOURCE_DIR}/docs/openapi.json openapi_hash)
+set_property(SOURCE src/front/http/admin/openapi.c PROPERTY
+  COMPILE_DEFINITIONS OPENAPI_FILE="${CMAKE_SOURCE_DIR}/docs/openapi.json" OPENAPI_HASH=${openapi_hash})
 brusio_folder(front_http src/front/http front_http_keys front_http_admin)
 target_link_libraries(front_http PRIVATE PkgConfig::MICROHTTPD)
 brusio_folder(front_resp src/front/resp host front_entry)

@@ -11,15 +11,23 @@ FUZZ_SECONDS ?= 60
 SOAK_SECONDS ?= 600
 JOBS ?= $(shell nproc)
 # The release that the upgrade test starts from.
-RELEASE := 51c1fb7
+RELEASE := 4d003ed
+DEBIAN_RELEASES ?= bookworm trixie
 
 # Debian's python3 sees the modules that apt installed; another python3 in PATH may not.
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
 PROGRAMS := brusiod brusio
 
-# $(call configure,DIRECTORY,PRESET[,OPTIONS]): applies a preset of CMakePresets.json. An existing directory keeps its generator.
-configure = @cmake --preset $(2) $(3) $(if $(wildcard $(1)/CMakeCache.txt),,$(if $(shell command -v ninja),-G Ninja)) \
-	--log-level=WARNING >/dev/null
+# With these settings, checkouts in different directories share their entries in the compiler cache.
+export CCACHE_BASEDIR := $(CURDIR)
+export CCACHE_NOHASHDIR := true
+export CCACHE_DEPEND := true
+
+# A new build directory uses Ninja and ccache if they are installed by the time that it is configured.
+build_tools = CMAKE_GENERATOR=$$(command -v ninja >/dev/null && echo Ninja || echo Unix Makefiles) \
+	CMAKE_C_COMPILER_LAUNCHER=$$(command -v ccache || true)
+# $(call configure,PRESET[,OPTIONS]): applies a preset of CMakePresets.json.
+configure = @$(build_tools) cmake --preset $(1) $(2) --log-level=WARNING >/dev/null
 compile = @tools/timed "$(strip compile $(1) $(2))" cmake --build $(1) --parallel $(JOBS) $(if $(2),--target $(2))
 
 .PHONY: help
@@ -47,18 +55,18 @@ build: programs ## build the optimized programs build/brusiod, build/brusio and 
 .PHONY: programs
 programs:
 	@tools/install-deps run
-	$(call configure,build,release)
+	$(call configure,release)
 	$(call compile,build,$(PROGRAMS))
 
 .PHONY: release
 release: build/release/training.log ## build the fastest programs, with profile-guided optimization, in build/release
-	$(call configure,build/release,profiled,-DBRUSIO_PROFILE=use)
+	$(call configure,profiled,-DBRUSIO_PROFILE=use)
 	$(call compile,build/release,$(PROGRAMS))
 
 # The profile is recorded again whenever a source file has changed.
 build/release/training.log: tools/train $(shell find src -name '*.[ch]')
 	@tools/install-deps run
-	$(call configure,build/release,profiled,-DBRUSIO_PROFILE=generate)
+	$(call configure,profiled,-DBRUSIO_PROFILE=generate)
 	$(call compile,build/release,$(PROGRAMS) drive)
 	@find build/release -name '*.gcda' -delete
 	@tools/timed "train build/release" tools/train build/release >$@.new
@@ -92,19 +100,19 @@ deb: ## build Debian packages of the programs of `make release` in build/deb
 	$(call build_installation,/usr,/lib/systemd/system)
 	@tools/build-deb $(installed)
 
-# Leak detection slows every process exit, so by default `make test` enables it in a few process tests, and
-# `make test-long` repeats all process tests with it. CHECK_LEAKS=yes or CHECK_LEAKS=no overrides either default.
-leaks = $(if $(filter yes,$(or $(CHECK_LEAKS),$(1))),--leaks)
+# `make test` runs a sample of the process tests and of the randomized unit tests' seeds, and `make test-long` runs them
+# all. THOROUGH=yes or THOROUGH=no overrides either default.
+thorough = $(if $(filter yes,$(or $(THOROUGH),$(1))),--thorough)
 
 .PHONY: test-programs
 test-programs:
 	@tools/install-deps test
-	$(call configure,build/test,sanitize)
+	$(call configure,sanitize)
 	$(call compile,build/test)
 
 .PHONY: test
-test: test-programs ## run the unit tests, process tests and a few simulator seeds under the sanitizers
-	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(call leaks,no)
+test: test-programs ## run the unit tests, the main process tests and a few simulator seeds under the sanitizers
+	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(call thorough,no)
 
 # The fuzz build also compiles the programs and benchmarks, for clang's warnings. build/clang is only configured, for
 # the linter. In the mutants build, tests disable protocol rules on purpose.
@@ -112,27 +120,40 @@ test: test-programs ## run the unit tests, process tests and a few simulator see
 test-long-programs:
 	@tools/install-deps test-long
 	@$(MAKE) --no-print-directory programs mutants
-	$(call configure,build/clang,clang)
-	$(call configure,build/fuzz,fuzz)
+	$(call configure,clang)
+	$(call configure,fuzz)
 	$(call compile,build/fuzz,fuzzers $(PROGRAMS) brusio-sim benches)
-	@tools/timed "compile release $(RELEASE)" tools/build-release $(RELEASE) $(JOBS)
+	@$(build_tools) tools/timed "compile release $(RELEASE)" tools/build-release $(RELEASE) $(JOBS)
 
 .PHONY: test-long
-test-long: test-long-programs ## run many seeds, the models, linters and fuzzers, and the leak, browser, upgrade and packaging tests
+test-long: test-long-programs ## run many seeds, the models, linters and fuzzers, and all process, browser, upgrade and packaging tests
 	@$(MAKE) --no-print-directory test-programs
+	@$(MAKE) --no-print-directory release
 	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
-		--optimized build --older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) $(call leaks,yes)
+		--optimized build/release --older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) \
+		$(call thorough,yes) $(if $(filter yes,$(DEEP)),--deep)
+
+.PHONY: test-release
+test-release: ## before a release: run all tests, thousands of fresh seeds, and more fuzzing and static analysis
+	@CI=true $(MAKE) --no-print-directory test
+	@CI=true $(MAKE) --no-print-directory test-long DEEP=yes
+	@tools/smoke
+
+.PHONY: test-fresh
+test-fresh: ## as root: try `make run` and `make test` on a minimal system of each of DEBIAN_RELEASES
+	@tools/install-deps test-fresh
+	@for release in $(DEBIAN_RELEASES); do tools/fresh-debian $$release 'make programs && make test && tools/smoke'; done
 
 .PHONY: mutants
 mutants: build/mutants/training.log ## build build/mutants/brusio-sim, the fast simulator whose rules can be disabled
-	$(call configure,build/mutants,mutants,-DBRUSIO_PROFILE=use)
+	$(call configure,mutants,-DBRUSIO_PROFILE=use)
 	$(call compile,build/mutants,brusio-sim)
 
 # Simulator seeds take most of the time of test-long, and profile-guided optimization saves a third of that. The profile
 # is recorded once per build directory. A seed that fails here is ignored, because the tests run it again.
 build/mutants/training.log:
 	@tools/install-deps run
-	$(call configure,build/mutants,mutants,-DBRUSIO_PROFILE=generate)
+	$(call configure,mutants,-DBRUSIO_PROFILE=generate)
 	$(call compile,build/mutants,brusio-sim)
 	@for kind in strong optimistic "epidemic run"; do \
 		build/mutants/brusio-sim $$kind --seeds 11..14 --jobs 1 || true; \
@@ -154,14 +175,14 @@ models: ## check the protocol models with Spin, including the wide bounds (docs/
 .PHONY: soak
 soak: ## run the simulator on random seeds for SOAK_SECONDS; a failure prints the command that reproduces it
 	@tools/install-deps run
-	$(call configure,build,release)
+	$(call configure,release)
 	$(call compile,build,brusio-sim)
 	@$(PYTHON) tools/soak --simulator build/brusio-sim --seconds $(SOAK_SECONDS) --jobs $(JOBS)
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZ_SECONDS; the corpus and any failing inputs are saved in build/fuzz
 	@tools/install-deps fuzz
-	$(call configure,build/fuzz,fuzz)
+	$(call configure,fuzz)
 	$(call compile,build/fuzz,fuzzers)
 	@for source in fuzz/fuzz_*.c; do \
 		name=$$(basename $$source .c); name=$${name#fuzz_}; \

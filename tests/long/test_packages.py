@@ -39,9 +39,7 @@ class Packages(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        # A profile-guided build would compile everything twice more, and the packaging is the same.
-        subprocess.run(["make", "deb", "PROFILED=no"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL,
-                       timeout=BUILD_SECONDS)
+        subprocess.run(["make", "deb"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
         cls.packages = [name for name in glob.glob(os.path.join(ROOT, "build/deb/*.deb")) if "-dbgsym" not in name]
         needed = set()
         for package in cls.packages:

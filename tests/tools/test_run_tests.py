@@ -1,5 +1,6 @@
 """tools/run-tests counts what it should, and fails when it should."""
 
+import glob
 import importlib.machinery
 import importlib.util
 import os
@@ -79,7 +80,7 @@ class Skips(unittest.TestCase):
         self.assertEqual(self.judge(CI="true", BRUSIO_EXPECTED_SKIPS=""), (2, 0))
 
 
-class Leaks(unittest.TestCase):
+class Selection(unittest.TestCase):
     def checked(self, *options):
         """Maps the name of each selected unittest file to whether its processes are checked for leaks."""
         with tempfile.TemporaryDirectory() as scratch, unittest.mock.patch.object(sys, "argv", [TOOL, *options]), \
@@ -90,10 +91,21 @@ class Leaks(unittest.TestCase):
     def test_every_process_test_is_checked_on_request(self):
         quick = {name: checked for name, checked in self.checked().items() if name.startswith("tests/process/")}
         self.assertIn(False, quick.values())
-        for options in (["--leaks"], ["--leaks", "--long"]):
+        for options in (["--thorough"], ["--thorough", "--long"]):
             checked = self.checked(*options)
             self.assertTrue(all(checked[name] for name in quick))
         self.assertFalse(quick.keys() & self.checked("--long").keys())
+
+    def test_ci_runs_every_file_once_and_leaves_the_release_tests(self):
+        files = {os.path.relpath(path, ROOT) for path in glob.glob(f"{ROOT}/tests/**/test_*.py", recursive=True)}
+        release = {name for name in files if name.startswith("tests/release/")}
+        self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release)
+        self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files)
+
+    def test_the_listed_process_tests_exist(self):
+        for options, listed in (([], run_tests.MAIN_PROCESS_TESTS),
+                                (["--long", "--optimized", "build"], run_tests.OPTIMIZED_PROCESS_TESTS)):
+            self.assertEqual(sum(name.startswith("tests/process/") for name in self.checked(*options)), len(listed))
 
 
 UNITTEST = """

@@ -5,11 +5,11 @@
 #include "session_storm.h"
 #include "testing.h"
 
-enum { SEEDS = 2000, STEPS = 160, SESSIONS_MAX = 40 };
+enum { SEEDS = 700, STEPS = 160, SESSIONS_MAX = 40 };
 
 TEST(test_session__storms_end_with_equal_peers)
 {
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = 1; seed <= testing_seeds(SEEDS); seed++) {
         struct session_storm storm;
         session_storm_begin(&storm, seed, 0);
         session_storm_run(&storm, STEPS);

@@ -1,0 +1,49 @@
+"""Runs every simulator on seeds that no earlier run has tried. A failure names its seed."""
+
+import secrets
+import unittest
+
+import seeds
+
+# The number of seeds, and the arguments of brusio-sim.
+PARALLEL_RUNS = [
+    (500, "strong"),
+    (6, "strong --nodes 9"),
+    (25, "strong --only stop-of-all"),
+    (25, "strong --only disk-lost-in-a-loop"),
+    (25, "strong --only old-copy"),
+    (400, "commands"),
+    (400, "optimistic"),
+    (40, "guests"),
+    (1000, "epidemic run"),
+    (1, "epidemic run --peers 5000"),
+    (3, "epidemic run --quiet-network --peers 1000"),
+]
+SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks")]
+SANITIZED_RUNS = [(6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run")]
+
+
+class FreshSeeds(seeds.SeedsTest):
+    def check(self, program: str, runs: list[tuple[int, str]], *options: str) -> None:
+        failures = []
+        for count, command in runs:
+            first = 1 + secrets.randbelow(10**9)
+            arguments = [*command.split(), "--seeds", f"{first}..{first + count - 1}", *options]
+            print("brusio-sim", *arguments, flush=True)
+            run = self.simulate(program, *arguments)
+            if run.returncode != 0:
+                failures.append(f"{command}: {run.stdout}")
+        self.assertFalse(failures, "\n".join(failures))
+
+    def test_random_faults(self) -> None:
+        self.check(seeds.FAST, PARALLEL_RUNS, "--jobs", seeds.JOBS)
+
+    def test_scenarios(self) -> None:
+        self.check(seeds.FAST, SCENARIOS)
+
+    def test_under_the_sanitizers(self) -> None:
+        self.check(seeds.CHECKED, SANITIZED_RUNS, "--jobs", seeds.JOBS)
+
+
+if __name__ == "__main__":
+    unittest.main()
