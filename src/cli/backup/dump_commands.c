@@ -15,6 +15,7 @@
 #include "cli/session/key_pages.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/part_file.h"
+#include "json/byte_keys.h"
 #include "json/members.h"
 #include "model/value_type.h"
 
@@ -190,8 +191,7 @@ static enum err export_pages(struct dump *dump, struct client *client, struct sl
     } while (error == ERR_OK && is_alone && cursor.length > 0);
     if (error == ERR_OK && cursor.length > 0) {
         pthread_mutex_lock(&dump->mutex);
-        CHECK(json_object_setn_new_nocheck(dump->large, name_of(key), key.length, json_true()) ==
-              0);
+        byte_keys_put(dump->large, key, json_stringn_nocheck(name_of(key), key.length));
         pthread_mutex_unlock(&dump->mutex);
     }
     buf_release(&entries);
@@ -262,7 +262,7 @@ static enum err write_if_large(void *context, size_t keyspace, const struct snap
     struct dump *dump = context;
     (void)keyspace;
     (void)left;
-    bool is_large = json_object_getn(dump->large, name_of(entry->key), entry->key.length) != NULL;
+    bool is_large = byte_keys_get(dump->large, entry->key) != NULL;
     return is_large && entry->type != SNAPSHOT_LIBRARY ? write_entry(dump, *entry, detail) : ERR_OK;
 }
 
@@ -270,7 +270,8 @@ static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
 {
     for (void *at = json_object_iter(dump->large); at != NULL;
          at = json_object_iter_next(dump->large, at)) {
-        struct slice key = slice_of(json_object_iter_key(at), json_object_iter_key_len(at));
+        const json_t *name = json_object_iter_value(at);
+        struct slice key = slice_of(json_string_value(name), json_string_length(name));
         enum err error = export_pages(dump, &dump->session->client, key, true, detail);
         if (error == ERR_MISMATCH)
             return errmsg_set(

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "cli/client/client.h"
+#include "cli/client/transfer.h"
 #include "cli/util/interrupt.h"
 
 #include <curl/curl.h>
@@ -30,7 +31,7 @@ enum err connection_open(struct connection *connection, const char *address, lon
     if (snprintf(url, sizeof url, "http://%s", address) >= (int)sizeof url)
         return errmsg_set(detail, ERR_INVALID, "invalid address");
     curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");
+    transfer_allow_only_http(curl);
     curl_easy_setopt(curl, CURLOPT_PROXY, "");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);

@@ -1,6 +1,7 @@
 #include "cli/client/download.h"
 
 #include "base/check.h"
+#include "cli/client/transfer.h"
 #include "cli/util/interrupt.h"
 
 #include <curl/curl.h>
@@ -51,8 +52,7 @@ enum err download(struct buf *out, const char *address, const char *accept, long
     CHECK(curl != NULL && headers != NULL && length < (int)sizeof header);
     curl_easy_setopt(curl, CURLOPT_URL, address);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(curl, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+    transfer_allow_only_http(curl);
     curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
     curl_easy_setopt(curl, CURLOPT_MAXREDIRS, (long)REDIRECTIONS_MAX);
     curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");

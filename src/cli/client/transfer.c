@@ -132,10 +132,19 @@ static void set_body(CURL *curl, const struct request *request)
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, bytes);
 }
 
+void transfer_allow_only_http(void *curl)
+{
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
+}
+
 void transfer_set_transport(void *curl)
 {
     const char *authorities = getenv("BRUSIO_CA_FILE");
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    transfer_allow_only_http(curl);
     curl_easy_setopt(curl, CURLOPT_PROXY, "");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     if (authorities != NULL && authorities[0] != '\0')

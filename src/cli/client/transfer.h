@@ -27,6 +27,9 @@ struct transfer {
     bool timed_out;
 };
 
+// Restricts a libcurl easy handle to HTTP and HTTPS, also after a redirect.
+void transfer_allow_only_http(void *curl);
+
 // Sets the options that every request to a node needs: no proxy, and TLS certificates verified
 // against BRUSIO_CA_FILE or else the system's store. `curl` is a libcurl easy handle.
 void transfer_set_transport(void *curl);

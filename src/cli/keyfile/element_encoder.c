@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/integer.h"
 #include "base/score.h"
+#include "json/byte_keys.h"
 
 void element_encoder_init(struct element_encoder *encoder, uint64_t series, chunker_visit *visit,
                           void *context, struct errmsg *problem)
@@ -103,13 +104,12 @@ static uint64_t number_of(struct element_encoder *encoder, uint64_t group, struc
     buf_init(&key, SIZE_MAX);
     buf_append_u64_be(&key, group);
     buf_append_slice(&key, name);
-    const json_t *known = json_object_getn(encoder->numbers, (const char *)key.bytes, key.length);
+    const json_t *known = byte_keys_get(encoder->numbers, buf_slice(&key));
     uint64_t number = is_new ? ++encoder->stream.next_number : (uint64_t)json_integer_value(known);
     require(encoder, is_new == (known == NULL),
             "each group and consumer of a stream must be listed once, and before it is used");
     if (is_new)
-        CHECK(json_object_setn_new_nocheck(encoder->numbers, (const char *)key.bytes, key.length,
-                                           json_integer((json_int_t)number)) == 0);
+        byte_keys_put(encoder->numbers, buf_slice(&key), json_integer((json_int_t)number));
     buf_release(&key);
     return number;
 }

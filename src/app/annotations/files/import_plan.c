@@ -6,6 +6,7 @@
 #include "base/sha256.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "json/byte_keys.h"
 #include "json/members.h"
 
 #include <stdio.h>
@@ -100,7 +101,7 @@ static void warn(const struct import_plan *plan, size_t place, const char *text)
 
 static struct entry *find_entry(const struct import_plan *plan, const struct annotation_id *id)
 {
-    const json_t *index = json_object_getn(plan->indexes, (const char *)id, sizeof *id);
+    const json_t *index = byte_keys_get(plan->indexes, slice_of(id, sizeof *id));
     return index != NULL ? entry_at(plan, (size_t)json_integer_value(index)) : NULL;
 }
 
@@ -110,8 +111,7 @@ static struct entry *find_or_add_entry(struct import_plan *plan, const struct an
     if (entry != NULL)
         return entry;
     size_t index = entry_count(plan);
-    CHECK(json_object_setn_new_nocheck(plan->indexes, (const char *)id, sizeof *id,
-                                       json_integer((json_int_t)index)) == 0);
+    byte_keys_put(plan->indexes, slice_of(id, sizeof *id), json_integer((json_int_t)index));
     buf_append(&plan->entries, &(struct entry){.id = *id}, sizeof *entry);
     return entry_at(plan, index);
 }

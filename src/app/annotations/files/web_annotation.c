@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "json/byte_keys.h"
 #include "json/members.h"
 
 // An annotation's content is copied into one note per target, that is, per annotated resource.
@@ -297,8 +298,7 @@ static void collect_pages(struct reader *reader, const json_t *json, unsigned de
     if (json == NULL || depth == DEPTH_MAX)
         return;
     if (json_is_array(member(json, "items")) && id.length > 0)
-        CHECK(json_object_setn_nocheck(reader->pages, (const char *)id.bytes, id.length,
-                                       json_true()) == 0);
+        byte_keys_put(reader->pages, id, json_true());
     for (size_t i = 0; i < json_array_size(json); i++)
         collect_pages(reader, json_array_get(json, i), depth + 1);
     collect_pages(reader, json_object_get(json, "first"), depth + 1);
@@ -312,8 +312,7 @@ static void note_elsewhere(struct reader *reader, const json_t *resource)
     struct buf *elsewhere = &reader->importer->elsewhere;
     struct slice id = id_of(resource);
     if (elsewhere->length == 0 && !json_is_array(member(resource, "items")) && id.length > 0 &&
-        id.length <= LINK_BYTES_MAX &&
-        json_object_getn(reader->pages, (const char *)id.bytes, id.length) == NULL)
+        id.length <= LINK_BYTES_MAX && byte_keys_get(reader->pages, id) == NULL)
         buf_append_slice(elsewhere, id);
 }
 

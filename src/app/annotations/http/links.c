@@ -8,6 +8,7 @@
 #include "app/annotations/http/annotation_scan.h"
 #include "app/annotations/http/link_summary.h"
 #include "base/check.h"
+#include "json/byte_keys.h"
 #include "json/members.h"
 
 #include <stdlib.h>
@@ -72,8 +73,7 @@ static bool take_link(struct work *work, const json_t *annotation)
     CHECK(link_parse(text, &link, &fault) == ERR_OK);
     link_keys(&link, &work->keys);
     for (size_t i = 0; i < work->keys.count; i++)
-        CHECK(json_object_setn_nocheck(work->seen, (const char *)work->keys.items[i].bytes,
-                                       LINK_KEY_BYTES, json_true()) == 0);
+        byte_keys_put(work->seen, slice_of(work->keys.items[i].bytes, LINK_KEY_BYTES), json_true());
     return json_object_size(work->seen) == seen_before + work->keys.count;
 }
 

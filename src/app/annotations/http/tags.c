@@ -31,12 +31,14 @@ static void end_work(void *context)
 
 static void count_tag(json_t *counts, struct slice tag)
 {
-    const char *name = (const char *)tag.bytes;
-    json_t *count = json_object_getn(counts, name, tag.length);
+    char name[ANNOTATION_TAG_BYTES_MAX + 1] = {0};
+    CHECK(tag.length < sizeof name);
+    memcpy(name, tag.bytes, tag.length);
+    json_t *count = json_object_get(counts, name);
     if (count != NULL)
         CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
     else if (json_object_size(counts) < TAGS_COUNTED_MAX)
-        CHECK(json_object_setn_new_nocheck(counts, name, tag.length, json_integer(1)) == 0);
+        CHECK(json_object_set_new_nocheck(counts, name, json_integer(1)) == 0);
 }
 
 static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
