@@ -1,4 +1,4 @@
-# Installs the programs, the man pages and shell completions that they generate, a systemd unit and its configuration.
+# Installs the programs, the man pages and shell completions that they generate, systemd units and a settings file.
 include(GNUInstallDirs)
 set(BRUSIO_UNIT_DIR ${CMAKE_INSTALL_PREFIX}/lib/systemd/system CACHE PATH "installation directory for systemd units")
 
@@ -19,6 +19,7 @@ brusio_page(brusio.fish brusio completion fish)
 add_custom_target(pages ALL DEPENDS ${pages})
 
 configure_file(brusiod.service.in brusiod.service @ONLY)
+configure_file(brusio-backup.service.in brusio-backup.service @ONLY)
 configure_file(brusiod.conf.in brusiod.conf @ONLY)
 
 set(zsh_functions site-functions)
@@ -32,7 +33,9 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusiod.8 DESTINATION ${CMAKE_INSTALL_
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusio DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/_brusio DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_functions})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusio.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusiod.service DESTINATION ${BRUSIO_UNIT_DIR})
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusiod.service ${CMAKE_CURRENT_BINARY_DIR}/brusio-backup.service
+  brusio-backup.timer DESTINATION ${BRUSIO_UNIT_DIR})
+install(PROGRAMS scheduled-backup DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/brusio)
 # An existing configuration file is never overwritten.
 install(CODE "
   set(file \"\$ENV{DESTDIR}${CMAKE_INSTALL_FULL_SYSCONFDIR}/brusio/brusiod.conf\")

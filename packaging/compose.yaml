@@ -34,17 +34,17 @@ x-node: &node
 services:
   node1:
     <<: *node
-    command: [--init, --advertise-peer, "node1:5100"]
+    command: [--init, --advertise-peer, "node1:5100", --advertise-sentinel, "127.0.0.1:6379"]
     ports: ["127.0.0.1:5000:5000", "127.0.0.1:6379:6379"]
     volumes: ["node1:/var/lib/brusio"]
   node2:
     <<: *node
-    command: [--init, --advertise-peer, "node2:5100"]
+    command: [--init, --advertise-peer, "node2:5100", --advertise-sentinel, "127.0.0.1:6380"]
     ports: ["127.0.0.1:5001:5000", "127.0.0.1:6380:6379"]
     volumes: ["node2:/var/lib/brusio"]
   node3:
     <<: *node
-    command: [--init, --advertise-peer, "node3:5100"]
+    command: [--init, --advertise-peer, "node3:5100", --advertise-sentinel, "127.0.0.1:6381"]
     ports: ["127.0.0.1:5002:5000", "127.0.0.1:6381:6379"]
     volumes: ["node3:/var/lib/brusio"]
 

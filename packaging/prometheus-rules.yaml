@@ -83,6 +83,13 @@ groups:
         annotations:
           summary: A command or script of a client of {{ $labels.instance }} exceeded its time or memory limit.
           description: The node's log names it. Split the work, or raise the limit with `brusio time-limit`.
+      - alert: BrusioBackupTooOld
+        expr: time() - max by (job) (max_over_time(brusio_last_backup_timestamp_seconds[36h])) > 36 * 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster has no backup from the last 36 hours.
+          description: Enable brusio-backup.timer or the chart's CronJob, or check its log.
       - alert: BrusioPeerRefusals
         expr: increase(brusio_peer_refusals_total[10m]) > 0
         labels: {severity: warning}

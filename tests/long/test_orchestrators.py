@@ -76,6 +76,8 @@ class Compose(cluster.ClusterTest):
         for host in self.nodes.hosts:
             with redis.Redis(host=host, password=self.nodes.token) as client:
                 self.assertEqual(client.get("key"), b"value")
+                announced = b":".join(client.execute_command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"))
+                self.assertIn(f"{announced.decode()}:6379", [each["ports"][1] for each in self.services.values()])
 
 
 class Kubernetes(cluster.ClusterTest):

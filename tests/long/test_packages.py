@@ -9,6 +9,7 @@ import glob
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -19,7 +20,6 @@ import unittest
 import cluster
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-UNIT = "lib/systemd/system/brusiod.service"
 BUILD_SECONDS = 1800
 
 
@@ -41,7 +41,7 @@ class Packages(unittest.TestCase):
     def setUpClass(cls) -> None:
         subprocess.run(["make", "deb"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
         cls.packages = [name for name in glob.glob(os.path.join(ROOT, "build/deb/*.deb")) if "-dbgsym" not in name]
-        needed = set()
+        needed = {"ca-certificates", "kubernetes-client"}  # for the container image
         for package in cls.packages:
             depends = subprocess.run(["dpkg-deb", "-f", package, "Depends"], check=True, capture_output=True, text=True)
             needed |= {re.split(r"[ |]", part.strip())[0] for part in depends.stdout.split(",")}
@@ -79,13 +79,30 @@ class Packages(unittest.TestCase):
     def install(self) -> None:
         self.run_inside("dpkg", "--install", *(f"/root/{os.path.basename(name)}" for name in self.packages))
 
-    def start_service(self) -> subprocess.Popen[bytes]:
-        """Starts the node as the systemd unit would, and waits for its readiness notification."""
-        with open(self.path(UNIT), encoding="utf-8") as stream:
+    def prepare_unit(self, name: str) -> dict[str, str]:
+        """Creates the state directory of a systemd service, and returns the last value of each of its settings."""
+        with open(self.path(f"lib/systemd/system/{name}.service"), encoding="utf-8") as stream:
             unit = dict(line.strip().split("=", 1) for line in stream if "=" in line and not line.startswith("#"))
         state = self.path("var/lib/" + unit["StateDirectory"])
         os.makedirs(state, mode=int(unit["StateDirectoryMode"], 8), exist_ok=True)
         self.run_inside("chown", unit["User"], state[len(self.root):])
+        return unit
+
+    def check_reload_and_backup(self, service: subprocess.Popen[bytes]) -> None:
+        reload = self.prepare_unit("brusiod")["ExecReload"]
+        self.run_inside(*shlex.split(reload.replace("${MAINPID}", str(service.pid))))
+        self.assertEqual(glob.glob("*/brusio*", root_dir=self.path("etc/systemd/system")),
+                         ["multi-user.target.wants/brusiod.service"])
+        unit = self.prepare_unit("brusio-backup")
+        self.run_inside(*unit["Environment"].split(), "setpriv", f"--reuid={unit['User']}", f"--regid={unit['User']}",
+                        "--clear-groups", "sh", "-c", unit["ExecStart"])
+        backups = self.path("var/lib/" + unit["StateDirectory"])
+        self.assertEqual(len(os.listdir(backups)), 1)
+        shutil.rmtree(backups)  # a purge keeps them
+
+    def start_service(self) -> subprocess.Popen[bytes]:
+        """Starts the node as the systemd unit would, and waits for its readiness notification."""
+        unit = self.prepare_unit("brusiod")
         told = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.addCleanup(told.close)
         listens = f"/run/notify-{told.fileno()}"
@@ -124,8 +141,13 @@ class Packages(unittest.TestCase):
         before = self.run_inside("cat", "/etc/brusio/token", "/etc/brusio/brusiod.conf")
         self.install()
         self.assertEqual(self.run_inside("cat", "/etc/brusio/token", "/etc/brusio/brusiod.conf"), before)
+        self.run_inside("sed", "-i", "s/^#redis/redis/", "/etc/brusio/brusiod.conf")
         service = self.start_service()
         self.await_value("kept", "value")
+        self.assertEqual(subprocess.check_output(
+            ["nsenter", f"--target={self.inner.pid}", "--net", "redis-cli", "get", "kept"],
+            env={**os.environ, "REDISCLI_AUTH": before.split()[0]}), b"value\n")
+        self.check_reload_and_backup(service)
         self.stop_service(service)
 
         # The packaged programs can also run a local cluster.

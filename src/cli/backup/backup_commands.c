@@ -132,6 +132,18 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
     return error;
 }
 
+// Updates the node's metric for the last backup. A release before 0.3.0 has none.
+static void record_backup(struct session *session)
+{
+    struct errmsg detail = {0};
+    enum err error =
+        client_ask_json(&session->client, METHOD_POST, "/v1/last-backup", NULL, NULL, &detail);
+    if (error != ERR_OK && error != ERR_NOT_FOUND)
+        fprintf(stderr,
+                "brusio: the backup is complete, but the node could not record its time: %s\n",
+                detail.text);
+}
+
 enum exit_code backup_command(struct session *session)
 {
     struct errmsg detail = {0};
@@ -152,6 +164,8 @@ enum exit_code backup_command(struct session *session)
     } else {
         warn(&contents);
         omissions_print(backup.omissions, "not included");
+        if (wanted_keyspace(session) == NULL)
+            record_backup(session);
         if (session->output.json)
             output_json(json_pack("{ss,sb,so}", "status", "success", "one_moment",
                                   contents.one_moment, "keyspaces", summary_of(&contents, true)));

@@ -109,7 +109,7 @@ void overlay_remove(struct overlay *overlay, struct effects *effects, enum store
     remember(overlay, table, key, NULL, 0);
 }
 
-enum err overlay_get(struct overlay *overlay, enum store_table table, struct slice key,
+enum err overlay_get(const struct overlay *overlay, enum store_table table, struct slice key,
                      struct slice *out)
 {
     CHECK(!overlay->scanning);

@@ -60,8 +60,8 @@ void overlay_remove(struct overlay *overlay, struct effects *effects, enum store
 // ERR_NOT_FOUND when absent or removed, ERR_CORRUPT when the base's bytes are damaged. `out` is
 // borrowed: valid until control returns to the event loop, or the next call of this overlay or of
 // the store, whichever is first.
-WARN_UNUSED enum err overlay_get(struct overlay *overlay, enum store_table table, struct slice key,
-                                 struct slice *out);
+WARN_UNUSED enum err overlay_get(const struct overlay *overlay, enum store_table table,
+                                 struct slice key, struct slice *out);
 
 // Visits the pairs with first <= key < end (an empty `end` means to the table's end) in byte order
 // of keys, each once. Nothing of this overlay (checked) or of the store may be called from inside

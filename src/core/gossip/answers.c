@@ -302,7 +302,7 @@ void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle
     deferred_reply(gossip, effects, handle, &reply);
 }
 
-bool answers_find_setting(struct gossip *gossip, struct slice key, struct slice *value)
+bool answers_find_setting(const struct gossip *gossip, struct slice key, struct slice *value)
 {
     struct buf name;
     own_name(&name, key);

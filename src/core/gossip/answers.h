@@ -26,7 +26,7 @@ void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle
 
 // Reads a node-local setting, and returns false if it is not set. `*value` is never empty. It
 // points into the store, and stays valid as long as a result of overlay_get does.
-bool answers_find_setting(struct gossip *gossip, struct slice key, struct slice *value);
+bool answers_find_setting(const struct gossip *gossip, struct slice key, struct slice *value);
 void answers_remove_setting(struct gossip *gossip, struct effects *effects, struct slice key);
 
 #endif

@@ -1,5 +1,6 @@
 #include "front/http/routes.h"
 
+#include "front/http/admin/last_backup.h"
 #include "front/http/server/handlers.h"
 
 static const struct route own[] = {
@@ -106,6 +107,11 @@ static const struct route own[] = {
      .allow = "GET",
      .handlers = {[METHOD_GET] = handle_events}},
     {.path = "/v1/watch/", .allow = "GET", .handlers = {[METHOD_GET] = handle_watch}},
+    {.path = "/v1/last-backup",
+     .changer = ROLE_ADMIN,
+     .untagged = true,
+     .allow = "POST",
+     .handlers = {[METHOD_POST] = handle_last_backup}},
     {.path = "/v1/lease",
      .changer = ROLE_ADMIN,
      .untagged = true,

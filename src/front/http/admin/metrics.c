@@ -3,6 +3,7 @@
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
 #include "core/map/tolerance.h"
+#include "front/http/admin/last_backup.h"
 #include "front/http/server/handlers.h"
 
 enum { METRICS_BYTES_MAX = 4 << 20 };
@@ -209,8 +210,10 @@ void handle_metrics(struct exchange *exchange)
         add_keyspaces(&out, map);
         add_key_counts(&out, host_strong(exchange->front->host), map);
     }
-    if (gossip != NULL)
+    if (gossip != NULL) {
         add_gossip(&out, gossip);
+        last_backup_append_metric(&out, gossip);
+    }
     if (front->measure != NULL)
         front->measure(front->measure_context, &out);
     exchange_bytes(exchange, 200, EXPOSITION_TYPE, buf_slice(&out));
