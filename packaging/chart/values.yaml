@@ -1,0 +1,52 @@
+# The image that you have built from packaging/Containerfile.
+image: brusio
+imagePullSecrets: []
+replicas: 3
+# An existing Secret with the entries `token` and `key`. The default is the name of the release.
+secretName: ""
+# Use "[::]" in an IPv6-only cluster.
+listenHost: 0.0.0.0
+# Further options of brusiod, such as --durability=interval.
+extraArgs: []
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+nodeSelector: {}
+tolerations: []
+onePodPerMachine: true
+
+# Kubernetes does not permit changing these after the installation.
+storage:
+  size: 10Gi
+  className: ""
+
+zones:
+  # By default, pods are spread across zones only where that is possible.
+  required: false
+  # A pod label whose value becomes the node's --zone, such as topology.kubernetes.io/zone if your cluster sets it.
+  podLabel: ""
+
+tls:
+  # An existing Secret of the type kubernetes.io/tls, which enables TLS for HTTP and Redis. The certificate must be valid
+  # for RELEASE.NAMESPACE.svc and *.RELEASE-peers.NAMESPACE.svc.
+  secretName: ""
+  # The entry of that Secret that has the certificate authority.
+  caKey: ca.crt
+
+# A hook that replaces the outdated pods one by one after each change.
+rollout:
+  enabled: true
+  # How long one pod may need to start and catch up.
+  timeoutSeconds: 900
+
+backup:
+  # An existing PersistentVolumeClaim for the backups, which enables the CronJob.
+  claimName: ""
+  schedule: "0 3 * * *"
+  keep: 7
+
+# A PodMonitor and a PrometheusRule, which need the Prometheus Operator.
+monitoring:
+  # An existing Secret whose entry `token` has the role `read`, which enables both.
+  secretName: ""
+  # The labels by which your Prometheus selects them.
+  labels: {}
