@@ -104,22 +104,21 @@ class RedisUpgrade(cluster.ClusterTest):
         cluster.wait_for("a blocked client", lambda: observer.info("clients")["blocked_clients"] == 1)
         return reply
 
-    def check_new_commands_wait(self, new: redis.Redis) -> None:
-        pipeline = new.pipeline(transaction=False).get("a")
-        for command in "GEOADD g 1 1 m", "GEOPOS g m", "FCALL f 0", "FUNCTION LIST", "SPUBLISH room hello":
-            pipeline.execute_command(*command.split())
-        for reply in pipeline.execute(raise_on_error=False)[1:]:
-            self.assertIn("is not available yet", str(reply))
+    def check_functions_and_paged_strings(self, one: redis.Redis, other: redis.Redis) -> None:
+        one.function_load("#!lua name=library\nredis.register_function('answer', function() return 42 end)", True)
+        self.assertEqual(other.fcall("answer", 0), 42)
+        one.pipeline().delete("paged").setrange("paged", 100000, "end").execute()
+        self.assertEqual(other.get("paged"), bytes(100000) + b"end")
 
     def check_mixed_cluster(self, new_node: int, old_node: int) -> None:
         new, old = self.connect(new_node), self.connect(old_node)
         self.assertTrue(new.flushdb())
         self.check_single_commands(new, old)
-        self.check_new_commands_wait(new)
         self.check_watch(new, old)
         self.check_concurrent_transactions()
         for one, other, other_node in ((new, old, old_node), (old, new, new_node)):
             self.check_collections_and_scripts(one, other)
+            self.check_functions_and_paged_strings(one, other)
             self.check_messages(one, other)
             reply = self.block(other_node, "jobs")
             one.rpush("jobs", "job")
@@ -149,7 +148,6 @@ class RedisUpgrade(cluster.ClusterTest):
         self.connect(third).rpush("for-new", "job")
         self.assertEqual(on_new_node.result(), (b"for-new", b"job"))
         self.assertEqual(self.connect(second).incr("right"), WRITERS * ROUNDS + 1)
-        self.assertEqual(self.connect(second).geoadd("g", (1, 1, "m")), 1)
 
 
 if __name__ == "__main__":

@@ -6,13 +6,16 @@ tools/build-release. The programs under test also have the test-only protocol ad
 
 import os
 import unittest
+import unittest.mock
 from typing import Any
 
 import redis  # type: ignore[import]
 
 import cluster
 import daemons
+import guests
 import history
+import people
 import ports
 
 OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
@@ -202,6 +205,17 @@ class Upgrade(cluster.ClusterTest):
 
     def test_upgrades_node_by_node_with_durability_interval(self) -> None:
         self.upgrade_all("interval")
+
+    def test_a_guest_of_the_older_release_syncs_with_this_one(self) -> None:
+        nodes, guest = self.new_cluster(1), guests.Guest()
+        self.addCleanup(guest.end)
+        people.write(nodes.client(1), "films", "by the member")
+        with unittest.mock.patch.object(cluster, "BRUSIO", os.path.join(os.path.dirname(OLDER), "brusio")):
+            guest.join(guests.invite(nodes, "films"), "--name", "Anna")
+        self.assertTrue(os.path.samefile(f"/proc/{guest.described[0]['pid']}/exe", OLDER))
+        people.await_texts(guest.own(), "films", "by the member")
+        people.write(guest.own(), "films", "by the guest")
+        people.await_texts(nodes.client(1), "films", "by the member", "by the guest")
 
 
 if __name__ == "__main__":

@@ -10,7 +10,8 @@ format-3-in-flight.tar.xz is a cluster of commit 27053bd that was killed during 
 27053bd-member-gone.tar.xz has nodes 1 and 2 of three nodes of that commit, which were killed together.
 
 51c1fb7.tar.xz is a killed cluster of two nodes of that commit, with every data type, and a guest that has written a
-note since. 51c1fb7.backup is a backup of the same cluster, in format 2.
+note since. 51c1fb7.backup is a backup of the same cluster, in format 2. The files of 4d003ed (0.2.0) have the same
+data, and also a paged string, a geo set, a function, a time limit and a second person.
 """
 
 import os
@@ -189,6 +190,11 @@ class MemberGone(ArchiveTest):
 
 
 class EveryDataType(ArchiveTest):
+    COMMIT = "51c1fb7"
+    PEOPLE = ["Anna"]
+    GUEST_CHANNEL = "films"
+    GUEST_NOTES = ["welcome", "by Anna", "by Anna, offline"]
+
     def expect_collections(self, client: redis.Redis) -> None:
         numbers = [b"%d" % number for number in range(ELEMENTS)]
         self.assertEqual(client.lrange("list", 0, -1), [*numbers, b"late"])
@@ -213,7 +219,7 @@ class EveryDataType(ArchiveTest):
         self.assertEqual(self.connect(node, database=3).keys(), [b"kept"])  # the others were flushed
         self.expect(http.get("string", Authorization=f"Bearer {READER_TOKEN}"), 200)
         people.await_texts(http, "films", "welcome", "by Anna")
-        self.assertEqual([person["name"] for person in people.ask(http, "GET", "/v1/people")["people"]], ["Anna"])
+        self.assertCountEqual([each["name"] for each in people.ask(http, "GET", "/v1/people")["people"]], self.PEOPLE)
 
     def expect_writes(self, client: redis.Redis) -> None:
         """The collections continue from their stored state."""
@@ -222,40 +228,55 @@ class EveryDataType(ArchiveTest):
                          [b"0", 1, 8, [(b"member-299", 149.5)], [[b"stream", [(b"4-0", {b"n": b"4"})]]]])
         self.assertRaisesRegex(redis.ResponseError, "equal or smaller", client.xadd, "stream", {"n": 0}, id="150-0")
 
-    def test_the_directories_of_51c1fb7_open_whole(self) -> None:
+    def test_the_directories_open_whole(self) -> None:
         # The members would otherwise listen on their old guest ports, which may be taken.
-        self.open_archive("51c1fb7.tar.xz", "commit", "--guest-listen", "off", count=2)
+        self.open_archive(f"{self.COMMIT}.tar.xz", "commit", "--guest-listen", "off", count=2)
         self.nodes.set_lease(cluster.LONG_LEASE_MS)
         for node in self.nodes.numbers():
             self.expect_data(node)
         self.expect_idempotency_key()
         self.expect_writes(self.connect(2))
 
-    def test_a_backup_of_51c1fb7_restores_whole(self) -> None:
+    def test_a_backup_restores_whole(self) -> None:
         self.nodes = daemons.Daemons(1, redis_ports=ports.free(1))
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()
         ran = cluster.run_program(cluster.BRUSIO, "--endpoint", f"http://127.0.0.1:{self.nodes.http_port(1)}",
-                                  "--token", self.nodes.token, "restore", os.path.join(FORMATS, "51c1fb7.backup"))
+                                  "--token", self.nodes.token, "restore", f"{FORMATS}/{self.COMMIT}.backup")
         self.assertEqual(ran.status, 0, ran)
         self.expect_data(1)
         self.expect_writes(self.connect(1))
 
-    def test_a_guest_of_51c1fb7_uploads_what_it_wrote_offline(self) -> None:
+    def test_a_guest_uploads_what_it_wrote_offline(self) -> None:
         try:
             namespaces.leave_for_own_network()  # the guest knows the members only by their old addresses
         except namespaces.Impossible as why:
             self.skipTest(str(why))
-        self.open_archive("51c1fb7.tar.xz", "commit", count=2, hosts=MEMBER_HOSTS)
+        self.open_archive(f"{self.COMMIT}.tar.xz", "commit", count=2, hosts=MEMBER_HOSTS)
         guest = guests.Guest()
         self.own_clusters.append(guest)
         self.addCleanup(guest.end)
         shutil.move(os.path.join(self.nodes.scratch, "guest"), guest.directory)
         guest.join()
-        people.write(self.nodes.client(2), "films", "after the upgrade")
+        people.write(self.nodes.client(2), self.GUEST_CHANNEL, "after the upgrade")
         for client in (*self.nodes.all_clients(), guest.own()):
-            people.await_texts(client, "films", "welcome", "by Anna", "by Anna, offline", "after the upgrade")
+            people.await_texts(client, self.GUEST_CHANNEL, *self.GUEST_NOTES, "after the upgrade")
+
+
+class SecondRelease(EveryDataType):
+    COMMIT = "4d003ed"
+    PEOPLE = ["Anna", "Ben"]
+    GUEST_CHANNEL = "books"
+    GUEST_NOTES = ["welcome", "offline"]
+
+    def expect_data(self, node: int) -> None:
+        super().expect_data(node)
+        client = self.connect(node, database=7)
+        self.assertEqual(client.get("paged"), b"start".ljust(100000, b"\0") + b"end")
+        self.assertEqual(client.geosearch("places", longitude=13.36, latitude=38.11, radius=1000), [b"Palermo"])
+        self.assertEqual(client.fcall("answer", 0), 42)
+        self.assertEqual(self.nodes.client(node).ask("GET", "/v1/time-limit").json()["time_limit_ms"], 20000)
 
 
 if __name__ == "__main__":
