@@ -54,12 +54,12 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(install("test", packages("test")), [])
 
     def test_announces_missing_packages_and_disables_only_their_services(self) -> None:
-        lines = install("bench", [package for package in packages("bench") if package != "etcd-server"])
-        self.assertRegex(lines[0], "`make bench` needs .*: etcd-server$")
+        lines = install("models", [package for package in packages("models") if package != "spin"])
+        self.assertRegex(lines[0], "`make models` needs .*: spin$")
         ran = [line.removeprefix("ran: ") for line in lines if line.startswith("ran: ")]
-        self.assertEqual(ran[:4], ["apt-get -q -y update", "apt-get -q -y install --no-install-recommends etcd-server",
-                                   "invoke-rc.d --quiet etcd-server stop", "update-rc.d etcd-server disable"])
-        self.assertRegex("\n".join(ran[4:]), r"\A[^\n]* disable (--now )?etcd-server\.service\Z")
+        self.assertEqual(ran[:4], ["apt-get -q -y update", "apt-get -q -y install --no-install-recommends spin",
+                                   "invoke-rc.d --quiet spin stop", "update-rc.d spin disable"])
+        self.assertRegex("\n".join(ran[4:]), r"\A[^\n]* disable (--now )?spin\.service\Z")
 
 
 if __name__ == "__main__":
