@@ -96,15 +96,14 @@ def ratio(results: list[Result], other: int = 1) -> float:
 
 
 def table(rows: list[tuple[Case, list[Result]]]) -> list[str]:
-    lines = ["| Workload | Server | Requests/s | CPU per request | p50 | p99 | p99.9 | Brusio's ratio |",
-             "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |"]
+    lines = ["| Workload | Requests/s | CPU (µs) | p99 (ms) | Compared with | Requests/s | CPU (µs) | p99 (ms) | Ratio "
+             "| Ratio to memory |", "| --- | ---: | ---: | ---: | --- | ---: | ---: | ---: | ---: | ---: |"]
     for case, results in rows:
-        for place, (each, result) in enumerate(zip(case.sides, results)):
-            first = place == 0
-            lines.append(f"| {case.name if first else ''} | {each.servers} | {result['per_second']:,.0f} "
-                         f"| {result['cpu_us']:.1f} µs | {result['p50_us'] / 1000:.2f} ms "
-                         f"| {result['p99_us'] / 1000:.2f} ms | {result['p999_us'] / 1000:.2f} ms "
-                         f"| {'' if first else f'**{ratio(results, place):.2f}**'} |")
+        own, other = (f"{each['per_second']:,.0f} | {each['cpu_us']:.1f} | {each['p99_us'] / 1000:.2f}"
+                      for each in results[:2])
+        to_memory = f"{ratio(results, 2):.2f}" if len(results) > 2 else ""
+        lines.append(f"| {case.name} | {own} | {case.sides[1].servers} | {other} | **{ratio(results):.2f}** "
+                     f"| {to_memory} |")
     return lines
 
 

@@ -44,8 +44,10 @@ class Examples(cluster.ClusterTest):
         self.assertEqual([command.split()[:2] for command, _ in examples[:2]], [["make", "run"], ["make", "test"]])
         made = self.new_cluster(3, "--redis-port", ports.redis_block())
         os.symlink(made.directory, os.path.join(made.scratch, "run"))
-        actual = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"]}
-        commands = [(re.sub("5000|6379", lambda found: str(actual[str(found[0])]), command), output)
+        actual = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"],
+                  "6380": made.described[1]["redis_port"]}
+        self.assertEqual(made.client(1).replicas("orders")[0], 1, "the README kills node 1 as the primary")
+        commands = [(re.sub("|".join(actual), lambda found: str(actual[str(found[0])]), command), output)
                     for command, output in examples[2:]]
         self.assertGreater(len(commands), 2)
         self.check(commands, made.scratch)
