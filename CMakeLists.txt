@@ -217,6 +217,8 @@ set_property(SOURCE src/front/http/admin/openapi.c PROPERTY
 brusio_folder(front_http src/front/http front_http_keys front_http_admin)
 target_link_libraries(front_http PRIVATE PkgConfig::MICROHTTPD)
 brusio_folder(front_resp src/front/resp host front_entry)
+file(GLOB resp_sources src/front/resp/*/*.c)
+target_sources(front_resp PRIVATE ${resp_sources})
 # The page, which needs no other step: what a browser gets are these files.
 file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/front/page/*)
 add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/page_files.c

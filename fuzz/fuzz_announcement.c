@@ -1,6 +1,6 @@
 // Any bytes are refused, or decode to an announcement that survives a round trip.
 #include "base/check.h"
-#include "front/resp/announcements.h"
+#include "front/resp/pubsub/announcements.h"
 
 enum { ENCODED_BYTES_MAX = 2 * ADDRESS_BYTES_MAX };
 

@@ -1,6 +1,6 @@
 // Any bytes are refused, or decode to a filter of connections that survives a round trip.
 #include "base/check.h"
-#include "front/resp/client_filter.h"
+#include "front/resp/admin/client_filter.h"
 
 // An absent field matches every connection and an empty one does not, so they must stay distinct.
 static bool is_same(struct slice a, struct slice b)

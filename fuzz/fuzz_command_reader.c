@@ -1,7 +1,7 @@
 // Bytes of a Redis client, read at once and in pieces: the same commands, or the same problem, and
 // arguments that lie within what there is.
 #include "base/check.h"
-#include "front/resp/command_reader.h"
+#include "front/resp/connection/command_reader.h"
 
 // Reads all commands in pieces of so many bytes; what it found, as one sum.
 static uint64_t read_all(struct slice input, size_t piece, bool is_stranger)

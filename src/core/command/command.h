@@ -27,7 +27,7 @@ enum command_flag {
     NO_SCRIPT = 1 << 6, // scripts may not call it
     ALL_KEYS = 1 << 7,  // affects the whole keyspace, so a token with a key prefix may not use it
     // Uses only strings and key metadata, so it can also run on copies of the keys fetched to the
-    // client's node (front/resp/remote.h).
+    // client's node (front/resp/keys/remote.h).
     PORTABLE = 1 << 8,
     // The remaining flags apply to commands that the Redis protocol server (front/resp) implements
     // itself, such as AUTH and MULTI.

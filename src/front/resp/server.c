@@ -6,9 +6,9 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "front/entry/listener.h"
-#include "front/resp/client_loop.h"
-#include "front/resp/client_memory.h"
-#include "front/resp/tables.h"
+#include "front/resp/dispatch/client_loop.h"
+#include "front/resp/dispatch/client_memory.h"
+#include "front/resp/dispatch/tables.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
 #include "base/option_spec.h"
 #include "base/secret_file.h"
 #include "base/text.h"
-#include "front/resp/sentinel.h"
+#include "front/resp/topology/sentinel.h"
 #include "prog/brusiod/daemon_addresses.h"
 #include "model/cluster_map.h"
 

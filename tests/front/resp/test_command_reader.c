@@ -1,4 +1,4 @@
-#include "front/resp/command_reader.h"
+#include "front/resp/connection/command_reader.h"
 #include "testing.h"
 
 // Reads all commands of `text`, of which `piece` more bytes are there each time, and writes their

@@ -1,0 +1,223 @@
+// CONFIG, with the settings that Redis clients and tools ask for.
+#include "base/integer.h"
+#include "base/text.h"
+#include "core/command/glob.h"
+#include "core/command/help.h"
+#include "front/resp/connection/client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { VALUE_BYTES = 32, QUOTED_BYTES_MAX = 128 };
+
+enum setting {
+    APPENDONLY,
+    CLUSTER_ENABLED,
+    DATABASES,
+    MAXCLIENTS,
+    MAXMEMORY,
+    MAXMEMORY_POLICY,
+    NOTIFY_KEYSPACE_EVENTS,
+    PROTO_MAX_BULK_LEN,
+    SAVE,
+    SLOWLOG_THRESHOLD,
+    SLOWLOG_LENGTH,
+    TIMEOUT,
+    TRACKED_KEYS,
+    SETTINGS
+};
+
+static const char *const names[SETTINGS] = {
+    [APPENDONLY] = "appendonly",
+    [CLUSTER_ENABLED] = "cluster-enabled",
+    [DATABASES] = "databases",
+    [MAXCLIENTS] = "maxclients",
+    [MAXMEMORY] = "maxmemory",
+    [MAXMEMORY_POLICY] = "maxmemory-policy",
+    [NOTIFY_KEYSPACE_EVENTS] = "notify-keyspace-events",
+    [PROTO_MAX_BULK_LEN] = "proto-max-bulk-len",
+    [SAVE] = "save",
+    [SLOWLOG_THRESHOLD] = "slowlog-log-slower-than",
+    [SLOWLOG_LENGTH] = "slowlog-max-len",
+    [TIMEOUT] = "timeout",
+    [TRACKED_KEYS] = "tracking-table-max-keys",
+};
+
+struct values {
+    char of[SETTINGS][VALUE_BYTES];
+};
+
+static struct values current_values(const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    const struct cluster_map *map = host_map(resp->host);
+    struct values values = {.of = {[APPENDONLY] = "yes",
+                                   [MAXMEMORY] = "0",
+                                   [MAXMEMORY_POLICY] = "noeviction",
+                                   [TIMEOUT] = "0"}};
+    snprintf(values.of[CLUSTER_ENABLED], VALUE_BYTES, "%s", client->finds_nodes ? "yes" : "no");
+    snprintf(values.of[DATABASES], VALUE_BYTES, "%u",
+             map == NULL ? DATABASES_BUILT_IN : database_count(map));
+    snprintf(values.of[MAXCLIENTS], VALUE_BYTES, "%u", resp->clients_max);
+    snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s", resp->topics.notices);
+    snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%d", COMMAND_ARGUMENT_BYTES_MAX);
+    snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog.threshold_us);
+    snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog.length_max);
+    snprintf(values.of[TRACKED_KEYS], VALUE_BYTES, "%" PRId64, resp->tracker.keys_max);
+    return values;
+}
+
+// --- CONFIG GET
+
+// Sets the names under which the matching settings are reported. Like Redis, the reply repeats the
+// spelling of a name that is not a pattern.
+static void find_matches(struct slice pattern, struct slice asked[SETTINGS])
+{
+    struct buf lower;
+    buf_init(&lower, pattern.length);
+    for (size_t i = 0; i < pattern.length; i++)
+        buf_append_u8(&lower, text_lower(pattern.bytes[i]));
+    for (int i = 0; i < SETTINGS; i++)
+        if (asked[i].length == 0 && glob_matches(buf_slice(&lower), slice_of_text(names[i])))
+            asked[i] = argument_is(pattern, names[i]) ? pattern : slice_of_text(names[i]);
+    buf_release(&lower);
+}
+
+static void config_get(struct client *client)
+{
+    struct values values = current_values(client);
+    struct slice asked[SETTINGS] = {0};
+    size_t mark = writer_mark(&client->out);
+    size_t count = 0;
+    for (size_t i = 2; i < client_argument_count(client); i++)
+        find_matches(client_argument(client, i), asked);
+    for (int i = 0; i < SETTINGS; i++) {
+        if (asked[i].length == 0)
+            continue;
+        writer_bytes(&client->out, asked[i]);
+        writer_text(&client->out, values.of[i]);
+        count++;
+    }
+    writer_map_at(&client->out, mark, count);
+}
+
+// --- CONFIG SET, which changes all of its settings or none
+
+struct changes {
+    bool is_given[SETTINGS];
+    int64_t slowlog_threshold_us;
+    int64_t slowlog_length;
+    int64_t tracked_keys;
+    struct slice notices;
+};
+
+#define SET_FAILED "ERR CONFIG SET failed (possibly related to argument '%s') - "
+
+static bool read_number(struct client *client, enum setting setting, struct slice value,
+                        int64_t least, int64_t most, int64_t *out)
+{
+    if (integer_read(value, out) && *out >= least && *out <= most)
+        return true;
+    writer_error(&client->out,
+                 SET_FAILED "argument must be between %" PRId64 " and %" PRId64 " inclusive",
+                 names[setting], least, most);
+    return false;
+}
+
+static bool read_value(struct client *client, enum setting setting, struct slice value,
+                       struct changes *changes)
+{
+    struct values current = current_values(client);
+    if (setting == SLOWLOG_THRESHOLD)
+        return read_number(client, setting, value, -1, INT64_MAX, &changes->slowlog_threshold_us);
+    if (setting == SLOWLOG_LENGTH)
+        return read_number(client, setting, value, 0, SLOWLOG_LENGTH_MAX, &changes->slowlog_length);
+    if (setting == TRACKED_KEYS)
+        return read_number(client, setting, value, 0, INT64_MAX, &changes->tracked_keys);
+    if (setting == NOTIFY_KEYSPACE_EVENTS) {
+        changes->notices = value;
+        if (topics_are_notices(value))
+            return true;
+        writer_error(&client->out,
+                     SET_FAILED "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.",
+                     names[setting]);
+        return false;
+    }
+    if (argument_is(value, current.of[setting]))
+        return true;
+    writer_error(&client->out,
+                 SET_FAILED "the value is always '%s'; only notify-keyspace-events, "
+                            "slowlog-log-slower-than, slowlog-max-len and tracking-table-max-keys "
+                            "can be changed",
+                 names[setting], current.of[setting]);
+    return false;
+}
+
+static bool read_pair(struct client *client, size_t i, struct changes *changes)
+{
+    struct slice name = client_argument(client, i);
+    enum setting setting = 0;
+    while (setting < SETTINGS && !argument_is(name, names[setting]))
+        setting++;
+    if (setting == SETTINGS) {
+        writer_error(&client->out,
+                     "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'",
+                     (int)(name.length < QUOTED_BYTES_MAX ? name.length : QUOTED_BYTES_MAX),
+                     (const char *)name.bytes);
+        return false;
+    }
+    if (changes->is_given[setting]) {
+        writer_error(&client->out, SET_FAILED "duplicate parameter", names[setting]);
+        return false;
+    }
+    changes->is_given[setting] = true;
+    return read_value(client, setting, client_argument(client, i + 1), changes);
+}
+
+static void config_set(struct client *client)
+{
+    struct slowlog *slowlog = &client->resp->slowlog;
+    struct changes changes = {.slowlog_threshold_us = slowlog->threshold_us,
+                              .slowlog_length = slowlog->length_max};
+    if (!client_allow(client, "config|set", ROLE_ADMIN))
+        return;
+    if (client_argument_count(client) % 2 != 0) {
+        writer_error(&client->out, "ERR syntax error");
+        return;
+    }
+    for (size_t i = 2; i < client_argument_count(client); i += 2)
+        if (!read_pair(client, i, &changes))
+            return;
+    slowlog->threshold_us = changes.slowlog_threshold_us;
+    slowlog->length_max = changes.slowlog_length;
+    if (changes.is_given[NOTIFY_KEYSPACE_EVENTS])
+        topics_set_notices(client->resp, changes.notices);
+    if (changes.is_given[TRACKED_KEYS])
+        tracker_set_keys_max(&client->resp->tracker, changes.tracked_keys);
+    writer_status(&client->out, "OK");
+}
+
+static void config_resetstat(struct client *client)
+{
+    if (!client_allow(client, "config|resetstat", ROLE_ADMIN))
+        return;
+    stats_reset(client->resp);
+    writer_status(&client->out, "OK");
+}
+
+static const struct command config_subcommands[] = {
+    {"config|get", NULL, -3, 0, .serve = config_get, .syntax = "pattern [pattern ...]",
+     .summary = "Return the settings that match the patterns"},
+    HELP_SUBCOMMAND("config"),
+    {"config|resetstat", NULL, 2, 0, .serve = config_resetstat, .syntax = "",
+     .summary = "Reset the command statistics and the counts of hits, misses and expired keys"},
+    {"config|set", NULL, -4, 0, .serve = config_set, .syntax = "name value [name value ...]",
+     .summary = "Configure keyspace notifications, the slow log or client-side caching"},
+    {0},
+};
+
+const struct command config_commands[] = {
+    {"config", NULL, -2, 0, .syntax = "GET pattern|SET name value [name value ...]|RESETSTAT",
+     .summary = "Read or change this node's settings", .subcommands = config_subcommands},
+    {0},
+};

@@ -1,0 +1,352 @@
+// INFO and MEMORY STATS, with the field names that Redis clients and monitoring tools expect.
+#include "core/command/help.h"
+#include "core/command/memory_usage.h"
+#include "front/resp/connection/client.h"
+#include "core/strong/storage/expiry.h"
+#include "front/resp/keys/key_count.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum { INFO_BYTES_MAX = 256 << 10, KEYS_SEEN_MAX = LIST_LIMIT_MAX, EXPIRIES_SEEN_MAX = 10000 };
+
+typedef void info_section(struct buf *out, const struct client *client);
+
+static void info_server(struct buf *out, const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    uint64_t seconds = (resp_now_us(resp) - resp->began_us) / 1000000;
+    buf_append_format(out,
+                      "redis_version:" REDIS_VERSION "\r\nredis_mode:%s\r\n"
+                      "server_name:brusio\r\nos:Linux\r\narch_bits:64\r\nmultiplexing_api:epoll\r\n"
+                      "process_id:%d\r\nrun_id:%016" PRIx64 "%024" PRIx64 "\r\ntcp_port:%u\r\n"
+                      "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\n",
+                      client->finds_nodes ? "cluster" : "standalone", (int)getpid(),
+                      host_store_id(resp->host), host_status(resp->host).incarnation,
+                      resp->ports[client->finds_nodes ? PORT_CLUSTER : PORT_STANDALONE].port,
+                      seconds, seconds / 86400);
+}
+
+static void info_clients(struct buf *out, const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    unsigned blocked = 0;
+    unsigned tracking = 0;
+    for (const struct list *link = resp->clients.next; link != &resp->clients; link = link->next) {
+        const struct client *other = LIST_ITEM(link, const struct client, link);
+        blocked += other->batch.is_blocked;
+        tracking += other->tracking != NULL;
+    }
+    buf_append_format(out,
+                      "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n"
+                      "tracking_clients:%u\r\n",
+                      resp->client_count, resp->clients_max, blocked, tracking);
+}
+
+static uint64_t resident_bytes(void)
+{
+    unsigned long long pages = 0;
+    FILE *file = fopen("/proc/self/statm", "re");
+    if (file == NULL)
+        return 0;
+    if (fscanf(file, "%*u %llu", &pages) != 1)
+        pages = 0;
+    fclose(file);
+    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+static void info_memory(struct buf *out, const struct client *client)
+{
+    uint64_t bytes = resident_bytes();
+    (void)client;
+    buf_append_format(out,
+                      "used_memory:%" PRIu64 "\r\nused_memory_human:%.2fM\r\n"
+                      "used_memory_rss:%" PRIu64 "\r\nmaxmemory:0\r\n"
+                      "maxmemory_policy:noeviction\r\nmem_fragmentation_ratio:1.00\r\n",
+                      bytes, (double)bytes / (1 << 20), bytes);
+}
+
+static void info_persistence(struct buf *out, const struct client *client)
+{
+    // As in LASTSAVE, a write counts as saved once it is in the write-ahead log.
+    buf_append_format(out,
+                      "loading:%d\r\nloading_eta_seconds:1\r\nrdb_changes_since_last_save:0\r\n"
+                      "rdb_bgsave_in_progress:0\r\nrdb_last_save_time:%" PRIu64
+                      "\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n",
+                      host_map(client->resp->host) == NULL, resp_utc_ms(client->resp) / 1000);
+}
+
+static void info_stats(struct buf *out, const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    buf_append_format(out,
+                      "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
+                      "\r\ninstantaneous_ops_per_sec:%" PRIu64 "\r\ntotal_net_input_bytes:%" PRIu64
+                      "\r\ntotal_net_output_bytes:%" PRIu64
+                      "\r\ninstantaneous_input_kbps:%.2f\r\ninstantaneous_output_kbps:%.2f\r\n"
+                      "rejected_connections:%" PRIu64 "\r\nevicted_keys:0\r\n",
+                      resp->connection_count, resp->command_count, resp->throughput.commands,
+                      resp->received_bytes, resp->sent_bytes,
+                      (double)resp->throughput.received_bytes / 1024,
+                      (double)resp->throughput.sent_bytes / 1024, resp->refused_count);
+    buf_append_format(
+        out,
+        "expired_keys:%" PRIu64 "\r\nkeyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64
+        "\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
+        stats_expired_keys(resp), resp->stats.hits, resp->stats.misses,
+        resp->topics.tables[TOPIC_CHANNEL].count, resp->topics.tables[TOPIC_PATTERN].count);
+    buf_append_format(out,
+                      "pubsubshard_channels:%zu\r\ntracking_total_keys:%zu\r\n"
+                      "tracking_total_items:%zu\r\ntracking_total_prefixes:%zu\r\n",
+                      resp->topics.tables[TOPIC_SHARD_CHANNEL].count, resp->tracker.key_count,
+                      resp->tracker.keys.count, tracker_prefix_count(&resp->tracker));
+}
+
+static void info_commandstats(struct buf *out, const struct client *client)
+{
+    for (size_t i = 0; i < STATS_SLOTS; i++) {
+        const struct command_stats *stats = &client->resp->stats.commands[i];
+        if (stats->calls + stats->rejected > 0)
+            buf_append_format(
+                out,
+                "cmdstat_%s:calls=%" PRIu64 ",usec=%" PRIu64
+                ",usec_per_call=%.2f,rejected_calls=%" PRIu64 ",failed_calls=%" PRIu64 "\r\n",
+                stats->command->name, stats->calls, stats->total_us,
+                stats->calls == 0 ? 0 : (double)stats->total_us / (double)stats->calls,
+                stats->rejected, stats->failed);
+    }
+}
+
+static void info_replication(struct buf *out, const struct client *client)
+{
+    (void)client;
+    buf_append_format(out, "role:master\r\nconnected_slaves:0\r\nmaster_repl_offset:0\r\n");
+}
+
+static void info_cpu(struct buf *out, const struct client *client)
+{
+    struct rusage usage = {0};
+    (void)client;
+    getrusage(RUSAGE_SELF, &usage);
+    buf_append_format(out, "used_cpu_sys:%ld.%06ld\r\nused_cpu_user:%ld.%06ld\r\n",
+                      (long)usage.ru_stime.tv_sec, (long)usage.ru_stime.tv_usec,
+                      (long)usage.ru_utime.tv_sec, (long)usage.ru_utime.tv_usec);
+}
+
+static void info_cluster(struct buf *out, const struct client *client)
+{
+    buf_append_format(out, "cluster_enabled:%d\r\n", client->finds_nodes);
+}
+
+// Statistics over a sample of one keyspace's expiring keys on this node.
+struct lives {
+    uint64_t now_ms;
+    uint64_t most;
+    uint64_t count;
+    uint64_t left_ms; // sum of the remaining TTLs
+};
+
+static bool add_life(void *context, struct slice name, struct slice value)
+{
+    struct lives *lives = context;
+    struct expiry expiry;
+    (void)value;
+    if (expiry_parse(name, &expiry) && expiry.at_ms > lives->now_ms) {
+        lives->count++;
+        lives->left_ms += expiry.at_ms - lives->now_ms;
+    }
+    return lives->count < lives->most;
+}
+
+static void append_count(struct buf *out, const struct resp *resp, const struct database *database)
+{
+    const struct strong *strong = host_strong(resp->host);
+    uint64_t keys = resp->key_counts[database->number];
+    uint64_t expiring = resp->expiring_counts[database->number];
+    struct lives lives = {.now_ms = resp_utc_ms(resp),
+                          .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
+    buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database->number, keys);
+    // Optimistic (eventually consistent) keyspaces have no expiry index.
+    if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database->keyspace) != NULL &&
+        expiries_scan_from(strong_data(strong), database->keyspace, 0, slice_of(NULL, 0), add_life,
+                           &lives) == ERR_OK)
+        buf_append_format(out, ",expires=%" PRIu64,
+                          expiring > lives.count ? expiring : lives.count);
+    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // an avg_ttl of 0 means unknown
+                      lives.count == 0 ? 0 : lives.left_ms / lives.count);
+}
+
+// Looks up database `number`. Returns false if a lower number selects the same keyspace, so that
+// INFO lists each keyspace only once.
+static bool find_listed(const struct host *host, uint32_t number, struct database *out)
+{
+    return database_find(host, number, out) && out->number == number;
+}
+
+static void info_keyspace(struct buf *out, const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    struct database database;
+    uint32_t end = host_map(resp->host) == NULL ? 0 : database_count(host_map(resp->host));
+    for (uint32_t i = 0; i < end && i < DATABASES_COUNTED; i++)
+        if (resp->key_counts[i] > 0 && find_listed(resp->host, i, &database) &&
+            access_has_all_of(&client->access, database.keyspace))
+            append_count(out, resp, &database);
+    for (uint32_t i = 0; i < end; i++)
+        if (find_listed(resp->host, i, &database))
+            buf_append_format(out, "keyspace_of_db%" PRIu32 ":%s\r\n", i, database.name);
+}
+
+static const struct {
+    const char *name;
+    const char *title;
+    info_section *append;
+} sections[] = {
+    {"server", "Server", info_server},
+    {"clients", "Clients", info_clients},
+    {"memory", "Memory", info_memory},
+    {"persistence", "Persistence", info_persistence},
+    {"stats", "Stats", info_stats},
+    {"replication", "Replication", info_replication},
+    {"cpu", "CPU", info_cpu},
+    {"commandstats", "Commandstats", info_commandstats},
+    {"cluster", "Cluster", info_cluster},
+    {"keyspace", "Keyspace", info_keyspace},
+};
+enum { SECTIONS = sizeof sections / sizeof sections[0] };
+
+static bool is_asked(const struct client *client, const char *name)
+{
+    size_t count = client_argument_count(client);
+    bool is_default = strcmp(name, "commandstats") != 0;
+    for (size_t i = 1; i < count; i++)
+        if (client_argument_is(client, i, name) || client_argument_is(client, i, "all") ||
+            client_argument_is(client, i, "everything") ||
+            (is_default && client_argument_is(client, i, "default")))
+            return true;
+    return is_default && count == 1;
+}
+
+static void answer(struct client *client)
+{
+    struct buf text;
+    buf_init(&text, INFO_BYTES_MAX);
+    for (int i = 0; i < SECTIONS; i++) {
+        if (!is_asked(client, sections[i].name))
+            continue;
+        buf_append_format(&text, "%s# %s\r\n", text.length > 0 ? "\r\n" : "", sections[i].title);
+        sections[i].append(&text, client);
+    }
+    writer_report(&client->out, buf_slice(&text));
+    buf_release(&text);
+}
+
+// Updates the cached key counts of the database with the number `place` from one replica's
+// counters. If that replica stores only some of the hash slots, the counts are extrapolated to all
+// slots.
+static void take_counters(struct resp *resp, unsigned place, const struct counted *counted)
+{
+    unsigned slots = SLOTS - slot_set_count(&counted->rest);
+    if (slots == 0)
+        return;
+    resp_count_keys(resp, place, counted->keys * SLOTS / slots);
+    resp->expiring_counts[place] = counted->expiring * SLOTS / slots;
+}
+
+// For a database without key counters, updates the cached key count from the first page of a key
+// listing. `place` is the database number. If that page is the only one, its count is exact and
+// replaces the cached count. Otherwise its count is a lower bound, and can only raise the cached
+// count. INFO requests such a page only for the first CLIENT_ASKED_MAX databases.
+static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct cursor in = cursor_of(reply->entries);
+    struct list_entry entry;
+    struct counted counted;
+    uint64_t count = 0;
+    if (key_count_decode(reply, &counted)) {
+        take_counters(client->resp, place, &counted);
+        return;
+    }
+    while (reply->error == ERR_OK && list_entry_next(&in, &entry))
+        count++;
+    if (reply->error == ERR_OK &&
+        (reply->cursor.slot == SLOTS || count > client->resp->key_counts[place]))
+        resp_count_keys(client->resp, place, count);
+}
+
+static void handle_info(struct client *client)
+{
+    const struct host *host = client->resp->host;
+    struct request request = {.kind = REQUEST_LIST, .list.limit = KEYS_SEEN_MAX};
+    struct database database;
+    struct slot_set all;
+    memset(&all, 0xff, sizeof all);
+    client_then(client, answer);
+    if (!is_asked(client, "keyspace") || !host_is_serving(host))
+        return;
+    for (uint32_t i = 0; i < CLIENT_ASKED_MAX; i++) {
+        if (!find_listed(host, i, &database) ||
+            !access_has_all_of(&client->access, database.keyspace))
+            continue;
+        request.keyspace = database.keyspace;
+        if (key_count_is_possible(client, database.keyspace))
+            key_count_ask(client, i, database.keyspace, &all, respond_keys);
+        else if (database.is_here)
+            client_ask(client, i, &request, respond_keys);
+    }
+}
+
+// --- MEMORY STATS
+
+static uint64_t peak_resident_bytes(void)
+{
+    struct rusage usage = {0};
+    getrusage(RUSAGE_SELF, &usage);
+    return (uint64_t)usage.ru_maxrss << 10;
+}
+
+// Reports only what the node measures. The keys are stored on disk, so they have no fields here.
+static void memory_stats(struct client *client)
+{
+    const struct resp *resp = client->resp;
+    uint64_t resident = resident_bytes();
+    uint64_t peak = peak_resident_bytes();
+    const struct {
+        const char *name;
+        uint64_t bytes;
+    } fields[] = {
+        {"peak.allocated", peak > resident ? peak : resident},
+        {"total.allocated", resident},
+        {"clients.normal", resp->held_bytes + resp->client_count * sizeof *client},
+        {"clients.tracking", resp->tracker.key_bytes},
+    };
+    writer_map(&client->out, sizeof fields / sizeof fields[0]);
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        writer_text(&client->out, fields[i].name);
+        writer_integer(&client->out, (int64_t)fields[i].bytes);
+    }
+}
+
+static const struct command memory_subcommands[] = {
+    HELP_SUBCOMMAND("memory"),
+    {"memory|stats", NULL, 2, 0, .serve = memory_stats, .syntax = "",
+     .summary = "Return this node's memory use in bytes"},
+    MEMORY_USAGE_SUBCOMMAND,
+    {0},
+};
+
+const struct command info_commands[] = {
+    {"info", NULL, -1, 0, .serve = handle_info, .syntax = "[section ...]",
+     .summary = "Return this node's status and statistics"},
+    {"memory",
+     NULL,
+     -2,
+     READS | PORTABLE,
+     {2, 2, 1},
+     .syntax = "USAGE key|STATS",
+     .summary = "Report the size of a key or this node's memory use",
+     .subcommands = memory_subcommands},
+    {0},
+};

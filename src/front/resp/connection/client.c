@@ -1,0 +1,323 @@
+#include "front/resp/connection/client.h"
+
+#include "base/check.h"
+#include "front/entry/listener.h"
+#include "front/resp/connection/empty_database.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+
+enum { LONG_PIPELINE_BYTES = 8 << 10, REFUSAL_BYTES = 128 };
+
+#define ALL_INPUT (SIZE_MAX / 2)
+
+void client_schedule(struct client *client)
+{
+    if (!client->is_running && list_empty(&client->turn))
+        list_append(&client->resp->turns, &client->turn);
+}
+
+void client_disconnect(struct client *client)
+{
+    client->is_broken = true;
+    client_schedule(client);
+}
+
+void client_evict(struct client *client, const char *reason)
+{
+    incidents_note_disconnection(client, reason);
+    client_disconnect(client);
+}
+
+void client_push(struct client *client, struct slice bytes)
+{
+    bool must_wait = client->under_way || client->reply_mode != REPLY_ON;
+    struct buf *out = must_wait ? &client->news : &client->out.bytes;
+    size_t unread = client->out.bytes.length - client->sent + client->news.length;
+    if (unread + bytes.length > CLIENT_NEWS_BYTES_MAX)
+        client_evict(client, "it reads its push messages too slowly");
+    else
+        buf_append_slice(out, bytes);
+    client_schedule(client);
+}
+
+void client_delay(struct client *client)
+{
+    client->is_delayed = true;
+    list_remove(&client->turn);
+    list_append(&client->resp->delayed, &client->turn);
+}
+
+void client_resume(struct client *client)
+{
+    if (!client->is_delayed)
+        return;
+    client->is_delayed = false;
+    list_remove(&client->turn);
+    client_schedule(client);
+}
+
+bool client_argument_is(const struct client *client, size_t i, const char *word)
+{
+    return argument_is(client_argument(client, i), word);
+}
+
+void client_end_work(struct client *client)
+{
+    if (client->work != NULL)
+        client->end_work(client->work);
+    client->work = NULL;
+}
+
+void client_then(struct client *client, client_step *step)
+{
+    client->step = step;
+}
+
+// --- stale input
+
+// Returns the number of bytes that have arrived and that no completed command has consumed.
+static size_t pending_input(const struct client *client)
+{
+    int unread = 0;
+    (void)ioctl(client->socket, FIONREAD, &unread);
+    return client->in.length - client->taken + (unread > 0 ? (size_t)unread : 0);
+}
+
+void client_outdate(struct client *client)
+{
+    client->batch.is_stale = client->batch.count > 0;
+    // With TLS, FIONREAD counts encrypted bytes. It cannot tell how much plaintext arrived before
+    // the process resumed from its pause, so disconnect the client instead. A request that is
+    // under way gets its reply first, because it may have popped an element.
+    if (client->resp->pipes != NULL) {
+        client->stale = ALL_INPUT;
+        client->ends_when_idle = true;
+        if (!client->under_way)
+            client_evict(client, "this process was paused, and TLS hides which commands are older");
+    } else if (!client->ends_when_idle) {
+        client->stale = pending_input(client);
+    }
+}
+
+bool client_has_given_up(const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    const struct cluster_map *map = host_map(resp->host);
+    if (!client->hung_up || map == NULL)
+        return false;
+    return host_was_long_busy(resp->host) ||
+           (client->asked > 0 && resp->run_us > client->active_us + map->lease_ms * UINT64_C(1000));
+}
+
+void clients_look_for_pause(struct resp *resp)
+{
+    uint64_t pauses = host_pauses(resp->host);
+    if (pauses == resp->pauses)
+        return;
+    resp->pauses = pauses;
+    for (int i = 0; i < PORT_KINDS; i++)
+        if (resp->ports[i].listener >= 0)
+            resp->ports[i].stale_backlog = listener_unaccepted(resp->ports[i].listener);
+    for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next)
+        client_outdate(LIST_ITEM(at, struct client, link));
+}
+
+// After a write has failed, rejects the writes that were pipelined behind it, so that they cannot
+// take effect out of order (invariant 7). The rest of a long pipeline may still be in transit, and
+// the protocol does not mark its end, so such a connection is closed. A TLS connection with pending
+// input is closed too, because the plaintext length of that input is unknown.
+static void stop_pipeline(struct client *client)
+{
+    size_t pending = pending_input(client);
+    size_t behind = pending - (client->under_way ? client->reader.length : 0);
+    client->ends_when_idle |= behind >= (client->pipe != NULL ? 1 : LONG_PIPELINE_BYTES);
+    client->stale = client->ends_when_idle ? ALL_INPUT : pending;
+    client->batch.is_stale = client->batch.count > 0;
+}
+
+// --- errors
+
+struct caller client_caller(const struct client *client)
+{
+    return (struct caller){.name = slice_of_text(access_name(&client->access)),
+                           .role = client->access.permit.role,
+                           .prefix = permit_prefix(&client->access.permit),
+                           .database = client->database};
+}
+
+static void note_failure(struct client *client, enum err error)
+{
+    bool is_temporary = error == ERR_UNKNOWN || error == ERR_RETRY || error == ERR_BUSY ||
+                        error == ERR_UNAVAILABLE || error == ERR_CUT_OFF || error == ERR_TIMEOUT;
+    client->ends_when_idle |= is_temporary && client->resp->withdrawal.is_active;
+    if (!is_temporary || !client->is_writing)
+        return;
+    client->is_writing = false;
+    stop_pipeline(client);
+}
+
+void client_fail(struct client *client, enum err error)
+{
+    struct caller caller = client_caller(client);
+    note_failure(client, error);
+    writer_failure(&client->out, &caller, error);
+}
+
+void client_fail_deleting(struct client *client, enum err error, uint64_t deleted)
+{
+    if (deleted == 0 || error == ERR_UNKNOWN) {
+        client_fail(client, error);
+        return;
+    }
+    note_failure(client, error);
+    writer_error(&client->out,
+                 "ERR the command deleted only some of the keys (%s): repeat it to delete the rest",
+                 err_name(error));
+}
+
+bool client_allow(struct client *client, const char *name, enum role needed)
+{
+    const char *role = role_name(client->access.permit.role);
+    char what[REFUSAL_BYTES];
+    if (role_includes(client->access.permit.role, needed))
+        return true;
+    snprintf(what, sizeof what, "the Redis command %s requires the role %s, but the token has %s",
+             name, role_name(needed), role);
+    resp_log_refusal(client->resp, client->socket, access_name(&client->access), what);
+    writer_error(&client->out,
+                 "NOPERM User %s has no permissions to run the '%s' command: it needs a token with "
+                 "the role %s, and this one has the role %s",
+                 access_name(&client->access), name, role_name(needed), role);
+    return false;
+}
+
+bool client_allow_scripts(struct client *client, const char *name)
+{
+    if (permit_allows_scripts(&client->access.permit))
+        return true;
+    resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                     "the token may not run scripts");
+    writer_error(&client->out,
+                 "NOPERM User %s has no permissions to run the '%s' command: it needs a token that "
+                 "was created with --scripts",
+                 access_name(&client->access), name);
+    return false;
+}
+
+void client_refuse_scope(struct client *client)
+{
+    resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                     REFUSAL_OUT_OF_SCOPE);
+    client_fail(client, ERR_FORBIDDEN);
+}
+
+// --- requests to the host, which executes them on this node or forwards them
+
+static void on_reply(void *context, const struct reply *reply)
+{
+    struct question *question = context;
+    struct client *client = question->client;
+    CHECK(client->asked > 0);
+    client->asked--;
+    if (client->socket < 0) {
+        if (client->asked == 0)
+            free(client);
+        return;
+    }
+    client->respond(client, (unsigned)(question - client->questions), reply);
+    if (client->asked == 0)
+        client_schedule(client);
+}
+
+static void submit(struct client *client, const struct request *request, struct question *question)
+{
+    if (request->keyspace == KEYSPACE_NOT_CREATED)
+        empty_database_read(client->resp, request, on_reply, question);
+    else
+        host_request(client->resp->host, request, on_reply, question);
+}
+
+void client_ask(struct client *client, unsigned place, const struct request *request,
+                client_respond *respond)
+{
+    CHECK(place < CLIENT_ASKED_MAX);
+    bool writes = request_is_write(request);
+    bool is_abandoned = client_has_given_up(client);
+    client->respond = respond;
+    client->asked++;
+    client->is_writing |= writes;
+    if (writes)
+        clients_look_for_pause(client->resp);
+    struct request room;
+    const struct request *allowed = access_narrow(&client->access, request, &room);
+    if (allowed == NULL) {
+        resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                         REFUSAL_OUT_OF_SCOPE);
+        on_reply(&client->questions[place], &(struct reply){.error = ERR_FORBIDDEN});
+    } else if (client->dismissed_us != 0) {
+        on_reply(&client->questions[place], &(struct reply){.error = ERR_CUT_OFF});
+    } else if (writes && (client->stale > 0 || client->batch.is_stale || is_abandoned)) {
+        on_reply(&client->questions[place], &(struct reply){.error = ERR_RETRY});
+    } else {
+        submit(client, allowed, &client->questions[place]);
+    }
+}
+
+void client_ask_unscoped(struct client *client, const struct request *request,
+                         client_respond *respond)
+{
+    client->respond = respond;
+    client->asked++;
+    submit(client, request, &client->questions[0]);
+}
+
+uint32_t client_keyspace_id(const struct client *client)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    uint32_t id = 0;
+    if (client->database == 0 || client->database >= DATABASES_BUILT_IN || map == NULL)
+        return client->database;
+    return database_keyspace(map, client->database, &id) ? id : KEYSPACE_NOT_CREATED;
+}
+
+bool client_keyspace(struct client *client, uint32_t *keyspace)
+{
+    *keyspace = client_keyspace_id(client);
+    if (host_map(client->resp->host) != NULL)
+        return true;
+    writer_error(&client->out, "LOADING this node has not joined a cluster yet");
+    return false;
+}
+
+bool client_check_key(struct client *client, uint32_t keyspace, struct slice key)
+{
+    if (key_is_valid(key))
+        return true;
+    if (keyspace_mode(host_map(client->resp->host), keyspace) == MODE_OPTIMISTIC)
+        writer_error(&client->out, "ERR a key must have 1 to %d bytes in an optimistic keyspace",
+                     KEY_BYTES_MAX);
+    else if (key.length > LONG_KEY_BYTES_MAX)
+        client_fail(client, ERR_TOO_LARGE);
+    else
+        return true;
+    return false;
+}
+
+void client_serve(struct client *client, const struct command *command)
+{
+    struct resp *resp = client->resp;
+    if (command->serve != NULL) {
+        command->serve(client);
+        return;
+    }
+    struct caller caller = client_caller(client);
+    resp->txn.setting.now_ms = resp_utc_ms(resp);
+    command->run(&(struct call){.arguments = client->arguments,
+                                .txn = &resp->txn,
+                                .out = &client->out,
+                                .command = command,
+                                .caller = &caller,
+                                .context = &resp->commands});
+}

@@ -1,0 +1,237 @@
+// The state of one Redis connection, and the functions with which commands use it.
+//
+// Commands on keys run in the command layer (batch.h). The Redis server code in this folder handles
+// the commands about a connection or a node itself. Their handlers either write the reply
+// immediately, or submit requests to the node with client_ask. Each reply goes to the given
+// callback, during that call or later. The command is complete when all replies have arrived,
+// unless client_then has scheduled another step.
+//
+// Invariants
+//  1. Commands take effect in arrival order, and pipelined replies keep their order.
+//  2. `in` does not change while `under_way` is set, because the arguments point into it.
+//  3. The struct lives while the socket is open or host replies are outstanding. Replies for a
+//     disconnected client are dropped.
+//  4. A client that can make progress is in the run queue.
+//  5. Push messages are written between replies, never inside one.
+//  6. When the process resumes from a pause longer than the node's lease, all input received so far
+//     is stale. A write that starts in stale input is never submitted to the host (rule 37).
+//  7. After a write has failed for a temporary reason, the writes that were pipelined behind it are
+//     stale too. The writes of a pipeline that take effect are therefore a prefix of it.
+#ifndef BRUSIO_FRONT_RESP_CONNECTION_CLIENT_H
+#define BRUSIO_FRONT_RESP_CONNECTION_CLIENT_H
+
+#include "front/entry/access.h"
+#include "front/resp/keys/batch.h"
+#include "front/resp/connection/command_reader.h"
+#include "front/resp/connection/resp.h"
+#include "front/resp/pubsub/topics.h"
+
+// The maximum number of concurrent requests that one client may have submitted to the node with
+// client_ask.
+#define CLIENT_ASKED_MAX 32u
+#define CLIENT_NAME_BYTES_MAX (64u << 10)
+// A client whose unread push messages exceed this many bytes is disconnected.
+#define CLIENT_NEWS_BYTES_MAX (32u << 20)
+
+struct client;
+typedef void client_respond(struct client *client, unsigned place, const struct reply *reply);
+typedef void client_step(struct client *client);
+
+// The callback context of one request submitted with client_ask. Its index in client->questions is
+// passed to the reply callback as `place`, and identifies the request.
+struct question {
+    struct client *client;
+};
+
+// Set by CLIENT REPLY. REPLY_SKIP_NEXT becomes REPLY_SKIP when the next command starts.
+enum reply_mode { REPLY_ON, REPLY_OFF, REPLY_SKIP_NEXT, REPLY_SKIP };
+
+struct client {
+    struct resp *resp; // the server's shared state; not owned
+    struct list link;  // in resp->clients
+    // Link in the run queue (resp->turns) or in the list of clients waiting to retry
+    // (resp->delayed).
+    struct list turn;
+    int socket;  // -1 after disconnecting
+    void *pipe;  // the TLS session (resp->pipes); NULL for plain TCP
+    uint64_t id; // unique in the cluster: its last two decimal digits are the node's id
+    uint64_t since_us;
+    uint64_t active_us;           // when the last command started
+    const struct command *recent; // the last command, or NULL
+    struct buf name;
+    struct buf library;
+    struct buf library_version;
+
+    bool has_token; // the client has authenticated
+    struct access access;
+    // The client uses the Redis Cluster port, and routes each key to its node (routes.h).
+    bool finds_nodes;
+    bool reads_replicas;             // READONLY: reads may be served by a replica
+    uint32_t database;               // chosen with SELECT
+    bool ends;                       // close the connection after sending the pending output
+    struct transaction *transaction; // owned; NULL outside a transaction
+    bool ends_when_idle;             // close the connection when all input has been answered
+    struct buf watched;              // the watched keys (watches.h)
+    // The number of WATCH commands that failed or are unfinished; EXEC aborts unless it is 0.
+    unsigned failed_watches;
+    bool ends_after_command; // the client has killed its own connection
+    uint64_t dismissed_us;   // when the withdrawn node (withdrawal.h) began to close it, or 0
+    enum reply_mode reply_mode;
+    struct list monitor_link;  // in resp->monitors after MONITOR
+    struct tracking *tracking; // owned; NULL unless CLIENT TRACKING is on
+    bool receives_redirects;   // another client has redirected its invalidations to this one
+
+    struct buf in;
+    size_t taken; // bytes of `in` that completed commands have consumed
+    // Bytes of unprocessed input in which writes must be rejected, because they arrived before a
+    // process pause ended or behind a failed write (invariants 6 and 7).
+    size_t stale;
+    struct command_reader reader;
+    struct writer out;
+    size_t sent; // bytes of `out` that have been sent
+    // Offset in `out` of the replies to which statistics and CLIENT REPLY have not been applied
+    // yet.
+    size_t fresh;
+    struct buf news;   // push messages that wait for the current command to finish
+    size_t held;       // the memory used by this client, as counted in resp->held_bytes
+    uint64_t moved_us; // when bytes were last sent or received
+    bool readable;     // the socket may have data to read
+    bool writable;     // the socket may accept more data
+    bool hung_up;      // epoll has reported a hangup or error
+    bool has_ended;    // a read has returned end-of-file
+    bool is_broken;    // the connection has failed and will be closed
+    bool is_running;   // client_run is in progress
+
+    struct list subscriptions;
+    unsigned subscription_counts[TOPIC_KINDS];
+    uint64_t subscribed_us;  // since when the client has had subscriptions
+    size_t subscribed_bytes; // memory used by the subscriptions
+    // The cluster-wide request of the current command (broker.h); owned, or NULL.
+    struct query *query;
+
+    struct batch batch;
+    struct meter meter;
+    struct arguments arguments; // of the current command
+    bool under_way;             // the handler of a command has started and has not finished yet
+    bool is_writing;            // the current command or batch has submitted a write
+    bool get_has_waited;        // the last command was a GET that was not answered at once
+    bool is_delayed;            // the client waits for the retry timer
+    unsigned expected_gets;     // the next GETs, whose keys read_ahead has announced
+    unsigned asked;
+    client_respond *respond;
+    client_step *step;
+    void *work; // the current command's state, freed by end_work; or NULL
+    void (*end_work)(void *work);
+    struct question questions[CLIENT_ASKED_MAX];
+};
+
+// Checks whether the process was paused for longer than the node's lease. If so, marks all client
+// input received so far as stale. Writes in stale input are rejected, because their clients may
+// have timed out and written elsewhere (rule 37). Call it before submitting a write.
+void clients_look_for_pause(struct resp *resp);
+
+// Returns whether the client has hung up while its command waited for a busy node for longer than
+// the lease. The client may have written elsewhere since, so its writes must not run (rule 37).
+bool client_has_given_up(const struct client *client);
+
+// Marks all input received from the client so far as stale, so that the writes in it fail with
+// TRYAGAIN. A TLS client is disconnected instead. Call it after a process pause that outlasted the
+// node's lease.
+void client_outdate(struct client *client);
+
+// Adds the client to the run queue, unless it is running or waits for the retry timer.
+void client_schedule(struct client *client);
+// Queues a push message. A client with too many unread messages is disconnected.
+void client_push(struct client *client, struct slice bytes);
+// Disconnects the client the next time it runs.
+void client_disconnect(struct client *client);
+// Like client_disconnect, and logs the reason.
+void client_evict(struct client *client, const char *reason);
+
+// Returns argument `i` of the current command. Argument 0 is the command name.
+static inline struct slice client_argument(const struct client *client, size_t i)
+{
+    return client->arguments.items[i];
+}
+
+static inline size_t client_argument_count(const struct client *client)
+{
+    return client->arguments.count;
+}
+
+// Whether the client is in RESP2 subscriber mode. RESP2 cannot distinguish replies from push
+// messages, so most commands are then forbidden.
+static inline bool client_is_subscriber(const struct client *client)
+{
+    return client->out.version == RESP2 && !list_empty(&client->subscriptions);
+}
+
+// Compares argument `i` with the lowercase `word`, ignoring case.
+bool client_argument_is(const struct client *client, size_t i, const char *word);
+
+// Submits a request to the node's host (host.h), which executes or forwards it. The slices in
+// `request` need not outlive the call. `place` is passed to `respond` to identify the request. It
+// must be below CLIENT_ASKED_MAX and differ between concurrent requests. A read or a delete
+// may have any key that client_check_key accepts.
+void client_ask(struct client *client, unsigned place, const struct request *request,
+                client_respond *respond);
+
+// Like client_ask, but without checking the scope of the client's token. Use it for internal
+// requests that the server makes on its own behalf.
+void client_ask_unscoped(struct client *client, const struct request *request,
+                         client_respond *respond);
+
+// Frees the current command's state.
+void client_end_work(struct client *client);
+
+// Schedules `step` to run after all outstanding replies have arrived.
+void client_then(struct client *client, client_step *step);
+
+// Pauses the client for a few milliseconds, before it retries a request.
+void client_delay(struct client *client);
+// Wakes a client that client_delay has paused, without waiting for the retry timer.
+void client_resume(struct client *client);
+
+// Returns the name, role and key prefix of the client's token, in the form that commands use. The
+// result points into `client`.
+struct caller client_caller(const struct client *client);
+
+// Runs a command that needs no transaction, with the arguments in `client->arguments`. That is
+// either a command with a `serve` handler, such as CLIENT, or one that accesses no keys.
+void client_serve(struct client *client, const struct command *command);
+
+// Returns whether the Redis server can run the command directly, instead of sending it to a
+// keyspace's replicas as a transaction.
+static inline bool command_is_local(const struct command *command)
+{
+    return command->serve != NULL || (command->flags & (PORTABLE | READS | WRITES)) == PORTABLE;
+}
+
+// Returns the keyspace of the database that the client chose with SELECT, or KEYSPACE_NOT_CREATED.
+uint32_t client_keyspace_id(const struct client *client);
+
+// Finds the keyspace of the database that the client chose with SELECT. Replies with an error and
+// returns false if the node has no cluster map yet.
+bool client_keyspace(struct client *client, uint32_t *keyspace);
+
+// Whether the keyspace can store the key. If not, replies with an error.
+bool client_check_key(struct client *client, uint32_t keyspace, struct slice key);
+
+// Whether the client's token has the role `needed`. If not, logs the refusal of the command `name`
+// and replies with NOPERM.
+bool client_allow(struct client *client, const char *name, enum role needed);
+
+// Whether the client's token may run scripts. If not, logs the refusal of the command `name` and
+// replies with NOPERM.
+bool client_allow_scripts(struct client *client, const char *name);
+
+// Logs that the command is outside the scope of the client's token, and replies with NOPERM.
+void client_refuse_scope(struct client *client);
+
+// Replies with the Redis error for `error`, using the prefix that clients expect.
+void client_fail(struct client *client, enum err error);
+// Like client_fail, for a command that has already deleted `deleted` keys. The usual errors would
+// wrongly say that nothing was done.
+void client_fail_deleting(struct client *client, enum err error, uint64_t deleted);
+
+#endif

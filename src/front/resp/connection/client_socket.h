@@ -1,0 +1,21 @@
+// Moves bytes between a client's buffers and its socket, without blocking.
+#ifndef BRUSIO_FRONT_RESP_CONNECTION_CLIENT_SOCKET_H
+#define BRUSIO_FRONT_RESP_CONNECTION_CLIENT_SOCKET_H
+
+#include "front/resp/connection/client.h"
+
+#define CLIENT_READ_BYTES_MAX (1u << 20)
+#define CLIENT_INPUT_BYTES_MAX (COMMAND_BYTES_MAX + 2 * CLIENT_READ_BYTES_MAX)
+#define CLIENT_ADDRESS_BYTES 56
+
+// Reads from the socket and appends to `client->in`, which may be reallocated. Returns false if no
+// bytes were available or the buffer is full.
+bool client_receive(struct client *client);
+
+// Sends as much of `out` as the socket accepts.
+void client_send(struct client *client);
+
+// Writes "host:port" of the client, or of this node's end of the connection.
+void client_address(const struct client *client, bool is_peer, char out[CLIENT_ADDRESS_BYTES]);
+
+#endif

@@ -1,0 +1,227 @@
+#include "front/resp/connection/command_reader.h"
+
+#include "base/check.h"
+#include "base/integer.h"
+#include "base/text.h"
+
+#include <stdlib.h>
+
+enum { SPANS_FIRST = 8, SPANS_KEPT = 1024, LINE_END_BYTES = 2 };
+
+void command_reader_init(struct command_reader *reader)
+{
+    *reader = (struct command_reader){0};
+    buf_init(&reader->typed, COMMAND_LINE_BYTES_MAX);
+}
+
+void command_reader_release(struct command_reader *reader)
+{
+    free(reader->spans);
+    free(reader->items);
+    buf_release(&reader->typed);
+}
+
+void command_reader_next(struct command_reader *reader)
+{
+    if (reader->span_capacity > SPANS_KEPT) {
+        free(reader->spans);
+        free(reader->items);
+        reader->spans = NULL;
+        reader->items = NULL;
+        reader->span_capacity = 0;
+    }
+    if (reader->typed.capacity > 0)
+        buf_release(&reader->typed);
+    reader->arguments.count = 0;
+    reader->length = 0;
+    reader->announced = 0;
+    reader->in_argument = false;
+}
+
+size_t command_reader_held(const struct command_reader *reader)
+{
+    return reader->span_capacity * (sizeof *reader->spans + sizeof *reader->items) +
+           reader->typed.capacity;
+}
+
+static void add_span(struct command_reader *reader, struct span span)
+{
+    size_t count = reader->arguments.count;
+    if (count == reader->span_capacity) {
+        reader->span_capacity = count == 0 ? SPANS_FIRST : count * 2;
+        reader->spans = memory_resize(reader->spans, reader->span_capacity * sizeof span);
+        reader->items = memory_resize(reader->items, reader->span_capacity * sizeof *reader->items);
+    }
+    reader->spans[count] = span;
+    reader->arguments.count++;
+}
+
+static enum command_state broken(struct command_reader *reader, const char *why)
+{
+    errmsg_set(&reader->problem, ERR_INVALID, "ERR Protocol error: %s", why);
+    return COMMAND_BROKEN;
+}
+
+static enum command_state partial(struct command_reader *reader, size_t missing)
+{
+    reader->missing = missing;
+    return COMMAND_PARTIAL;
+}
+
+// Finishes parsing a command: converts the recorded offset and length of each argument into a slice
+// of `bytes`.
+static enum command_state whole(struct command_reader *reader, const uint8_t *bytes)
+{
+    for (size_t i = 0; i < reader->arguments.count; i++)
+        reader->items[i] = slice_of(bytes + reader->spans[i].at, reader->spans[i].length);
+    reader->arguments.items = reader->items;
+    return COMMAND_WHOLE;
+}
+
+// --- inline commands
+
+static int escaped(const uint8_t **at, const uint8_t *end)
+{
+    static const char letters[] = "nrtba";
+    static const char meant[] = "\n\r\t\b\a";
+    const uint8_t *next = *at;
+    if (end - next >= 3 && next[0] == 'x' && text_hex_value(next[1]) >= 0 &&
+        text_hex_value(next[2]) >= 0) {
+        *at += 3;
+        return text_hex_value(next[1]) * 16 + text_hex_value(next[2]);
+    }
+    const char *letter = next[0] != 0 ? strchr(letters, next[0]) : NULL;
+    *at += 1;
+    return letter != NULL ? meant[letter - letters] : next[0];
+}
+
+// Reads the word at `*at`, with redis-cli's quoting rules: "a\x00b" or 'a b'. Returns false if a
+// quote is not closed, or is closed in the middle of a word.
+static bool take_word(struct buf *out, const uint8_t **at, const uint8_t *end)
+{
+    uint8_t quote = 0;
+    while (*at < end) {
+        uint8_t byte = *(*at)++;
+        if (quote == 0 && (byte == ' ' || byte == '\t'))
+            return true;
+        if (quote == 0 && (byte == '"' || byte == '\'')) {
+            quote = byte;
+        } else if (quote != 0 && byte == quote) {
+            return *at == end || **at == ' ' || **at == '\t';
+        } else if (quote == '"' && byte == '\\' && *at < end) {
+            buf_append_u8(out, (uint8_t)escaped(at, end));
+        } else if (quote == '\'' && byte == '\\' && *at < end && **at == '\'') {
+            buf_append_u8(out, *(*at)++);
+        } else {
+            buf_append_u8(out, byte);
+        }
+    }
+    return quote == 0;
+}
+
+static enum command_state read_inline(struct command_reader *reader, struct slice line)
+{
+    const uint8_t *at = line.bytes;
+    const uint8_t *end = line.bytes + line.length;
+    for (;;) {
+        while (at < end && (*at == ' ' || *at == '\t'))
+            at++;
+        if (at == end)
+            break;
+        size_t begin = reader->typed.length;
+        if (!take_word(&reader->typed, &at, end))
+            return broken(reader, "unbalanced quotes in request");
+        add_span(reader, (struct span){begin, reader->typed.length - begin});
+    }
+    // If every word of an inline command is empty, the buffer `typed` was never allocated. Use the
+    // input line as the base address instead, to avoid a NULL pointer.
+    return whole(reader, reader->typed.bytes != NULL ? reader->typed.bytes : line.bytes);
+}
+
+// --- arrays of bulk strings
+
+// Reads the line at offset reader->length and advances past it. Returns false if it is incomplete.
+static bool take_line(struct command_reader *reader, struct slice input, struct slice *line)
+{
+    const uint8_t *begin = input.bytes + reader->length;
+    size_t left = input.length - reader->length;
+    const uint8_t *end = left > 0 ? memchr(begin, '\n', left) : NULL;
+    if (end == NULL)
+        return false;
+    *line = slice_of(begin, (size_t)(end - begin));
+    reader->length += line->length + 1;
+    if (line->length > 0 && line->bytes[line->length - 1] == '\r')
+        line->length--;
+    return true;
+}
+
+static enum command_state read_head(struct command_reader *reader, struct slice line,
+                                    bool is_unauthenticated)
+{
+    int64_t count = 0;
+    if (!integer_read(slice_of(line.bytes + 1, line.length - 1), &count) ||
+        count > COMMAND_ARGUMENTS_MAX)
+        return broken(reader, "invalid multibulk length");
+    if (is_unauthenticated && count > UNAUTHENTICATED_ARGUMENTS_MAX)
+        return broken(reader, "unauthenticated multibulk length");
+    reader->announced = count > 0 ? (size_t)count : 0;
+    return reader->announced > 0 ? COMMAND_PARTIAL : COMMAND_WHOLE;
+}
+
+static enum command_state read_length(struct command_reader *reader, struct slice line,
+                                      bool is_unauthenticated)
+{
+    int64_t length = 0;
+    if (line.length == 0 || line.bytes[0] != '$')
+        return broken(reader, "expected '$' before the length of an argument");
+    if (!integer_read(slice_of(line.bytes + 1, line.length - 1), &length) || length < 0 ||
+        length > COMMAND_ARGUMENT_BYTES_MAX)
+        return broken(reader, "invalid bulk length");
+    if (is_unauthenticated && length > UNAUTHENTICATED_ARGUMENT_BYTES_MAX)
+        return broken(reader, "unauthenticated bulk length");
+    if (reader->length + (size_t)length > COMMAND_BYTES_MAX)
+        return broken(reader, "too big a request");
+    add_span(reader, (struct span){reader->length, (size_t)length});
+    reader->in_argument = true;
+    return COMMAND_PARTIAL;
+}
+
+static enum command_state read_arguments(struct command_reader *reader, struct slice input,
+                                         bool is_unauthenticated)
+{
+    while (reader->in_argument || reader->arguments.count < reader->announced) {
+        struct slice line;
+        if (reader->in_argument) {
+            size_t needed = reader->spans[reader->arguments.count - 1].length + LINE_END_BYTES;
+            size_t there = input.length - reader->length;
+            if (there < needed)
+                return partial(reader, needed - there);
+            reader->length += needed;
+            reader->in_argument = false;
+        } else if (!take_line(reader, input, &line)) {
+            return input.length - reader->length > COMMAND_LINE_BYTES_MAX
+                       ? broken(reader, "too big bulk count string")
+                       : partial(reader, 1);
+        } else if (read_length(reader, line, is_unauthenticated) == COMMAND_BROKEN) {
+            return COMMAND_BROKEN;
+        }
+    }
+    return whole(reader, input.bytes);
+}
+
+enum command_state command_reader_read(struct command_reader *reader, struct slice input,
+                                       bool is_unauthenticated)
+{
+    struct slice line;
+    if (reader->announced > 0)
+        return read_arguments(reader, input, is_unauthenticated);
+    if (!take_line(reader, input, &line))
+        return input.length > COMMAND_LINE_BYTES_MAX ? broken(reader, "too big inline request")
+                                                     : partial(reader, 1);
+    if (line.length > COMMAND_LINE_BYTES_MAX)
+        return broken(reader, "too big inline request");
+    if (line.length == 0 || line.bytes[0] != '*')
+        return read_inline(reader, line);
+    enum command_state state = read_head(reader, line, is_unauthenticated);
+    return state == COMMAND_PARTIAL ? read_arguments(reader, input, is_unauthenticated) : state;
+}

@@ -1,0 +1,63 @@
+// An incremental parser for Redis requests: RESP arrays of bulk strings, and inline commands.
+//
+// The result does not depend on how the input is split into reads. Arguments are not copied, except
+// those of inline commands.
+//
+// Invariants
+//  1. `arguments` points into the input, or into `typed` for an inline command.
+//  2. An unauthenticated client can send only commands that are small enough for a login.
+//
+// The parser knows nothing about individual commands.
+#ifndef BRUSIO_FRONT_RESP_CONNECTION_COMMAND_READER_H
+#define BRUSIO_FRONT_RESP_CONNECTION_COMMAND_READER_H
+
+#include "core/command/call.h"
+
+#define COMMAND_ARGUMENTS_MAX (1 << 20)
+#define COMMAND_ARGUMENT_BYTES_MAX (32 << 20)
+#define COMMAND_BYTES_MAX (64u << 20)
+#define COMMAND_LINE_BYTES_MAX (64u << 10)
+// Limits for unauthenticated clients.
+#define UNAUTHENTICATED_ARGUMENTS_MAX 10
+#define UNAUTHENTICATED_ARGUMENT_BYTES_MAX (16 << 10)
+
+struct span {
+    size_t at;
+    size_t length;
+};
+
+enum command_state {
+    COMMAND_WHOLE,   // `arguments` is set (it may be empty); the command took `length` bytes
+    COMMAND_PARTIAL, // at least `missing` more bytes are needed
+    COMMAND_BROKEN   // a protocol error, described in `problem`; parsing cannot continue
+};
+
+struct command_reader {
+    struct arguments arguments;
+    size_t length;
+    size_t missing;
+    struct errmsg problem;
+
+    struct span *spans;  // the offset and length of each argument; owned
+    struct slice *items; // the memory of `arguments`; owned
+    size_t span_capacity;
+    struct buf typed; // the unquoted words of an inline command
+    size_t announced; // the argument count in the array header; 0 until it is read
+    bool in_argument; // an argument's length has been read, but not yet its bytes
+};
+
+void command_reader_init(struct command_reader *reader);
+void command_reader_release(struct command_reader *reader);
+
+// Continues to parse the command at the start of `input`. The input must begin with the same bytes
+// as in the previous call, but may have moved. After COMMAND_WHOLE, call command_reader_next.
+enum command_state command_reader_read(struct command_reader *reader, struct slice input,
+                                       bool is_unauthenticated);
+
+// Resets the parser for the next command, which starts `length` bytes into the old input.
+void command_reader_next(struct command_reader *reader);
+
+// Returns the number of bytes that the parser has allocated.
+size_t command_reader_held(const struct command_reader *reader);
+
+#endif

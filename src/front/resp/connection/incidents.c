@@ -1,0 +1,71 @@
+#include "front/resp/connection/incidents.h"
+
+#include "base/log.h"
+#include "base/sha1.h"
+#include "front/resp/connection/client_socket.h"
+
+#include <inttypes.h>
+
+enum { PERIOD_US = 1000 * 1000, LINES_PER_PERIOD_MAX = 20, DESCRIPTION_BYTES_MAX = 512 };
+
+// Names the command, and its script or function. Other arguments may be confidential.
+static void describe_command(struct buf *out, struct client *client, struct arguments arguments)
+{
+    const struct command *command =
+        arguments.count > 0
+            ? command_resolve(&client->resp->commands.table, arguments, &client->resp->discarded)
+            : NULL;
+    buf_append_format(out, "%s", command != NULL ? command->name : "exec");
+    if (command == NULL || (command->flags & SCRIPTED) == 0 || arguments.count < 2)
+        return;
+    struct sha1_hex digest = sha1_hex_of(arguments.items[1]);
+    bool has_body =
+        argument_is(arguments.items[0], "eval") || argument_is(arguments.items[0], "eval_ro");
+    struct slice name = has_body ? sha1_hex_slice(&digest) : arguments.items[1];
+    if (script_check_name(name) == NULL)
+        buf_append_format(out, " %.*s", (int)name.length, (const char *)name.bytes);
+}
+
+void incidents_note_stopped(struct client *client, struct arguments arguments, struct slice reply)
+{
+    enum { PREFIX_BYTES = sizeof "-ERR " - 1, LINE_END_BYTES = 2 };
+    char address[CLIENT_ADDRESS_BYTES];
+    struct buf text;
+    client->resp->incidents.stopped_count++;
+    client_address(client, true, address);
+    buf_init(&text, DESCRIPTION_BYTES_MAX);
+    describe_command(&text, client, arguments);
+    if (reply.length > PREFIX_BYTES + LINE_END_BYTES)
+        log_line(LOG_WARNING, "%.*s from the Redis client %s: %.*s", (int)text.length,
+                 (const char *)text.bytes, address,
+                 (int)(reply.length - PREFIX_BYTES - LINE_END_BYTES),
+                 (const char *)reply.bytes + PREFIX_BYTES);
+    buf_release(&text);
+}
+
+void incidents_update(struct incidents *incidents, uint64_t now_us)
+{
+    if (now_us < incidents->period_us + PERIOD_US)
+        return;
+    if (incidents->unlogged > 0)
+        log_line(LOG_WARNING, "disconnected %" PRIu64 " more Redis clients", incidents->unlogged);
+    incidents->period_us = now_us;
+    incidents->logged = 0;
+    incidents->unlogged = 0;
+}
+
+void incidents_note_disconnection(struct client *client, const char *reason)
+{
+    struct incidents *incidents = &client->resp->incidents;
+    char address[CLIENT_ADDRESS_BYTES];
+    if (client->is_broken)
+        return;
+    incidents->disconnected_count++;
+    if (incidents->logged == LINES_PER_PERIOD_MAX) {
+        incidents->unlogged++;
+        return;
+    }
+    incidents->logged++;
+    client_address(client, true, address);
+    log_line(LOG_WARNING, "disconnecting the Redis client %s: %s", address, reason);
+}

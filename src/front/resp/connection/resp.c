@@ -1,0 +1,143 @@
+#include "front/resp/connection/resp.h"
+
+#include "core/gossip/gossip.h"
+
+#include <sys/socket.h>
+
+enum { THROUGHPUT_INTERVAL_US = 1000 * 1000, SPARE_BYTES_MAX = 64 << 10 };
+
+void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count)
+{
+    if (database < DATABASES_COUNTED)
+        resp->key_counts[database] = count;
+}
+
+void resp_update_throughput(struct resp *resp)
+{
+    struct throughput *throughput = &resp->throughput;
+    uint64_t now = resp->run_us;
+    uint64_t passed = now - throughput->since_us;
+    if (passed < THROUGHPUT_INTERVAL_US)
+        return;
+    *throughput = (struct throughput){
+        .since_us = now,
+        .command_count = resp->command_count,
+        .received_count = resp->received_bytes,
+        .sent_count = resp->sent_bytes,
+        .commands =
+            (resp->command_count - throughput->command_count) * THROUGHPUT_INTERVAL_US / passed,
+        .received_bytes =
+            (resp->received_bytes - throughput->received_count) * THROUGHPUT_INTERVAL_US / passed,
+        .sent_bytes = (resp->sent_bytes - throughput->sent_count) * THROUGHPUT_INTERVAL_US / passed,
+    };
+}
+
+void spares_borrow(struct spares *spares, struct buf *buf)
+{
+    if (buf->capacity > 0 || spares->count == 0)
+        return;
+    const struct buf *spare = &spares->bufs[--spares->count];
+    buf->bytes = spare->bytes;
+    buf->capacity = spare->capacity;
+}
+
+void spares_return(struct spares *spares, struct buf *buf)
+{
+    if (buf->capacity == 0)
+        return;
+    if (spares->count == RESP_SPARES_MAX || buf->capacity > SPARE_BYTES_MAX) {
+        buf_release(buf);
+        return;
+    }
+    spares->bufs[spares->count++] = (struct buf){.bytes = buf->bytes, .capacity = buf->capacity};
+    *buf = (struct buf){.max = buf->max};
+}
+
+uint64_t resp_utc_ms(const struct resp *resp)
+{
+    return host_utc_ms(resp->host);
+}
+
+static void ignore_reply(void *context, const struct reply *reply)
+{
+    (void)context;
+    (void)reply;
+}
+
+void resp_send(struct resp *resp, const struct request *request)
+{
+    host_request(resp->host, request, ignore_reply, NULL);
+}
+
+struct mail {
+    node_set to;
+    struct message *message;
+};
+
+static void send_in_step(void *context, const struct node_parts *parts)
+{
+    const struct mail *mail = context;
+    agreement_send_all(parts->agreement, parts->effects, mail->to, mail->message);
+}
+
+bool resp_send_to_members(struct resp *resp, node_set to, struct message *message)
+{
+    return host_call(resp->host, send_in_step, &(struct mail){to, message});
+}
+
+const struct map_node *resp_own_member(const struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    return map == NULL ? NULL : cluster_map_node_of_store(map, host_store_id(resp->host));
+}
+
+node_set resp_possibly_running(const struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (resp->has_exited == NULL || !resp->has_exited(resp->context, map->nodes[i].store_id))
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
+}
+
+bool resp_is_cut_off(const struct resp *resp)
+{
+    const struct map_node *self = resp_own_member(resp);
+    if (self == NULL || host_is_serving(resp->host))
+        return false;
+    return self->state != NODE_UP || resp->withdrawal.is_active ||
+           host_status(resp->host).cut_off_us > 0;
+}
+
+// Returns the address of the socket's client, or a zeroed address if the client has already
+// disconnected.
+static struct sockaddr_storage address_of(int socket)
+{
+    struct sockaddr_storage address = {0};
+    socklen_t length = sizeof address;
+    if (getpeername(socket, (struct sockaddr *)&address, &length) != 0)
+        address = (struct sockaddr_storage){0};
+    return address;
+}
+
+uint64_t resp_login_wait_us(const struct resp *resp, int socket)
+{
+    struct sockaddr_storage address = address_of(socket);
+    return login_limiter_wait_us(&resp->login_limiter, (const struct sockaddr *)&address,
+                                 resp_now_us(resp));
+}
+
+void resp_add_failed_login(struct resp *resp, int socket, struct slice given)
+{
+    struct sockaddr_storage address = address_of(socket);
+    login_limiter_add_distinct(&resp->login_limiter, (const struct sockaddr *)&address, given,
+                               resp_now_us(resp));
+    resp_log_refusal(resp, socket, NULL, "invalid token from a Redis client");
+}
+
+void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what)
+{
+    struct sockaddr_storage address = address_of(socket);
+    refusals_log(&resp->refusals, resp_now_us(resp), (const struct sockaddr *)&address, who, what);
+}

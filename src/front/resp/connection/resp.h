@@ -1,0 +1,182 @@
+// State that all Redis connections of a node share.
+#ifndef BRUSIO_FRONT_RESP_CONNECTION_RESP_H
+#define BRUSIO_FRONT_RESP_CONNECTION_RESP_H
+
+#include "base/buf.h"
+#include "base/list.h"
+#include "base/random.h"
+#include "core/command/context.h"
+#include "core/command/families.h"
+#include "core/command/program.h"
+#include "front/entry/login_limiter.h"
+#include "front/entry/refusals.h"
+#include "front/entry/token.h"
+#include "front/resp/pubsub/announcements.h"
+#include "front/resp/pubsub/broker.h"
+#include "front/resp/connection/databases.h"
+#include "front/resp/keys/scan_positions.h"
+#include "front/resp/connection/incidents.h"
+#include "front/resp/topology/sentinel.h"
+#include "front/resp/stats/slowlog.h"
+#include "front/resp/stats/stats.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/dispatch/withdrawal.h"
+#include "host/host.h"
+#include "port/pipe.h"
+
+// The Redis version that INFO and HELLO report. Clients use it to detect features, and some require
+// Redis 7.
+#define REDIS_VERSION "7.2.4"
+
+// Throughput over the last second, or over a longer period if the server was idle.
+struct throughput {
+    uint64_t since_us; // when the three totals below were sampled
+    uint64_t command_count;
+    uint64_t received_count;
+    uint64_t sent_count;
+    uint64_t commands; // commands per second; the byte counts below are also per second
+    uint64_t received_bytes;
+    uint64_t sent_bytes;
+};
+
+// A listening port.
+struct resp_port {
+    int listener; // -1 if the port is disabled
+    uint16_t port;
+    bool is_suspended; // the port refuses connections (withdrawal.h)
+    // The number of connections that were waiting in the accept queue when the process resumed from
+    // a pause; writes that they have already sent are rejected.
+    unsigned stale_backlog;
+};
+
+enum port_kind {
+    PORT_STANDALONE, // --redis: any node serves any key
+    PORT_CLUSTER,    // --redis-cluster: clients route each key to its node
+    PORT_KINDS
+};
+
+// A pool of I/O buffers. A client borrows one only while it is active, so idle clients use no
+// buffer.
+#define RESP_SPARES_MAX 64u
+
+struct spares {
+    struct buf bufs[RESP_SPARES_MAX];
+    unsigned count;
+};
+
+// If `buf` has no memory allocated, gives it a buffer from the pool of spare buffers.
+void spares_borrow(struct spares *spares, struct buf *buf);
+// Empties `buf` and moves its memory to the pool of spare buffers.
+void spares_return(struct spares *spares, struct buf *buf);
+
+struct resp {
+    struct host *host; // executes the clients' requests; not owned
+    struct clock clock;
+    bool (*has_exited)(void *context, uint64_t store_id); // see struct resp_server_config
+    void *context;
+    size_t token_bytes;
+    uint8_t token[TOKEN_BYTES_MAX];
+    struct refusals refusals;
+    uint64_t epoch; // of the last cluster map that the server has reacted to
+    struct resp_port ports[PORT_KINDS];
+    const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
+
+    // The command layer's state; its table also includes the commands in `families`.
+    struct command_context commands;
+    // The commands about connections and nodes, which this server implements itself (tables.h).
+    const struct command_family *families;
+    // Scratch memory, which is used only within one function call.
+    struct txn txn;
+    struct writer discarded;
+    struct argument_list arguments;
+
+    struct rng rng;
+    struct login_limiter login_limiter;
+    struct topics topics;
+    struct broker broker;
+    struct announcements announcements;
+    struct sentinel sentinel;
+    struct withdrawal withdrawal;
+    struct tracker tracker;
+    struct list clients;
+    struct list monitors; // the clients that have sent MONITOR
+    struct list turns;    // the run queue: clients that can make progress
+    struct list delayed;  // clients that wait for the retry timer
+    unsigned client_count;
+    unsigned clients_max;
+    size_t held_bytes;     // memory used by all clients' input and unsent replies
+    size_t held_bytes_max; // new commands wait while `held_bytes` is higher (client_memory.h)
+    uint64_t full_us;      // since when it has been higher, or 0
+    struct spares spares;
+    // The number of process pauses (host_pauses) that clients_look_for_pause has already handled.
+    uint64_t pauses;
+
+    uint64_t run_us; // start of the current resp_server_run
+    uint64_t began_us;
+    uint64_t connection_count; // connections accepted so far
+    uint64_t refused_count;
+    uint64_t command_count;
+    uint64_t received_bytes;
+    uint64_t sent_bytes;
+    struct throughput throughput;
+    struct stats stats;
+    struct slowlog slowlog;
+    struct incidents incidents;
+    uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
+    uint64_t expiring_counts[DATABASES_COUNTED];
+    struct scan_positions scan_positions;
+};
+
+static inline uint64_t resp_now_us(const struct resp *resp)
+{
+    return resp->clock.ops->now_us(resp->clock.self);
+}
+
+// Caches a database's key count for INFO.
+void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
+
+// Updates `throughput`. Call it periodically.
+void resp_update_throughput(struct resp *resp);
+
+// Returns the current Unix time. This is the local clock, unless a majority of the cluster's clocks
+// contradicts it (core/gossip/clocks.h).
+uint64_t resp_utc_ms(const struct resp *resp);
+
+// Submits a request to the node and ignores the reply.
+void resp_send(struct resp *resp, const struct request *request);
+
+// Sends a message to members. Returns false if the node has not started or has failed.
+bool resp_send_to_members(struct resp *resp, node_set to, struct message *message);
+
+// Returns this node's entry in the cluster map, or NULL if it has none.
+const struct map_node *resp_own_member(const struct resp *resp);
+
+// Returns the members that are not known to have exited. The node must have a cluster map.
+node_set resp_possibly_running(const struct resp *resp);
+
+// Returns whether this member is marked as down, or has had no lease for longer than a failover
+// takes.
+bool resp_is_cut_off(const struct resp *resp);
+
+static inline bool resp_has_level(const struct resp *resp, enum level level)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    return map != NULL && cluster_map_speaks(map, level);
+}
+
+static inline bool resp_has_new_map(const struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    return map != NULL && map->epoch != resp->epoch;
+}
+
+// Apply the login rate limiter (login_limiter.h) to the socket's peer address.
+uint64_t resp_login_wait_us(const struct resp *resp, int socket);
+void resp_add_failed_login(struct resp *resp, int socket, struct slice given);
+
+// Logs a refused login or command with the socket's peer address. The log is rate-limited
+// (refusals.h).
+void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what);
+
+#endif

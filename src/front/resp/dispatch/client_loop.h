@@ -1,0 +1,19 @@
+// The life cycle of a Redis connection: it reads commands, runs them and sends their replies.
+//
+// A client whose replies are unread is paused, but its input is still read, because many clients
+// send a whole pipeline before they read. If the input buffer fills up too, the commands continue,
+// and only the server's memory limit applies.
+#ifndef BRUSIO_FRONT_RESP_DISPATCH_CLIENT_LOOP_H
+#define BRUSIO_FRONT_RESP_DISPATCH_CLIENT_LOOP_H
+
+#include "front/resp/connection/client.h"
+
+// Takes ownership of the socket. After client_end, the client frees itself once all requests that
+// it submitted with client_ask have been answered.
+struct client *client_new(struct resp *resp, enum port_kind kind, int socket);
+void client_end(struct client *client);
+
+// Runs the client for a bounded time without blocking. It may close and free the client.
+void client_run(struct client *client);
+
+#endif

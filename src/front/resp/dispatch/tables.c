@@ -1,0 +1,38 @@
+#include "front/resp/dispatch/tables.h"
+
+extern const struct command clustering_commands[];
+extern const struct command command_info_commands[];
+extern const struct command config_commands[];
+extern const struct command connection_commands[];
+extern const struct command flush_commands[];
+extern const struct command info_commands[];
+extern const struct command monitor_commands[];
+extern const struct command node_commands[];
+extern const struct command pubsub_commands[];
+extern const struct command random_key_commands[];
+extern const struct command script_gateway_commands[];
+extern const struct command sentinel_commands[];
+extern const struct command slowlog_commands[];
+extern const struct command transaction_commands[];
+extern const struct command walk_commands[];
+extern const struct command watch_commands[];
+
+const struct command_family front_families[] = {
+    {"cluster", clustering_commands},
+    {"server", command_info_commands},
+    {"server", config_commands},
+    {"connection", connection_commands},
+    {"server", flush_commands},
+    {"server", info_commands},
+    {"server", monitor_commands},
+    {"server", node_commands},
+    {"pubsub", pubsub_commands},
+    {"generic", random_key_commands},
+    {"scripting", script_gateway_commands},
+    {"sentinel", sentinel_commands},
+    {"server", slowlog_commands},
+    {"transactions", transaction_commands},
+    {"generic", walk_commands},
+    {"transactions", watch_commands},
+    {NULL, NULL},
+};

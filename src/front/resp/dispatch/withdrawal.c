@@ -1,0 +1,127 @@
+#include "front/resp/dispatch/withdrawal.h"
+
+#include "base/log.h"
+#include "front/resp/connection/client.h"
+
+enum {
+    // For the default lease. The router starts to fail requests slightly later.
+    PATIENCE_US = 300 * 1000,
+    // For a node that was marked as down for its silence, but can reach a quorum again.
+    REJOINING_US = 3 * 1000 * 1000,
+    // How long a client may take to read its last replies.
+    CLOSING_US = 500 * 1000
+};
+
+// --- the decision
+
+static bool is_quorum(const struct cluster_map *map, node_set nodes)
+{
+    return 2 * node_set_count(nodes & map->voters) > node_set_count(map->voters);
+}
+
+static bool is_rejoining(const struct map_node *self)
+{
+    return self->state == NODE_DOWN && self->down_reason != DOWN_BROKEN_LINK &&
+           self->down_reason != DOWN_SLOW_DISK;
+}
+
+// If the whole cluster is down, an error that says so is more useful than a refused connection.
+static bool others_serve_sooner(const struct resp *resp, uint64_t stall_us)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    const struct map_node *self = resp_own_member(resp);
+    if (self == NULL)
+        return false;
+    const struct health *health = host_health(resp->host);
+    node_set running = resp_possibly_running(resp);
+    node_set unreachable =
+        health_unheard(health, map, self->id, resp->run_us) | health_unreachable(health, self->id);
+    if (is_quorum(map, running & unreachable))
+        return true;
+    if (is_rejoining(self) && !resp->withdrawal.is_active &&
+        stall_us < cluster_map_paced_us(map, REJOINING_US))
+        return false;
+    return self->state != NODE_UP && is_quorum(map, running);
+}
+
+static bool must_withdraw(struct resp *resp)
+{
+    struct withdrawal *withdrawal = &resp->withdrawal;
+    const struct cluster_map *map = host_map(resp->host);
+    if (map == NULL || host_is_serving(resp->host)) {
+        withdrawal->stalled_us = 0;
+        return false;
+    }
+    // After a pause of this process, the node needs time to hear from the others again.
+    if (withdrawal->stalled_us == 0 || withdrawal->pauses != resp->pauses)
+        withdrawal->stalled_us = resp->run_us;
+    withdrawal->pauses = resp->pauses;
+    uint64_t stall_us = resp->run_us - withdrawal->stalled_us;
+    if (!withdrawal->is_active && stall_us < cluster_map_paced_us(map, PATIENCE_US))
+        return false;
+    if (others_serve_sooner(resp, stall_us)) {
+        withdrawal->needed_us = resp->run_us;
+        return true;
+    }
+    // The node hears from the others again before it has their map and a lease.
+    return withdrawal->is_active && is_quorum(map, resp_possibly_running(resp)) &&
+           resp->run_us - withdrawal->needed_us < cluster_map_paced_us(map, REJOINING_US);
+}
+
+static bool stores_optimistic_database(const struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    struct database database;
+    for (uint32_t i = 0; i < database_count(map); i++)
+        if (database_find(resp->host, i, &database) && database.is_here &&
+            keyspace_mode(map, database.keyspace) == MODE_OPTIMISTIC)
+            return true;
+    return false;
+}
+
+// --- the clients
+
+// A client that has connected to the withdrawn node may still select an optimistic database.
+static bool must_leave(const struct client *client, bool is_new_withdrawal)
+{
+    const struct resp *resp = client->resp;
+    if (resp->withdrawal.refuses_connections || !list_empty(&client->subscriptions) ||
+        client->tracking != NULL)
+        return true;
+    return is_new_withdrawal &&
+           keyspace_mode(host_map(resp->host), client_keyspace_id(client)) != MODE_OPTIMISTIC;
+}
+
+static void dismiss(struct client *client)
+{
+    client->dismissed_us = client->resp->run_us;
+    client->ends_when_idle = true;
+    batch_abandon(client);
+    client_schedule(client);
+}
+
+static void dismiss_clients(struct resp *resp, bool is_new_withdrawal)
+{
+    for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
+        struct client *client = LIST_ITEM(at, struct client, link);
+        if (client->dismissed_us == 0 && must_leave(client, is_new_withdrawal))
+            dismiss(client);
+        else if (client->dismissed_us != 0 && resp->run_us - client->dismissed_us >= CLOSING_US)
+            client_disconnect(client);
+    }
+}
+
+void withdrawal_update(struct resp *resp)
+{
+    struct withdrawal *withdrawal = &resp->withdrawal;
+    bool was_active = withdrawal->is_active;
+    withdrawal->is_active = must_withdraw(resp);
+    withdrawal->refuses_connections = withdrawal->is_active && !stores_optimistic_database(resp);
+    if (withdrawal->is_active && !was_active)
+        log_line(LOG_WARNING, "disconnecting Redis clients, so that they use another node: this "
+                              "node is cut off from the cluster or marked as down");
+    else if (was_active && !withdrawal->is_active)
+        log_line(LOG_INFO, "accepting Redis clients again");
+    if (withdrawal->is_active)
+        dismiss_clients(resp, !was_active);
+}

@@ -1,0 +1,393 @@
+#include "front/resp/keys/batch.h"
+
+#include "base/check.h"
+#include "front/resp/keys/remote.h"
+
+#include <stdlib.h>
+
+enum {
+    // How long commands are retried while the node refuses them as overloaded.
+    REFUSED_US_MAX = 30 * 1000 * 1000,
+    // The minimum interval between retries of a blocking command, such as BLPOP.
+    POLL_US_LEAST = 2000,
+    GROUP_WAIT_MS_MAX = 900
+};
+
+void batch_init(struct batch *batch)
+{
+    *batch = (struct batch){.count = 0};
+    buf_init(&batch->program, RUN_BYTES_MAX);
+    buf_init(&batch->resolved, RUN_BYTES_MAX);
+    buf_init(&batch->replacement, RUN_BYTES_MAX);
+    buf_init(&batch->missing, RUN_BYTES_MAX);
+    buf_init(&batch->messages, RUN_REPLY_BYTES_MAX);
+    buf_init(&batch->attachments, RUN_BYTES_MAX);
+}
+
+void batch_release(struct batch *batch)
+{
+    buf_release(&batch->program);
+    buf_release(&batch->resolved);
+    buf_release(&batch->replacement);
+    buf_release(&batch->missing);
+    buf_release(&batch->messages);
+    buf_release(&batch->attachments);
+}
+
+size_t batch_held(const struct batch *batch)
+{
+    return batch->program.capacity + batch->resolved.capacity + batch->replacement.capacity +
+           batch->missing.capacity + batch->messages.capacity + batch->attachments.capacity;
+}
+
+// --- building the program
+
+static void start_program(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    spares_borrow(&client->resp->spares, &batch->program);
+    spares_borrow(&client->resp->spares, &batch->resolved);
+    program_append_header(&batch->program,
+                          &(struct program_header){.version = client->out.version,
+                                                   .caller = client_caller(client),
+                                                   .attachments = buf_slice(&batch->attachments)});
+    batch->header_bytes = batch->program.length;
+    batch->answered = 0;
+    batch->needs_rewrite = false;
+}
+
+void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
+{
+    struct batch *batch = &client->batch;
+    CHECK(batch->count == 0);
+    batch->kind = kind;
+    batch->keyspace = keyspace;
+    batch->flags = 0;
+    batch->finish = NULL;
+    batch->is_measured = false;
+    start_program(client);
+}
+
+void batch_add(struct client *client, const struct command *command)
+{
+    struct batch *batch = &client->batch;
+    program_append_command(&batch->program, client->arguments);
+    program_append_resolved(&batch->resolved, command);
+    batch->flags |= batch_flags_of(command);
+    batch->is_stale |= client->stale > 0;
+    batch->count++;
+}
+
+void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
+                     struct slice resolved, size_t count, unsigned flags, batch_finish *finish)
+{
+    struct batch *batch = &client->batch;
+    program_append_multi(&batch->program, watches, count);
+    buf_append_slice(&batch->program, commands);
+    buf_append_slice(&batch->resolved, resolved);
+    // Mark a transaction with watched keys as a write, so that it runs at the primary. Only the
+    // primary knows whether a watched key that is absent was created and deleted in the meantime.
+    batch->flags = flags | (watches.length > 0 ? WRITES : 0);
+    batch->finish = finish;
+    batch->count = 1;
+}
+
+void batch_attach(struct batch *batch, struct slice value)
+{
+    buf_append_counted(&batch->attachments, buf_slice(&batch->missing));
+    buf_append_counted(&batch->attachments, value);
+    buf_release(&batch->missing);
+    batch->needs_rewrite = true;
+}
+
+static struct cursor transactions_of(const struct batch *batch)
+{
+    return cursor_of(slice_of(batch->program.bytes + batch->header_bytes,
+                              batch->program.length - batch->header_bytes));
+}
+
+// Re-encodes the batch's request before it is submitted again. Commands that already have a reply
+// are dropped, a blocked command is replaced if the primary asked for that, and any script body
+// that the primary needs is added.
+static void rewrite_program(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    struct buf old = batch->program;
+    struct buf old_resolved = batch->resolved;
+    struct cursor in = transactions_of(batch);
+    struct cursor resolved = cursor_of(buf_slice(&old_resolved));
+    for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++) {
+        (void)program_read_command(&in, &client->resp->arguments);
+        (void)program_read_resolved(&resolved);
+    }
+    buf_init(&batch->program, RUN_BYTES_MAX);
+    buf_init(&batch->resolved, RUN_BYTES_MAX);
+    start_program(client);
+    if (batch->replacement.length > 0)
+        program_append_resolved(&batch->resolved, NULL);
+    buf_append_slice(&batch->resolved, cursor_bytes(&resolved, cursor_left(&resolved)));
+    spares_return(&client->resp->spares, &old_resolved);
+    buf_append_slice(&batch->program, buf_slice(&batch->replacement));
+    buf_append_slice(&batch->program, cursor_bytes(&in, cursor_left(&in)));
+    buf_release(&batch->replacement);
+    spares_return(&client->resp->spares, &old);
+}
+
+// --- results
+
+// Marks the batch's next transaction as answered, and resets the state that belonged to it.
+static void complete(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    batch->answered++;
+    batch->needs_rewrite = true;
+    batch->is_blocked = batch->is_unblocked = false;
+    if (batch->attachments.capacity > 0)
+        buf_release(&batch->attachments);
+    if (--batch->count > 0)
+        return;
+    batch->is_stale = false;
+    batch->refused_us = 0;
+    spares_return(&client->resp->spares, &batch->program);
+    spares_return(&client->resp->spares, &batch->resolved);
+}
+
+// Decodes the first unanswered command into `list`. A MULTI has no arguments.
+static struct arguments current_command(const struct batch *batch, struct argument_list *list)
+{
+    struct cursor in = transactions_of(batch);
+    struct arguments arguments = {0};
+    for (size_t i = 0; batch->finish == NULL && i <= batch->answered; i++)
+        arguments = program_read_command(&in, list);
+    return arguments;
+}
+
+// Updates the statistics and the slow log for the first unanswered command.
+static void measure(struct client *client, const struct result *result)
+{
+    uint64_t duration_us = stats_end_in_batch(client, result);
+    if (!slowlog_is_slow(&client->resp->slowlog, duration_us))
+        return;
+    struct argument_list list = {0};
+    slowlog_add(client, current_command(&client->batch, &list), duration_us);
+    free(list.items);
+}
+
+static void report_stopped(struct client *client, const struct result *result)
+{
+    struct argument_list list = {0};
+    incidents_note_stopped(client, current_command(&client->batch, &list), result->body);
+    free(list.items);
+}
+
+static void deliver(struct client *client, const struct result *result)
+{
+    struct batch *batch = &client->batch;
+    if (batch->is_measured)
+        measure(client, result);
+    if (result->kind == RESULT_STOPPED)
+        report_stopped(client, result);
+    client->resp->stats.hits += result->lookups.hits;
+    client->resp->stats.misses += result->lookups.misses;
+    if (result->messages.length > 0)
+        buf_append_slice(&batch->messages, result->messages);
+    if (batch->finish != NULL)
+        batch->finish(client, result);
+    else if (result->kind == RESULT_FAILED)
+        client_fail(client, result->body.bytes[0]);
+    else
+        buf_append_slice(&client->out.bytes, result->body);
+    complete(client);
+}
+
+static void fail_all(struct client *client, enum err error)
+{
+    uint8_t code = (uint8_t)error;
+    while (client->batch.count > 0)
+        deliver(client, &(struct result){.kind = RESULT_FAILED, .body = slice_of(&code, 1)});
+}
+
+static void keep_waiting(struct client *client, const struct result *result)
+{
+    struct batch *batch = &client->batch;
+    uint64_t now_us = resp_now_us(client->resp);
+    if (!batch->is_blocked) {
+        bool has_deadline = result->timeout_ms > 0 && result->timeout_ms < REQUEST_EXPIRY_MS_MAX;
+        batch->is_blocked = true;
+        batch->blocked_ms = resp_utc_ms(client->resp);
+        batch->deadline_us = has_deadline ? now_us + result->timeout_ms * 1000 : 0;
+    } else if (batch->is_unblocked && batch->fails_unblocked) {
+        struct slice error = slice_of_text("-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n");
+        deliver(client, &(struct result){.kind = RESULT_REPLY, .body = error});
+        return;
+    } else if (batch->deadline_us != 0 && now_us >= batch->deadline_us) {
+        deliver(client, result);
+        return;
+    } else if (now_us - batch->polled_us < POLL_US_LEAST) {
+        client_delay(client);
+    }
+    buf_append_slice(&batch->replacement, result->retry);
+    batch->needs_rewrite |= result->retry.length > 0;
+}
+
+// Handles an "overloaded" reply. Returns true if the batch of commands will be submitted again
+// after a short delay.
+static bool retries_later(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    uint64_t now_us = resp_now_us(client->resp);
+    if (batch->refused_us == 0)
+        batch->refused_us = now_us;
+    if (now_us - batch->refused_us >= REFUSED_US_MAX)
+        return false;
+    client_delay(client);
+    return true;
+}
+
+static void respond(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct batch *batch = &client->batch;
+    struct cursor in = cursor_of(reply->value);
+    struct result result;
+    (void)place;
+    if (batch->is_measured)
+        stats_on_batch_reply(client);
+    if (reply->error == ERR_BUSY && retries_later(client))
+        return;
+    // CLIENT UNBLOCK has canceled the blocked request, which therefore had no effect. The command
+    // is submitted once more to obtain the reply that it gives on a timeout.
+    if (reply->error == ERR_TIMEOUT && batch->is_unblocked && batch->polled_us < batch->deadline_us)
+        return;
+    batch->refused_us = 0;
+    if (reply->error != ERR_OK) {
+        fail_all(client, reply->error);
+        return;
+    }
+    while (batch->count > 0 && result_next(&in, &result)) {
+        if (result.kind == RESULT_BLOCKED)
+            keep_waiting(client, &result);
+        else if (result.kind == RESULT_MISSING)
+            buf_append_slice(&batch->missing, result.body);
+        else
+            deliver(client, &result);
+    }
+    if (in.failed || reply->value.length == 0)
+        fail_all(client, ERR_UNKNOWN);
+}
+
+// --- submitting
+
+// Returns the hash slot of the first key in the encoded commands, or 0 if they have no keys.
+static uint16_t first_slot(struct resp *resp, const struct batch *batch)
+{
+    struct cursor in = transactions_of(batch);
+    struct cursor resolved = cursor_of(buf_slice(&batch->resolved));
+    struct slice key = {0};
+    size_t count = 0;
+    struct watch watch;
+    (void)program_read_multi(&in, &key, &count);
+    struct cursor watches = cursor_of(key);
+    if (watch_next(&watches, &watch))
+        return slot_of_key(watch.key);
+    while (cursor_left(&in) > 0) {
+        struct arguments arguments = program_read_command(&in, &resp->arguments);
+        const struct command *command = program_read_resolved(&resolved);
+        if (command == NULL)
+            command = command_resolve(&resp->commands.table, arguments, &resp->discarded);
+        struct key_iterator keys = command_keys(command, arguments);
+        if (key_iterator_next(&keys, &key))
+            return slot_of_key(key);
+    }
+    return 0;
+}
+
+// Prepares the retry of a blocking command, such as BLPOP. The request is shortened to that one
+// command, and may wait at the primary until the client's timeout.
+static void prepare_wait(struct client *client, struct request *request)
+{
+    struct batch *batch = &client->batch;
+    struct cursor in = transactions_of(batch);
+    uint64_t now_us = resp_now_us(client->resp);
+    uint64_t left_ms = batch->deadline_us > now_us ? (batch->deadline_us - now_us) / 1000 + 1 : 1;
+    struct arguments arguments = program_read_command(&in, &client->resp->arguments);
+    request->value.length -= cursor_left(&in);
+    // A deletion or a flush wakes no waiter, so XREADGROUP must run again to notice that its group
+    // is gone. That also keeps its consumer from appearing idle.
+    uint32_t max_ms =
+        argument_is(arguments.items[0], "xreadgroup") ? GROUP_WAIT_MS_MAX : RUN_WAIT_MS_MAX;
+    request->run.wait_ms = batch->deadline_us == 0 || left_ms > max_ms ? max_ms : (uint32_t)left_ms;
+    request->run.wait_since_ms = batch->blocked_ms;
+    batch->polled_us = now_us;
+}
+
+void batch_continue(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    if (batch->needs_rewrite)
+        rewrite_program(client);
+    if (batch->program.overflown || batch->attachments.overflown) {
+        fail_all(client, ERR_TOO_LARGE);
+        return;
+    }
+    if (!batch->is_blocked)
+        tracking_add_transactions(client, transactions_of(batch));
+    if (batch->kind == BATCH_REMOTE) {
+        remote_run(client, batch->keyspace, buf_slice(&batch->program), buf_slice(&batch->resolved),
+                   respond);
+        return;
+    }
+    struct request request = {.kind = REQUEST_RUN,
+                              .keyspace = batch->keyspace,
+                              .slot = first_slot(client->resp, batch),
+                              .run.for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
+                              .run.wait_since_ms =
+                                  (batch->flags & BLOCKS) != 0 ? resp_utc_ms(client->resp) : 0,
+                              .run.resolved = buf_slice(&batch->resolved),
+                              .value = buf_slice(&batch->program)};
+    request.run.tag = client->id;
+    if (batch->is_blocked)
+        prepare_wait(client, &request);
+    client_ask(client, 0, &request, respond);
+}
+
+void batch_cancel(struct client *client)
+{
+    if ((client->batch.is_blocked || client->dismissed_us != 0 || client_has_given_up(client)) &&
+        client->asked > 0)
+        resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
+                                                  .keyspace = client->batch.keyspace,
+                                                  .run.tag = client->id});
+}
+
+static void ignore_reply(struct client *client, unsigned place, const struct reply *reply)
+{
+    (void)client;
+    (void)place;
+    (void)reply;
+}
+
+void batch_abandon(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    if (batch->count == 0)
+        return;
+    client->respond = ignore_reply;
+    client->ends = true;
+    batch_cancel(client);
+    // A Celery worker exits if BRPOP or EXEC returns an error, but reconnects after a close.
+    if ((batch->flags & BLOCKS) != 0 || batch->finish != NULL)
+        return;
+    fail_all(client, client->is_writing ? ERR_UNKNOWN : ERR_CUT_OFF);
+}
+
+bool batch_unblock(struct client *client, bool with_error)
+{
+    struct batch *batch = &client->batch;
+    if (!batch->is_blocked || batch->is_unblocked)
+        return false;
+    batch->is_unblocked = true;
+    batch->fails_unblocked = with_error;
+    batch->deadline_us = resp_now_us(client->resp);
+    batch_cancel(client);
+    return true;
+}

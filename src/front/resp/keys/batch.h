@@ -1,0 +1,117 @@
+// Sends a client's commands on keys to the command layer, and writes their replies.
+//
+// A batch holds the commands that a pipeline had ready, or one MULTI, encoded as a program
+// (core/command/program.h). It is submitted as one REQUEST_RUN. If the reply covers only some of
+// the commands, the rest is submitted again. A client has at most one batch, and reads no further
+// commands until it has been answered. That slows clients down when the cluster is overloaded.
+//
+// A blocking command that has to wait is submitted alone and repeatedly, until it has a result or
+// its timeout has passed. Only a reply from the primary ends the wait. A client therefore never
+// receives a timeout when an element was in fact popped.
+#ifndef BRUSIO_FRONT_RESP_KEYS_BATCH_H
+#define BRUSIO_FRONT_RESP_KEYS_BATCH_H
+
+#include "core/command/command.h"
+#include "core/command/program.h"
+
+#define BATCH_COMMANDS_MAX 256
+#define BATCH_BYTES_MAX (256u << 10)
+
+struct client;
+
+enum batch_kind {
+    BATCH_ANY_SLOT,
+    BATCH_ONE_SLOT, // all keys of the batch's commands are in the hash slot `slot`
+    // One transaction, which runs on this node against fetched copies of its keys (remote.h).
+    BATCH_REMOTE
+};
+
+// Receives the result of a MULTI: RESULT_REPLIES, RESULT_CONFLICT, RESULT_FAILED or RESULT_STOPPED.
+typedef void batch_finish(struct client *client, const struct result *result);
+
+struct batch {
+    enum batch_kind kind;
+    uint32_t keyspace;
+    uint16_t slot;
+    unsigned flags; // the combined flags of all commands in the batch
+    struct buf program;
+    struct buf resolved; // the commands in `program` (program_append_resolved)
+    size_t header_bytes;
+    size_t count;         // transactions that have no reply yet
+    size_t answered;      // transactions at the start of `program` that already have a reply
+    batch_finish *finish; // NULL unless the batch is a MULTI
+    bool is_measured;     // per-command statistics are recorded for this batch (stats.h)
+    // The batch's writes must be rejected, because of a process pause or an earlier failed write
+    // (client.h).
+    bool is_stale;
+    uint64_t refused_us; // when the node first refused this batch as overloaded; 0 if it has not
+
+    // The next command is a blocking one, such as BLPOP, and is waiting for a write to its keys.
+    bool is_blocked;
+    bool is_unblocked;    // CLIENT UNBLOCK has ended the wait
+    bool fails_unblocked; // the unblocked command replies with an error (CLIENT UNBLOCK ... ERROR)
+    uint64_t blocked_ms;  // the UTC time at which the command started to block
+    uint64_t deadline_us; // when the blocked command times out; 0 if it has no timeout
+    uint64_t polled_us;   // when the blocked command was last submitted
+
+    // The fields below hold follow-up work from the last reply, which is still to be done.
+    struct buf replacement; // the command to submit instead of the blocked one
+    // The name of the data, such as a script's body, that the primary has asked for.
+    struct buf missing;
+    // Pub/sub messages that the commands produced and that are still to be published.
+    struct buf messages;
+    // Extra data, such as script bodies, to send with the next unanswered transaction.
+    struct buf attachments;
+    bool needs_rewrite;
+};
+
+void batch_init(struct batch *batch);
+void batch_release(struct batch *batch);
+// Returns the bytes that the batch has allocated.
+size_t batch_held(const struct batch *batch);
+
+void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind);
+// Adds the client's current command to its batch, the pipelined commands that are submitted as one
+// request.
+void batch_add(struct client *client, const struct command *command);
+// Returns the flags that a command adds to its batch. A script that may not write counts as a plain
+// read, so that any replica can run it on a snapshot (rule 58).
+static inline unsigned batch_flags_of(const struct command *command)
+{
+    return (command->flags & READS) != 0 ? command->flags & ~(unsigned)SCRIPTED : command->flags;
+}
+
+// Adds a MULTI of `count` encoded and resolved commands with the combined flags `flags`, as the
+// only transaction.
+void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
+                     struct slice resolved, size_t count, unsigned flags, batch_finish *finish);
+
+static inline bool batch_has_room(const struct batch *batch)
+{
+    return batch->kind != BATCH_REMOTE && batch->count < BATCH_COMMANDS_MAX &&
+           batch->program.length < BATCH_BYTES_MAX;
+}
+
+// Submits the client's batched commands that have no reply yet. Call it only when no request is
+// outstanding and the primary is not waiting for a script (`missing` is empty).
+void batch_continue(struct client *client);
+
+// Supplies the data that the primary asked for in `batch->missing`, such as a script's body. An
+// empty value means that the data was not found.
+void batch_attach(struct batch *batch, struct slice value);
+
+// Cancels the outstanding request of a blocking command, such as BLPOP, or any request of a
+// client that a withdrawn node has dismissed or that has given up (client_has_given_up).
+void batch_cancel(struct client *client);
+
+// Fails the batch's commands without waiting for an outstanding request, and then closes the
+// connection. A transaction, or a batch with a blocking command, gets no further reply. Does
+// nothing if the batch is empty.
+void batch_abandon(struct client *client);
+
+// Implements CLIENT UNBLOCK: ends the wait of a blocking command as if it had timed out, or with an
+// error. If the primary has already produced a result, the client gets that result instead. Returns
+// false if the client is not blocked.
+bool batch_unblock(struct client *client, bool with_error);
+
+#endif

@@ -1,0 +1,104 @@
+#include "front/resp/keys/new_database.h"
+
+#include "base/check.h"
+#include "front/resp/keys/transaction.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { REQUESTS_MAX = 4 };
+
+bool new_database_is_needed(const struct client *client, const struct command *command)
+{
+    if (client->database == 0 || client_keyspace_id(client) != KEYSPACE_NOT_CREATED)
+        return false;
+    bool runs_in_keyspace = command->serve == NULL || client_queues(client);
+    return (runs_in_keyspace && (command->flags & (WRITES | BLOCKS | SCRIPTED)) != 0) ||
+           strcmp(command->name, "watch") == 0;
+}
+
+struct creation {
+    client_step *succeed;
+    client_step *fail;
+    unsigned requests;
+    enum err error;
+};
+
+static void respond_change(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct creation *creation = client->work;
+    (void)place;
+    creation->error = reply->error;
+}
+
+// Returns the next cluster map change that is needed to create database `number`. Keyspace IDs also
+// serve as database numbers, so the ID counter is first raised above the built-in database numbers.
+static struct change next_change(const struct cluster_map *map, uint32_t number)
+{
+    if (map->next_keyspace_id < DATABASES_BUILT_IN)
+        return (struct change){.kind = CHANGE_COUNTERS, .next_keyspace_id = DATABASES_BUILT_IN};
+    const struct keyspace *model = &cluster_map_keyspace(map, 0)->keyspace;
+    struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
+                            .strategy = model->strategy,
+                            .replication_factor = model->replication_factor,
+                            .min_in_sync = model->min_in_sync,
+                            .sets_primaries = true,
+                            .primaries = PRIMARIES_ONE};
+    struct slice name = database_keyspace_name(number);
+    memcpy(change.name, name.bytes, name.length);
+    return change;
+}
+
+static void refuse(struct client *client, enum err error)
+{
+    const char *reason = error == ERR_EXISTS      ? "another keyspace already has that name"
+                         : error == ERR_TOO_LARGE ? "the cluster has too many keyspaces"
+                                                  : NULL;
+    // Treat this as a failed write, so that the writes pipelined behind it fail too.
+    client->is_writing = true;
+    if (reason == NULL)
+        client_fail(client, error == ERR_UNKNOWN ? ERR_RETRY : error);
+    else
+        writer_error(&client->out,
+                     "ERR cannot create the keyspace 'db%" PRIu32 "' for this database: %s",
+                     client->database, reason);
+}
+
+static void continue_creation(struct client *client)
+{
+    struct creation *creation = client->work;
+    const struct cluster_map *map = host_map(client->resp->host);
+    bool exists = client_keyspace_id(client) != KEYSPACE_NOT_CREATED;
+    if (creation->error == ERR_OK && creation->requests++ == REQUESTS_MAX)
+        creation->error = ERR_TIMEOUT;
+    if (!exists && creation->error == ERR_OK) {
+        struct change change = next_change(map, client->database);
+        struct request request = {.kind = REQUEST_CHANGE, .change = &change};
+        client_then(client, continue_creation);
+        client_ask_unscoped(client, &request, respond_change);
+        return;
+    }
+    client_step *next = exists ? creation->succeed : creation->fail;
+    if (!exists)
+        refuse(client, creation->error);
+    client_end_work(client);
+    next(client);
+}
+
+void new_database_create(struct client *client, client_step *succeed, client_step *fail)
+{
+    const struct permit *permit = &client->access.permit;
+    if (!role_includes(permit->role, ROLE_WRITE) || permit->keyspace_count > 0) {
+        writer_error(&client->out,
+                     "NOPERM User %s cannot create the keyspace of database %" PRIu32
+                     ": that needs a token that may write to all keyspaces",
+                     access_name(&client->access), client->database);
+        fail(client);
+        return;
+    }
+    struct creation *creation = memory_new(sizeof *creation);
+    *creation = (struct creation){.succeed = succeed, .fail = fail};
+    client->work = creation;
+    client->end_work = free;
+    continue_creation(client);
+}

@@ -1,0 +1,281 @@
+#include "front/resp/keys/transaction.h"
+
+#include "base/check.h"
+#include "front/resp/keys/remote.h"
+#include "front/resp/keys/watches.h"
+#include "port/script.h"
+
+#include <stdlib.h>
+
+enum { QUEUED_BYTES_MAX = 32 << 20 };
+
+enum phase { QUEUEING, SUBMITTING, REPLYING };
+
+struct transaction {
+    enum phase phase;
+    bool is_broken;
+    size_t count;        // the total number of queued commands
+    struct buf commands; // the queued commands that access keys, encoded
+    struct buf resolved; // the same commands, already looked up
+    size_t command_count;
+    unsigned flags; // the combined flags of the commands in `commands`
+    // The queued commands that run outside the transaction, such as INFO. Each is encoded after the
+    // number of key commands that precede it, so that the replies can be written in order.
+    struct buf locals;
+
+    // The progress of writing the replies.
+    struct buf replies;
+    struct cursor unwritten;
+    size_t written;
+    struct cursor unserved;
+    struct argument_list arguments;
+};
+
+void transaction_end(struct client *client)
+{
+    struct transaction *transaction = client->transaction;
+    watches_clear(client);
+    client->transaction = NULL;
+    if (transaction == NULL)
+        return;
+    buf_release(&transaction->commands);
+    buf_release(&transaction->resolved);
+    buf_release(&transaction->locals);
+    buf_release(&transaction->replies);
+    free(transaction->arguments.items);
+    free(transaction);
+}
+
+size_t transaction_count(const struct client *client)
+{
+    return client->transaction->count;
+}
+
+size_t transaction_held(const struct client *client)
+{
+    const struct transaction *transaction = client->transaction;
+    size_t held = client->watched.capacity;
+    if (transaction != NULL)
+        held += transaction->commands.capacity + transaction->locals.capacity +
+                transaction->replies.capacity;
+    return held;
+}
+
+// --- queueing
+
+void transaction_break(struct client *client)
+{
+    client->transaction->is_broken = true;
+}
+
+static bool queue_on_keys(struct client *client, const struct command *command)
+{
+    struct transaction *transaction = client->transaction;
+    uint32_t keyspace = 0;
+    if (!client_keyspace(client, &keyspace))
+        return false;
+    program_append_command(&transaction->commands, client->arguments);
+    // The executor has its own FLUSHDB, DBSIZE and KEYS, and must look them up itself.
+    program_append_resolved(&transaction->resolved, command->serve == NULL ? command : NULL);
+    transaction->command_count++;
+    transaction->flags |= batch_flags_of(command);
+    return true;
+}
+
+static bool queue(struct client *client, const struct command *command)
+{
+    struct transaction *transaction = client->transaction;
+    if ((command->flags & NO_MULTI) != 0) {
+        writer_error(&client->out, "ERR '%s' is not supported within a transaction", command->name);
+        return false;
+    }
+    // Commands that access no data are queued separately and run after the commit. FLUSHDB, DBSIZE
+    // and KEYS are queued with the key commands, so that they are atomic with them.
+    if (command_is_local(command) && (command->flags & (READS | WRITES)) == 0) {
+        buf_append_varint(&transaction->locals, transaction->command_count);
+        program_append_command(&transaction->locals, client->arguments);
+    } else if (!queue_on_keys(client, command)) {
+        return false;
+    }
+    transaction->count++;
+    if (!transaction->commands.overflown && !transaction->locals.overflown)
+        return true;
+    writer_error(&client->out, "ERR the transaction exceeds the limit of %d bytes",
+                 QUEUED_BYTES_MAX);
+    return false;
+}
+
+void transaction_queue(struct client *client, const struct command *command)
+{
+    if (queue(client, command))
+        writer_status(&client->out, "QUEUED");
+    else
+        transaction_break(client);
+}
+
+// --- EXEC
+
+static void start_replying(struct client *client, struct slice replies)
+{
+    struct transaction *transaction = client->transaction;
+    transaction->phase = REPLYING;
+    buf_append_slice(&transaction->replies, replies);
+    transaction->unwritten = cursor_of(buf_slice(&transaction->replies));
+    transaction->unserved = cursor_of(buf_slice(&transaction->locals));
+    writer_array(&client->out, transaction->count);
+}
+
+// Writes the replies of EXEC in order, up to the next queued command that runs outside the
+// transaction (such as INFO), and starts that command.
+static void continue_replying(struct client *client)
+{
+    struct transaction *transaction = client->transaction;
+    struct resp *resp = client->resp;
+    bool has_local = cursor_left(&transaction->unserved) > 0;
+    size_t before = has_local ? cursor_varint(&transaction->unserved) : transaction->command_count;
+    client_end_work(client);
+    for (; transaction->written < before; transaction->written++)
+        buf_append_slice(&client->out.bytes, result_next_reply(&transaction->unwritten));
+    if (!has_local) {
+        transaction_end(client);
+        return;
+    }
+    client->arguments = program_read_command(&transaction->unserved, &transaction->arguments);
+    client_serve(client, command_resolve(&resp->commands.table, client->arguments, &client->out));
+}
+
+// Handles the result of a request made for EXEC. If it failed or a watched key has changed, writes
+// the corresponding reply and ends the transaction.
+static void finish_check(struct client *client, const struct result *result)
+{
+    if (result->kind == RESULT_REPLIES)
+        return;
+    if (result->kind == RESULT_FAILED)
+        client_fail(client, result->body.bytes[0]);
+    else if (result->kind == RESULT_STOPPED)
+        buf_append_slice(&client->out.bytes, result->body);
+    else
+        writer_null_array(&client->out); // a watched key has changed
+    transaction_end(client);
+}
+
+static void finish_commands(struct client *client, const struct result *result)
+{
+    if (result->kind == RESULT_REPLIES)
+        start_replying(client, result->body);
+    else
+        finish_check(client, result);
+}
+
+// Submits a request that checks the keys that the client watches in `keyspace`. If `with_commands`
+// is true, the request also runs the queued commands.
+static void submit(struct client *client, uint32_t keyspace, bool with_commands)
+{
+    const struct transaction *transaction = client->transaction;
+    enum keyspace_mode mode = keyspace_mode(host_map(client->resp->host), keyspace);
+    struct buf watches;
+    if (mode == MODE_OPTIMISTIC) {
+        remote_refuse_transaction(client, keyspace);
+        transaction_end(client);
+        return;
+    }
+    buf_init(&watches, QUEUED_BYTES_MAX);
+    watches_take(client, keyspace, &watches);
+    batch_begin(client, keyspace, BATCH_ANY_SLOT);
+    if (with_commands)
+        batch_add_multi(client, buf_slice(&watches), buf_slice(&transaction->commands),
+                        buf_slice(&transaction->resolved), transaction->command_count,
+                        transaction->flags, finish_commands);
+    else
+        batch_add_multi(client, buf_slice(&watches), slice_of(NULL, 0), slice_of(NULL, 0), 0, 0,
+                        finish_check);
+    buf_release(&watches);
+}
+
+bool transaction_find_script(struct client *client, const struct sha1_hex *digest,
+                             struct slice *body)
+{
+    struct transaction *transaction = client->transaction;
+    if (transaction == NULL || transaction->phase != SUBMITTING)
+        return false;
+    for (struct cursor in = cursor_of(buf_slice(&transaction->locals)); cursor_left(&in) > 0;) {
+        (void)cursor_varint(&in);
+        struct arguments words = program_read_command(&in, &transaction->arguments);
+        if (words.count != 3 || !argument_is(words.items[0], "script") ||
+            !argument_is(words.items[1], "load") || words.items[2].length > SCRIPT_BYTES_MAX)
+            continue;
+        struct sha1_hex loaded = sha1_hex_of(words.items[2]);
+        *body = words.items[2];
+        if (slice_equal(sha1_hex_slice(&loaded), sha1_hex_slice(digest)))
+            return true;
+    }
+    return false;
+}
+
+bool transaction_is_executing(const struct client *client)
+{
+    return client->transaction != NULL && client->transaction->phase != QUEUEING;
+}
+
+void transaction_continue(struct client *client)
+{
+    uint32_t keyspace = 0;
+    uint32_t other = 0;
+    if (client->transaction->phase == REPLYING)
+        continue_replying(client);
+    else if (client->transaction->command_count == 0 && client->watched.length == 0)
+        start_replying(client, slice_of(NULL, 0));
+    else if (!client_keyspace(client, &keyspace))
+        transaction_end(client);
+    else if (watches_find_other(client, keyspace, &other))
+        submit(client, other, false);
+    else
+        submit(client, keyspace, true);
+}
+
+static void handle_exec(struct client *client)
+{
+    if (!client_queues(client)) {
+        writer_error(&client->out, "ERR EXEC without MULTI");
+    } else if (client->transaction->is_broken || client->failed_watches > 0) {
+        writer_error(&client->out, "EXECABORT Transaction discarded because of previous errors.");
+        transaction_end(client);
+    } else {
+        client->transaction->phase = SUBMITTING;
+    }
+}
+
+static void handle_multi(struct client *client)
+{
+    if (client_queues(client)) {
+        writer_error(&client->out, "ERR MULTI calls can not be nested");
+        return;
+    }
+    struct transaction *transaction = memory_zeroed(1, sizeof *transaction);
+    buf_init(&transaction->commands, QUEUED_BYTES_MAX);
+    buf_init(&transaction->resolved, QUEUED_BYTES_MAX);
+    buf_init(&transaction->locals, QUEUED_BYTES_MAX);
+    buf_init(&transaction->replies, RUN_REPLY_BYTES_MAX);
+    client->transaction = transaction;
+    writer_status(&client->out, "OK");
+}
+
+static void handle_discard(struct client *client)
+{
+    if (!client_queues(client)) {
+        writer_error(&client->out, "ERR DISCARD without MULTI");
+        return;
+    }
+    transaction_end(client);
+    writer_status(&client->out, "OK");
+}
+
+const struct command transaction_commands[] = {
+    {"discard", NULL, 1, IMMEDIATE, .serve = handle_discard, .syntax = "",
+     .summary = "Discard the transaction"},
+    {"exec", NULL, 1, IMMEDIATE, .serve = handle_exec, .syntax = "",
+     .summary = "Execute the transaction"},
+    {"multi", NULL, 1, IMMEDIATE, .serve = handle_multi, .syntax = "",
+     .summary = "Begin a transaction"},
+    {0},
+};

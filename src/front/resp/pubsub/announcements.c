@@ -1,0 +1,91 @@
+#include "front/resp/pubsub/announcements.h"
+
+#include "front/resp/connection/resp.h"
+
+enum { INTERVAL_US = 1000 * 1000, BODY_BYTES_MAX = ADDRESS_BYTES_MAX + 64 };
+
+void announcement_encode(struct buf *out, const struct announcement *announcement)
+{
+    buf_append_varint(out, announcement->incarnation);
+    buf_append_varint(out, announcement->missed_us);
+    buf_append_varint(out, announcement->missed_age_us);
+    buf_append_counted(out, slice_of_text(announcement->address));
+}
+
+bool announcement_decode(struct cursor *in, struct announcement *out)
+{
+    *out = (struct announcement){.incarnation = cursor_varint(in)};
+    out->missed_us = cursor_varint(in);
+    out->missed_age_us = cursor_varint(in);
+    struct slice address = cursor_counted(in);
+    return !in->failed && (address.length == 0 || address_copy(out->address, address));
+}
+
+static void send_to(struct resp *resp, const struct map_node *self, node_id to)
+{
+    const struct announcements *announcements = &resp->announcements;
+    uint64_t missed_us = announcements->missed_us[to];
+    struct announcement announcement = {.incarnation = self->incarnation,
+                                        .missed_us = missed_us,
+                                        .missed_age_us = resp_now_us(resp) - missed_us};
+    struct buf body;
+    memcpy(announcement.address, announcements->address, sizeof announcement.address);
+    buf_init(&body, BODY_BYTES_MAX);
+    buf_append_u8(&body, QUERY_ANNOUNCEMENT);
+    announcement_encode(&body, &announcement);
+    (void)resp_send_to_members(
+        resp, node_bit(to),
+        &(struct message){.kind = MESSAGE_PUBSUB_QUERY, .pubsub_query.body = buf_slice(&body)});
+    buf_release(&body);
+}
+
+void announcements_send(struct resp *resp)
+{
+    struct announcements *announcements = &resp->announcements;
+    const struct cluster_map *map = host_map(resp->host);
+    const struct map_node *self = resp_own_member(resp);
+    if (self == NULL ||
+        (map->epoch == announcements->epoch && resp->run_us < announcements->due_us))
+        return;
+    announcements->epoch = map->epoch;
+    announcements->due_us = resp->run_us + INTERVAL_US;
+    node_set others = cluster_map_live(map) & ~node_bit(self->id);
+    for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id))
+        send_to(resp, resp_own_member(resp), id);
+}
+
+void announcements_receive(struct resp *resp, node_id from, struct cursor *in)
+{
+    const struct map_node *sender = cluster_map_node(host_map(resp->host), from);
+    struct announcement *last = &resp->announcements.heard[from];
+    struct announcement heard;
+    if (sender == NULL || !announcement_decode(in, &heard))
+        return;
+    heard.store_id = sender->store_id;
+    // The announcement's time in transit only makes the missed message seem more recent.
+    uint64_t now_us = resp_now_us(resp);
+    if (heard.missed_us != 0 && heard.missed_us != last->missed_us && heard.missed_age_us < now_us)
+        topics_disconnect_subscribed_before(&resp->topics, now_us - heard.missed_age_us);
+    // A process that has just started does not know this node's address yet.
+    if (heard.store_id != last->store_id || heard.incarnation != last->incarnation)
+        resp->announcements.due_us = 0;
+    *last = heard;
+}
+
+void announcements_note_missed(struct resp *resp, node_set nodes)
+{
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        resp->announcements.missed_us[id] = resp->run_us;
+}
+
+const char *announcements_address(const struct resp *resp, node_id node)
+{
+    const struct map_node *member = cluster_map_node(host_map(resp->host), node);
+    if (member == NULL)
+        return NULL;
+    const struct announcement *heard = &resp->announcements.heard[node];
+    const char *address = member == resp_own_member(resp)       ? resp->announcements.address
+                          : heard->store_id == member->store_id ? heard->address
+                                                                : "";
+    return address[0] != '\0' ? address : NULL;
+}

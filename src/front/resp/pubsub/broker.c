@@ -1,0 +1,328 @@
+#include "front/resp/pubsub/broker.h"
+
+#include "base/check.h"
+#include "core/command/glob.h"
+#include "front/resp/admin/client_filter.h"
+
+#include <stdlib.h>
+
+enum {
+    TIMEOUT_US = 3 * 1000 * 1000,
+    // Limits on the pub/sub requests in flight to other nodes. They keep this node's send queues
+    // and the other nodes' receive buffers (posts.h) from overflowing.
+    IN_FLIGHT_MAX = 512,
+    IN_FLIGHT_BYTES_MAX = 8 << 20,
+    TEXT_BYTES_MAX = 256 << 20,
+};
+
+static const struct {
+    enum topic_kind topics;
+    bool answers_with_text;
+} kinds[QUERY_KINDS] = {
+    [QUERY_PUBLISH] = {TOPIC_CHANNEL, false},
+    [QUERY_NUMSUB] = {TOPIC_CHANNEL, false},
+    [QUERY_CHANNELS] = {TOPIC_CHANNEL, true},
+    [QUERY_PATTERNS] = {TOPIC_PATTERN, true},
+    [QUERY_SHARD_PUBLISH] = {TOPIC_SHARD_CHANNEL, false},
+    [QUERY_SHARD_NUMSUB] = {TOPIC_SHARD_CHANNEL, false},
+    [QUERY_SHARD_CHANNELS] = {TOPIC_SHARD_CHANNEL, true},
+    [QUERY_CLIENT_LIST] = {.answers_with_text = true},
+};
+
+static node_set other_members(const struct resp *resp)
+{
+    const struct map_node *self = resp_own_member(resp);
+    return self == NULL ? 0 : cluster_map_members(host_map(resp->host)) & ~node_bit(self->id);
+}
+
+static node_set live_among(const struct resp *resp, node_set nodes)
+{
+    return nodes == 0 ? 0 : nodes & cluster_map_live(host_map(resp->host));
+}
+
+// --- answering queries
+
+static void append_names(const struct table *topics, struct slice pattern, struct buf *answer)
+{
+    for (const struct table_node *at = table_first(topics); at != NULL;
+         at = table_next(topics, at)) {
+        struct slice name = topic_name(topic_of_node(at));
+        if (slice_equal(pattern, slice_of_text("*")) || glob_matches(pattern, name))
+            buf_append_counted(answer, name);
+    }
+}
+
+static void execute_item(struct resp *resp, enum query_kind kind, struct cursor *in,
+                         struct buf *answer)
+{
+    const struct topics *topics = &resp->topics;
+    enum topic_kind topic_kind = kinds[kind].topics;
+    struct slice name = cursor_counted(in);
+    struct slice text = query_kind_publishes(kind) ? cursor_counted(in) : slice_of(NULL, 0);
+    if (in->failed)
+        return;
+    if (query_kind_publishes(kind))
+        buf_append_varint(answer, topics_publish(topics, topic_kind, name, text));
+    else if (kind == QUERY_CLIENT_LIST || kind == QUERY_CLIENT_CONTROL)
+        client_filter_apply(resp, name, answer);
+    else if (kind == QUERY_SCAN_POSITION)
+        scan_positions_add(&resp->scan_positions, name);
+    else if (kinds[kind].answers_with_text)
+        append_names(&topics->tables[topic_kind], name, answer);
+    else
+        buf_append_varint(answer, topics_count_subscribers(topics, topic_kind, name));
+}
+
+// Executes a query against this node's own connections. The caller releases the returned buffer.
+static struct buf execute(struct resp *resp, struct slice body)
+{
+    struct cursor in = cursor_of(body);
+    uint8_t kind = cursor_u8(&in);
+    struct buf answer;
+    buf_init(&answer, TEXT_BYTES_MAX);
+    while (kind < QUERY_KINDS && cursor_left(&in) > 0)
+        execute_item(resp, kind, &in, &answer);
+    return answer;
+}
+
+static void answer_member(struct resp *resp, const struct post *post)
+{
+    struct cursor in = cursor_of(post->text);
+    if (cursor_u8(&in) == QUERY_ANNOUNCEMENT) {
+        announcements_receive(resp, post->from, &in);
+        return;
+    }
+    struct buf answer = execute(resp, post->text);
+    (void)resp_send_to_members(
+        resp, node_bit(post->from),
+        &(struct message){.kind = MESSAGE_PUBSUB_ANSWER,
+                          .pubsub_answer = {.id = post->id, .body = buf_slice(&answer)}});
+    buf_release(&answer);
+}
+
+// --- collecting answers
+
+static void add_answer(struct query *query, struct slice answer)
+{
+    struct cursor in = cursor_of(answer);
+    if (kinds[query->kind].answers_with_text)
+        buf_append_slice(&query->text, answer);
+    else
+        for (size_t i = 0; i < query->item_count && cursor_left(&in) > 0; i++)
+            query->counts[i] += cursor_varint(&in);
+}
+
+static void take_answer(struct broker *broker, const struct post *post)
+{
+    broker->unresponsive &= ~node_bit(post->from);
+    for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = at->next) {
+        struct query *query = LIST_ITEM(at, struct query, link);
+        if (query->id != post->id || !node_set_has(query->unconfirmed, post->from))
+            continue;
+        query->unconfirmed &= ~node_bit(post->from);
+        query->awaited &= ~node_bit(post->from);
+        if (query->client == NULL)
+            return;
+        // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
+        // counts of one node only, and adds them up itself.
+        if (!query->client->finds_nodes)
+            add_answer(query, post->text);
+        if (query->awaited == 0)
+            client_resume(query->client);
+        return;
+    }
+}
+
+void broker_run(struct resp *resp)
+{
+    struct broker *broker = &resp->broker;
+    const struct recent *posts = host_posts(resp->host);
+    struct post post;
+    if (posts == NULL)
+        return;
+    if (!recent_is_followed(posts))
+        host_follow_posts(resp->host);
+    topics_run(resp);
+    if (broker->last_post < posts->forgotten) {
+        topics_disconnect_subscribed_before(&resp->topics, UINT64_MAX);
+        broker->last_post = posts->forgotten;
+    }
+    while (posts_after(posts, broker->last_post, &post) == ERR_OK) {
+        broker->last_post++;
+        if (post.kind == POST_QUERY)
+            answer_member(resp, &post);
+        else if (post.kind == POST_ANSWER)
+            take_answer(broker, &post);
+        else
+            (void)topics_publish(&resp->topics, TOPIC_CHANNEL, post.channel, post.text);
+    }
+}
+
+bool broker_has_work(const struct resp *resp)
+{
+    const struct recent *posts = host_posts(resp->host);
+    return posts != NULL && (!recent_is_followed(posts) || resp->broker.last_post < posts->last ||
+                             topics_have_news(resp));
+}
+
+// --- a client's query
+
+void query_begin(struct client *client, enum query_kind kind, query_finish *finish)
+{
+    CHECK(client->query == NULL);
+    struct query *query = memory_new(sizeof *query);
+    *query = (struct query){.client = client, .kind = kind, .finish = finish};
+    // A Redis Cluster client asks each node itself.
+    query->is_local = client->finds_nodes && !query_kind_publishes(kind);
+    list_init(&query->link);
+    // Large enough for all messages that one script can publish.
+    buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1);
+    buf_init(&query->text, TEXT_BYTES_MAX);
+    buf_append_u8(&query->body, (uint8_t)kind);
+    client->query = query;
+}
+
+void query_add_name(struct query *query, struct slice name)
+{
+    buf_append_counted(&query->body, name);
+    query->item_count++;
+}
+
+void query_add_message(struct query *query, struct slice channel, struct slice text)
+{
+    query_add_name(query, channel);
+    buf_append_counted(&query->body, text);
+}
+
+bool query_has_room(const struct query *query)
+{
+    return query->item_count < BATCH_COMMANDS_MAX && query->body.length < BATCH_BYTES_MAX;
+}
+
+static void free_query(struct broker *broker, struct query *query)
+{
+    if (query->id != 0) {
+        broker->in_flight_count--;
+        broker->in_flight_bytes -= query->body.length;
+    }
+    list_remove(&query->link);
+    buf_release(&query->body);
+    buf_release(&query->text);
+    free(query->counts);
+    free(query);
+}
+
+// If a publisher disconnects, its query stays in flight, to find out who has missed the messages.
+void query_end(struct client *client)
+{
+    struct query *query = client->query;
+    client->query = NULL;
+    if (query != NULL && query_kind_publishes(query->kind) && query->unconfirmed != 0)
+        query->client = NULL;
+    else if (query != NULL)
+        free_query(&client->resp->broker, query);
+}
+
+// Executes a query on this node, and sends it to the other cluster members.
+static void send_query(struct resp *resp, struct query *query)
+{
+    struct broker *broker = &resp->broker;
+    broker_run(resp); // subscribers must first get the messages that arrived earlier
+    struct buf answer = execute(resp, buf_slice(&query->body));
+    query->counts = memory_zeroed(query->item_count + 1, sizeof *query->counts);
+    add_answer(query, buf_slice(&answer));
+    buf_release(&answer);
+
+    query->id = ++broker->last_id;
+    query->deadline_us = resp_now_us(resp) + TIMEOUT_US;
+    list_append(&broker->in_flight, &query->link);
+    broker->in_flight_count++;
+    broker->in_flight_bytes += query->body.length;
+
+    query->unconfirmed = query->is_local ? 0 : other_members(resp);
+    node_set to = live_among(resp, query->unconfirmed);
+    if (to == 0)
+        return;
+    if (broker->epoch != host_map(resp->host)->epoch)
+        broker->unresponsive = 0;
+    broker->epoch = host_map(resp->host)->epoch;
+    struct message message = {.kind = MESSAGE_PUBSUB_QUERY,
+                              .pubsub_query = {.id = query->id, .body = buf_slice(&query->body)}};
+    if (resp_send_to_members(resp, to, &message))
+        query->awaited = to & ~broker->unresponsive;
+}
+
+// Returns whether the query needs no more answers. If so, records who has not answered.
+static bool settle(struct resp *resp, struct query *query)
+{
+    query->awaited = live_among(resp, query->awaited);
+    uint64_t deadline_us = query->deadline_us;
+    // A busy member answers when its turn has ended, and so does this node read an answer.
+    if (query->awaited != 0 && resp->run_us >= deadline_us)
+        deadline_us =
+            busy_excuse_us(deadline_us - TIMEOUT_US, host_agreement(resp->host)->busy.any_turn_us,
+                           busy_turn_max_us(host_map(resp->host))) +
+            TIMEOUT_US;
+    if (query->awaited != 0 && resp->run_us < deadline_us && !resp_is_cut_off(resp))
+        return false;
+    resp->broker.unresponsive |= query->awaited;
+    if (query_kind_publishes(query->kind))
+        announcements_note_missed(resp, query->unconfirmed);
+    query->unconfirmed = 0;
+    return true;
+}
+
+// Fails the client's messages if the node is cut off. A script's messages have no reply that could
+// report the failure.
+static bool refuse_publishing(struct client *client)
+{
+    struct query *query = client->query;
+    if (!query_kind_publishes(query->kind) || query->finish == NULL ||
+        (query->id != 0 && query->awaited == 0) || !resp_is_cut_off(client->resp))
+        return false;
+    for (size_t i = 0; i < query->item_count; i++)
+        client_fail(client, query->id == 0 ? ERR_CUT_OFF : ERR_UNKNOWN);
+    query->unconfirmed = 0;
+    query_end(client);
+    return true;
+}
+
+// The client is not woken by a timeout of its own. While it waits for the other nodes' answers, the
+// retry timer resumes it periodically, and this function checks the deadline.
+void query_continue(struct client *client)
+{
+    struct resp *resp = client->resp;
+    struct broker *broker = &resp->broker;
+    struct query *query = client->query;
+    if (refuse_publishing(client))
+        return;
+    if (query->id == 0 && broker->in_flight_count < IN_FLIGHT_MAX &&
+        broker->in_flight_bytes < IN_FLIGHT_BYTES_MAX)
+        send_query(resp, query);
+    if (query->id == 0 || !settle(resp, query)) {
+        client_delay(client);
+        return;
+    }
+    if (query->finish != NULL)
+        query->finish(client, query);
+    query_end(client);
+}
+
+void broker_update(struct resp *resp)
+{
+    struct broker *broker = &resp->broker;
+    struct list *next;
+    for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = next) {
+        struct query *query = LIST_ITEM(at, struct query, link);
+        next = at->next;
+        if (query->client == NULL && settle(resp, query))
+            free_query(broker, query);
+    }
+}
+
+void broker_release(struct broker *broker)
+{
+    struct list *link;
+    while ((link = list_take_first(&broker->in_flight)) != NULL)
+        free_query(broker, LIST_ITEM(link, struct query, link));
+}

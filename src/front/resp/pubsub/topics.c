@@ -1,0 +1,445 @@
+#include "front/resp/pubsub/topics.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "core/command/glob.h"
+#include "core/strong/replication/commits.h"
+#include "front/resp/connection/client.h"
+#include "front/resp/connection/databases.h"
+
+#include <inttypes.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+enum { HEADER_BYTES_MAX = 64 };
+
+static const char NOTICE_START[] = "__key";
+
+void topics_init(struct topics *topics)
+{
+    for (int kind = 0; kind < TOPIC_KINDS; kind++)
+        table_init(&topics->tables[kind]);
+}
+
+void topics_release(struct topics *topics)
+{
+    for (int kind = 0; kind < TOPIC_KINDS; kind++) {
+        CHECK(topics->tables[kind].count == 0);
+        table_release(&topics->tables[kind]);
+    }
+}
+
+// --- subscriptions
+
+static bool is_named(const struct table_node *node, const void *name)
+{
+    return slice_equal(topic_name(topic_of_node(node)), *(const struct slice *)name);
+}
+
+static const struct topic *find_topic(const struct topics *topics, enum topic_kind kind,
+                                      struct slice name)
+{
+    const struct table_node *node =
+        table_find(&topics->tables[kind], hash64(name, 0), is_named, &name);
+    return node == NULL ? NULL : topic_of_node(node);
+}
+
+static struct subscription *find_of_client(const struct client *client, enum topic_kind kind,
+                                           struct slice name)
+{
+    const struct topic *topic = find_topic(&client->resp->topics, kind, name);
+    if (topic == NULL)
+        return NULL;
+    // The subscription is in both lists, so the search ends with the shorter one.
+    struct list *of_client = client->subscriptions.next;
+    struct list *of_topic = topic->subscriptions.next;
+    for (; of_client != &client->subscriptions && of_topic != &topic->subscriptions;
+         of_client = of_client->next, of_topic = of_topic->next) {
+        if (LIST_ITEM(of_client, struct subscription, of_client)->topic == topic)
+            return LIST_ITEM(of_client, struct subscription, of_client);
+        if (LIST_ITEM(of_topic, struct subscription, of_topic)->client == client)
+            return LIST_ITEM(of_topic, struct subscription, of_topic);
+    }
+    return NULL;
+}
+
+static struct topic *make_topic(struct topics *topics, enum topic_kind kind, struct slice name)
+{
+    struct topic *topic = memory_zeroed(1, sizeof *topic + name.length);
+    topic->kind = kind;
+    topic->name_length = name.length;
+    if (name.length > 0)
+        memcpy(topic->name, name.bytes, name.length);
+    list_init(&topic->subscriptions);
+    table_add(&topics->tables[kind], &topic->node, hash64(name, 0));
+    topics->notice_topic_count += text_begins(name, NOTICE_START);
+    return topic;
+}
+
+static size_t bytes_of(const struct topic *topic)
+{
+    return sizeof *topic + topic->name_length + sizeof(struct subscription);
+}
+
+// Returns whether a subscribed channel or pattern can receive keyspace notifications.
+static bool wants_notices(const struct topics *topics, const struct topic *topic)
+{
+    return text_begins(topic_name(topic), NOTICE_START) ||
+           (topic->kind == TOPIC_PATTERN && topics->notices[0] != '\0');
+}
+
+static bool needs_commits(const struct topics *topics)
+{
+    return topics->notice_topic_count > 0 ||
+           (topics->tables[TOPIC_PATTERN].count > 0 && topics->notices[0] != '\0');
+}
+
+// Tells the node to start buffering committed writes for keyspace notifications, once a subscriber
+// needs them. Writes that were committed earlier are skipped. If the node has not started yet,
+// topics_run calls this function again.
+static void follow(struct resp *resp)
+{
+    struct topics *topics = &resp->topics;
+    const struct strong *strong = host_strong(resp->host);
+    if (strong == NULL)
+        return;
+    if (needs_commits(topics) && !topics->follows_commits) {
+        host_follow_strong(resp->host);
+        topics->delivered_commits = strong_commits(strong)->last;
+    }
+    topics->follows_commits = needs_commits(topics);
+}
+
+bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name)
+{
+    const struct permit *permit = &client->access.permit;
+    struct slice prefix = permit_prefix(permit);
+    if (!permit_is_limited(permit))
+        return true;
+    return prefix.length > 0 &&
+           slice_begins(kind == TOPIC_PATTERN ? glob_prefix(name) : name, prefix);
+}
+
+static bool is_sentinel_channel(struct slice name)
+{
+    return slice_equal(name, slice_of_text("+switch-master")) ||
+           slice_equal(name, slice_of_text("+slave"));
+}
+
+// Returns whether the name is one of those to which Sentinel clients subscribe, such as
+// "+switch-master", "-sdown" and "[-+]sdown".
+static bool is_for_sentinel(struct slice name)
+{
+    return text_begins(name, "+") || text_begins(name, "-") || text_begins(name, "[-+]") ||
+           slice_equal(name, slice_of_text("switch-master"));
+}
+
+bool topics_allow_publishing(const struct client *client, struct slice channel)
+{
+    return topics_allow(client, TOPIC_CHANNEL, channel) && !is_sentinel_channel(channel);
+}
+
+bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name)
+{
+    return topics_allow(client, kind, name) || is_for_sentinel(name) ||
+           slice_equal(name, slice_of_text(TRACKING_CHANNEL));
+}
+
+// Disables TCP_USER_TIMEOUT for a subscriber, because it would reset the connection if the client
+// stops reading for a while. The limit on unread messages applies instead, and keepalive probes
+// still detect a dead client.
+static void tolerate_pauses(const struct client *client)
+{
+    unsigned none = 0;
+    (void)setsockopt(client->socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
+}
+
+bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name)
+{
+    struct topics *topics = &client->resp->topics;
+    if (find_of_client(client, kind, name) != NULL)
+        return false;
+    if (list_empty(&client->subscriptions)) {
+        tolerate_pauses(client);
+        client->subscribed_us = resp_now_us(client->resp);
+    }
+    struct topic *topic = (struct topic *)(uintptr_t)find_topic(topics, kind, name);
+    if (topic == NULL)
+        topic = make_topic(topics, kind, name);
+    struct subscription *subscription = memory_zeroed(1, sizeof *subscription);
+    subscription->client = client;
+    subscription->topic = topic;
+    list_append(&client->subscriptions, &subscription->of_client);
+    list_append(&topic->subscriptions, &subscription->of_topic);
+    client->subscribed_bytes += bytes_of(topic);
+    client->subscription_counts[kind]++;
+    follow(client->resp);
+    return true;
+}
+
+static void end_subscription(struct subscription *subscription)
+{
+    struct client *client = subscription->client;
+    struct topic *topic = subscription->topic;
+    client->subscribed_bytes -= bytes_of(topic);
+    client->subscription_counts[topic->kind]--;
+    list_remove(&subscription->of_client);
+    list_remove(&subscription->of_topic);
+    free(subscription);
+    if (!list_empty(&topic->subscriptions))
+        return;
+    table_remove(&client->resp->topics.tables[topic->kind], &topic->node);
+    client->resp->topics.notice_topic_count -= text_begins(topic_name(topic), NOTICE_START);
+    free(topic);
+    follow(client->resp);
+}
+
+bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name)
+{
+    struct subscription *subscription = find_of_client(client, kind, name);
+    if (subscription != NULL)
+        end_subscription(subscription);
+    return subscription != NULL;
+}
+
+void topics_forget(struct client *client)
+{
+    while (!list_empty(&client->subscriptions))
+        end_subscription(
+            LIST_ITEM(list_take_first(&client->subscriptions), struct subscription, of_client));
+}
+
+static unsigned topic_count(const struct topic *topic)
+{
+    unsigned count = 0;
+    for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
+         at = at->next)
+        count++;
+    return count;
+}
+
+unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind kind,
+                                  struct slice channel)
+{
+    const struct topic *topic = find_topic(topics, kind, channel);
+    return topic == NULL ? 0 : topic_count(topic);
+}
+
+// --- delivery
+
+enum delivery {
+    DELIVER_MESSAGE,
+    // A keyspace notification that the setting notify-keyspace-events enables.
+    DELIVER_ENABLED_NOTICE,
+    // Any other keyspace notification; only patterns that start with "__key" match it.
+    DELIVER_NOTICE,
+    DELIVER_SENTINEL_EVENT
+};
+
+// A client can change its token after it has subscribed, so each delivery checks the scope. Scoped
+// tokens get no notifications, which would reveal the keys of others.
+static bool may_receive(const struct client *client, struct slice channel, enum delivery delivery)
+{
+    if (delivery == DELIVER_MESSAGE)
+        return topics_allow(client, TOPIC_CHANNEL, channel);
+    return delivery == DELIVER_SENTINEL_EVENT || !permit_is_limited(&client->access.permit);
+}
+
+static bool pattern_receives(struct slice pattern, enum delivery delivery)
+{
+    if (delivery == DELIVER_SENTINEL_EVENT)
+        return !text_begins(pattern, "*");
+    return delivery != DELIVER_NOTICE || text_begins(pattern, NOTICE_START);
+}
+
+// Delivers a message to a topic's subscribers, and returns their number. The message is encoded
+// once for RESP2 and once for RESP3.
+static unsigned deliver(const struct topic *topic, struct slice channel, struct slice text,
+                        enum delivery delivery)
+{
+    static const char *const types[TOPIC_KINDS] = {"message", "pmessage", "smessage"};
+    struct writer words[2];
+    unsigned count = 0;
+    for (int i = 0; i < 2; i++) {
+        writer_init(&words[i]);
+        words[i].version = i == 0 ? RESP2 : RESP3;
+        writer_push(&words[i], topic->kind == TOPIC_PATTERN ? 4 : 3);
+        writer_text(&words[i], types[topic->kind]);
+        if (topic->kind == TOPIC_PATTERN)
+            writer_bytes(&words[i], topic_name(topic));
+        writer_bytes(&words[i], channel);
+        writer_bytes(&words[i], text);
+    }
+    for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
+         at = at->next) {
+        struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
+        if (!may_receive(client, channel, delivery))
+            continue;
+        client_push(client, buf_slice(&words[client->out.version == RESP3].bytes));
+        count++;
+    }
+    buf_release(&words[0].bytes);
+    buf_release(&words[1].bytes);
+    return count;
+}
+
+// Delivers a message to the subscribers of the channel and of matching patterns, and returns their
+// number.
+static unsigned deliver_all(const struct topics *topics, struct slice channel, struct slice text,
+                            enum delivery delivery)
+{
+    const struct topic *topic = find_topic(topics, TOPIC_CHANNEL, channel);
+    const struct table *patterns = &topics->tables[TOPIC_PATTERN];
+    unsigned count = topic == NULL ? 0 : deliver(topic, channel, text, delivery);
+    for (const struct table_node *at = table_first(patterns); at != NULL;
+         at = table_next(patterns, at)) {
+        struct slice pattern = topic_name(topic_of_node(at));
+        if (pattern_receives(pattern, delivery) && glob_matches(pattern, channel))
+            count += deliver(topic_of_node(at), channel, text, delivery);
+    }
+    return count;
+}
+
+unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struct slice channel,
+                        struct slice text)
+{
+    if (kind == TOPIC_CHANNEL)
+        return deliver_all(topics, channel, text, DELIVER_MESSAGE);
+    const struct topic *topic = find_topic(topics, kind, channel);
+    return topic == NULL ? 0 : deliver(topic, channel, text, DELIVER_MESSAGE);
+}
+
+void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
+                                   struct slice text)
+{
+    CHECK(is_sentinel_channel(slice_of_text(channel)));
+    (void)deliver_all(topics, slice_of_text(channel), text, DELIVER_SENTINEL_EVENT);
+}
+
+// The valid letters of notify-keyspace-events, in the order in which CONFIG GET reports them.
+static const char LETTERS[] = "Ag$lshzxetdKEmn";
+
+bool topics_are_notices(struct slice letters)
+{
+    for (size_t i = 0; i < letters.length; i++)
+        if (letters.bytes[i] == 0 || strchr(LETTERS, letters.bytes[i]) == NULL)
+            return false;
+    return true;
+}
+
+void topics_set_notices(struct resp *resp, struct slice letters)
+{
+    char chosen[NOTICES_BYTES_MAX + 1] = "";
+    size_t count = 0;
+    for (const char *at = LETTERS; letters.length > 0 && *at != 0; at++)
+        if (memchr(letters.bytes, *at, letters.length) != NULL)
+            chosen[count++] = *at;
+    memcpy(resp->topics.notices, chosen, sizeof chosen);
+    follow(resp);
+}
+
+static void deliver_event(const struct topics *topics, uint32_t database,
+                          const struct commit *commit, struct event_description description)
+{
+    const char *notices = topics->notices;
+    struct buf channel;
+    if (description.name == NULL)
+        return;
+    bool is_asked = strchr(notices, 'A') != NULL || strchr(notices, description.class) != NULL;
+    struct slice event = slice_of_text(description.name);
+    buf_init(&channel, HEADER_BYTES_MAX + LONG_KEY_BYTES_MAX);
+    buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", database);
+    buf_append_slice(&channel, commit->key);
+    deliver_all(topics, buf_slice(&channel), event,
+                is_asked && strchr(notices, 'K') != NULL ? DELIVER_ENABLED_NOTICE : DELIVER_NOTICE);
+    buf_clear(&channel);
+    buf_append_format(&channel, "__keyevent@%" PRIu32 "__:", database);
+    buf_append_slice(&channel, event);
+    deliver_all(topics, buf_slice(&channel), commit->key,
+                is_asked && strchr(notices, 'E') != NULL ? DELIVER_ENABLED_NOTICE : DELIVER_NOTICE);
+    buf_release(&channel);
+}
+
+static void deliver_commit(const struct topics *topics, uint32_t database,
+                           const struct commit *commit)
+{
+    // The keyspace events to report for writes that did not come from a Redis command, such as HTTP
+    // writes.
+    static const uint8_t defaults[] = {[COMMIT_PUT] = EVENT_SET,
+                                       [COMMIT_DELETE] = EVENT_DEL,
+                                       [COMMIT_EXPIRED] = KEY_EVENT_EXPIRED,
+                                       [COMMIT_MISSED] = KEY_EVENT_NONE};
+    uint64_t events = commit->events != 0 ? commit->events : defaults[commit->kind];
+    // Unlike the other events, "new" must always be enabled, and the class 'A' does not include it.
+    if (commit->is_new && strchr(topics->notices, 'n') != NULL)
+        deliver_event(topics, database, commit, (struct event_description){"new", 'n'});
+    for (int shift = 56; shift >= 0; shift -= 8)
+        deliver_event(topics, database, commit, event_describe((uint8_t)(events >> shift)));
+}
+
+static void disconnect_subscribers(const struct topic *topic, uint64_t before_us)
+{
+    const struct list *all = &topic->subscriptions;
+    for (const struct list *at = all->next; at != all; at = at->next) {
+        struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
+        if (client->subscribed_us <= before_us)
+            client_evict(client, "its subscription may have missed a message");
+    }
+}
+
+// Sentinel's events originate on this node, so their subscribers have missed nothing.
+void topics_disconnect_subscribed_before(const struct topics *topics, uint64_t time_us)
+{
+    for (int kind = 0; kind < TOPIC_KINDS; kind++) {
+        const struct table *table = &topics->tables[kind];
+        for (const struct table_node *at = table_first(table); at != NULL;
+             at = table_next(table, at))
+            if (!is_sentinel_channel(topic_name(topic_of_node(at))))
+                disconnect_subscribers(topic_of_node(at), time_us);
+    }
+}
+
+static void disconnect_subscribers_of_notices(const struct topics *topics)
+{
+    for (int kind = TOPIC_CHANNEL; kind <= TOPIC_PATTERN; kind++) {
+        const struct table *table = &topics->tables[kind];
+        for (const struct table_node *at = table_first(table); at != NULL;
+             at = table_next(table, at))
+            if (wants_notices(topics, topic_of_node(at)))
+                disconnect_subscribers(topic_of_node(at), UINT64_MAX);
+    }
+}
+
+void topics_run(struct resp *resp)
+{
+    struct topics *topics = &resp->topics;
+    struct commit commit;
+    struct database database;
+    enum err error = ERR_OK;
+    follow(resp);
+    if (!topics->follows_commits)
+        return;
+    const struct recent *commits = strong_commits(host_strong(resp->host));
+    while ((error = commits_after(commits, topics->delivered_commits, &commit)) == ERR_OK) {
+        topics->delivered_commits++;
+        // Skip keyspaces that are not Redis databases. The keys of the internal user registry must
+        // not appear in notifications.
+        if (database_of_keyspace(resp->host, commit.keyspace, &database))
+            deliver_commit(topics, database.number, &commit);
+    }
+    if (error == ERR_TOO_LARGE) {
+        disconnect_subscribers_of_notices(topics);
+        topics->delivered_commits = commits->last;
+    }
+}
+
+bool topics_have_news(const struct resp *resp)
+{
+    const struct topics *topics = &resp->topics;
+    const struct strong *strong = host_strong(resp->host);
+    return needs_commits(topics) && strong != NULL &&
+           (!topics->follows_commits || topics->delivered_commits < strong_commits(strong)->last);
+}

@@ -1,0 +1,113 @@
+// This node's pub/sub subscriptions. A topic is a channel, a channel pattern or a shard channel.
+//
+// Guarantees
+//  1. A subscriber gets each message once per matching subscription, in the order in which this
+//     node received the messages, and never in the middle of a reply.
+//  2. A subscriber that falls too far behind is disconnected, so it never loses messages silently.
+//
+// A topic exists only while it has subscribers.
+#ifndef BRUSIO_FRONT_RESP_PUBSUB_TOPICS_H
+#define BRUSIO_FRONT_RESP_PUBSUB_TOPICS_H
+
+#include "base/list.h"
+#include "base/table.h"
+#include "core/command/writer.h"
+
+#include <stdint.h>
+
+struct client;
+struct resp;
+
+enum topic_kind { TOPIC_CHANNEL, TOPIC_PATTERN, TOPIC_SHARD_CHANNEL, TOPIC_KINDS };
+
+struct topic {
+    struct table_node node;
+    struct list subscriptions;
+    enum topic_kind kind;
+    size_t name_length;
+    uint8_t name[];
+};
+
+static inline struct slice topic_name(const struct topic *topic)
+{
+    return slice_of(topic->name, topic->name_length);
+}
+
+struct subscription {
+    struct list of_client;
+    struct list of_topic;
+    struct client *client;
+    struct topic *topic;
+};
+
+// Keyspace notifications use the same channels as in Redis:
+//
+//     __keyspace@<database>__:<key>     the message is the event (core/command/events.h)
+//     __keyevent@<database>__:<event>   the message is the key
+//
+// A pattern that does not start with "__key" receives only the notifications that
+// notify-keyspace-events enables.
+#define NOTICES_BYTES_MAX 16
+
+struct topics {
+    struct table tables[TOPIC_KINDS];
+    // The number of subscribed channels and patterns whose names start with "__key".
+    size_t notice_topic_count;
+    // Committed writes are being tracked, because a subscription can match a keyspace notification.
+    bool follows_commits;
+    uint64_t delivered_commits; // sequence number of the last commit that was delivered
+    char notices[NOTICES_BYTES_MAX + 1];
+};
+
+static inline const struct topic *topic_of_node(const struct table_node *node)
+{
+    return (const struct topic *)(const void *)((const char *)node - offsetof(struct topic, node));
+}
+
+void topics_init(struct topics *topics);
+// Frees the subscription tables. All clients must already have disconnected.
+void topics_release(struct topics *topics);
+
+// Whether the client's token may use the channel or pattern. A scoped token needs a key prefix, and
+// every channel that the name can match must start with that prefix.
+bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name);
+
+// Whether the client may publish on the channel. Nobody may publish Sentinel's events, because they
+// would send other clients and their tokens to an address of the publisher's choice.
+bool topics_allow_publishing(const struct client *client, struct slice channel);
+// Like topics_allow, but every token may subscribe to Sentinel's events and to invalidations.
+bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name);
+
+// Add or remove a subscription, and return false if nothing changed.
+bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name);
+bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name);
+// Removes all of the client's subscriptions.
+void topics_forget(struct client *client);
+
+// Returns the number of clients that have subscribed to the channel or shard channel by name.
+unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind kind,
+                                  struct slice channel);
+
+// Delivers a message on a channel or shard channel. Returns the number of subscriptions that
+// received it.
+unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struct slice channel,
+                        struct slice text);
+// Delivers an event of Sentinel (sentinel.h). Patterns that start with "*" do not receive it,
+// because their subscribers expect only their application's messages.
+void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
+                                   struct slice text);
+
+// Disconnects the clients that may have missed a message that was published at `time_us`.
+void topics_disconnect_subscribed_before(const struct topics *topics, uint64_t time_us);
+
+// Returns whether `letters` is a valid value of notify-keyspace-events.
+bool topics_are_notices(struct slice letters);
+// Sets notify-keyspace-events to a valid value.
+void topics_set_notices(struct resp *resp, struct slice letters);
+
+// Delivers pending keyspace notifications.
+void topics_run(struct resp *resp);
+// Whether topics_run has work to do.
+bool topics_have_news(const struct resp *resp);
+
+#endif

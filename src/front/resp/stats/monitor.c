@@ -1,0 +1,88 @@
+#include "front/resp/stats/monitor.h"
+
+#include "front/resp/connection/client_socket.h"
+
+#include <inttypes.h>
+
+static void append_quoted(struct buf *out, struct slice text)
+{
+    static const char special[] = "\\\"\n\r\t\a\b";
+    static const char escapes[] = "\\\"nrtab";
+    buf_append_format(out, " \"");
+    for (size_t i = 0; i < text.length && !out->overflown; i++) {
+        uint8_t byte = text.bytes[i];
+        const char *found = memchr(special, byte, sizeof special - 1);
+        if (found != NULL)
+            buf_append_format(out, "\\%c", escapes[found - special]);
+        else if (byte < ' ' || byte > '~')
+            buf_append_format(out, "\\x%02x", byte);
+        else
+            buf_append_u8(out, byte);
+    }
+    buf_append_u8(out, '"');
+}
+
+// Returns the number of arguments that cannot contain a token. Only logins carry tokens, and of
+// their arguments only HELLO's protocol version is shown.
+static size_t count_public(const struct client *client, const struct command *command)
+{
+    if ((command->flags & NO_AUTH) == 0)
+        return client_argument_count(client);
+    return client_argument_count(client) > 1 && client_argument_is(client, 0, "hello") &&
+                   client_argument(client, 1).length == 1
+               ? 2
+               : 1;
+}
+
+static void append_line(struct buf *out, const struct client *client, const struct command *command)
+{
+    uint64_t now_ms = resp_utc_ms(client->resp);
+    size_t public_count = count_public(client, command);
+    char address[CLIENT_ADDRESS_BYTES];
+    client_address(client, true, address);
+    buf_append_format(out, "+%" PRIu64 ".%03" PRIu64 "000 [%" PRIu32 " %s]", now_ms / 1000,
+                      now_ms % 1000, client->database, address);
+    for (size_t i = 0; i < client_argument_count(client); i++)
+        append_quoted(out,
+                      i < public_count ? client_argument(client, i) : slice_of_text("(redacted)"));
+    buf_append_format(out, "\r\n");
+}
+
+static bool may_monitor(const struct client *client)
+{
+    return role_includes(client->access.permit.role, ROLE_ADMIN);
+}
+
+void monitor_report(const struct client *client, const struct command *command)
+{
+    const struct list *monitors = &client->resp->monitors;
+    struct buf line;
+    if (list_empty(monitors))
+        return;
+    buf_init(&line, CLIENT_NEWS_BYTES_MAX);
+    append_line(&line, client, command);
+    for (struct list *at = monitors->next; at != monitors; at = at->next) {
+        struct client *monitor = LIST_ITEM(at, struct client, monitor_link);
+        // The monitor may have logged in with another token since it sent MONITOR.
+        if (line.overflown || !may_monitor(monitor))
+            client_evict(monitor, "MONITOR cannot show it a command");
+        else
+            client_push(monitor, buf_slice(&line));
+    }
+    buf_release(&line);
+}
+
+static void handle_monitor(struct client *client)
+{
+    if (!client_allow(client, "monitor", ROLE_ADMIN))
+        return;
+    if (list_empty(&client->monitor_link))
+        list_append(&client->resp->monitors, &client->monitor_link);
+    writer_status(&client->out, "OK");
+}
+
+const struct command monitor_commands[] = {
+    {"monitor", NULL, 1, NO_MULTI, .serve = handle_monitor, .syntax = "",
+     .summary = "Stream the commands of this node's clients"},
+    {0},
+};

@@ -1,0 +1,129 @@
+#include "front/resp/stats/stats.h"
+
+#include "base/check.h"
+#include "front/resp/connection/client.h"
+
+static bool is_lookup(const struct command *command)
+{
+    return strcmp(command->name, "get") == 0 || strcmp(command->name, "mget") == 0;
+}
+
+struct command_stats *stats_of(struct stats *stats, const struct command *command)
+{
+    CHECK(command != NULL);
+    size_t first = (uintptr_t)command / sizeof *command;
+    struct command_stats *slot = &stats->commands[first % STATS_SLOTS];
+    for (size_t i = 1; slot->command != command && slot->command != NULL; i++) {
+        CHECK(i < STATS_SLOTS);
+        slot = &stats->commands[(first + i) % STATS_SLOTS];
+    }
+    if (slot->command == NULL)
+        *slot = (struct command_stats){.command = command, .is_lookup = is_lookup(command)};
+    return slot;
+}
+
+uint64_t stats_lap(struct client *client)
+{
+    uint64_t now_us = resp_now_us(client->resp);
+    uint64_t duration_us = now_us - client->meter.start_us;
+    client->resp->stats.clock_us = client->meter.start_us = now_us;
+    return duration_us;
+}
+
+void stats_begin(struct client *client, const struct command *command)
+{
+    struct stats *stats = &client->resp->stats;
+    client->meter.current = stats_of(stats, command);
+    client->meter.current->calls++;
+    client->meter.start_us = stats->clock_us;
+}
+
+// Counts each string in a reply as a hit, and each null as a miss.
+static void count_lookups(struct stats *stats, struct slice reply)
+{
+    for (size_t at = 0; at + 2 < reply.length;) {
+        const uint8_t *line = reply.bytes + at;
+        size_t length = 0;
+        bool is_string = line[0] == '$' && line[1] != '-';
+        stats->hits += is_string;
+        stats->misses += !is_string && line[0] != '*';
+        for (at++; at < reply.length && reply.bytes[at] != '\r'; at++)
+            length = length * 10 + (reply.bytes[at] & 0xf);
+        at += 2 + (is_string ? length + 2 : 0);
+    }
+}
+
+static bool is_error(struct slice reply)
+{
+    return reply.length > 0 && reply.bytes[0] == '-';
+}
+
+void stats_count_reply(struct stats *stats, struct command_stats *command, struct slice reply)
+{
+    if (is_error(reply))
+        command->failed++;
+    // Skip the +QUEUED reply inside MULTI.
+    else if (command->is_lookup && reply.length > 0 && reply.bytes[0] != '+')
+        count_lookups(stats, reply);
+}
+
+void stats_end(struct client *client)
+{
+    struct command_stats *stats = client->meter.current;
+    if (stats == NULL)
+        return;
+    uint64_t duration_us = stats_lap(client);
+    client->meter.current = NULL;
+    stats->total_us += duration_us;
+    // Keep commands such as AUTH and HELLO, which are allowed before authentication, out of the
+    // slow log, because their arguments may contain a token.
+    if (slowlog_is_slow(&client->resp->slowlog, duration_us) &&
+        (stats->command->flags & NO_AUTH) == 0)
+        slowlog_add(client, client->reader.arguments, duration_us);
+}
+
+void stats_add_to_batch(struct client *client, size_t index)
+{
+    struct meter *meter = &client->meter;
+    CHECK(meter->current != NULL && index < BATCH_COMMANDS_MAX);
+    meter->batch[index] = (uint16_t)(meter->current - client->resp->stats.commands);
+    meter->batch_next = 0;
+    meter->unshared_us = 0;
+    meter->current = NULL;
+}
+
+void stats_on_batch_reply(struct client *client)
+{
+    uint64_t duration_us = stats_lap(client);
+    if (!client->batch.is_blocked)
+        client->meter.unshared_us += duration_us;
+}
+
+uint64_t stats_end_in_batch(struct client *client, const struct result *result)
+{
+    struct meter *meter = &client->meter;
+    struct stats *stats = &client->resp->stats;
+    struct command_stats *command = &stats->commands[meter->batch[meter->batch_next++]];
+    uint64_t duration_us = meter->unshared_us / client->batch.count;
+    meter->unshared_us -= duration_us;
+    command->total_us += duration_us;
+    command->failed += result->kind == RESULT_FAILED || is_error(result->body);
+    return duration_us;
+}
+
+uint64_t stats_expired_keys(const struct resp *resp)
+{
+    const struct strong *strong = host_strong(resp->host);
+    return strong == NULL ? 0 : strong_expired_keys(strong) - resp->stats.expired_before;
+}
+
+void stats_reset(struct resp *resp)
+{
+    struct stats *stats = &resp->stats;
+    // Reset the counters, but leave each entry assigned to its command, because running commands
+    // hold pointers to these entries.
+    for (struct command_stats *slot = stats->commands; slot < stats->commands + STATS_SLOTS; slot++)
+        *slot = (struct command_stats){.command = slot->command, .is_lookup = slot->is_lookup};
+    stats->hits = stats->misses = 0;
+    stats->expired_before += stats_expired_keys(resp);
+}

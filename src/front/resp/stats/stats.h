@@ -1,0 +1,79 @@
+// Statistics about the commands of this node's clients, for INFO and the slow log.
+//
+// A command's duration lasts until its reply is ready, so it includes forwarding and replication.
+// It excludes the time for which the command was blocked. Pipelined commands that are submitted as
+// one batch (batch.h) share the batch's duration equally.
+//
+// The clock is read once per command or batch. Each reading also starts the next measurement.
+#ifndef BRUSIO_FRONT_RESP_STATS_STATS_H
+#define BRUSIO_FRONT_RESP_STATS_STATS_H
+
+#include "core/command/command.h"
+#include "front/resp/keys/batch.h"
+
+#define STATS_SLOTS 1024
+
+struct resp;
+
+struct command_stats {
+    const struct command *command; // NULL if this hash table entry is free
+    // The command is GET or MGET, whose keyspace hits and misses may have to be counted from its
+    // reply.
+    bool is_lookup;
+    uint64_t calls;
+    uint64_t total_us;
+    uint64_t rejected;
+    uint64_t failed;
+};
+
+// A zeroed struct is empty.
+struct stats {
+    // A hash table, keyed by the address of each struct command.
+    struct command_stats commands[STATS_SLOTS];
+    uint64_t hits;
+    uint64_t misses;
+    uint64_t expired_before; // the node's count of expired keys at the last CONFIG RESETSTAT
+    uint64_t clock_us;       // the last reading of the clock
+};
+
+// Measures one client's current command or batch.
+struct meter {
+    // The statistics entry of the command being measured outside a batch, or NULL.
+    struct command_stats *current;
+    uint64_t start_us;
+    // The part of the batch's duration that has not been attributed to a command yet.
+    uint64_t unshared_us;
+    unsigned batch_next; // the index in `batch` of the first unanswered command
+    // For each command in the batch, its index in stats->commands.
+    uint16_t batch[BATCH_COMMANDS_MAX];
+};
+
+// Returns the statistics of a command, and creates them if necessary.
+struct command_stats *stats_of(struct stats *stats, const struct command *command);
+
+// Counts a call of the client's current command, and starts to measure it.
+void stats_begin(struct client *client, const struct command *command);
+// Returns the time since the client's measurement started, and restarts it.
+uint64_t stats_lap(struct client *client);
+// Updates the statistics from a reply that the Redis server wrote itself: an error counts as a
+// failed call, and values and nulls count as keyspace hits and misses. Commands that run in a batch
+// (batch.h) report their own hits and misses.
+void stats_count_reply(struct stats *stats, struct command_stats *command, struct slice reply);
+// Records the duration of the client's current command, if one is being measured outside a batch.
+void stats_end(struct client *client);
+
+// Notes that the current command has become number `index` in the client's batch of pipelined
+// commands. Its duration is then recorded when the batch is answered.
+void stats_add_to_batch(struct client *client, size_t index);
+// Call it when a reply to the client's batch of commands arrives. Adds the elapsed time to the
+// batch's duration, unless the time was spent waiting in a blocking command.
+void stats_on_batch_reply(struct client *client);
+// Ends the measurement of the batch's first unanswered command, and returns its duration.
+uint64_t stats_end_in_batch(struct client *client, const struct result *result);
+
+// Returns the number of keys that have expired on this node.
+uint64_t stats_expired_keys(const struct resp *resp);
+// Implements CONFIG RESETSTAT.
+void stats_reset(struct resp *resp);
+
+#endif
