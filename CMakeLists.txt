@@ -203,7 +203,7 @@ brusio_folder(store_engine src/store/engine store_lmdb)
 
 brusio_folder(guest src/guest registry app_annotations adapter_guest store_engine)
 
-brusio_folder(front_entry src/front/entry model)
+brusio_folder(front_entry src/front/entry model port)
 brusio_folder(front_status src/front/status host json)
 brusio_folder(front_http_server src/front/http/server front_status front_entry registry)
 target_link_libraries(front_http_server PRIVATE PkgConfig::MICROHTTPD)
@@ -216,9 +216,14 @@ set_property(SOURCE src/front/http/admin/openapi.c PROPERTY
   COMPILE_DEFINITIONS OPENAPI_FILE="${CMAKE_SOURCE_DIR}/docs/openapi.json" OPENAPI_HASH=${openapi_hash})
 brusio_folder(front_http src/front/http front_http_keys front_http_admin)
 target_link_libraries(front_http PRIVATE PkgConfig::MICROHTTPD)
-brusio_folder(front_resp src/front/resp host front_entry)
-file(GLOB resp_sources src/front/resp/*/*.c)
-target_sources(front_resp PRIVATE ${resp_sources})
+brusio_folder(front_resp_connection src/front/resp/connection host front_entry)
+brusio_folder(front_resp_stats src/front/resp/stats front_resp_connection)
+brusio_folder(front_resp_pubsub src/front/resp/pubsub front_resp_stats)
+brusio_folder(front_resp_topology src/front/resp/topology front_resp_pubsub)
+brusio_folder(front_resp_keys src/front/resp/keys front_resp_topology)
+brusio_folder(front_resp_admin src/front/resp/admin front_resp_keys)
+brusio_folder(front_resp_dispatch src/front/resp/dispatch front_resp_admin)
+brusio_folder(front_resp src/front/resp front_resp_dispatch)
 # The page, which needs no other step: what a browser gets are these files.
 file(GLOB_RECURSE page_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/front/page/*)
 add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/page_files.c

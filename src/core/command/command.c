@@ -153,7 +153,7 @@ static bool is_in_scope(const struct command *command, struct arguments argument
 bool command_is_allowed(const struct command *command, struct arguments arguments,
                         const struct caller *caller, struct writer *out)
 {
-    enum role needed = (command->flags & (WRITES | PUBLISHES)) != 0 ? ROLE_WRITE : ROLE_READ;
+    enum role needed = command_role(command);
     if (!role_includes(caller->role, needed)) {
         writer_error(out,
                      "NOPERM User %.*s has no permissions to run the '%s' command: it needs a "
@@ -170,7 +170,7 @@ bool command_is_allowed(const struct command *command, struct arguments argument
 
 static bool is_allowed_in_script(struct call *call, const struct command *command)
 {
-    if ((command->flags & (NO_SCRIPT | SCRIPTED)) != 0)
+    if ((command->flags & SCRIPTED) != 0)
         return call_error(call, "This Redis command is not allowed from script");
     if (call->origin == ORIGIN_READONLY_SCRIPT && (command->flags & (WRITES | PUBLISHES)) != 0)
         return call_error(call, "Write commands are not allowed from read-only scripts.");

@@ -24,8 +24,10 @@ enum command_flag {
     PUBLISHES = 1 << 4, // requires the write role, although it changes no key
     // Runs a script, so it executes at the primary and may use keys that it did not declare.
     SCRIPTED = 1 << 5,
-    NO_SCRIPT = 1 << 6, // scripts may not call it
-    ALL_KEYS = 1 << 7,  // affects the whole keyspace, so a token with a key prefix may not use it
+    // While blocked, it runs again about every second. A deletion wakes no waiter, so XREADGROUP
+    // would not notice that its group is gone, and its consumer would appear idle.
+    RECHECKS = 1 << 6,
+    ALL_KEYS = 1 << 7, // affects the whole keyspace, so a token with a key prefix may not use it
     // Uses only strings and key metadata, so it can also run on copies of the keys fetched to the
     // client's node (front/resp/keys/remote.h).
     PORTABLE = 1 << 8,
@@ -35,7 +37,8 @@ enum command_flag {
     IMMEDIATE = 1 << 10,  // runs immediately inside MULTI instead of being queued
     SUBSCRIBER = 1 << 11, // allowed while a RESP2 client is subscribed
     NO_MULTI = 1 << 12,   // not allowed inside MULTI
-    UNSCOPED = 1 << 13    // spans all keyspaces, so scoped tokens may not use it
+    UNSCOPED = 1 << 13,   // spans all keyspaces, so scoped tokens may not use it
+    ADMINISTERS = 1 << 14 // requires the admin role
 };
 
 // The positions of keys among the arguments. `first` is 0 if there are none. A negative `last`
@@ -66,6 +69,14 @@ struct command {
     // The cluster version from which all nodes have the command; 0 if every supported one has it.
     enum level level;
 };
+
+// Returns the role that a token needs for the command.
+static inline enum role command_role(const struct command *command)
+{
+    return (command->flags & ADMINISTERS) != 0            ? ROLE_ADMIN
+           : (command->flags & (WRITES | PUBLISHES)) != 0 ? ROLE_WRITE
+                                                          : ROLE_READ;
+}
 
 // Converts one character of a command's name to upper case.
 static inline uint8_t command_upper(char letter)

@@ -383,7 +383,7 @@ const struct command stream_read_commands[] = {
     {"xread", xread, -4, READS | BLOCKS, .more_keys = find_streams,
      .syntax = "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
      .summary = "Return the entries after the given ids, optionally waiting for them"},
-    {"xreadgroup", xreadgroup, -7, WRITES | BLOCKS, .more_keys = find_streams,
+    {"xreadgroup", xreadgroup, -7, WRITES | BLOCKS | RECHECKS, .more_keys = find_streams,
      .syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key "
                "[key ...] id [id ...]",
      .summary = "Deliver new or pending entries to a consumer, optionally waiting for them"},

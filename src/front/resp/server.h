@@ -1,7 +1,7 @@
 // A node's Redis server. It translates RESP2 and RESP3 commands into requests that the node
 // executes or forwards (host.h), so any node can serve any key.
 //
-// It has no thread or event loop. The caller polls one file descriptor and calls resp_server_run.
+// It has no thread, event loop or socket of its own, so the simulator runs it too.
 //
 // Guarantees
 //  1. Every command gets its reply in order, and errors use Redis's prefixes. A refused command
@@ -18,7 +18,7 @@
 #define BRUSIO_FRONT_RESP_SERVER_H
 
 #include "host/host.h"
-#include "port/pipe.h"
+#include "port/client_net.h"
 
 #define RESP_CLIENTS_MAX 10000
 
@@ -40,9 +40,9 @@ struct resp_server_config {
     const char *token; // 1 to TOKEN_BYTES_MAX bytes, copied
     struct host *host; // borrowed; its pending replies may arrive after the server is closed
     struct clock clock;
-    const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
-    uint32_t clients_max;         // 0: derived from the open file limit, up to RESP_CLIENTS_MAX
-    size_t held_bytes_max;        // memory limit for all commands and replies; 0: 256 MiB
+    struct client_net net; // borrowed until the server is closed
+    uint32_t clients_max;  // 0: derived from the open file limit, up to RESP_CLIENTS_MAX
+    size_t held_bytes_max; // memory limit for all commands and replies; 0: 256 MiB
 };
 
 // Starts listening. The caller closes the server with resp_server_close. Returns ERR_INVALID for a
@@ -61,11 +61,8 @@ WARN_UNUSED enum err resp_server_set_token(struct resp_server *server, const cha
 // Accepts NULL for a node without a Redis port.
 void resp_server_append_metrics(const struct resp_server *server, struct buf *out);
 
-// Returns the descriptor to poll for readability. It never changes.
-int resp_server_fd(const struct resp_server *server);
-
-// Serves all ready clients for a bounded time, without blocking. Call it when the descriptor is
-// readable, and while resp_server_wants_run returns true.
+// Serves all ready clients for a bounded time, without blocking. Call it when `net` has
+// events, and while resp_server_wants_run returns true.
 void resp_server_run(struct resp_server *server);
 
 // Whether work is pending, so that the caller must call resp_server_run before it blocks in its

@@ -22,6 +22,7 @@
 #include "prog/brusiod/clock_watch.h"
 #include "prog/brusiod/daemon_advice.h"
 #include "prog/brusiod/daemon_metrics.h"
+#include "front/entry/client_tcp.h"
 #include "front/http/server.h"
 #include "front/resp/server.h"
 #include "host/guest_host.h"
@@ -76,6 +77,7 @@ struct daemon {
     struct beacon *beacon; // NULL without --beacon
     struct http_server *http;
     struct resp_server *redis; // NULL without --redis and --redis-cluster
+    struct client_tcp *redis_sockets;
     struct script_engine script_engine;
     struct host *host;
     struct rebuild rebuild;
@@ -197,6 +199,7 @@ static void stop(struct daemon *daemon)
     daemon->http = NULL;
     resp_server_close(daemon->redis);
     daemon->redis = NULL;
+    client_tcp_close(daemon->redis_sockets);
     if (daemon->net != NULL)
         net_tcp_close(daemon->net, on_closed, NULL);
     guest_service_close(daemon->guests);
@@ -719,12 +722,15 @@ static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
                                         .clock = clock_os_port(daemon->clock)};
     if (config.listen_address == NULL && config.cluster_address == NULL)
         return ERR_OK;
-    if (daemon->options->redis_tls)
-        config.pipes = &client_tls_ops;
-    enum err error = resp_server_open(&config, &daemon->redis, detail);
+    enum err error = client_tcp_open(daemon->options->redis_tls ? &client_tls_ops : NULL,
+                                     &daemon->redis_sockets, detail);
     if (error != ERR_OK)
         return error;
-    uv_poll_init(&daemon->loop, &daemon->redis_poll, resp_server_fd(daemon->redis));
+    config.net = client_tcp_port(daemon->redis_sockets);
+    error = resp_server_open(&config, &daemon->redis, detail);
+    if (error != ERR_OK)
+        return error;
+    uv_poll_init(&daemon->loop, &daemon->redis_poll, client_tcp_fd(daemon->redis_sockets));
     daemon->redis_poll.data = daemon;
     uv_poll_start(&daemon->redis_poll, UV_READABLE, on_redis_ready);
     return ERR_OK;

@@ -2,6 +2,7 @@
 
 #include "base/integer.h"
 #include "front/resp/admin/client_filter.h"
+#include "front/resp/pubsub/broker.h"
 
 enum { QUOTED_BYTES_MAX = 128 };
 

@@ -1,7 +1,10 @@
 #include "front/resp/admin/client_filter.h"
 
 #include "front/resp/connection/client_socket.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,8 +18,8 @@ static void append_flags(struct buf *out, const struct client *client)
     const struct tracking *tracking = client->tracking;
     size_t start = out->length;
     buf_append_format(out, "%s%s%s%s%s%s%s%s", list_empty(&client->monitor_link) ? "" : "O",
-                      list_empty(&client->subscriptions) ? "" : "P",
-                      client_queues(client) ? "x" : "", client->batch.is_blocked ? "b" : "",
+                      list_empty(&client->subscriber->subscriptions) ? "" : "P",
+                      client_queues(client) ? "x" : "", batch_is_blocked(client->batch) ? "b" : "",
                       tracking != NULL ? "t" : "",
                       tracking != NULL && tracking->receiver == NULL ? "R" : "",
                       tracking != NULL && tracking->options.is_broadcast ? "B" : "",
@@ -33,18 +36,18 @@ static void append_field(struct buf *out, const char *name, const struct buf *va
 
 void client_filter_describe(struct buf *out, const struct client *client)
 {
-    const unsigned *counts = client->subscription_counts;
+    const unsigned *counts = client->subscriber->counts;
     uint64_t now_us = resp_now_us(client->resp);
     char peer[CLIENT_ADDRESS_BYTES];
     char own[CLIENT_ADDRESS_BYTES];
     client_address(client, true, peer);
     client_address(client, false, own);
     buf_append_format(out, "id=%" PRIu64 " addr=%s laddr=%s fd=%d", client->id, peer, own,
-                      client->socket);
-    append_field(out, "name", &client->name);
-    buf_append_format(
-        out, " age=%" PRIu64 " idle=%" PRIu64 " flags=", (now_us - client->since_us) / 1000000,
-        (now_us - client->active_us) / 1000000);
+                      client->resp->net.ops->descriptor(client->stream.socket));
+    append_field(out, "name", &client->profile.name);
+    buf_append_format(out, " age=%" PRIu64 " idle=%" PRIu64 " flags=",
+                      (now_us - client->profile.since_us) / 1000000,
+                      (now_us - client->profile.active_us) / 1000000);
     append_flags(out, client);
     buf_append_format(
         out,
@@ -52,12 +55,13 @@ void client_filter_describe(struct buf *out, const struct client *client)
         "multi-mem=0 rbs=0 rbp=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=r cmd=%s user=%s "
         "redir=%" PRId64 " resp=%d",
         client->database, counts[TOPIC_CHANNEL], counts[TOPIC_PATTERN], counts[TOPIC_SHARD_CHANNEL],
-        client_queues(client) ? (int)transaction_count(client) : -1, client->in.length,
-        client->in.capacity - client->in.length, client->out.bytes.length, client->held,
-        client->recent != NULL ? client->recent->name : "", access_name(&client->access),
-        tracking_redirection(client->tracking), (int)client->out.version);
-    append_field(out, "lib-name", &client->library);
-    append_field(out, "lib-ver", &client->library_version);
+        client_queues(client) ? (int)transaction_count(client) : -1, client->stream.in.length,
+        client->stream.in.capacity - client->stream.in.length, client->out.bytes.length,
+        client->profile.held, client->profile.recent != NULL ? client->profile.recent->name : "",
+        access_name(&client->access), tracking_redirection(client->tracking),
+        (int)client->out.version);
+    append_field(out, "lib-name", &client->profile.library);
+    append_field(out, "lib-ver", &client->profile.library_version);
     buf_append_u8(out, '\n');
 }
 
@@ -79,7 +83,7 @@ static bool has_user(const struct client *client, struct slice user)
 
 static bool has_owner(const struct client *client, struct slice owner)
 {
-    return owner.bytes == NULL || (client->has_token && has_user(client, owner));
+    return owner.bytes == NULL || (client_has_token(client) && has_user(client, owner));
 }
 
 bool client_filter_may_control(const struct client *caller, const struct client *other)
@@ -169,8 +173,9 @@ static bool has_address(const struct client *client, bool is_peer, struct slice 
 
 static bool matches(const struct client_filter *filter, const struct client *client)
 {
-    enum client_type type = list_empty(&client->subscriptions) ? TYPE_NORMAL : TYPE_PUBSUB;
-    uint64_t age_s = (resp_now_us(client->resp) - client->since_us) / 1000000;
+    enum client_type type =
+        list_empty(&client->subscriber->subscriptions) ? TYPE_NORMAL : TYPE_PUBSUB;
+    uint64_t age_s = (resp_now_us(client->resp) - client->profile.since_us) / 1000000;
     return client->id != filter->skipped_id && has_id(client, filter->ids) &&
            (filter->type == TYPE_ANY || filter->type == type) && age_s >= filter->min_age_s &&
            has_user(client, filter->user) && has_address(client, true, filter->address) &&
@@ -183,7 +188,7 @@ static bool control(const struct client_filter *filter, struct client *client)
     if (filter->action != ACTION_KILL)
         return batch_unblock(client, filter->action == ACTION_UNBLOCK_WITH_ERROR);
     if (client->id == filter->caller_id)
-        client->ends_after_command = true;
+        client_close(client, CLOSE_AFTER_COMMAND);
     else
         client_disconnect(client);
     return true;
@@ -197,7 +202,8 @@ void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *an
         return;
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
         struct client *client = LIST_ITEM(at, struct client, link);
-        if (client->is_broken || !has_owner(client, filter.owner) || !matches(&filter, client))
+        if (client->closing == CLOSE_NOW || !has_owner(client, filter.owner) ||
+            !matches(&filter, client))
             continue;
         if (filter.action == ACTION_LIST)
             client_filter_describe(answer, client);

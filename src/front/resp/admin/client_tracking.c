@@ -2,6 +2,7 @@
 
 #include "base/integer.h"
 #include "front/resp/admin/client_filter.h"
+#include "front/resp/pubsub/tracking.h"
 
 enum { QUOTED_BYTES_MAX = 128, PREFIXES_MAX = 1024 };
 

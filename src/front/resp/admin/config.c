@@ -4,6 +4,10 @@
 #include "core/command/glob.h"
 #include "core/command/help.h"
 #include "front/resp/connection/client.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/slowlog.h"
+#include "front/resp/stats/stats.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -55,15 +59,16 @@ static struct values current_values(const struct client *client)
                                    [MAXMEMORY] = "0",
                                    [MAXMEMORY_POLICY] = "noeviction",
                                    [TIMEOUT] = "0"}};
-    snprintf(values.of[CLUSTER_ENABLED], VALUE_BYTES, "%s", client->finds_nodes ? "yes" : "no");
+    snprintf(values.of[CLUSTER_ENABLED], VALUE_BYTES, "%s",
+             client_finds_nodes(client) ? "yes" : "no");
     snprintf(values.of[DATABASES], VALUE_BYTES, "%u",
              map == NULL ? DATABASES_BUILT_IN : database_count(map));
     snprintf(values.of[MAXCLIENTS], VALUE_BYTES, "%u", resp->clients_max);
-    snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s", resp->topics.notices);
+    snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s", resp->topics->notices);
     snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%d", COMMAND_ARGUMENT_BYTES_MAX);
-    snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog.threshold_us);
-    snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog.length_max);
-    snprintf(values.of[TRACKED_KEYS], VALUE_BYTES, "%" PRId64, resp->tracker.keys_max);
+    snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog->threshold_us);
+    snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog->length_max);
+    snprintf(values.of[TRACKED_KEYS], VALUE_BYTES, "%" PRId64, resp->tracker->keys_max);
     return values;
 }
 
@@ -176,11 +181,9 @@ static bool read_pair(struct client *client, size_t i, struct changes *changes)
 
 static void config_set(struct client *client)
 {
-    struct slowlog *slowlog = &client->resp->slowlog;
+    struct slowlog *slowlog = client->resp->slowlog;
     struct changes changes = {.slowlog_threshold_us = slowlog->threshold_us,
                               .slowlog_length = slowlog->length_max};
-    if (!client_allow(client, "config|set", ROLE_ADMIN))
-        return;
     if (client_argument_count(client) % 2 != 0) {
         writer_error(&client->out, "ERR syntax error");
         return;
@@ -193,14 +196,12 @@ static void config_set(struct client *client)
     if (changes.is_given[NOTIFY_KEYSPACE_EVENTS])
         topics_set_notices(client->resp, changes.notices);
     if (changes.is_given[TRACKED_KEYS])
-        tracker_set_keys_max(&client->resp->tracker, changes.tracked_keys);
+        tracker_set_keys_max(client->resp->tracker, changes.tracked_keys);
     writer_status(&client->out, "OK");
 }
 
 static void config_resetstat(struct client *client)
 {
-    if (!client_allow(client, "config|resetstat", ROLE_ADMIN))
-        return;
     stats_reset(client->resp);
     writer_status(&client->out, "OK");
 }
@@ -209,9 +210,10 @@ static const struct command config_subcommands[] = {
     {"config|get", NULL, -3, 0, .serve = config_get, .syntax = "pattern [pattern ...]",
      .summary = "Return the settings that match the patterns"},
     HELP_SUBCOMMAND("config"),
-    {"config|resetstat", NULL, 2, 0, .serve = config_resetstat, .syntax = "",
+    {"config|resetstat", NULL, 2, ADMINISTERS, .serve = config_resetstat, .syntax = "",
      .summary = "Reset the command statistics and the counts of hits, misses and expired keys"},
-    {"config|set", NULL, -4, 0, .serve = config_set, .syntax = "name value [name value ...]",
+    {"config|set", NULL, -4, ADMINISTERS, .serve = config_set,
+     .syntax = "name value [name value ...]",
      .summary = "Configure keyspace notifications, the slow log or client-side caching"},
     {0},
 };

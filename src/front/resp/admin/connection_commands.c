@@ -4,8 +4,11 @@
 #include "front/resp/admin/client_control.h"
 #include "front/resp/admin/client_filter.h"
 #include "front/resp/admin/client_tracking.h"
+#include "front/resp/connection/client_socket.h"
 #include "front/resp/connection/databases.h"
 #include "front/resp/keys/transaction.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,7 +32,7 @@ static bool authenticate(struct client *client, size_t user, size_t password)
     if (error == ERR_OK && has_name &&
         !slice_equal(client_argument(client, user), slice_of_text(access.permit.name)))
         error = ERR_DENIED;
-    uint64_t wait_us = resp_login_wait_us(resp, client->socket);
+    uint64_t wait_us = client_login_wait_us(client);
     if (error == ERR_UNAVAILABLE) {
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
     } else if (wait_us > 0 && (error != ERR_OK || is_root)) {
@@ -39,11 +42,10 @@ static bool authenticate(struct client *client, size_t user, size_t password)
                      "%" PRIu64 " s",
                      wait_us / 1000000 + 1);
     } else if (error != ERR_OK) {
-        resp_add_failed_login(resp, client->socket, given);
+        client_add_failed_login(client, given);
         writer_error(&client->out, "WRONGPASS invalid username-password pair or user is disabled.");
     } else {
         client->access = access;
-        client->has_token = true;
     }
     return error == ERR_OK;
 }
@@ -93,7 +95,7 @@ static void greet(struct client *client)
     writer_text(out, "id");
     writer_integer(out, (int64_t)client->id);
     writer_text(out, "mode");
-    writer_text(out, client->finds_nodes ? "cluster" : "standalone");
+    writer_text(out, client_finds_nodes(client) ? "cluster" : "standalone");
     writer_text(out, "role");
     writer_text(out, "master");
     writer_text(out, "modules");
@@ -131,14 +133,14 @@ static void handle_hello(struct client *client)
             return;
         }
     }
-    if (!client->has_token) {
+    if (!client_has_token(client)) {
         writer_error(&client->out,
                      "NOAUTH HELLO must be called with the client already authenticated, otherwise "
                      "the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the "
                      "client and select the RESP protocol version at the same time");
         return;
     }
-    if (name > 0 && !take_name(client, name, "Client names", &client->name))
+    if (name > 0 && !take_name(client, name, "Client names", &client->profile.name))
         return;
     client->out.version = version;
     greet(client);
@@ -149,13 +151,12 @@ static void handle_hello(struct client *client)
 static void handle_quit(struct client *client)
 {
     writer_status(&client->out, "OK");
-    client->ends = true;
+    client_close(client, CLOSE_AFTER_OUTPUT);
 }
 
 static void handle_reset(struct client *client)
 {
     client->out.version = RESP2;
-    client->has_token = false;
     client->access = (struct access){0};
     transaction_end(client);
     client->reads_replicas = false;
@@ -164,7 +165,7 @@ static void handle_reset(struct client *client)
     topics_forget(client);
     tracking_end(client);
     list_remove(&client->monitor_link);
-    buf_release(&client->name);
+    buf_release(&client->profile.name);
     writer_status(&client->out, "RESET");
 }
 
@@ -176,7 +177,7 @@ static void handle_select(struct client *client)
     // SELECT 0 must succeed even while the node is starting, because clients send it on connect.
     if (!integer_read(client_argument(client, 1), &number)) {
         writer_error(&client->out, "ERR value is not an integer or out of range");
-    } else if (number != 0 && client->finds_nodes) {
+    } else if (number != 0 && client_finds_nodes(client)) {
         writer_error(&client->out, "ERR SELECT is not allowed in cluster mode");
     } else if (number != 0 && host_map(host) == NULL) {
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
@@ -212,15 +213,15 @@ static void client_info(struct client *client)
 
 static void client_getname(struct client *client)
 {
-    if (client->name.length == 0)
+    if (client->profile.name.length == 0)
         writer_null(&client->out);
     else
-        writer_bytes(&client->out, buf_slice(&client->name));
+        writer_bytes(&client->out, buf_slice(&client->profile.name));
 }
 
 static void client_setname(struct client *client)
 {
-    if (take_name(client, 2, "Client names", &client->name))
+    if (take_name(client, 2, "Client names", &client->profile.name))
         writer_status(&client->out, "OK");
 }
 
@@ -228,9 +229,9 @@ static void client_setinfo(struct client *client)
 {
     bool good = false;
     if (client_argument_is(client, 2, "lib-name"))
-        good = take_name(client, 3, "lib-name", &client->library);
+        good = take_name(client, 3, "lib-name", &client->profile.library);
     else if (client_argument_is(client, 2, "lib-ver"))
-        good = take_name(client, 3, "lib-ver", &client->library_version);
+        good = take_name(client, 3, "lib-ver", &client->profile.library_version);
     else
         writer_error(&client->out, "ERR Unrecognized option");
     if (good)

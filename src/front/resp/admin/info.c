@@ -1,9 +1,13 @@
 // INFO and MEMORY STATS, with the field names that Redis clients and monitoring tools expect.
 #include "core/command/help.h"
 #include "core/command/memory_usage.h"
-#include "front/resp/connection/client.h"
 #include "core/strong/storage/expiry.h"
+#include "front/resp/connection/client.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/key_count.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/stats.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,9 +27,9 @@ static void info_server(struct buf *out, const struct client *client)
                       "server_name:brusio\r\nos:Linux\r\narch_bits:64\r\nmultiplexing_api:epoll\r\n"
                       "process_id:%d\r\nrun_id:%016" PRIx64 "%024" PRIx64 "\r\ntcp_port:%u\r\n"
                       "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\n",
-                      client->finds_nodes ? "cluster" : "standalone", (int)getpid(),
+                      client_finds_nodes(client) ? "cluster" : "standalone", (int)getpid(),
                       host_store_id(resp->host), host_status(resp->host).incarnation,
-                      resp->ports[client->finds_nodes ? PORT_CLUSTER : PORT_STANDALONE].port,
+                      resp->ports[client_finds_nodes(client) ? PORT_CLUSTER : PORT_STANDALONE].port,
                       seconds, seconds / 86400);
 }
 
@@ -36,7 +40,7 @@ static void info_clients(struct buf *out, const struct client *client)
     unsigned tracking = 0;
     for (const struct list *link = resp->clients.next; link != &resp->clients; link = link->next) {
         const struct client *other = LIST_ITEM(link, const struct client, link);
-        blocked += other->batch.is_blocked;
+        blocked += batch_is_blocked(other->batch);
         tracking += other->tracking != NULL;
     }
     buf_append_format(out,
@@ -95,19 +99,19 @@ static void info_stats(struct buf *out, const struct client *client)
         out,
         "expired_keys:%" PRIu64 "\r\nkeyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64
         "\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
-        stats_expired_keys(resp), resp->stats.hits, resp->stats.misses,
-        resp->topics.tables[TOPIC_CHANNEL].count, resp->topics.tables[TOPIC_PATTERN].count);
+        stats_expired_keys(resp), resp->stats->hits, resp->stats->misses,
+        resp->topics->tables[TOPIC_CHANNEL].count, resp->topics->tables[TOPIC_PATTERN].count);
     buf_append_format(out,
                       "pubsubshard_channels:%zu\r\ntracking_total_keys:%zu\r\n"
                       "tracking_total_items:%zu\r\ntracking_total_prefixes:%zu\r\n",
-                      resp->topics.tables[TOPIC_SHARD_CHANNEL].count, resp->tracker.key_count,
-                      resp->tracker.keys.count, tracker_prefix_count(&resp->tracker));
+                      resp->topics->tables[TOPIC_SHARD_CHANNEL].count, resp->tracker->key_count,
+                      resp->tracker->keys.count, tracker_prefix_count(resp->tracker));
 }
 
 static void info_commandstats(struct buf *out, const struct client *client)
 {
     for (size_t i = 0; i < STATS_SLOTS; i++) {
-        const struct command_stats *stats = &client->resp->stats.commands[i];
+        const struct command_stats *stats = &client->resp->stats->commands[i];
         if (stats->calls + stats->rejected > 0)
             buf_append_format(
                 out,
@@ -137,7 +141,7 @@ static void info_cpu(struct buf *out, const struct client *client)
 
 static void info_cluster(struct buf *out, const struct client *client)
 {
-    buf_append_format(out, "cluster_enabled:%d\r\n", client->finds_nodes);
+    buf_append_format(out, "cluster_enabled:%d\r\n", client_finds_nodes(client));
 }
 
 // Statistics over a sample of one keyspace's expiring keys on this node.
@@ -320,7 +324,7 @@ static void memory_stats(struct client *client)
         {"peak.allocated", peak > resident ? peak : resident},
         {"total.allocated", resident},
         {"clients.normal", resp->held_bytes + resp->client_count * sizeof *client},
-        {"clients.tracking", resp->tracker.key_bytes},
+        {"clients.tracking", resp->tracker->key_bytes},
     };
     writer_map(&client->out, sizeof fields / sizeof fields[0]);
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {

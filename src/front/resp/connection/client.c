@@ -1,14 +1,12 @@
 #include "front/resp/connection/client.h"
 
 #include "base/check.h"
-#include "front/entry/listener.h"
+#include "front/resp/connection/client_socket.h"
 #include "front/resp/connection/empty_database.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 
-enum { LONG_PIPELINE_BYTES = 8 << 10, REFUSAL_BYTES = 128 };
+enum { LONG_PIPELINE_BYTES = 8 << 10 };
 
 #define ALL_INPUT (SIZE_MAX / 2)
 
@@ -20,7 +18,7 @@ void client_schedule(struct client *client)
 
 void client_disconnect(struct client *client)
 {
-    client->is_broken = true;
+    client_close(client, CLOSE_NOW);
     client_schedule(client);
 }
 
@@ -32,9 +30,9 @@ void client_evict(struct client *client, const char *reason)
 
 void client_push(struct client *client, struct slice bytes)
 {
-    bool must_wait = client->under_way || client->reply_mode != REPLY_ON;
-    struct buf *out = must_wait ? &client->news : &client->out.bytes;
-    size_t unread = client->out.bytes.length - client->sent + client->news.length;
+    bool must_wait = client->task.under_way || client->reply_mode != REPLY_ON;
+    struct buf *out = must_wait ? &client->stream.news : &client->out.bytes;
+    size_t unread = client->out.bytes.length - client->stream.sent + client->stream.news.length;
     if (unread + bytes.length > CLIENT_NEWS_BYTES_MAX)
         client_evict(client, "it reads its push messages too slowly");
     else
@@ -44,16 +42,16 @@ void client_push(struct client *client, struct slice bytes)
 
 void client_delay(struct client *client)
 {
-    client->is_delayed = true;
+    client->task.is_delayed = true;
     list_remove(&client->turn);
     list_append(&client->resp->delayed, &client->turn);
 }
 
 void client_resume(struct client *client)
 {
-    if (!client->is_delayed)
+    if (!client->task.is_delayed)
         return;
-    client->is_delayed = false;
+    client->task.is_delayed = false;
     list_remove(&client->turn);
     client_schedule(client);
 }
@@ -65,14 +63,14 @@ bool client_argument_is(const struct client *client, size_t i, const char *word)
 
 void client_end_work(struct client *client)
 {
-    if (client->work != NULL)
-        client->end_work(client->work);
-    client->work = NULL;
+    if (client->task.work != NULL)
+        client->task.end_work(client->task.work);
+    client->task.work = NULL;
 }
 
 void client_then(struct client *client, client_step *step)
 {
-    client->step = step;
+    client->task.step = step;
 }
 
 // --- stale input
@@ -80,24 +78,23 @@ void client_then(struct client *client, client_step *step)
 // Returns the number of bytes that have arrived and that no completed command has consumed.
 static size_t pending_input(const struct client *client)
 {
-    int unread = 0;
-    (void)ioctl(client->socket, FIONREAD, &unread);
-    return client->in.length - client->taken + (unread > 0 ? (size_t)unread : 0);
+    return client->stream.in.length - client->stream.taken +
+           client->resp->net.ops->unread(client->stream.socket);
 }
 
 void client_outdate(struct client *client)
 {
-    client->batch.is_stale = client->batch.count > 0;
-    // With TLS, FIONREAD counts encrypted bytes. It cannot tell how much plaintext arrived before
+    client->task.is_stale = true;
+    // With TLS, the socket counts encrypted bytes. It cannot tell how much plaintext arrived before
     // the process resumed from its pause, so disconnect the client instead. A request that is
     // under way gets its reply first, because it may have popped an element.
-    if (client->resp->pipes != NULL) {
-        client->stale = ALL_INPUT;
-        client->ends_when_idle = true;
-        if (!client->under_way)
+    if (client->resp->net.is_encrypted) {
+        client->stream.stale = ALL_INPUT;
+        client_close(client, CLOSE_WHEN_IDLE);
+        if (!client->task.under_way)
             client_evict(client, "this process was paused, and TLS hides which commands are older");
-    } else if (!client->ends_when_idle) {
-        client->stale = pending_input(client);
+    } else if (client->stream.stale < pending_input(client)) {
+        client->stream.stale = pending_input(client);
     }
 }
 
@@ -105,10 +102,11 @@ bool client_has_given_up(const struct client *client)
 {
     const struct resp *resp = client->resp;
     const struct cluster_map *map = host_map(resp->host);
-    if (!client->hung_up || map == NULL)
+    if (!client->stream.hung_up || map == NULL)
         return false;
     return host_was_long_busy(resp->host) ||
-           (client->asked > 0 && resp->run_us > client->active_us + map->lease_ms * UINT64_C(1000));
+           (client->task.asked > 0 &&
+            resp->run_us > client->profile.active_us + map->lease_ms * UINT64_C(1000));
 }
 
 void clients_look_for_pause(struct resp *resp)
@@ -117,9 +115,9 @@ void clients_look_for_pause(struct resp *resp)
     if (pauses == resp->pauses)
         return;
     resp->pauses = pauses;
-    for (int i = 0; i < PORT_KINDS; i++)
-        if (resp->ports[i].listener >= 0)
-            resp->ports[i].stale_backlog = listener_unaccepted(resp->ports[i].listener);
+    for (unsigned i = 0; i < PORT_KINDS; i++)
+        if (resp->ports[i].is_open)
+            resp->ports[i].stale_backlog = resp->net.ops->backlog(resp->net.self, i);
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next)
         client_outdate(LIST_ITEM(at, struct client, link));
 }
@@ -131,10 +129,11 @@ void clients_look_for_pause(struct resp *resp)
 static void stop_pipeline(struct client *client)
 {
     size_t pending = pending_input(client);
-    size_t behind = pending - (client->under_way ? client->reader.length : 0);
-    client->ends_when_idle |= behind >= (client->pipe != NULL ? 1 : LONG_PIPELINE_BYTES);
-    client->stale = client->ends_when_idle ? ALL_INPUT : pending;
-    client->batch.is_stale = client->batch.count > 0;
+    size_t behind = pending - (client->task.under_way ? client->reader.length : 0);
+    if (behind >= (client->resp->net.is_encrypted ? 1 : LONG_PIPELINE_BYTES))
+        client_close(client, CLOSE_WHEN_IDLE);
+    client->stream.stale = client->closing != CLOSE_NEVER ? ALL_INPUT : pending;
+    client->task.is_stale = true;
 }
 
 // --- errors
@@ -151,10 +150,11 @@ static void note_failure(struct client *client, enum err error)
 {
     bool is_temporary = error == ERR_UNKNOWN || error == ERR_RETRY || error == ERR_BUSY ||
                         error == ERR_UNAVAILABLE || error == ERR_CUT_OFF || error == ERR_TIMEOUT;
-    client->ends_when_idle |= is_temporary && client->resp->withdrawal.is_active;
-    if (!is_temporary || !client->is_writing)
+    if (is_temporary && client->resp->is_withdrawn)
+        client_close(client, CLOSE_WHEN_IDLE);
+    if (!is_temporary || !client->task.is_writing)
         return;
-    client->is_writing = false;
+    client->task.is_writing = false;
     stop_pipeline(client);
 }
 
@@ -177,39 +177,9 @@ void client_fail_deleting(struct client *client, enum err error, uint64_t delete
                  err_name(error));
 }
 
-bool client_allow(struct client *client, const char *name, enum role needed)
-{
-    const char *role = role_name(client->access.permit.role);
-    char what[REFUSAL_BYTES];
-    if (role_includes(client->access.permit.role, needed))
-        return true;
-    snprintf(what, sizeof what, "the Redis command %s requires the role %s, but the token has %s",
-             name, role_name(needed), role);
-    resp_log_refusal(client->resp, client->socket, access_name(&client->access), what);
-    writer_error(&client->out,
-                 "NOPERM User %s has no permissions to run the '%s' command: it needs a token with "
-                 "the role %s, and this one has the role %s",
-                 access_name(&client->access), name, role_name(needed), role);
-    return false;
-}
-
-bool client_allow_scripts(struct client *client, const char *name)
-{
-    if (permit_allows_scripts(&client->access.permit))
-        return true;
-    resp_log_refusal(client->resp, client->socket, access_name(&client->access),
-                     "the token may not run scripts");
-    writer_error(&client->out,
-                 "NOPERM User %s has no permissions to run the '%s' command: it needs a token that "
-                 "was created with --scripts",
-                 access_name(&client->access), name);
-    return false;
-}
-
 void client_refuse_scope(struct client *client)
 {
-    resp_log_refusal(client->resp, client->socket, access_name(&client->access),
-                     REFUSAL_OUT_OF_SCOPE);
+    client_log_refusal(client, REFUSAL_OUT_OF_SCOPE);
     client_fail(client, ERR_FORBIDDEN);
 }
 
@@ -219,15 +189,15 @@ static void on_reply(void *context, const struct reply *reply)
 {
     struct question *question = context;
     struct client *client = question->client;
-    CHECK(client->asked > 0);
-    client->asked--;
-    if (client->socket < 0) {
-        if (client->asked == 0)
+    CHECK(client->task.asked > 0);
+    client->task.asked--;
+    if (client->stream.socket == NULL) {
+        if (client->task.asked == 0)
             free(client);
         return;
     }
-    client->respond(client, (unsigned)(question - client->questions), reply);
-    if (client->asked == 0)
+    client->task.respond(client, (unsigned)(question - client->task.questions), reply);
+    if (client->task.asked == 0)
         client_schedule(client);
 }
 
@@ -245,32 +215,31 @@ void client_ask(struct client *client, unsigned place, const struct request *req
     CHECK(place < CLIENT_ASKED_MAX);
     bool writes = request_is_write(request);
     bool is_abandoned = client_has_given_up(client);
-    client->respond = respond;
-    client->asked++;
-    client->is_writing |= writes;
+    client->task.respond = respond;
+    client->task.asked++;
+    client->task.is_writing |= writes;
     if (writes)
         clients_look_for_pause(client->resp);
     struct request room;
     const struct request *allowed = access_narrow(&client->access, request, &room);
     if (allowed == NULL) {
-        resp_log_refusal(client->resp, client->socket, access_name(&client->access),
-                         REFUSAL_OUT_OF_SCOPE);
-        on_reply(&client->questions[place], &(struct reply){.error = ERR_FORBIDDEN});
-    } else if (client->dismissed_us != 0) {
-        on_reply(&client->questions[place], &(struct reply){.error = ERR_CUT_OFF});
-    } else if (writes && (client->stale > 0 || client->batch.is_stale || is_abandoned)) {
-        on_reply(&client->questions[place], &(struct reply){.error = ERR_RETRY});
+        client_log_refusal(client, REFUSAL_OUT_OF_SCOPE);
+        on_reply(&client->task.questions[place], &(struct reply){.error = ERR_FORBIDDEN});
+    } else if (client->stream.dismissed_us != 0) {
+        on_reply(&client->task.questions[place], &(struct reply){.error = ERR_CUT_OFF});
+    } else if (writes && (client->stream.stale > 0 || client->task.is_stale || is_abandoned)) {
+        on_reply(&client->task.questions[place], &(struct reply){.error = ERR_RETRY});
     } else {
-        submit(client, allowed, &client->questions[place]);
+        submit(client, allowed, &client->task.questions[place]);
     }
 }
 
 void client_ask_unscoped(struct client *client, const struct request *request,
                          client_respond *respond)
 {
-    client->respond = respond;
-    client->asked++;
-    submit(client, request, &client->questions[0]);
+    client->task.respond = respond;
+    client->task.asked++;
+    submit(client, request, &client->task.questions[0]);
 }
 
 uint32_t client_keyspace_id(const struct client *client)

@@ -1,6 +1,6 @@
 // The state of one Redis connection, and the functions with which commands use it.
 //
-// Commands on keys run in the command layer (batch.h). The Redis server code in this folder handles
+// Commands on keys run in the command layer (batch.h). The Redis server handles
 // the commands about a connection or a node itself. Their handlers either write the reply
 // immediately, or submit requests to the node with client_ask. Each reply goes to the given
 // callback, during that call or later. The command is complete when all replies have arrived,
@@ -21,10 +21,8 @@
 #define BRUSIO_FRONT_RESP_CONNECTION_CLIENT_H
 
 #include "front/entry/access.h"
-#include "front/resp/keys/batch.h"
 #include "front/resp/connection/command_reader.h"
 #include "front/resp/connection/resp.h"
-#include "front/resp/pubsub/topics.h"
 
 // The maximum number of concurrent requests that one client may have submitted to the node with
 // client_ask.
@@ -32,13 +30,16 @@
 #define CLIENT_NAME_BYTES_MAX (64u << 10)
 // A client whose unread push messages exceed this many bytes is disconnected.
 #define CLIENT_NEWS_BYTES_MAX (32u << 20)
+// Limits on the pipelined commands that share one request.
+#define BATCH_COMMANDS_MAX 256
+#define BATCH_BYTES_MAX (256u << 10)
 
 struct client;
 typedef void client_respond(struct client *client, unsigned place, const struct reply *reply);
 typedef void client_step(struct client *client);
 
-// The callback context of one request submitted with client_ask. Its index in client->questions is
-// passed to the reply callback as `place`, and identifies the request.
+// The callback context of one request submitted with client_ask. Its index in
+// client->task.questions is passed to the reply callback as `place`, and identifies the request.
 struct question {
     struct client *client;
 };
@@ -46,84 +47,116 @@ struct question {
 // Set by CLIENT REPLY. REPLY_SKIP_NEXT becomes REPLY_SKIP when the next command starts.
 enum reply_mode { REPLY_ON, REPLY_OFF, REPLY_SKIP_NEXT, REPLY_SKIP };
 
-struct client {
-    struct resp *resp; // the server's shared state; not owned
-    struct list link;  // in resp->clients
-    // Link in the run queue (resp->turns) or in the list of clients waiting to retry
-    // (resp->delayed).
-    struct list turn;
-    int socket;  // -1 after disconnecting
-    void *pipe;  // the TLS session (resp->pipes); NULL for plain TCP
-    uint64_t id; // unique in the cluster: its last two decimal digits are the node's id
-    uint64_t since_us;
-    uint64_t active_us;           // when the last command started
-    const struct command *recent; // the last command, or NULL
-    struct buf name;
-    struct buf library;
-    struct buf library_version;
+// When the connection is closed. A client only moves down this list.
+enum closing {
+    CLOSE_NEVER,
+    CLOSE_WHEN_IDLE, // when all input has been answered
+    CLOSE_AFTER_COMMAND,
+    CLOSE_AFTER_OUTPUT,
+    CLOSE_NOW
+};
 
-    bool has_token; // the client has authenticated
-    struct access access;
-    // The client uses the Redis Cluster port, and routes each key to its node (routes.h).
-    bool finds_nodes;
-    bool reads_replicas;             // READONLY: reads may be served by a replica
-    uint32_t database;               // chosen with SELECT
-    bool ends;                       // close the connection after sending the pending output
-    struct transaction *transaction; // owned; NULL outside a transaction
-    bool ends_when_idle;             // close the connection when all input has been answered
-    struct buf watched;              // the watched keys (watches.h)
-    // The number of WATCH commands that failed or are unfinished; EXEC aborts unless it is 0.
-    unsigned failed_watches;
-    bool ends_after_command; // the client has killed its own connection
-    uint64_t dismissed_us;   // when the withdrawn node (withdrawal.h) began to close it, or 0
-    enum reply_mode reply_mode;
-    struct list monitor_link;  // in resp->monitors after MONITOR
-    struct tracking *tracking; // owned; NULL unless CLIENT TRACKING is on
-    bool receives_redirects;   // another client has redirected its invalidations to this one
-
+// The socket and the bytes in transit (client_socket.h).
+struct client_stream {
+    void *socket; // owned; NULL after disconnecting
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
     // Bytes of unprocessed input in which writes must be rejected, because they arrived before a
     // process pause ended or behind a failed write (invariants 6 and 7).
     size_t stale;
-    struct command_reader reader;
-    struct writer out;
-    size_t sent; // bytes of `out` that have been sent
+    size_t sent; // bytes of the client's `out` that have been sent
     // Offset in `out` of the replies to which statistics and CLIENT REPLY have not been applied
     // yet.
     size_t fresh;
-    struct buf news;   // push messages that wait for the current command to finish
-    size_t held;       // the memory used by this client, as counted in resp->held_bytes
-    uint64_t moved_us; // when bytes were last sent or received
-    bool readable;     // the socket may have data to read
-    bool writable;     // the socket may accept more data
-    bool hung_up;      // epoll has reported a hangup or error
-    bool has_ended;    // a read has returned end-of-file
-    bool is_broken;    // the connection has failed and will be closed
-    bool is_running;   // client_run is in progress
+    struct buf news;       // push messages that wait for the current command to finish
+    uint64_t moved_us;     // when bytes were last sent or received
+    uint64_t dismissed_us; // when the withdrawn node (withdrawal.h) began to close it, or 0
+    bool readable;         // the socket may have data to read
+    bool writable;         // the socket may accept more data
+    bool hung_up;          // the socket has reported a hangup or error
+    bool has_ended;        // a read has returned end-of-file
+};
 
-    struct list subscriptions;
-    unsigned subscription_counts[TOPIC_KINDS];
-    uint64_t subscribed_us;  // since when the client has had subscriptions
-    size_t subscribed_bytes; // memory used by the subscriptions
-    // The cluster-wide request of the current command (broker.h); owned, or NULL.
-    struct query *query;
+// What CLIENT LIST reports.
+struct client_profile {
+    uint64_t since_us;
+    uint64_t active_us;           // when the last command started
+    const struct command *recent; // the last command, or NULL
+    size_t held;                  // the memory used by this client, as counted in resp->held_bytes
+    struct buf name;
+    struct buf library;
+    struct buf library_version;
+};
 
-    struct batch batch;
-    struct meter meter;
-    struct arguments arguments; // of the current command
-    bool under_way;             // the handler of a command has started and has not finished yet
-    bool is_writing;            // the current command or batch has submitted a write
-    bool get_has_waited;        // the last command was a GET that was not answered at once
-    bool is_delayed;            // the client waits for the retry timer
-    unsigned expected_gets;     // the next GETs, whose keys read_ahead has announced
-    unsigned asked;
+// The progress of the current command or batch.
+struct client_task {
+    bool under_way;  // the handler of a command has started and has not finished yet
+    bool is_writing; // it has submitted a write
+    bool is_stale;   // it came from stale input, so its writes are rejected
+    bool is_delayed; // it waits for the retry timer
+    unsigned asked;  // its outstanding requests
     client_respond *respond;
     client_step *step;
-    void *work; // the current command's state, freed by end_work; or NULL
+    void *work; // the command's state, freed by end_work; or NULL
     void (*end_work)(void *work);
     struct question questions[CLIENT_ASKED_MAX];
 };
+
+struct client {
+    struct resp *resp; // the server's shared state; not owned
+    struct list link;  // in resp->clients
+    struct list turn;  // in the run queue (resp->turns), or in resp->delayed
+    bool is_running;   // client_run is in progress
+    uint64_t id;       // unique in the cluster: its last two decimal digits are the node's id
+    enum port_kind port;
+    enum closing closing;
+    struct client_profile profile;
+
+    struct access access;
+    uint32_t database;   // chosen with SELECT
+    bool reads_replicas; // READONLY: reads may be served by a replica
+    enum reply_mode reply_mode;
+    struct list monitor_link; // in resp->monitors after MONITOR
+
+    struct client_stream stream;
+    struct command_reader reader;
+    struct arguments arguments; // of the current command
+    struct client_task task;
+    struct writer out;
+
+    // The state of the higher folders, which the client owns and this folder cannot see.
+    struct command_meter *meter;
+    struct subscriber *subscriber;
+    struct batch *batch;
+    struct watches *watches;
+    struct transaction *transaction; // NULL outside a transaction
+    struct tracking *tracking;       // NULL unless CLIENT TRACKING is on
+    struct query *query; // the current command's request to all nodes (broker.h), or NULL
+};
+
+static inline bool client_has_token(const struct client *client)
+{
+    return client->access.permit.role != ROLE_NONE;
+}
+
+// Whether the client uses the Redis Cluster port, and routes each key to its node (routes.h).
+static inline bool client_finds_nodes(const struct client *client)
+{
+    return client->port == PORT_CLUSTER;
+}
+
+// Whether the client has an open transaction.
+static inline bool client_queues(const struct client *client)
+{
+    return client->transaction != NULL;
+}
+
+// Closes the connection at `when`, unless it is to be closed sooner.
+static inline void client_close(struct client *client, enum closing when)
+{
+    if (when > client->closing)
+        client->closing = when;
+}
 
 // Checks whether the process was paused for longer than the node's lease. If so, marks all client
 // input received so far as stale. Writes in stale input are rejected, because their clients may
@@ -157,13 +190,6 @@ static inline struct slice client_argument(const struct client *client, size_t i
 static inline size_t client_argument_count(const struct client *client)
 {
     return client->arguments.count;
-}
-
-// Whether the client is in RESP2 subscriber mode. RESP2 cannot distinguish replies from push
-// messages, so most commands are then forbidden.
-static inline bool client_is_subscriber(const struct client *client)
-{
-    return client->out.version == RESP2 && !list_empty(&client->subscriptions);
 }
 
 // Compares argument `i` with the lowercase `word`, ignoring case.
@@ -216,14 +242,6 @@ bool client_keyspace(struct client *client, uint32_t *keyspace);
 
 // Whether the keyspace can store the key. If not, replies with an error.
 bool client_check_key(struct client *client, uint32_t keyspace, struct slice key);
-
-// Whether the client's token has the role `needed`. If not, logs the refusal of the command `name`
-// and replies with NOPERM.
-bool client_allow(struct client *client, const char *name, enum role needed);
-
-// Whether the client's token may run scripts. If not, logs the refusal of the command `name` and
-// replies with NOPERM.
-bool client_allow_scripts(struct client *client, const char *name);
 
 // Logs that the command is outside the scope of the client's token, and replies with NOPERM.
 void client_refuse_scope(struct client *client);

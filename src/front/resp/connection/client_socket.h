@@ -8,8 +8,8 @@
 #define CLIENT_INPUT_BYTES_MAX (COMMAND_BYTES_MAX + 2 * CLIENT_READ_BYTES_MAX)
 #define CLIENT_ADDRESS_BYTES 56
 
-// Reads from the socket and appends to `client->in`, which may be reallocated. Returns false if no
-// bytes were available or the buffer is full.
+// Reads from the socket and appends to `client->stream.in`, which may be reallocated. Returns false
+// if no bytes were available or the buffer is full.
 bool client_receive(struct client *client);
 
 // Sends as much of `out` as the socket accepts.
@@ -17,5 +17,12 @@ void client_send(struct client *client);
 
 // Writes "host:port" of the client, or of this node's end of the connection.
 void client_address(const struct client *client, bool is_peer, char out[CLIENT_ADDRESS_BYTES]);
+
+// These apply the login rate limiter (login_limiter.h) to the client's address.
+uint64_t client_login_wait_us(const struct client *client);
+void client_add_failed_login(const struct client *client, struct slice given);
+
+// Logs a refused command with the client's address. The log is rate-limited (refusals.h).
+void client_log_refusal(const struct client *client, const char *what);
 
 #endif

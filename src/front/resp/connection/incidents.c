@@ -58,7 +58,7 @@ void incidents_note_disconnection(struct client *client, const char *reason)
 {
     struct incidents *incidents = &client->resp->incidents;
     char address[CLIENT_ADDRESS_BYTES];
-    if (client->is_broken)
+    if (client->closing == CLOSE_NOW)
         return;
     incidents->disconnected_count++;
     if (incidents->logged == LINES_PER_PERIOD_MAX) {

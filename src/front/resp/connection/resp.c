@@ -2,8 +2,6 @@
 
 #include "core/gossip/gossip.h"
 
-#include <sys/socket.h>
-
 enum { THROUGHPUT_INTERVAL_US = 1000 * 1000, SPARE_BYTES_MAX = 64 << 10 };
 
 void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count)
@@ -106,38 +104,5 @@ bool resp_is_cut_off(const struct resp *resp)
     const struct map_node *self = resp_own_member(resp);
     if (self == NULL || host_is_serving(resp->host))
         return false;
-    return self->state != NODE_UP || resp->withdrawal.is_active ||
-           host_status(resp->host).cut_off_us > 0;
-}
-
-// Returns the address of the socket's client, or a zeroed address if the client has already
-// disconnected.
-static struct sockaddr_storage address_of(int socket)
-{
-    struct sockaddr_storage address = {0};
-    socklen_t length = sizeof address;
-    if (getpeername(socket, (struct sockaddr *)&address, &length) != 0)
-        address = (struct sockaddr_storage){0};
-    return address;
-}
-
-uint64_t resp_login_wait_us(const struct resp *resp, int socket)
-{
-    struct sockaddr_storage address = address_of(socket);
-    return login_limiter_wait_us(&resp->login_limiter, (const struct sockaddr *)&address,
-                                 resp_now_us(resp));
-}
-
-void resp_add_failed_login(struct resp *resp, int socket, struct slice given)
-{
-    struct sockaddr_storage address = address_of(socket);
-    login_limiter_add_distinct(&resp->login_limiter, (const struct sockaddr *)&address, given,
-                               resp_now_us(resp));
-    resp_log_refusal(resp, socket, NULL, "invalid token from a Redis client");
-}
-
-void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what)
-{
-    struct sockaddr_storage address = address_of(socket);
-    refusals_log(&resp->refusals, resp_now_us(resp), (const struct sockaddr *)&address, who, what);
+    return self->state != NODE_UP || resp->is_withdrawn || host_status(resp->host).cut_off_us > 0;
 }

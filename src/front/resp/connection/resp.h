@@ -11,19 +11,10 @@
 #include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
 #include "front/entry/token.h"
-#include "front/resp/pubsub/announcements.h"
-#include "front/resp/pubsub/broker.h"
 #include "front/resp/connection/databases.h"
-#include "front/resp/keys/scan_positions.h"
 #include "front/resp/connection/incidents.h"
-#include "front/resp/topology/sentinel.h"
-#include "front/resp/stats/slowlog.h"
-#include "front/resp/stats/stats.h"
-#include "front/resp/pubsub/topics.h"
-#include "front/resp/pubsub/tracking.h"
-#include "front/resp/dispatch/withdrawal.h"
 #include "host/host.h"
-#include "port/pipe.h"
+#include "port/client_net.h"
 
 // The Redis version that INFO and HELLO report. Clients use it to detect features, and some require
 // Redis 7.
@@ -42,9 +33,8 @@ struct throughput {
 
 // A listening port.
 struct resp_port {
-    int listener; // -1 if the port is disabled
+    bool is_open;
     uint16_t port;
-    bool is_suspended; // the port refuses connections (withdrawal.h)
     // The number of connections that were waiting in the accept queue when the process resumed from
     // a pause; writes that they have already sent are rejected.
     unsigned stale_backlog;
@@ -80,7 +70,8 @@ struct resp {
     struct refusals refusals;
     uint64_t epoch; // of the last cluster map that the server has reacted to
     struct resp_port ports[PORT_KINDS];
-    const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
+    struct client_net net;
+    bool is_withdrawn; // see dispatch/withdrawal.h
 
     // The command layer's state; its table also includes the commands in `families`.
     struct command_context commands;
@@ -93,12 +84,18 @@ struct resp {
 
     struct rng rng;
     struct login_limiter login_limiter;
-    struct topics topics;
-    struct broker broker;
-    struct announcements announcements;
-    struct sentinel sentinel;
-    struct withdrawal withdrawal;
-    struct tracker tracker;
+
+    // The state of the higher folders, which the server owns and this folder cannot see.
+    struct stats *stats;
+    struct slowlog *slowlog;
+    struct topics *topics;
+    struct tracker *tracker;
+    struct broker *broker;
+    struct announcements *announcements;
+    struct sentinel *sentinel;
+    struct scan_positions *scan_positions;
+    struct withdrawal *withdrawal;
+
     struct list clients;
     struct list monitors; // the clients that have sent MONITOR
     struct list turns;    // the run queue: clients that can make progress
@@ -120,12 +117,9 @@ struct resp {
     uint64_t received_bytes;
     uint64_t sent_bytes;
     struct throughput throughput;
-    struct stats stats;
-    struct slowlog slowlog;
     struct incidents incidents;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
     uint64_t expiring_counts[DATABASES_COUNTED];
-    struct scan_positions scan_positions;
 };
 
 static inline uint64_t resp_now_us(const struct resp *resp)
@@ -170,13 +164,5 @@ static inline bool resp_has_new_map(const struct resp *resp)
     const struct cluster_map *map = host_map(resp->host);
     return map != NULL && map->epoch != resp->epoch;
 }
-
-// Apply the login rate limiter (login_limiter.h) to the socket's peer address.
-uint64_t resp_login_wait_us(const struct resp *resp, int socket);
-void resp_add_failed_login(struct resp *resp, int socket, struct slice given);
-
-// Logs a refused login or command with the socket's peer address. The log is rate-limited
-// (refusals.h).
-void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what);
 
 #endif

@@ -1,15 +1,19 @@
 #include "front/resp/dispatch/client_loop.h"
 
 #include "base/check.h"
-#include "front/resp/dispatch/client_memory.h"
 #include "front/resp/connection/client_socket.h"
+#include "front/resp/dispatch/client_memory.h"
 #include "front/resp/dispatch/dispatch.h"
-#include "front/resp/pubsub/pubsub.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/script_gateway.h"
 #include "front/resp/keys/transaction.h"
+#include "front/resp/keys/watches.h"
+#include "front/resp/pubsub/pubsub.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/stats.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
     ID_STEP = 100,
@@ -21,63 +25,72 @@ enum {
 
 _Static_assert(NODES_MAX < ID_STEP, "a client id must have room for a node id");
 
-struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
+// One allocation, which is freed through its first member.
+struct client_parts {
+    struct client client;
+    struct command_meter meter;
+    struct subscriber subscriber;
+    struct batch batch;
+    struct watches watches;
+};
+
+void client_open(struct resp *resp, enum port_kind kind, void *socket)
 {
     struct resp_port *port = &resp->ports[kind];
-    struct client *client = memory_zeroed(1, sizeof *client);
-    client->resp = resp;
-    client->socket = socket;
-    client->finds_nodes = kind == PORT_CLUSTER;
-    if (resp->pipes != NULL) {
-        client->pipe = resp->pipes->begin(socket);
-        client->is_broken = client->pipe == NULL;
-    }
+    struct client_parts *parts = memory_zeroed(1, sizeof *parts);
+    struct client *client = &parts->client;
+    *client = (struct client){.resp = resp,
+                              .port = kind,
+                              .stream.socket = socket,
+                              .meter = &parts->meter,
+                              .subscriber = &parts->subscriber,
+                              .batch = &parts->batch,
+                              .watches = &parts->watches};
     const struct map_node *self = resp_own_member(resp);
     client->id = ++resp->connection_count * ID_STEP + (self != NULL ? self->id : 0);
-    client->since_us = client->active_us = client->moved_us = resp_now_us(resp);
-    client->readable = client->writable = true;
+    client->profile.since_us = client->profile.active_us = client->stream.moved_us =
+        resp_now_us(resp);
+    client->stream.readable = client->stream.writable = true;
     list_init(&client->link);
     list_init(&client->turn);
     list_init(&client->monitor_link);
-    buf_init(&client->name, CLIENT_NAME_BYTES_MAX);
-    buf_init(&client->library, CLIENT_NAME_BYTES_MAX);
-    buf_init(&client->library_version, CLIENT_NAME_BYTES_MAX);
-    buf_init(&client->in, CLIENT_INPUT_BYTES_MAX);
+    buf_init(&client->profile.name, CLIENT_NAME_BYTES_MAX);
+    buf_init(&client->profile.library, CLIENT_NAME_BYTES_MAX);
+    buf_init(&client->profile.library_version, CLIENT_NAME_BYTES_MAX);
+    buf_init(&client->stream.in, CLIENT_INPUT_BYTES_MAX);
     command_reader_init(&client->reader);
     writer_init(&client->out);
-    batch_init(&client->batch);
-    buf_init(&client->news, 2 * (size_t)CLIENT_NEWS_BYTES_MAX);
-    list_init(&client->subscriptions);
+    batch_init(client->batch);
+    buf_init(&client->stream.news, 2 * (size_t)CLIENT_NEWS_BYTES_MAX);
+    list_init(&client->subscriber->subscriptions);
     for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
-        client->questions[i].client = client;
+        client->task.questions[i].client = client;
     list_append(&resp->clients, &client->link);
     resp->client_count++;
     if (port->stale_backlog > 0) {
         port->stale_backlog--;
         client_outdate(client);
     }
-    return client;
+    if (!resp->net.ops->start(socket, client))
+        client_end(client);
 }
 
 void client_end(struct client *client)
 {
     batch_cancel(client);
-    if (client->pipe != NULL)
-        client->resp->pipes->end(client->pipe);
-    client->pipe = NULL;
-    close(client->socket);
-    client->socket = -1;
+    client->resp->net.ops->close(client->stream.socket);
+    client->stream.socket = NULL;
     client->resp->client_count--;
-    client->resp->held_bytes -= client->held;
+    client->resp->held_bytes -= client->profile.held;
     list_remove(&client->link);
     list_remove(&client->turn);
     list_remove(&client->monitor_link);
-    buf_release(&client->name);
-    buf_release(&client->library);
-    buf_release(&client->library_version);
-    buf_release(&client->in);
+    buf_release(&client->profile.name);
+    buf_release(&client->profile.library);
+    buf_release(&client->profile.library_version);
+    buf_release(&client->stream.in);
     buf_release(&client->out.bytes);
-    buf_release(&client->news);
+    buf_release(&client->stream.news);
     topics_forget(client);
     tracking_end(client);
     tracking_forget_receiver(client);
@@ -85,8 +98,8 @@ void client_end(struct client *client)
     command_reader_release(&client->reader);
     client_end_work(client);
     transaction_end(client);
-    batch_release(&client->batch);
-    if (client->asked == 0)
+    batch_release(client->batch);
+    if (client->task.asked == 0)
         free(client);
 }
 
@@ -94,17 +107,18 @@ void client_end(struct client *client)
 
 static void consume_command(struct client *client)
 {
-    client->taken += client->reader.length;
-    client->stale -= client->stale < client->reader.length ? client->stale : client->reader.length;
+    client->stream.taken += client->reader.length;
+    client->stream.stale -=
+        client->stream.stale < client->reader.length ? client->stream.stale : client->reader.length;
     command_reader_next(&client->reader);
 }
 
 static void write_news(struct client *client)
 {
-    if (client->news.length == 0)
+    if (client->stream.news.length == 0)
         return;
-    buf_append_slice(&client->out.bytes, buf_slice(&client->news));
-    buf_release(&client->news);
+    buf_append_slice(&client->out.bytes, buf_slice(&client->stream.news));
+    buf_release(&client->stream.news);
 }
 
 // Updates the statistics for the reply bytes written since the last call. Discards those replies if
@@ -112,25 +126,27 @@ static void write_news(struct client *client)
 static void examine_replies(struct client *client)
 {
     const struct buf *out = &client->out.bytes;
-    if (client->meter.current != NULL && out->length > client->fresh)
-        stats_count_reply(&client->resp->stats, client->meter.current,
-                          slice_of(out->bytes + client->fresh, out->length - client->fresh));
+    if (client->meter->current != NULL && out->length > client->stream.fresh)
+        stats_count_reply(
+            client->resp->stats, client->meter->current,
+            slice_of(out->bytes + client->stream.fresh, out->length - client->stream.fresh));
     if (client->reply_mode != REPLY_ON) {
-        writer_rewind(&client->out, client->fresh);
+        writer_rewind(&client->out, client->stream.fresh);
         write_news(client);
     }
-    client->fresh = out->length;
+    client->stream.fresh = out->length;
 }
 
 static void finish_command(struct client *client)
 {
     examine_replies(client);
     stats_end(client);
-    client->under_way = false;
-    client->ends |= client->ends_after_command;
+    client->task.under_way = false;
+    if (client->closing == CLOSE_AFTER_COMMAND)
+        client_close(client, CLOSE_AFTER_OUTPUT);
     client_end_work(client);
     write_news(client);
-    client->fresh = client->out.bytes.length;
+    client->stream.fresh = client->out.bytes.length;
     consume_command(client);
 }
 
@@ -147,11 +163,12 @@ static void advance_reply_mode(struct client *client)
 static enum command_state read_command(struct client *client)
 {
     enum command_state state = COMMAND_PARTIAL;
-    size_t left = client->in.length - client->taken;
+    size_t left = client->stream.in.length - client->stream.taken;
     client->reader.missing = 0;
     if (left > 0)
-        state = command_reader_read(
-            &client->reader, slice_of(client->in.bytes + client->taken, left), !client->has_token);
+        state = command_reader_read(&client->reader,
+                                    slice_of(client->stream.in.bytes + client->stream.taken, left),
+                                    !client_has_token(client));
     client->arguments = client->reader.arguments;
     return state;
 }
@@ -160,7 +177,7 @@ static enum command_state read_command(struct client *client)
 // of PUBLISH commands), until one does not fit or cannot be combined with it.
 static void fill_batch(struct client *client)
 {
-    while (client->query != NULL ? query_has_room(client->query) : batch_has_room(&client->batch)) {
+    while (client->query != NULL ? query_has_room(client->query) : batch_has_room(client->batch)) {
         enum command_state state = read_command(client);
         if (state == COMMAND_PARTIAL && client->reader.length < BATCH_BYTES_MAX &&
             client->reader.missing < BATCH_BYTES_MAX && client_receive(client))
@@ -179,15 +196,17 @@ static void fill_batch(struct client *client)
 // Starts the next command or batch. Returns false if the client must wait for input.
 static bool begin_command(struct client *client)
 {
+    CHECK(client->batch->state == BATCH_EMPTY && client->query == NULL); // invariant 1
     switch (read_command(client)) {
     case COMMAND_PARTIAL:
         if (client_receive(client))
             return true;
-        client->ends = client->ends_when_idle && client->in.length == client->taken;
+        if (client->closing == CLOSE_WHEN_IDLE && client->stream.in.length == client->stream.taken)
+            client_close(client, CLOSE_AFTER_OUTPUT);
         return false;
     case COMMAND_BROKEN:
         writer_error(&client->out, "%s", client->reader.problem.text);
-        client->ends = true;
+        client_close(client, CLOSE_AFTER_OUTPUT);
         return true;
     case COMMAND_WHOLE:
         break;
@@ -195,8 +214,8 @@ static bool begin_command(struct client *client)
     tracking_send(client);
     examine_replies(client);
     advance_reply_mode(client);
-    client->under_way = true;
-    client->is_writing = false;
+    client->task.under_way = true;
+    client->task.is_writing = client->task.is_stale = false;
     if (client_argument_count(client) > 0 && dispatch_command(client)) {
         finish_command(client);
         if (client->reply_mode != REPLY_SKIP)
@@ -207,28 +226,28 @@ static bool begin_command(struct client *client)
 
 static bool is_paused(const struct client *client)
 {
-    return client->out.bytes.length - client->sent > UNREAD_BYTES_MAX &&
-           client->in.length - client->taken < COMMAND_BYTES_MAX;
+    return client->out.bytes.length - client->stream.sent > UNREAD_BYTES_MAX &&
+           client->stream.in.length - client->stream.taken < COMMAND_BYTES_MAX;
 }
 
 // While memory is full, a client only finishes what it has begun. That includes reading a large
 // command and running it, which frees its memory.
 static bool must_wait_for_memory(const struct client *client)
 {
-    size_t pending = client->in.length - client->taken;
-    return client_memory_is_full(client->resp) && !client->under_way && client->batch.count == 0 &&
-           client->transaction == NULL && pending < BATCH_BYTES_MAX &&
-           (pending > 0 || (client->readable && !client->hung_up));
+    size_t pending = client->stream.in.length - client->stream.taken;
+    return client_memory_is_full(client->resp) && !client->task.under_way &&
+           client->batch->count == 0 && client->transaction == NULL && pending < BATCH_BYTES_MAX &&
+           (pending > 0 || (client->stream.readable && !client->stream.hung_up));
 }
 
 // Advances the client by one step. Returns false if it is blocked.
 static bool advance(struct client *client)
 {
-    client_step *step = client->step;
-    if (client->asked > 0 || client->is_delayed || client->ends || client->is_broken)
+    client_step *step = client->task.step;
+    if (client->task.asked > 0 || client->task.is_delayed || client->closing >= CLOSE_AFTER_OUTPUT)
         return false;
     if (step != NULL) {
-        client->step = NULL;
+        client->task.step = NULL;
         step(client);
         return true;
     }
@@ -238,21 +257,21 @@ static bool advance(struct client *client)
     }
     // Pause a client with too many unread replies, but only between commands. No input can be read
     // while a command is running, so that command must be allowed to finish.
-    if (!client->under_way && is_paused(client))
-        return !client->writable && client_receive(client);
+    if (!client->task.under_way && is_paused(client))
+        return !client->stream.writable && client_receive(client);
     if (must_wait_for_memory(client))
         client_delay(client);
-    else if (client->batch.messages.length > 0)
-        pubsub_publish_for_script(client);
-    else if (client->batch.count > 0 && client->dismissed_us != 0)
+    else if (client->batch->messages.length > 0)
+        pubsub_publish_for_script(client, &client->batch->messages);
+    else if (client->batch->count > 0 && client->stream.dismissed_us != 0)
         batch_abandon(client);
-    else if (client->batch.count > 0 && client->batch.missing.length > 0)
+    else if (client->batch->count > 0 && client->batch->missing.length > 0)
         script_gateway_supply(client);
-    else if (client->batch.count > 0)
+    else if (client->batch->count > 0)
         batch_continue(client);
     else if (transaction_is_executing(client))
         transaction_continue(client);
-    else if (client->under_way)
+    else if (client->task.under_way)
         finish_command(client);
     else
         return begin_command(client);
@@ -261,10 +280,13 @@ static bool advance(struct client *client)
 
 static bool is_finished(const struct client *client, bool has_more)
 {
-    bool waits = client->asked > 0 || client->is_delayed || client->step != NULL || has_more;
-    if (client->is_broken || (client->batch.is_blocked && (client->hung_up || client->has_ended)))
+    bool waits =
+        client->task.asked > 0 || client->task.is_delayed || client->task.step != NULL || has_more;
+    if (client->closing == CLOSE_NOW ||
+        (batch_is_blocked(client->batch) && (client->stream.hung_up || client->stream.has_ended)))
         return true;
-    return client->out.bytes.length == 0 && (client->ends || (client->has_ended && !waits));
+    return client->out.bytes.length == 0 &&
+           (client->closing >= CLOSE_AFTER_OUTPUT || (client->stream.has_ended && !waits));
 }
 
 void client_run(struct client *client)
@@ -277,24 +299,28 @@ void client_run(struct client *client)
     for (unsigned i = 0; has_more && i < STEPS_PER_TURN && resp->command_count < last_command;
          i++) {
         // A step scheduled with client_then can be slow, so yield to other clients after each one.
-        bool yields = client->step != NULL;
+        bool yields = client->task.step != NULL;
         has_more = advance(client);
         if (yields)
             break;
     }
-    tracking_send(client);
+    // An invalidation must not overtake the reply to the read that it concerns.
+    if ((!client->task.under_way && client->batch->count == 0) || batch_is_blocked(client->batch))
+        tracking_send(client);
     client->is_running = false;
     examine_replies(client);
     bool was_paused = is_paused(client);
     client_send(client);
-    client->fresh = client->out.bytes.length;
-    has_more |= was_paused && (!is_paused(client) ||
-                               (client->readable && !client->has_ended && !client->under_way));
+    client->stream.fresh = client->out.bytes.length;
+    has_more |= was_paused &&
+                (!is_paused(client) ||
+                 (client->stream.readable && !client->stream.has_ended && !client->task.under_way));
     if (is_finished(client, has_more)) {
         client_end(client);
         return;
     }
     client_memory_count(client);
-    if (has_more && client->asked == 0 && !client->ends && list_empty(&client->turn))
+    if (has_more && client->task.asked == 0 && client->closing < CLOSE_AFTER_OUTPUT &&
+        list_empty(&client->turn))
         list_append(&resp->turns, &client->turn);
 }

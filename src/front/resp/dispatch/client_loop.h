@@ -10,7 +10,7 @@
 
 // Takes ownership of the socket. After client_end, the client frees itself once all requests that
 // it submitted with client_ask have been answered.
-struct client *client_new(struct resp *resp, enum port_kind kind, int socket);
+void client_open(struct resp *resp, enum port_kind kind, void *socket);
 void client_end(struct client *client);
 
 // Runs the client for a bounded time without blocking. It may close and free the client.

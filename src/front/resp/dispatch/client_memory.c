@@ -1,6 +1,9 @@
 #include "front/resp/dispatch/client_memory.h"
 
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
+#include "front/resp/pubsub/broker.h"
+#include "front/resp/pubsub/topics.h"
 
 enum {
     STALLED_US = 3 * 1000 * 1000,
@@ -13,23 +16,26 @@ enum {
 
 void client_memory_count(struct client *client)
 {
-    size_t held =
-        client->in.capacity + client->out.bytes.capacity + client->news.capacity +
-        client->name.capacity + client->library.capacity + client->library_version.capacity +
-        client->subscribed_bytes + command_reader_held(&client->reader) + transaction_held(client) +
-        batch_held(&client->batch) + (client->query != NULL ? client->query->body.capacity : 0);
-    client->resp->held_bytes += held - client->held;
-    client->held = held;
+    size_t held = client->stream.in.capacity + client->out.bytes.capacity +
+                  client->stream.news.capacity + client->profile.name.capacity +
+                  client->profile.library.capacity + client->profile.library_version.capacity +
+                  client->subscriber->bytes + command_reader_held(&client->reader) +
+                  transaction_held(client) + batch_held(client->batch) +
+                  (client->query != NULL ? client->query->body.capacity : 0);
+    client->resp->held_bytes += held - client->profile.held;
+    client->profile.held = held;
 }
 
 // Returns whether the client holds much memory that only the client itself can release.
 static bool is_stalled(const struct client *client)
 {
     const struct resp *resp = client->resp;
-    bool has_unread_replies = client->sent < client->out.bytes.length && !client->writable;
-    bool waits_for_node = client->asked > 0 || !list_empty(&client->turn);
-    return client->held >= resp->held_bytes_max / SMALL_SHARE_DIVISOR &&
-           (has_unread_replies || !waits_for_node) && resp->run_us >= client->moved_us + STALLED_US;
+    bool has_unread_replies =
+        client->stream.sent < client->out.bytes.length && !client->stream.writable;
+    bool waits_for_node = client->task.asked > 0 || !list_empty(&client->turn);
+    return client->profile.held >= resp->held_bytes_max / SMALL_SHARE_DIVISOR &&
+           (has_unread_replies || !waits_for_node) &&
+           resp->run_us >= client->stream.moved_us + STALLED_US;
 }
 
 static struct client *find_largest(struct resp *resp, bool only_stalled)
@@ -37,7 +43,7 @@ static struct client *find_largest(struct resp *resp, bool only_stalled)
     struct client *largest = NULL;
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
         struct client *client = LIST_ITEM(at, struct client, link);
-        if ((largest == NULL || client->held > largest->held) &&
+        if ((largest == NULL || client->profile.held > largest->profile.held) &&
             (!only_stalled || is_stalled(client)))
             largest = client;
     }

@@ -1,128 +1,18 @@
 #include "front/resp/dispatch/dispatch.h"
 
+#include "front/resp/dispatch/permission.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/each_key.h"
-#include "front/resp/stats/monitor.h"
 #include "front/resp/keys/new_database.h"
-#include "front/resp/pubsub/pubsub.h"
 #include "front/resp/keys/read_ahead.h"
 #include "front/resp/keys/remote.h"
-#include "front/resp/topology/routes.h"
 #include "front/resp/keys/transaction.h"
-
-#define ALWAYS_SAVED "every write is already stored; `brusio backup` makes a copy"
-
-// Redis commands that Brusio does not support, with the reason for each. Libraries probe for
-// optional commands, and fall back only after "unknown command", as Redisson does with WAITAOF.
-static const struct refusal {
-    const char *name;
-    bool is_optional;
-    const char *why;
-} refusals[] = {
-    {"bgrewriteaof", true, "the write-ahead log is truncated automatically"},
-    {"bgsave", true, ALWAYS_SAVED},
-    {"move", false, "commands cannot span databases"},
-    {"save", true, ALWAYS_SAVED},
-    {"shutdown", true, "stop brusiod with SIGTERM or its service manager"},
-    {"swapdb", false, "commands cannot span databases"},
-    {"waitaof", true,
-     "with `durability = commit` on every node, a write is on disk before it is acknowledged"},
-};
-
-static void write_refusal(struct client *client, const struct refusal *refusal)
-{
-    struct slice typed = client_argument(client, 0);
-    if (refusal->is_optional)
-        writer_error(&client->out, "ERR unknown command '%.*s': %s", (int)typed.length,
-                     (const char *)typed.bytes, refusal->why);
-    else
-        writer_error(&client->out, "ERR '%s' is not supported yet: %s", refusal->name,
-                     refusal->why);
-}
-
-// --- checks
-
-// Returns the client's current command, or replies with an error and returns NULL.
-static const struct command *resolve(struct client *client)
-{
-    const struct command_table *table = &client->resp->commands.table;
-    struct writer *out = &client->out;
-    size_t mark = writer_mark(out);
-    const struct command *command = command_resolve(table, client->arguments, out);
-    if (!client->has_token) {
-        const struct command *named = command_table_find(table, client_argument(client, 0));
-        if (named != NULL && (named->flags & NO_AUTH) != 0)
-            return command;
-        writer_rewind(out, mark);
-        writer_error(out, "NOAUTH Authentication required.%s",
-                     client_argument_is(client, 0, "sentinel")
-                         ? " Set the client's sentinel password to a token."
-                         : "");
-        return NULL;
-    }
-    for (size_t i = 0; command == NULL && i < sizeof refusals / sizeof refusals[0]; i++) {
-        if (!client_argument_is(client, 0, refusals[i].name))
-            continue;
-        writer_rewind(out, mark);
-        write_refusal(client, &refusals[i]);
-    }
-    return command;
-}
-
-static enum role role_needed(const struct command *command)
-{
-    return (command->flags & (WRITES | PUBLISHES)) != 0 ? ROLE_WRITE : ROLE_READ;
-}
-
-// Returns whether all keys of the command are within the token's scope. This is checked before the
-// command starts, so that a refused command changes nothing.
-static bool is_in_scope(const struct client *client, const struct command *command)
-{
-    if (!permit_is_limited(&client->access.permit))
-        return true;
-    struct key_iterator keys = command_keys(command, client->arguments);
-    uint32_t keyspace = client_keyspace_id(client);
-    struct slice key;
-    while (key_iterator_next(&keys, &key))
-        if (!access_has_key(&client->access, keyspace, key))
-            return false;
-    return (command->flags & UNSCOPED) == 0;
-}
-
-// Returns whether a member of the cluster may still run a release that lacks the command.
-static bool awaits_upgrade(const struct client *client, const struct command *command)
-{
-    if (command->level <= LEVEL_OLDEST)
-        return false;
-    const struct cluster_map *map = host_map(client->resp->host);
-    return map != NULL && !cluster_map_speaks(map, command->level);
-}
-
-// Replies with an error and returns false if the client may not run the command on this node.
-static bool admit(struct client *client, const struct command *command)
-{
-    if (client_is_subscriber(client) && (command->flags & SUBSCRIBER) == 0) {
-        writer_error(&client->out,
-                     "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT "
-                     "/ RESET are allowed in this context",
-                     command->name);
-        return false;
-    }
-    if ((command->flags & NO_AUTH) != 0)
-        return true;
-    if (!client_allow(client, command->name, role_needed(command)) ||
-        ((command->flags & SCRIPTED) != 0 && !client_allow_scripts(client, command->name)))
-        return false;
-    if (!is_in_scope(client, command)) {
-        client_refuse_scope(client);
-        return false;
-    }
-    if (awaits_upgrade(client, command)) {
-        writer_error(&client->out, "ERR '%s' is not available yet: %s", command->name,
-                     err_sentence(ERR_NOT_YET));
-        return false;
-    }
-    return !client->finds_nodes || !routes_redirect(client, command, &client->out);
-}
+#include "front/resp/keys/watches.h"
+#include "front/resp/pubsub/pubsub.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/monitor.h"
+#include "front/resp/stats/stats.h"
 
 // Returns whether all keys of the command are in one slot, and that slot if there is a key.
 static bool find_slot(const struct client *client, const struct command *command, uint16_t *slot)
@@ -156,21 +46,21 @@ static void respond_get(struct client *client, unsigned place, const struct repl
 // only once.
 static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mode mode)
 {
-    bool is_last = client->in.length == client->taken + client->reader.length;
-    bool may_wait = client->get_has_waited || (client->batch.flags & WRITES) != 0;
+    bool is_last = client->stream.in.length == client->stream.taken + client->reader.length;
+    bool may_wait = client->batch->get_has_waited || (client->batch->flags & WRITES) != 0;
     bool starts_batch = mode == MODE_ONE_PRIMARY && may_wait && !is_last;
-    client->get_has_waited = false;
+    client->batch->get_has_waited = false;
     if (starts_batch || !client_argument_is(client, 0, "get"))
         return false;
     struct request request = {
         .kind = REQUEST_READ, .keyspace = keyspace, .key = client_argument(client, 1)};
     if (mode == MODE_OPTIMISTIC)
         request.now_ms = resp_utc_ms(client->resp);
-    else if (!is_last || client->expected_gets > 0)
+    else if (!is_last || client->batch->expected_gets > 0)
         read_ahead(client, keyspace);
     if (client_check_key(client, keyspace, request.key))
         client_ask(client, 0, &request, respond_get);
-    client->get_has_waited = client->asked > 0;
+    client->batch->get_has_waited = client->task.asked > 0;
     return true;
 }
 
@@ -199,9 +89,9 @@ static bool start_on_keys(struct client *client, const struct command *command)
                 is_remote            ? BATCH_REMOTE
                 : mode == MODE_SLOTS ? BATCH_ONE_SLOT
                                      : BATCH_ANY_SLOT);
-    client->batch.slot = slot;
+    client->batch->slot = slot;
     stats_add_to_batch(client, 0);
-    client->batch.is_measured = true;
+    client->batch->is_measured = true;
     batch_add(client, command);
     return true;
 }
@@ -221,9 +111,9 @@ static bool ping_subscriber(struct client *client)
 static void count_command(struct client *client, const struct command *command)
 {
     client->resp->command_count++;
-    client->active_us = client->resp->run_us;
+    client->profile.active_us = client->resp->run_us;
     if (command != NULL)
-        client->recent = command;
+        client->profile.recent = command;
 }
 
 // Makes a later EXEC fail, if the command that was refused belongs to a transaction.
@@ -232,7 +122,7 @@ static void note_refusal(struct client *client)
     if (client_queues(client))
         transaction_break(client);
     else if (client_argument_is(client, 0, "watch"))
-        client->failed_watches++;
+        client->watches->failed++;
 }
 
 // Starts or queues a command that has passed the permission checks. Returns true if it has opened a
@@ -248,25 +138,27 @@ static bool start(struct client *client, const struct command *command)
     if (!pubsub_is_publishing(client))
         return false;
     // pubsub.c records the duration once for all combined PUBLISH commands.
-    client->meter.current = NULL;
+    client->meter->current = NULL;
     return true;
 }
 
 static void start_in_new_database(struct client *client)
 {
-    (void)start(client, client->recent);
+    (void)start(client, client->profile.recent);
 }
 
 bool dispatch_command(struct client *client)
 {
-    const struct command *command = resolve(client);
+    const struct command *command = permission_find_command(client);
+    enum permission permission = command != NULL ? permission_check(client, command) : PERMITTED;
     count_command(client, command);
     tracking_begin_command(client);
     if (command == NULL) {
         if (client_queues(client))
             transaction_break(client);
-    } else if (!admit(client, command)) {
-        stats_of(&client->resp->stats, command)->rejected++;
+    } else if (permission != PERMITTED) {
+        permission_refuse(client, command, permission);
+        stats_of(client->resp->stats, command)->rejected++;
         note_refusal(client);
     } else {
         monitor_report(client, command);
@@ -280,18 +172,12 @@ bool dispatch_command(struct client *client)
 
 static bool may_join(struct client *client, const struct command *command)
 {
-    const struct batch *batch = &client->batch;
+    const struct batch *batch = client->batch;
     uint16_t slot = batch->slot;
-    if (command->serve != NULL || awaits_upgrade(client, command) ||
-        !role_includes(client->access.permit.role, role_needed(command)) ||
-        !is_in_scope(client, command) || batch->keyspace == KEYSPACE_NOT_CREATED)
-        return false;
-    if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(&client->access.permit))
+    if (command->serve != NULL || batch->keyspace == KEYSPACE_NOT_CREATED)
         return false;
     if (client->tracking != NULL && client->tracking->is_marked)
         return false; // CLIENT CACHING applies to one command
-    if (client->finds_nodes && routes_redirect(client, command, &client->resp->discarded))
-        return false;
     return batch->kind == BATCH_ANY_SLOT ||
            (find_slot(client, command, &slot) && slot == batch->slot);
 }
@@ -304,7 +190,7 @@ bool dispatch_join(struct client *client)
     const struct command *command =
         command_resolve(&resp->commands.table, client->arguments, &resp->discarded);
     bool is_publishing = pubsub_is_publishing(client);
-    if (command == NULL ||
+    if (command == NULL || permission_check(client, command) != PERMITTED ||
         !(is_publishing ? pubsub_join(client, command) : may_join(client, command))) {
         writer_rewind(&resp->discarded, 0);
         return false;
@@ -312,10 +198,10 @@ bool dispatch_join(struct client *client)
     count_command(client, command);
     monitor_report(client, command);
     if (is_publishing) {
-        stats_of(&resp->stats, command)->calls++;
+        stats_of(resp->stats, command)->calls++;
     } else {
         stats_begin(client, command);
-        stats_add_to_batch(client, client->batch.count);
+        stats_add_to_batch(client, client->batch->count);
         batch_add(client, command);
     }
     return true;

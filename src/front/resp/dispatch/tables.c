@@ -1,5 +1,8 @@
 #include "front/resp/dispatch/tables.h"
 
+#include "front/resp/admin/client_filter.h"
+#include "front/resp/keys/scan_positions.h"
+
 extern const struct command clustering_commands[];
 extern const struct command command_info_commands[];
 extern const struct command config_commands[];
@@ -35,4 +38,16 @@ const struct command_family front_families[] = {
     {"generic", walk_commands},
     {"transactions", watch_commands},
     {NULL, NULL},
+};
+
+static void add_scan_position(struct resp *resp, struct slice name, struct buf *answer)
+{
+    (void)answer;
+    scan_positions_add(resp->scan_positions, name);
+}
+
+query_handler *const query_handlers[QUERY_KINDS] = {
+    [QUERY_CLIENT_LIST] = client_filter_apply,
+    [QUERY_CLIENT_CONTROL] = client_filter_apply,
+    [QUERY_SCAN_POSITION] = add_scan_position,
 };

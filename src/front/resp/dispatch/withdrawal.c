@@ -2,6 +2,8 @@
 
 #include "base/log.h"
 #include "front/resp/connection/client.h"
+#include "front/resp/keys/batch.h"
+#include "front/resp/pubsub/topics.h"
 
 enum {
     // For the default lease. The router starts to fail requests slightly later.
@@ -38,7 +40,7 @@ static bool others_serve_sooner(const struct resp *resp, uint64_t stall_us)
         health_unheard(health, map, self->id, resp->run_us) | health_unreachable(health, self->id);
     if (is_quorum(map, running & unreachable))
         return true;
-    if (is_rejoining(self) && !resp->withdrawal.is_active &&
+    if (is_rejoining(self) && !resp->is_withdrawn &&
         stall_us < cluster_map_paced_us(map, REJOINING_US))
         return false;
     return self->state != NODE_UP && is_quorum(map, running);
@@ -46,7 +48,7 @@ static bool others_serve_sooner(const struct resp *resp, uint64_t stall_us)
 
 static bool must_withdraw(struct resp *resp)
 {
-    struct withdrawal *withdrawal = &resp->withdrawal;
+    struct withdrawal *withdrawal = resp->withdrawal;
     const struct cluster_map *map = host_map(resp->host);
     if (map == NULL || host_is_serving(resp->host)) {
         withdrawal->stalled_us = 0;
@@ -57,14 +59,14 @@ static bool must_withdraw(struct resp *resp)
         withdrawal->stalled_us = resp->run_us;
     withdrawal->pauses = resp->pauses;
     uint64_t stall_us = resp->run_us - withdrawal->stalled_us;
-    if (!withdrawal->is_active && stall_us < cluster_map_paced_us(map, PATIENCE_US))
+    if (!resp->is_withdrawn && stall_us < cluster_map_paced_us(map, PATIENCE_US))
         return false;
     if (others_serve_sooner(resp, stall_us)) {
         withdrawal->needed_us = resp->run_us;
         return true;
     }
     // The node hears from the others again before it has their map and a lease.
-    return withdrawal->is_active && is_quorum(map, resp_possibly_running(resp)) &&
+    return resp->is_withdrawn && is_quorum(map, resp_possibly_running(resp)) &&
            resp->run_us - withdrawal->needed_us < cluster_map_paced_us(map, REJOINING_US);
 }
 
@@ -85,7 +87,7 @@ static bool stores_optimistic_database(const struct resp *resp)
 static bool must_leave(const struct client *client, bool is_new_withdrawal)
 {
     const struct resp *resp = client->resp;
-    if (resp->withdrawal.refuses_connections || !list_empty(&client->subscriptions) ||
+    if (resp->withdrawal->refuses_connections || !list_empty(&client->subscriber->subscriptions) ||
         client->tracking != NULL)
         return true;
     return is_new_withdrawal &&
@@ -94,8 +96,8 @@ static bool must_leave(const struct client *client, bool is_new_withdrawal)
 
 static void dismiss(struct client *client)
 {
-    client->dismissed_us = client->resp->run_us;
-    client->ends_when_idle = true;
+    client->stream.dismissed_us = client->resp->run_us;
+    client_close(client, CLOSE_WHEN_IDLE);
     batch_abandon(client);
     client_schedule(client);
 }
@@ -104,24 +106,25 @@ static void dismiss_clients(struct resp *resp, bool is_new_withdrawal)
 {
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
         struct client *client = LIST_ITEM(at, struct client, link);
-        if (client->dismissed_us == 0 && must_leave(client, is_new_withdrawal))
+        if (client->stream.dismissed_us == 0 && must_leave(client, is_new_withdrawal))
             dismiss(client);
-        else if (client->dismissed_us != 0 && resp->run_us - client->dismissed_us >= CLOSING_US)
+        else if (client->stream.dismissed_us != 0 &&
+                 resp->run_us - client->stream.dismissed_us >= CLOSING_US)
             client_disconnect(client);
     }
 }
 
 void withdrawal_update(struct resp *resp)
 {
-    struct withdrawal *withdrawal = &resp->withdrawal;
-    bool was_active = withdrawal->is_active;
-    withdrawal->is_active = must_withdraw(resp);
-    withdrawal->refuses_connections = withdrawal->is_active && !stores_optimistic_database(resp);
-    if (withdrawal->is_active && !was_active)
+    struct withdrawal *withdrawal = resp->withdrawal;
+    bool was_active = resp->is_withdrawn;
+    resp->is_withdrawn = must_withdraw(resp);
+    withdrawal->refuses_connections = resp->is_withdrawn && !stores_optimistic_database(resp);
+    if (resp->is_withdrawn && !was_active)
         log_line(LOG_WARNING, "disconnecting Redis clients, so that they use another node: this "
                               "node is cut off from the cluster or marked as down");
-    else if (was_active && !withdrawal->is_active)
+    else if (was_active && !resp->is_withdrawn)
         log_line(LOG_INFO, "accepting Redis clients again");
-    if (withdrawal->is_active)
+    if (resp->is_withdrawn)
         dismiss_clients(resp, !was_active);
 }

@@ -22,7 +22,6 @@ struct withdrawal {
     uint64_t stalled_us; // when the node stopped serving; 0 while it serves
     uint64_t pauses;     // the count of process pauses when `stalled_us` was last checked
     uint64_t needed_us;  // when other nodes last seemed able to serve sooner
-    bool is_active;
     bool refuses_connections;
 };
 

@@ -2,6 +2,9 @@
 
 #include "base/check.h"
 #include "front/resp/keys/remote.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/slowlog.h"
+#include "front/resp/stats/stats.h"
 
 #include <stdlib.h>
 
@@ -10,7 +13,7 @@ enum {
     REFUSED_US_MAX = 30 * 1000 * 1000,
     // The minimum interval between retries of a blocking command, such as BLPOP.
     POLL_US_LEAST = 2000,
-    GROUP_WAIT_MS_MAX = 900
+    RECHECK_MS = 900
 };
 
 void batch_init(struct batch *batch)
@@ -40,11 +43,25 @@ size_t batch_held(const struct batch *batch)
            batch->missing.capacity + batch->messages.capacity + batch->attachments.capacity;
 }
 
+static void move(struct batch *batch, enum batch_state to)
+{
+    enum { ANSWERED = 1 << BATCH_EMPTY | 1 << BATCH_RUNNING };
+    static const unsigned legal[] = {
+        [BATCH_EMPTY] = 1 << BATCH_RUNNING,
+        [BATCH_RUNNING] = ANSWERED | 1 << BATCH_BLOCKED,
+        [BATCH_BLOCKED] = ANSWERED | 1 << BATCH_UNBLOCKING | 1 << BATCH_UNBLOCKING_WITH_ERROR,
+        [BATCH_UNBLOCKING] = ANSWERED,
+        [BATCH_UNBLOCKING_WITH_ERROR] = ANSWERED,
+    };
+    CHECK((legal[batch->state] >> to & 1) != 0);
+    batch->state = to;
+}
+
 // --- building the program
 
 static void start_program(struct client *client)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     spares_borrow(&client->resp->spares, &batch->program);
     spares_borrow(&client->resp->spares, &batch->resolved);
     program_append_header(&batch->program,
@@ -58,8 +75,9 @@ static void start_program(struct client *client)
 
 void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
 {
-    struct batch *batch = &client->batch;
-    CHECK(batch->count == 0);
+    struct batch *batch = client->batch;
+    CHECK(batch->state == BATCH_EMPTY && batch->count == 0);
+    move(batch, BATCH_RUNNING);
     batch->kind = kind;
     batch->keyspace = keyspace;
     batch->flags = 0;
@@ -70,18 +88,18 @@ void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
 
 void batch_add(struct client *client, const struct command *command)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     program_append_command(&batch->program, client->arguments);
     program_append_resolved(&batch->resolved, command);
     batch->flags |= batch_flags_of(command);
-    batch->is_stale |= client->stale > 0;
+    client->task.is_stale |= client->stream.stale > 0;
     batch->count++;
 }
 
 void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
                      struct slice resolved, size_t count, unsigned flags, batch_finish *finish)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     program_append_multi(&batch->program, watches, count);
     buf_append_slice(&batch->program, commands);
     buf_append_slice(&batch->resolved, resolved);
@@ -111,7 +129,7 @@ static struct cursor transactions_of(const struct batch *batch)
 // that the primary needs is added.
 static void rewrite_program(struct client *client)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     struct buf old = batch->program;
     struct buf old_resolved = batch->resolved;
     struct cursor in = transactions_of(batch);
@@ -138,15 +156,14 @@ static void rewrite_program(struct client *client)
 // Marks the batch's next transaction as answered, and resets the state that belonged to it.
 static void complete(struct client *client)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     batch->answered++;
     batch->needs_rewrite = true;
-    batch->is_blocked = batch->is_unblocked = false;
+    move(batch, batch->count > 1 ? BATCH_RUNNING : BATCH_EMPTY);
     if (batch->attachments.capacity > 0)
         buf_release(&batch->attachments);
     if (--batch->count > 0)
         return;
-    batch->is_stale = false;
     batch->refused_us = 0;
     spares_return(&client->resp->spares, &batch->program);
     spares_return(&client->resp->spares, &batch->resolved);
@@ -165,30 +182,30 @@ static struct arguments current_command(const struct batch *batch, struct argume
 // Updates the statistics and the slow log for the first unanswered command.
 static void measure(struct client *client, const struct result *result)
 {
-    uint64_t duration_us = stats_end_in_batch(client, result);
-    if (!slowlog_is_slow(&client->resp->slowlog, duration_us))
+    uint64_t duration_us = stats_end_in_batch(client, result, client->batch->count);
+    if (!slowlog_is_slow(client->resp->slowlog, duration_us))
         return;
     struct argument_list list = {0};
-    slowlog_add(client, current_command(&client->batch, &list), duration_us);
+    slowlog_add(client, current_command(client->batch, &list), duration_us);
     free(list.items);
 }
 
 static void report_stopped(struct client *client, const struct result *result)
 {
     struct argument_list list = {0};
-    incidents_note_stopped(client, current_command(&client->batch, &list), result->body);
+    incidents_note_stopped(client, current_command(client->batch, &list), result->body);
     free(list.items);
 }
 
 static void deliver(struct client *client, const struct result *result)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     if (batch->is_measured)
         measure(client, result);
     if (result->kind == RESULT_STOPPED)
         report_stopped(client, result);
-    client->resp->stats.hits += result->lookups.hits;
-    client->resp->stats.misses += result->lookups.misses;
+    client->resp->stats->hits += result->lookups.hits;
+    client->resp->stats->misses += result->lookups.misses;
     if (result->messages.length > 0)
         buf_append_slice(&batch->messages, result->messages);
     if (batch->finish != NULL)
@@ -203,20 +220,20 @@ static void deliver(struct client *client, const struct result *result)
 static void fail_all(struct client *client, enum err error)
 {
     uint8_t code = (uint8_t)error;
-    while (client->batch.count > 0)
+    while (client->batch->count > 0)
         deliver(client, &(struct result){.kind = RESULT_FAILED, .body = slice_of(&code, 1)});
 }
 
 static void keep_waiting(struct client *client, const struct result *result)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     uint64_t now_us = resp_now_us(client->resp);
-    if (!batch->is_blocked) {
+    if (!batch_is_blocked(batch)) {
         bool has_deadline = result->timeout_ms > 0 && result->timeout_ms < REQUEST_EXPIRY_MS_MAX;
-        batch->is_blocked = true;
+        move(batch, BATCH_BLOCKED);
         batch->blocked_ms = resp_utc_ms(client->resp);
         batch->deadline_us = has_deadline ? now_us + result->timeout_ms * 1000 : 0;
-    } else if (batch->is_unblocked && batch->fails_unblocked) {
+    } else if (batch->state == BATCH_UNBLOCKING_WITH_ERROR) {
         struct slice error = slice_of_text("-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n");
         deliver(client, &(struct result){.kind = RESULT_REPLY, .body = error});
         return;
@@ -234,7 +251,7 @@ static void keep_waiting(struct client *client, const struct result *result)
 // after a short delay.
 static bool retries_later(struct client *client)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     uint64_t now_us = resp_now_us(client->resp);
     if (batch->refused_us == 0)
         batch->refused_us = now_us;
@@ -246,17 +263,18 @@ static bool retries_later(struct client *client)
 
 static void respond(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     struct cursor in = cursor_of(reply->value);
     struct result result;
     (void)place;
     if (batch->is_measured)
-        stats_on_batch_reply(client);
+        stats_on_batch_reply(client, batch_is_blocked(batch));
     if (reply->error == ERR_BUSY && retries_later(client))
         return;
     // CLIENT UNBLOCK has canceled the blocked request, which therefore had no effect. The command
     // is submitted once more to obtain the reply that it gives on a timeout.
-    if (reply->error == ERR_TIMEOUT && batch->is_unblocked && batch->polled_us < batch->deadline_us)
+    if (reply->error == ERR_TIMEOUT && batch->state >= BATCH_UNBLOCKING &&
+        batch->polled_us < batch->deadline_us)
         return;
     batch->refused_us = 0;
     if (reply->error != ERR_OK) {
@@ -305,16 +323,15 @@ static uint16_t first_slot(struct resp *resp, const struct batch *batch)
 // command, and may wait at the primary until the client's timeout.
 static void prepare_wait(struct client *client, struct request *request)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     struct cursor in = transactions_of(batch);
     uint64_t now_us = resp_now_us(client->resp);
     uint64_t left_ms = batch->deadline_us > now_us ? (batch->deadline_us - now_us) / 1000 + 1 : 1;
     struct arguments arguments = program_read_command(&in, &client->resp->arguments);
     request->value.length -= cursor_left(&in);
-    // A deletion or a flush wakes no waiter, so XREADGROUP must run again to notice that its group
-    // is gone. That also keeps its consumer from appearing idle.
-    uint32_t max_ms =
-        argument_is(arguments.items[0], "xreadgroup") ? GROUP_WAIT_MS_MAX : RUN_WAIT_MS_MAX;
+    const struct command *command =
+        command_table_find(&client->resp->commands.table, arguments.items[0]);
+    uint32_t max_ms = (command->flags & RECHECKS) != 0 ? RECHECK_MS : RUN_WAIT_MS_MAX;
     request->run.wait_ms = batch->deadline_us == 0 || left_ms > max_ms ? max_ms : (uint32_t)left_ms;
     request->run.wait_since_ms = batch->blocked_ms;
     batch->polled_us = now_us;
@@ -322,14 +339,15 @@ static void prepare_wait(struct client *client, struct request *request)
 
 void batch_continue(struct client *client)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
+    CHECK(batch->state != BATCH_EMPTY && client->task.asked == 0);
     if (batch->needs_rewrite)
         rewrite_program(client);
     if (batch->program.overflown || batch->attachments.overflown) {
         fail_all(client, ERR_TOO_LARGE);
         return;
     }
-    if (!batch->is_blocked)
+    if (!batch_is_blocked(batch))
         tracking_add_transactions(client, transactions_of(batch));
     if (batch->kind == BATCH_REMOTE) {
         remote_run(client, batch->keyspace, buf_slice(&batch->program), buf_slice(&batch->resolved),
@@ -345,17 +363,18 @@ void batch_continue(struct client *client)
                               .run.resolved = buf_slice(&batch->resolved),
                               .value = buf_slice(&batch->program)};
     request.run.tag = client->id;
-    if (batch->is_blocked)
+    if (batch_is_blocked(batch))
         prepare_wait(client, &request);
     client_ask(client, 0, &request, respond);
 }
 
 void batch_cancel(struct client *client)
 {
-    if ((client->batch.is_blocked || client->dismissed_us != 0 || client_has_given_up(client)) &&
-        client->asked > 0)
+    if ((batch_is_blocked(client->batch) || client->stream.dismissed_us != 0 ||
+         client_has_given_up(client)) &&
+        client->task.asked > 0)
         resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
-                                                  .keyspace = client->batch.keyspace,
+                                                  .keyspace = client->batch->keyspace,
                                                   .run.tag = client->id});
 }
 
@@ -368,25 +387,24 @@ static void ignore_reply(struct client *client, unsigned place, const struct rep
 
 void batch_abandon(struct client *client)
 {
-    struct batch *batch = &client->batch;
+    struct batch *batch = client->batch;
     if (batch->count == 0)
         return;
-    client->respond = ignore_reply;
-    client->ends = true;
+    client->task.respond = ignore_reply;
+    client_close(client, CLOSE_AFTER_OUTPUT);
     batch_cancel(client);
     // A Celery worker exits if BRPOP or EXEC returns an error, but reconnects after a close.
     if ((batch->flags & BLOCKS) != 0 || batch->finish != NULL)
         return;
-    fail_all(client, client->is_writing ? ERR_UNKNOWN : ERR_CUT_OFF);
+    fail_all(client, client->task.is_writing ? ERR_UNKNOWN : ERR_CUT_OFF);
 }
 
 bool batch_unblock(struct client *client, bool with_error)
 {
-    struct batch *batch = &client->batch;
-    if (!batch->is_blocked || batch->is_unblocked)
+    struct batch *batch = client->batch;
+    if (batch->state != BATCH_BLOCKED)
         return false;
-    batch->is_unblocked = true;
-    batch->fails_unblocked = with_error;
+    move(batch, with_error ? BATCH_UNBLOCKING_WITH_ERROR : BATCH_UNBLOCKING);
     batch->deadline_us = resp_now_us(client->resp);
     batch_cancel(client);
     return true;

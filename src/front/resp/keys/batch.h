@@ -13,11 +13,7 @@
 
 #include "core/command/command.h"
 #include "core/command/program.h"
-
-#define BATCH_COMMANDS_MAX 256
-#define BATCH_BYTES_MAX (256u << 10)
-
-struct client;
+#include "front/resp/connection/client.h"
 
 enum batch_kind {
     BATCH_ANY_SLOT,
@@ -26,10 +22,22 @@ enum batch_kind {
     BATCH_REMOTE
 };
 
+// The state of the first unanswered transaction. docs/internals/request-paths.md traces a blocked
+// pop through these states.
+enum batch_state {
+    BATCH_EMPTY,
+    BATCH_RUNNING,
+    BATCH_BLOCKED, // it is a blocking command, such as BLPOP, and waits for a write to its keys
+    // CLIENT UNBLOCK has ended the wait. The primary's next reply says whether it came in time.
+    BATCH_UNBLOCKING,
+    BATCH_UNBLOCKING_WITH_ERROR
+};
+
 // Receives the result of a MULTI: RESULT_REPLIES, RESULT_CONFLICT, RESULT_FAILED or RESULT_STOPPED.
 typedef void batch_finish(struct client *client, const struct result *result);
 
 struct batch {
+    enum batch_state state;
     enum batch_kind kind;
     uint32_t keyspace;
     uint16_t slot;
@@ -41,15 +49,8 @@ struct batch {
     size_t answered;      // transactions at the start of `program` that already have a reply
     batch_finish *finish; // NULL unless the batch is a MULTI
     bool is_measured;     // per-command statistics are recorded for this batch (stats.h)
-    // The batch's writes must be rejected, because of a process pause or an earlier failed write
-    // (client.h).
-    bool is_stale;
-    uint64_t refused_us; // when the node first refused this batch as overloaded; 0 if it has not
+    uint64_t refused_us;  // when the node first refused this batch as overloaded; 0 if it has not
 
-    // The next command is a blocking one, such as BLPOP, and is waiting for a write to its keys.
-    bool is_blocked;
-    bool is_unblocked;    // CLIENT UNBLOCK has ended the wait
-    bool fails_unblocked; // the unblocked command replies with an error (CLIENT UNBLOCK ... ERROR)
     uint64_t blocked_ms;  // the UTC time at which the command started to block
     uint64_t deadline_us; // when the blocked command times out; 0 if it has no timeout
     uint64_t polled_us;   // when the blocked command was last submitted
@@ -63,7 +64,16 @@ struct batch {
     // Extra data, such as script bodies, to send with the next unanswered transaction.
     struct buf attachments;
     bool needs_rewrite;
+
+    // These describe the GETs that bypass the batch.
+    bool get_has_waited;    // the last command was a GET that was not answered at once
+    unsigned expected_gets; // the next GETs, whose keys read_ahead has announced
 };
+
+static inline bool batch_is_blocked(const struct batch *batch)
+{
+    return batch->state >= BATCH_BLOCKED;
+}
 
 void batch_init(struct batch *batch);
 void batch_release(struct batch *batch);

@@ -35,7 +35,7 @@ static void end_each(void *work)
 
 static void respond(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct each *each = client->work;
+    struct each *each = client->task.work;
     struct found *found = &each->found[place];
     bool is_collection = reply->error == ERR_TYPE;
     found->is_there = reply->error == ERR_OK && (each->kind == REQUEST_READ || reply->existed);
@@ -62,7 +62,7 @@ static void write_found(struct each *each, unsigned count)
 
 static void answer(struct client *client)
 {
-    struct each *each = client->work;
+    struct each *each = client->task.work;
     if (each->error == ERR_TOO_LARGE) {
         writer_error(&client->out,
                      "ERR the values exceed the reply limit of %d bytes: request fewer keys",
@@ -82,7 +82,7 @@ static void ask_some(struct client *client);
 
 static void take_some(struct client *client)
 {
-    struct each *each = client->work;
+    struct each *each = client->task.work;
     unsigned asked = (unsigned)((each->next - 2) % CLIENT_ASKED_MAX) + 1;
     if (each->wants_values)
         write_found(each, asked);
@@ -94,7 +94,7 @@ static void take_some(struct client *client)
 
 static void ask_some(struct client *client)
 {
-    struct each *each = client->work;
+    struct each *each = client->task.work;
     struct request request = {.kind = each->kind, .keyspace = each->keyspace};
     size_t count = client_argument_count(client);
     client_then(client, take_some);
@@ -117,8 +117,8 @@ static void begin(struct client *client, uint32_t keyspace, enum request_kind ki
     each->values.version = client->out.version;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
         buf_init(&each->found[i].value, VALUE_BYTES_MAX);
-    client->work = each;
-    client->end_work = end_each;
+    client->task.work = each;
+    client->task.end_work = end_each;
     ask_some(client);
 }
 

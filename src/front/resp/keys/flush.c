@@ -29,7 +29,7 @@ static void go_on(struct client *client);
 
 static void respond_delete(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct flush *flush = client->work;
+    struct flush *flush = client->task.work;
     (void)place;
     flush->deletions += reply->error == ERR_OK;
     if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && flush->error != ERR_UNKNOWN)
@@ -38,7 +38,7 @@ static void respond_delete(struct client *client, unsigned place, const struct r
 
 static void respond_page(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct flush *flush = client->work;
+    struct flush *flush = client->task.work;
     uint8_t *at = flush->next_key;
     (void)place;
     flush->error = reply->error;
@@ -51,7 +51,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
 
 static void respond_flushed(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct flush *flush = client->work;
+    struct flush *flush = client->task.work;
     struct cursor in = cursor_of(reply->value);
     struct result result;
     (void)place;
@@ -80,7 +80,7 @@ static void flush_at_once(struct client *client, uint32_t keyspace)
 
 static void delete_some(struct client *client)
 {
-    struct flush *flush = client->work;
+    struct flush *flush = client->task.work;
     struct request request = {.kind = REQUEST_DELETE, .keyspace = flush->keyspace};
     struct list_entry entry;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && list_entry_next(&flush->in, &entry); i++) {
@@ -92,7 +92,7 @@ static void delete_some(struct client *client)
 // Advances to the next database that this node can serve, or to `end` if there is none.
 static void move_on(struct client *client)
 {
-    struct flush *flush = client->work;
+    struct flush *flush = client->task.work;
     struct database database = {0};
     flush->next = (struct list_cursor){0};
     do
@@ -104,7 +104,7 @@ static void move_on(struct client *client)
 
 static void go_on(struct client *client)
 {
-    struct flush *flush = client->work;
+    struct flush *flush = client->task.work;
     if (flush->error != ERR_OK) {
         client_fail_deleting(client, flush->error, flush->deletions);
         return;
@@ -148,8 +148,8 @@ static void begin(struct client *client, uint32_t first, uint32_t end)
     flush->end = end;
     flush->in = cursor_of(slice_of(NULL, 0));
     buf_init(&flush->page, SIZE_MAX / 2);
-    client->work = flush;
-    client->end_work = end_flush;
+    client->task.work = flush;
+    client->task.end_work = end_flush;
     go_on(client);
 }
 

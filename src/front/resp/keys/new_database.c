@@ -26,7 +26,7 @@ struct creation {
 
 static void respond_change(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct creation *creation = client->work;
+    struct creation *creation = client->task.work;
     (void)place;
     creation->error = reply->error;
 }
@@ -55,7 +55,7 @@ static void refuse(struct client *client, enum err error)
                          : error == ERR_TOO_LARGE ? "the cluster has too many keyspaces"
                                                   : NULL;
     // Treat this as a failed write, so that the writes pipelined behind it fail too.
-    client->is_writing = true;
+    client->task.is_writing = true;
     if (reason == NULL)
         client_fail(client, error == ERR_UNKNOWN ? ERR_RETRY : error);
     else
@@ -66,7 +66,7 @@ static void refuse(struct client *client, enum err error)
 
 static void continue_creation(struct client *client)
 {
-    struct creation *creation = client->work;
+    struct creation *creation = client->task.work;
     const struct cluster_map *map = host_map(client->resp->host);
     bool exists = client_keyspace_id(client) != KEYSPACE_NOT_CREATED;
     if (creation->error == ERR_OK && creation->requests++ == REQUESTS_MAX)
@@ -98,7 +98,7 @@ void new_database_create(struct client *client, client_step *succeed, client_ste
     }
     struct creation *creation = memory_new(sizeof *creation);
     *creation = (struct creation){.succeed = succeed, .fail = fail};
-    client->work = creation;
-    client->end_work = free;
+    client->task.work = creation;
+    client->task.end_work = free;
     continue_creation(client);
 }

@@ -11,8 +11,8 @@
 bool new_database_is_needed(const struct client *client, const struct command *command);
 
 // Creates the keyspace for the client's selected database, and then calls `succeed`. After a
-// failure, replies with an error and calls `fail` instead. It occupies `client->work` and
-// `client->step` until then.
+// failure, replies with an error and calls `fail` instead. It occupies `client->task.work` and
+// `client->task.step` until then.
 void new_database_create(struct client *client, client_step *succeed, client_step *fail);
 
 #endif

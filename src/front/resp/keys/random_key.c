@@ -15,7 +15,7 @@ static void look(struct client *client);
 
 static void respond_page(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct choice *choice = client->work;
+    struct choice *choice = client->task.work;
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
     struct slice chosen = {0};
@@ -40,7 +40,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
 
 static void look(struct client *client)
 {
-    const struct choice *choice = client->work;
+    const struct choice *choice = client->task.work;
     struct request request = {
         .kind = REQUEST_LIST, .list.cursor = {.slot = choice->slot}, .list.limit = PAGE_KEYS};
     if (client_keyspace(client, &request.keyspace))
@@ -51,8 +51,8 @@ static void handle_randomkey(struct client *client)
 {
     struct choice *choice = memory_zeroed(1, sizeof *choice);
     choice->slot = (uint16_t)rng_below(&client->resp->rng, SLOTS);
-    client->work = choice;
-    client->end_work = free;
+    client->task.work = choice;
+    client->task.end_work = free;
     look(client);
 }
 

@@ -1,6 +1,7 @@
 #include "front/resp/keys/read_ahead.h"
 
 #include "core/strong/strong.h"
+#include "front/resp/keys/batch.h"
 
 // Reads a GET as client libraries encode it. Returns false at anything else.
 static bool next_get(struct cursor *in, struct slice *key)
@@ -21,13 +22,13 @@ static bool next_get(struct cursor *in, struct slice *key)
 
 void read_ahead(struct client *client, uint32_t keyspace)
 {
-    if (client->expected_gets > 0) {
-        client->expected_gets--;
+    if (client->batch->expected_gets > 0) {
+        client->batch->expected_gets--;
         return;
     }
     struct slice keys[STORE_EXPECTED_MAX];
-    struct cursor in =
-        cursor_of(slice_of(client->in.bytes + client->taken, client->in.length - client->taken));
+    struct cursor in = cursor_of(slice_of(client->stream.in.bytes + client->stream.taken,
+                                          client->stream.in.length - client->stream.taken));
     unsigned count = 0;
     while (count < STORE_EXPECTED_MAX && next_get(&in, &keys[count]))
         count++;
@@ -35,5 +36,5 @@ void read_ahead(struct client *client, uint32_t keyspace)
     if (strong == NULL)
         return;
     strong_expect_reads(strong, keyspace, keys, count);
-    client->expected_gets = count - 1;
+    client->batch->expected_gets = count - 1;
 }

@@ -109,7 +109,7 @@ static void end_remote(void *work)
 
 static void finish(struct client *client, enum err error)
 {
-    struct remote *remote = client->work;
+    struct remote *remote = client->task.work;
     struct reply reply = {.error = error};
     if (error == ERR_OK)
         reply.value = buf_slice(&remote->results.bytes);
@@ -123,7 +123,7 @@ static void read_keys(struct client *client);
 
 static void respond_commit(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct remote *remote = client->work;
+    struct remote *remote = client->task.work;
     bool is_conflict = reply->error == ERR_MISMATCH || reply->error == ERR_NOT_FOUND;
     (void)place;
     if (!is_conflict || remote->view.count == 0) {
@@ -140,7 +140,7 @@ static void respond_commit(struct client *client, unsigned place, const struct r
 
 static void submit_write(struct client *client)
 {
-    struct remote *remote = client->work;
+    struct remote *remote = client->task.work;
     struct request request = *remote->view.write;
     if (remote->view.count > 0)
         request.item.condition = remote->view.keys[0].exists ? CONDITION_PRESENT : CONDITION_ABSENT;
@@ -150,7 +150,7 @@ static void submit_write(struct client *client)
 
 static void run_command(struct client *client)
 {
-    struct remote *remote = client->work;
+    struct remote *remote = client->task.work;
     struct resp *resp = client->resp;
     struct buf *results = &remote->results.bytes;
     buf_clear(results);
@@ -170,7 +170,7 @@ static void run_command(struct client *client)
 
 static void respond_read(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct remote *remote = client->work;
+    struct remote *remote = client->task.work;
     enum err error = remote_view_store(&remote->view, remote->base + place, reply);
     remote->read_bytes += reply->value.length;
     if (error != ERR_OK)
@@ -181,7 +181,7 @@ static void respond_read(struct client *client, unsigned place, const struct rep
 
 static void read_keys(struct client *client)
 {
-    struct remote *remote = client->work;
+    struct remote *remote = client->task.work;
     struct request request = {.kind = REQUEST_READ, .keyspace = remote->view.keyspace};
     if (remote->error != ERR_OK) {
         finish(client, remote->error);
@@ -229,8 +229,8 @@ void remote_run(struct client *client, uint32_t keyspace, struct slice program,
                               .began_us = resp_now_us(resp)};
     remote_view_init(&remote->view, keyspace);
     writer_init(&remote->results);
-    client->work = remote;
-    client->end_work = end_remote;
+    client->task.work = remote;
+    client->task.end_work = end_remote;
     collect_keys(resp, remote);
     read_keys(client);
 }

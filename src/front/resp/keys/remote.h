@@ -18,8 +18,8 @@ void remote_refuse_transaction(struct client *client, uint32_t keyspace);
 
 // Runs the single command encoded in `program` on this node, against fetched copies of its keys.
 // `respond` receives the reply in the same format as if the primary had run it. Until then,
-// `program` and `resolved` (program.h) are borrowed, and `client->work` and `client->step` are in
-// use.
+// `program` and `resolved` (program.h) are borrowed, and `client->task.work` and
+// `client->task.step` are in use.
 void remote_run(struct client *client, uint32_t keyspace, struct slice program,
                 struct slice resolved, client_respond *respond);
 

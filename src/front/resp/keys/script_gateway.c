@@ -4,6 +4,7 @@
 #include "core/command/function_lookup.h"
 #include "core/command/help.h"
 #include "core/command/script_store.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
 
 // Runs a SCRIPT or FUNCTION command in the keyspace `default`, which holds the scripts and
@@ -59,7 +60,7 @@ static void respond_attachment(struct client *client, unsigned place, const stru
     struct result result;
     (void)place;
     bool has_reply = read_result(reply, &result) == ERR_OK && result.body.length > 0;
-    batch_attach(&client->batch, has_reply ? bulk_contents(result.body) : slice_of(NULL, 0));
+    batch_attach(client->batch, has_reply ? bulk_contents(result.body) : slice_of(NULL, 0));
 }
 
 static void supply_function(struct client *client, struct slice query)
@@ -76,14 +77,14 @@ static void supply_script(struct client *client, struct slice name)
     const struct slice words[] = {slice_of_text("script"),
                                   slice_of_text(is_digest ? "show" : "keep"), name};
     if (is_digest && transaction_find_script(client, &digest, &body))
-        batch_attach(&client->batch, body);
+        batch_attach(client->batch, body);
     else
         ask_store(client, (struct arguments){words, 3}, respond_attachment);
 }
 
 void script_gateway_supply(struct client *client)
 {
-    struct slice name = buf_slice(&client->batch.missing);
+    struct slice name = buf_slice(&client->batch->missing);
     (function_lookup_is_query(name) ? supply_function : supply_script)(client, name);
 }
 
@@ -99,7 +100,7 @@ static void respond_script(struct client *client, unsigned place, const struct r
         return;
     }
     buf_append_slice(&client->out.bytes, result.body);
-    buf_append_slice(&client->batch.messages, result.messages);
+    buf_append_slice(&client->batch->messages, result.messages);
 }
 
 static void handle_script(struct client *client)

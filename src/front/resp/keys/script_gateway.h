@@ -6,7 +6,7 @@
 
 #include "front/resp/connection/client.h"
 
-// Fetches or stores the script that the primary asked about (`client->batch.missing`), and passes
+// Fetches or stores the script that the primary asked about (`client->batch->missing`), and passes
 // the result to batch_attach so that the command can be retried.
 void script_gateway_supply(struct client *client);
 

@@ -1,6 +1,7 @@
 #include "front/resp/keys/transaction.h"
 
 #include "base/check.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/remote.h"
 #include "front/resp/keys/watches.h"
 #include "port/script.h"
@@ -54,7 +55,7 @@ size_t transaction_count(const struct client *client)
 size_t transaction_held(const struct client *client)
 {
     const struct transaction *transaction = client->transaction;
-    size_t held = client->watched.capacity;
+    size_t held = client->watches->keys.capacity;
     if (transaction != NULL)
         held += transaction->commands.capacity + transaction->locals.capacity +
                 transaction->replies.capacity;
@@ -223,7 +224,7 @@ void transaction_continue(struct client *client)
     uint32_t other = 0;
     if (client->transaction->phase == REPLYING)
         continue_replying(client);
-    else if (client->transaction->command_count == 0 && client->watched.length == 0)
+    else if (client->transaction->command_count == 0 && client->watches->keys.length == 0)
         start_replying(client, slice_of(NULL, 0));
     else if (!client_keyspace(client, &keyspace))
         transaction_end(client);
@@ -237,7 +238,7 @@ static void handle_exec(struct client *client)
 {
     if (!client_queues(client)) {
         writer_error(&client->out, "ERR EXEC without MULTI");
-    } else if (client->transaction->is_broken || client->failed_watches > 0) {
+    } else if (client->transaction->is_broken || client->watches->failed > 0) {
         writer_error(&client->out, "EXECABORT Transaction discarded because of previous errors.");
         transaction_end(client);
     } else {

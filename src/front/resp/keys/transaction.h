@@ -14,12 +14,6 @@
 
 struct transaction;
 
-// Whether the client has an open transaction.
-static inline bool client_queues(const struct client *client)
-{
-    return client->transaction != NULL;
-}
-
 // Queues the current command for EXEC and replies QUEUED. If the command is not allowed in a
 // transaction or the queue is full, replies with an error and makes EXEC fail.
 void transaction_queue(struct client *client, const struct command *command);

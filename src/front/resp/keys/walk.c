@@ -10,6 +10,8 @@
 #include "core/command/glob.h"
 #include "core/command/scan_commands.h"
 #include "front/resp/keys/key_count.h"
+#include "front/resp/keys/scan_positions.h"
+#include "front/resp/pubsub/broker.h"
 #include "front/resp/topology/routes.h"
 #include "model/value_type.h"
 
@@ -63,7 +65,7 @@ static void take_key(struct walk *walk, struct slice key)
 
 static void answer_scan(struct client *client)
 {
-    struct walk *walk = client->work;
+    struct walk *walk = client->task.work;
     bool is_in_first = walk->cursor.slot == walk->from;
     bool is_within = walk->cursor.key.length > 0 && !is_in_first;
     // The page of listed keys ended inside a slot. Drop that slot's keys from the reply, because
@@ -89,16 +91,17 @@ static void answer_after_query(struct client *client, const struct query *query)
 
 static void share_position(struct client *client)
 {
-    const struct walk *walk = client->work;
+    const struct walk *walk = client->task.work;
     query_begin(client, QUERY_SCAN_POSITION, answer_after_query);
     query_add_name(client->query, walk->cursor.key);
 }
 
 static void answer_all(struct client *client)
 {
-    struct walk *walk = client->work;
+    struct walk *walk = client->task.work;
     if (walk->counts) {
-        if (!client->finds_nodes && access_has_all_of(&client->access, client_keyspace_id(client)))
+        if (!client_finds_nodes(client) &&
+            access_has_all_of(&client->access, client_keyspace_id(client)))
             resp_count_keys(client->resp, client->database, walk->count);
         writer_integer(&client->out, (int64_t)walk->count);
         return;
@@ -111,7 +114,7 @@ static void ask_page(struct client *client);
 
 static void respond_page(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct walk *walk = client->work;
+    struct walk *walk = client->task.work;
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
     (void)place;
@@ -120,7 +123,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
         return;
     }
     struct routes routes;
-    bool is_part = client->finds_nodes && routes_find(client, &routes);
+    bool is_part = client_finds_nodes(client) && routes_find(client, &routes);
     walk->listed += walk->limit;
     while (list_entry_next(&in, &entry))
         if (!is_part || routes_scan_includes(&routes, slot_of_key(entry.key)))
@@ -144,7 +147,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
 
 static void ask_page(struct client *client)
 {
-    struct walk *walk = client->work;
+    struct walk *walk = client->task.work;
     struct request request = {.kind = REQUEST_LIST,
                               .list.prefix = glob_prefix(walk->pattern),
                               .list.cursor = walk->cursor,
@@ -162,8 +165,8 @@ static struct walk *begin(struct client *client, const struct walk *first)
     *walk = *first;
     walk->cursor.slot = walk->from;
     writer_init(&walk->found);
-    client->work = walk;
-    client->end_work = end_walk;
+    client->task.work = walk;
+    client->task.end_work = end_walk;
     return walk;
 }
 
@@ -178,7 +181,7 @@ static void ask_counters(struct client *client);
 
 static void respond_counters(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct walk *walk = client->work;
+    struct walk *walk = client->task.work;
     struct counted counted;
     (void)place;
     if (reply->error == ERR_NOT_YET) {
@@ -195,7 +198,7 @@ static void respond_counters(struct client *client, unsigned place, const struct
 
 static void ask_counters(struct client *client)
 {
-    struct walk *walk = client->work;
+    struct walk *walk = client->task.work;
     uint32_t keyspace;
     if (slot_set_count(&walk->uncounted) == 0)
         answer_all(client);
@@ -209,7 +212,7 @@ static void handle_dbsize(struct client *client)
 {
     struct walk *walk = begin(client, &(struct walk){.counts = true, .limit = LIST_LIMIT_MAX});
     struct routes routes;
-    bool is_part = client->finds_nodes && routes_find(client, &routes);
+    bool is_part = client_finds_nodes(client) && routes_find(client, &routes);
     for (unsigned slot = 0; slot < SLOTS; slot++)
         if (!is_part || routes_scan_includes(&routes, (uint16_t)slot))
             slot_set_add(&walk->uncounted, slot);
@@ -233,7 +236,7 @@ static bool take_type(const struct client *client, size_t i, struct walk *walk)
 static void resume(const struct resp *resp, struct walk *walk, uint64_t id)
 {
     uint8_t *at = walk->cursor_bytes;
-    walk->cursor.key = slice_copy_to(&at, scan_positions_find(&resp->scan_positions, id));
+    walk->cursor.key = slice_copy_to(&at, scan_positions_find(resp->scan_positions, id));
 }
 
 static void handle_scan(struct client *client)

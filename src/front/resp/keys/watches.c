@@ -8,8 +8,8 @@ enum { WATCHED_BYTES_MAX = 16 << 20 };
 
 void watches_clear(struct client *client)
 {
-    buf_release(&client->watched);
-    client->failed_watches = 0;
+    buf_release(&client->watches->keys);
+    client->watches->failed = 0;
 }
 
 static bool next_watch(struct cursor *in, uint32_t *keyspace, struct watch *watch)
@@ -26,7 +26,7 @@ static void append_watch(struct buf *out, uint32_t keyspace, const struct watch 
 
 bool watches_find_other(const struct client *client, uint32_t keyspace, uint32_t *other)
 {
-    struct cursor in = cursor_of(buf_slice(&client->watched));
+    struct cursor in = cursor_of(buf_slice(&client->watches->keys));
     struct watch watch;
     while (next_watch(&in, other, &watch))
         if (*other != keyspace)
@@ -36,16 +36,16 @@ bool watches_find_other(const struct client *client, uint32_t keyspace, uint32_t
 
 void watches_take(struct client *client, uint32_t keyspace, struct buf *out)
 {
-    struct buf old = client->watched;
+    struct buf old = client->watches->keys;
     struct cursor in = cursor_of(buf_slice(&old));
     struct watch watch;
     uint32_t id = 0;
-    buf_init(&client->watched, WATCHED_BYTES_MAX);
+    buf_init(&client->watches->keys, WATCHED_BYTES_MAX);
     while (next_watch(&in, &id, &watch)) {
         if (id == keyspace)
             watch_append(out, &watch);
         else
-            append_watch(&client->watched, id, &watch);
+            append_watch(&client->watches->keys, id, &watch);
     }
     buf_release(&old);
 }
@@ -60,29 +60,29 @@ struct watching {
 
 static void respond_watch(struct client *client, unsigned place, const struct reply *reply)
 {
-    struct watching *watching = client->work;
+    struct watching *watching = client->task.work;
     struct watch watch = {.key = client_argument(client, watching->base + place),
                           .exists = reply->error == ERR_OK || reply->error == ERR_TYPE,
                           .stamp = reply->stamp};
     if (watch.exists || reply->error == ERR_NOT_FOUND)
-        append_watch(&client->watched, watching->keyspace, &watch);
+        append_watch(&client->watches->keys, watching->keyspace, &watch);
     else
         watching->error = reply->error;
 }
 
 static void watch_some(struct client *client)
 {
-    struct watching *watching = client->work;
+    struct watching *watching = client->task.work;
     struct request request = {
         .kind = REQUEST_READ, .keyspace = watching->keyspace, .item.condition = CONDITION_ABSENT};
     size_t count = client_argument_count(client);
-    if (client->watched.overflown) {
+    if (client->watches->keys.overflown) {
         writer_error(&client->out, "ERR the watched keys exceed the limit of %d bytes",
                      WATCHED_BYTES_MAX);
     } else if (watching->error != ERR_OK) {
         client_fail(client, watching->error);
     } else if (watching->next == count) {
-        client->failed_watches--;
+        client->watches->failed--;
         writer_status(&client->out, "OK");
     } else {
         watching->base = watching->next;
@@ -101,7 +101,7 @@ static void handle_watch(struct client *client)
         writer_error(&client->out, "ERR WATCH inside MULTI is not allowed");
         return;
     }
-    client->failed_watches++; // watch_some undoes this increment once every key has been read
+    client->watches->failed++; // watch_some undoes this increment once every key has been read
     if (!client_keyspace(client, &keyspace))
         return;
     for (size_t i = 1; i < client_argument_count(client); i++)
@@ -109,9 +109,9 @@ static void handle_watch(struct client *client)
             return;
     struct watching *watching = memory_new(sizeof *watching);
     *watching = (struct watching){.keyspace = keyspace, .next = 1};
-    client->work = watching;
-    client->end_work = free;
-    client->watched.max = WATCHED_BYTES_MAX;
+    client->task.work = watching;
+    client->task.end_work = free;
+    client->watches->keys.max = WATCHED_BYTES_MAX;
     watch_some(client);
 }
 

@@ -1,10 +1,15 @@
 // WATCH and UNWATCH. The client keeps the version of each watched key, and EXEC sends these
-// versions with the transaction. `client->watched` holds a keyspace id and an encoded watch for
-// each key.
+// versions with the transaction.
 #ifndef BRUSIO_FRONT_RESP_KEYS_WATCHES_H
 #define BRUSIO_FRONT_RESP_KEYS_WATCHES_H
 
 #include "front/resp/connection/client.h"
+
+struct watches {
+    struct buf keys; // a keyspace id and an encoded watch for each key
+    // The number of WATCH commands that failed or are unfinished; EXEC aborts unless it is 0.
+    unsigned failed;
+};
 
 void watches_clear(struct client *client);
 

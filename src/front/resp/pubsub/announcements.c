@@ -1,6 +1,8 @@
 #include "front/resp/pubsub/announcements.h"
 
 #include "front/resp/connection/resp.h"
+#include "front/resp/pubsub/broker.h"
+#include "front/resp/pubsub/topics.h"
 
 enum { INTERVAL_US = 1000 * 1000, BODY_BYTES_MAX = ADDRESS_BYTES_MAX + 64 };
 
@@ -23,7 +25,7 @@ bool announcement_decode(struct cursor *in, struct announcement *out)
 
 static void send_to(struct resp *resp, const struct map_node *self, node_id to)
 {
-    const struct announcements *announcements = &resp->announcements;
+    const struct announcements *announcements = resp->announcements;
     uint64_t missed_us = announcements->missed_us[to];
     struct announcement announcement = {.incarnation = self->incarnation,
                                         .missed_us = missed_us,
@@ -41,7 +43,7 @@ static void send_to(struct resp *resp, const struct map_node *self, node_id to)
 
 void announcements_send(struct resp *resp)
 {
-    struct announcements *announcements = &resp->announcements;
+    struct announcements *announcements = resp->announcements;
     const struct cluster_map *map = host_map(resp->host);
     const struct map_node *self = resp_own_member(resp);
     if (self == NULL ||
@@ -57,7 +59,7 @@ void announcements_send(struct resp *resp)
 void announcements_receive(struct resp *resp, node_id from, struct cursor *in)
 {
     const struct map_node *sender = cluster_map_node(host_map(resp->host), from);
-    struct announcement *last = &resp->announcements.heard[from];
+    struct announcement *last = &resp->announcements->heard[from];
     struct announcement heard;
     if (sender == NULL || !announcement_decode(in, &heard))
         return;
@@ -65,17 +67,17 @@ void announcements_receive(struct resp *resp, node_id from, struct cursor *in)
     // The announcement's time in transit only makes the missed message seem more recent.
     uint64_t now_us = resp_now_us(resp);
     if (heard.missed_us != 0 && heard.missed_us != last->missed_us && heard.missed_age_us < now_us)
-        topics_disconnect_subscribed_before(&resp->topics, now_us - heard.missed_age_us);
+        topics_disconnect_subscribed_before(resp->topics, now_us - heard.missed_age_us);
     // A process that has just started does not know this node's address yet.
     if (heard.store_id != last->store_id || heard.incarnation != last->incarnation)
-        resp->announcements.due_us = 0;
+        resp->announcements->due_us = 0;
     *last = heard;
 }
 
 void announcements_note_missed(struct resp *resp, node_set nodes)
 {
     for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
-        resp->announcements.missed_us[id] = resp->run_us;
+        resp->announcements->missed_us[id] = resp->run_us;
 }
 
 const char *announcements_address(const struct resp *resp, node_id node)
@@ -83,8 +85,8 @@ const char *announcements_address(const struct resp *resp, node_id node)
     const struct map_node *member = cluster_map_node(host_map(resp->host), node);
     if (member == NULL)
         return NULL;
-    const struct announcement *heard = &resp->announcements.heard[node];
-    const char *address = member == resp_own_member(resp)       ? resp->announcements.address
+    const struct announcement *heard = &resp->announcements->heard[node];
+    const char *address = member == resp_own_member(resp)       ? resp->announcements->address
                           : heard->store_id == member->store_id ? heard->address
                                                                 : "";
     return address[0] != '\0' ? address : NULL;

@@ -2,7 +2,8 @@
 
 #include "base/check.h"
 #include "core/command/glob.h"
-#include "front/resp/admin/client_filter.h"
+#include "front/resp/pubsub/announcements.h"
+#include "front/resp/pubsub/topics.h"
 
 #include <stdlib.h>
 
@@ -55,7 +56,7 @@ static void append_names(const struct table *topics, struct slice pattern, struc
 static void execute_item(struct resp *resp, enum query_kind kind, struct cursor *in,
                          struct buf *answer)
 {
-    const struct topics *topics = &resp->topics;
+    const struct topics *topics = resp->topics;
     enum topic_kind topic_kind = kinds[kind].topics;
     struct slice name = cursor_counted(in);
     struct slice text = query_kind_publishes(kind) ? cursor_counted(in) : slice_of(NULL, 0);
@@ -63,10 +64,8 @@ static void execute_item(struct resp *resp, enum query_kind kind, struct cursor 
         return;
     if (query_kind_publishes(kind))
         buf_append_varint(answer, topics_publish(topics, topic_kind, name, text));
-    else if (kind == QUERY_CLIENT_LIST || kind == QUERY_CLIENT_CONTROL)
-        client_filter_apply(resp, name, answer);
-    else if (kind == QUERY_SCAN_POSITION)
-        scan_positions_add(&resp->scan_positions, name);
+    else if (resp->broker->handlers[kind] != NULL)
+        resp->broker->handlers[kind](resp, name, answer);
     else if (kinds[kind].answers_with_text)
         append_names(&topics->tables[topic_kind], name, answer);
     else
@@ -125,7 +124,7 @@ static void take_answer(struct broker *broker, const struct post *post)
             return;
         // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
         // counts of one node only, and adds them up itself.
-        if (!query->client->finds_nodes)
+        if (!client_finds_nodes(query->client))
             add_answer(query, post->text);
         if (query->awaited == 0)
             client_resume(query->client);
@@ -135,7 +134,7 @@ static void take_answer(struct broker *broker, const struct post *post)
 
 void broker_run(struct resp *resp)
 {
-    struct broker *broker = &resp->broker;
+    struct broker *broker = resp->broker;
     const struct recent *posts = host_posts(resp->host);
     struct post post;
     if (posts == NULL)
@@ -144,7 +143,7 @@ void broker_run(struct resp *resp)
         host_follow_posts(resp->host);
     topics_run(resp);
     if (broker->last_post < posts->forgotten) {
-        topics_disconnect_subscribed_before(&resp->topics, UINT64_MAX);
+        topics_disconnect_subscribed_before(resp->topics, UINT64_MAX);
         broker->last_post = posts->forgotten;
     }
     while (posts_after(posts, broker->last_post, &post) == ERR_OK) {
@@ -154,14 +153,14 @@ void broker_run(struct resp *resp)
         else if (post.kind == POST_ANSWER)
             take_answer(broker, &post);
         else
-            (void)topics_publish(&resp->topics, TOPIC_CHANNEL, post.channel, post.text);
+            (void)topics_publish(resp->topics, TOPIC_CHANNEL, post.channel, post.text);
     }
 }
 
 bool broker_has_work(const struct resp *resp)
 {
     const struct recent *posts = host_posts(resp->host);
-    return posts != NULL && (!recent_is_followed(posts) || resp->broker.last_post < posts->last ||
+    return posts != NULL && (!recent_is_followed(posts) || resp->broker->last_post < posts->last ||
                              topics_have_news(resp));
 }
 
@@ -173,7 +172,7 @@ void query_begin(struct client *client, enum query_kind kind, query_finish *fini
     struct query *query = memory_new(sizeof *query);
     *query = (struct query){.client = client, .kind = kind, .finish = finish};
     // A Redis Cluster client asks each node itself.
-    query->is_local = client->finds_nodes && !query_kind_publishes(kind);
+    query->is_local = client_finds_nodes(client) && !query_kind_publishes(kind);
     list_init(&query->link);
     // Large enough for all messages that one script can publish.
     buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1);
@@ -220,13 +219,13 @@ void query_end(struct client *client)
     if (query != NULL && query_kind_publishes(query->kind) && query->unconfirmed != 0)
         query->client = NULL;
     else if (query != NULL)
-        free_query(&client->resp->broker, query);
+        free_query(client->resp->broker, query);
 }
 
 // Executes a query on this node, and sends it to the other cluster members.
 static void send_query(struct resp *resp, struct query *query)
 {
-    struct broker *broker = &resp->broker;
+    struct broker *broker = resp->broker;
     broker_run(resp); // subscribers must first get the messages that arrived earlier
     struct buf answer = execute(resp, buf_slice(&query->body));
     query->counts = memory_zeroed(query->item_count + 1, sizeof *query->counts);
@@ -265,7 +264,7 @@ static bool settle(struct resp *resp, struct query *query)
             TIMEOUT_US;
     if (query->awaited != 0 && resp->run_us < deadline_us && !resp_is_cut_off(resp))
         return false;
-    resp->broker.unresponsive |= query->awaited;
+    resp->broker->unresponsive |= query->awaited;
     if (query_kind_publishes(query->kind))
         announcements_note_missed(resp, query->unconfirmed);
     query->unconfirmed = 0;
@@ -292,7 +291,7 @@ static bool refuse_publishing(struct client *client)
 void query_continue(struct client *client)
 {
     struct resp *resp = client->resp;
-    struct broker *broker = &resp->broker;
+    struct broker *broker = resp->broker;
     struct query *query = client->query;
     if (refuse_publishing(client))
         return;
@@ -310,7 +309,7 @@ void query_continue(struct client *client)
 
 void broker_update(struct resp *resp)
 {
-    struct broker *broker = &resp->broker;
+    struct broker *broker = resp->broker;
     struct list *next;
     for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = next) {
         struct query *query = LIST_ITEM(at, struct query, link);

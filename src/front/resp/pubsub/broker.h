@@ -76,7 +76,11 @@ struct query {
     struct buf text;
 };
 
+// Executes one string of a query that is not about pub/sub.
+typedef void query_handler(struct resp *resp, struct slice item, struct buf *answer);
+
 struct broker {
+    query_handler *const *handlers; // by kind, NULL for the kinds about pub/sub; borrowed
     struct list in_flight;
     unsigned in_flight_count;
     size_t in_flight_bytes;

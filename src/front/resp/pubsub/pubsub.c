@@ -3,6 +3,10 @@
 #include "base/check.h"
 #include "core/command/help.h"
 #include "core/command/scripts.h"
+#include "front/resp/connection/client_socket.h"
+#include "front/resp/pubsub/topics.h"
+#include "front/resp/stats/slowlog.h"
+#include "front/resp/stats/stats.h"
 
 #include <stdlib.h>
 
@@ -26,7 +30,7 @@ static bool allow_names(struct client *client, topic_check *allows, enum topic_k
 static void reply_with_change(struct client *client, enum topic_kind kind, const char *what,
                               const struct slice *name)
 {
-    const unsigned *counts = client->subscription_counts;
+    const unsigned *counts = client->subscriber->counts;
     size_t mark = writer_mark(&client->out);
     writer_push(&client->out, 3);
     writer_text(&client->out, what);
@@ -58,7 +62,7 @@ static void subscribe(struct client *client, enum topic_kind kind, const char *w
 // Copies the name of the client's first subscription of this kind. Returns false if there is none.
 static bool first_of(const struct client *client, enum topic_kind kind, struct buf *name)
 {
-    const struct list *all = &client->subscriptions;
+    const struct list *all = &client->subscriber->subscriptions;
     for (const struct list *at = all->next; at != all; at = at->next) {
         const struct topic *topic = LIST_ITEM(at, const struct subscription, of_client)->topic;
         if (topic->kind != kind)
@@ -73,7 +77,7 @@ static bool first_of(const struct client *client, enum topic_kind kind, struct b
 static void unsubscribe(struct client *client, enum topic_kind kind, const char *what)
 {
     struct buf name;
-    if (client_argument_count(client) == 1 && client->subscription_counts[kind] == 0)
+    if (client_argument_count(client) == 1 && client->subscriber->counts[kind] == 0)
         reply_with_change(client, kind, what, NULL);
     for (size_t i = 1; i < client_argument_count(client); i++) {
         struct slice named = client_argument(client, i);
@@ -125,10 +129,10 @@ static void handle_sunsubscribe(struct client *client)
 // on average, the first of them is recorded in the slow log.
 static void measure_publish(struct client *client, const struct query *query)
 {
-    const struct slowlog *slowlog = &client->resp->slowlog;
+    const struct slowlog *slowlog = client->resp->slowlog;
     uint64_t duration_us = stats_lap(client);
     struct cursor in = cursor_of(buf_slice(&query->body));
-    stats_of(&client->resp->stats, client->recent)->total_us += duration_us;
+    stats_of(client->resp->stats, client->profile.recent)->total_us += duration_us;
     CHECK(query->item_count > 0);
     if (!slowlog_is_slow(slowlog, duration_us / query->item_count))
         return;
@@ -144,7 +148,7 @@ static void finish_publish(struct client *client, const struct query *query)
 {
     for (size_t i = 0; i < query->item_count; i++)
         writer_integer(&client->out, (int64_t)query->counts[i]);
-    if (!client->under_way)
+    if (!client->task.under_way)
         measure_publish(client, query);
 }
 
@@ -188,15 +192,13 @@ bool pubsub_join(struct client *client, const struct command *command)
     return true;
 }
 
-void pubsub_publish_for_script(struct client *client)
+void pubsub_publish_for_script(struct client *client, struct buf *messages)
 {
-    struct buf *messages = &client->batch.messages;
     for (struct cursor in = cursor_of(buf_slice(messages)); cursor_left(&in) > 0;) {
         struct slice channel = cursor_counted(&in);
         struct request post = post_of(channel, cursor_counted(&in));
         if (!topics_allow_publishing(client, channel)) {
-            resp_log_refusal(client->resp, client->socket, access_name(&client->access),
-                             REFUSAL_OUT_OF_SCOPE);
+            client_log_refusal(client, REFUSAL_OUT_OF_SCOPE);
         } else if (slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL))) {
             resp_send(client->resp, &post);
         } else {

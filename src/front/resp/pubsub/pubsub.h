@@ -3,6 +3,7 @@
 #define BRUSIO_FRONT_RESP_PUBSUB_PUBSUB_H
 
 #include "front/resp/connection/client.h"
+#include "front/resp/pubsub/broker.h"
 
 // Returns whether the client has a pending PUBLISH request to which further pipelined PUBLISH
 // commands could be added.
@@ -15,8 +16,8 @@ static inline bool pubsub_is_publishing(const struct client *client)
 // PUBLISH request and returns true.
 bool pubsub_join(struct client *client, const struct command *command);
 
-// Publishes the messages that a script queued, after its transaction has committed
-// (`batch.messages`). This may start a request to the other nodes (`client->query`).
-void pubsub_publish_for_script(struct client *client);
+// Publishes the messages that a script queued, after its transaction has committed, and
+// releases them. This may start a request to the other nodes (`client->query`).
+void pubsub_publish_for_script(struct client *client, struct buf *messages);
 
 #endif

@@ -7,12 +7,10 @@
 #include "core/strong/replication/commits.h"
 #include "front/resp/connection/client.h"
 #include "front/resp/connection/databases.h"
+#include "front/resp/pubsub/tracking.h"
 
 #include <inttypes.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 
 enum { HEADER_BYTES_MAX = 64 };
 
@@ -50,13 +48,13 @@ static const struct topic *find_topic(const struct topics *topics, enum topic_ki
 static struct subscription *find_of_client(const struct client *client, enum topic_kind kind,
                                            struct slice name)
 {
-    const struct topic *topic = find_topic(&client->resp->topics, kind, name);
+    const struct topic *topic = find_topic(client->resp->topics, kind, name);
     if (topic == NULL)
         return NULL;
     // The subscription is in both lists, so the search ends with the shorter one.
-    struct list *of_client = client->subscriptions.next;
+    struct list *of_client = client->subscriber->subscriptions.next;
     struct list *of_topic = topic->subscriptions.next;
-    for (; of_client != &client->subscriptions && of_topic != &topic->subscriptions;
+    for (; of_client != &client->subscriber->subscriptions && of_topic != &topic->subscriptions;
          of_client = of_client->next, of_topic = of_topic->next) {
         if (LIST_ITEM(of_client, struct subscription, of_client)->topic == topic)
             return LIST_ITEM(of_client, struct subscription, of_client);
@@ -102,7 +100,7 @@ static bool needs_commits(const struct topics *topics)
 // topics_run calls this function again.
 static void follow(struct resp *resp)
 {
-    struct topics *topics = &resp->topics;
+    struct topics *topics = resp->topics;
     const struct strong *strong = host_strong(resp->host);
     if (strong == NULL)
         return;
@@ -148,23 +146,15 @@ bool topics_allow_subscribing(const struct client *client, enum topic_kind kind,
            slice_equal(name, slice_of_text(TRACKING_CHANNEL));
 }
 
-// Disables TCP_USER_TIMEOUT for a subscriber, because it would reset the connection if the client
-// stops reading for a while. The limit on unread messages applies instead, and keepalive probes
-// still detect a dead client.
-static void tolerate_pauses(const struct client *client)
-{
-    unsigned none = 0;
-    (void)setsockopt(client->socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
-}
-
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name)
 {
-    struct topics *topics = &client->resp->topics;
+    struct topics *topics = client->resp->topics;
     if (find_of_client(client, kind, name) != NULL)
         return false;
-    if (list_empty(&client->subscriptions)) {
-        tolerate_pauses(client);
-        client->subscribed_us = resp_now_us(client->resp);
+    if (list_empty(&client->subscriber->subscriptions)) {
+        // A subscriber may stop reading, because the limit on unread messages applies to it.
+        client->resp->net.ops->tolerate_pauses(client->stream.socket);
+        client->subscriber->since_us = resp_now_us(client->resp);
     }
     struct topic *topic = (struct topic *)(uintptr_t)find_topic(topics, kind, name);
     if (topic == NULL)
@@ -172,10 +162,10 @@ bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice 
     struct subscription *subscription = memory_zeroed(1, sizeof *subscription);
     subscription->client = client;
     subscription->topic = topic;
-    list_append(&client->subscriptions, &subscription->of_client);
+    list_append(&client->subscriber->subscriptions, &subscription->of_client);
     list_append(&topic->subscriptions, &subscription->of_topic);
-    client->subscribed_bytes += bytes_of(topic);
-    client->subscription_counts[kind]++;
+    client->subscriber->bytes += bytes_of(topic);
+    client->subscriber->counts[kind]++;
     follow(client->resp);
     return true;
 }
@@ -184,15 +174,15 @@ static void end_subscription(struct subscription *subscription)
 {
     struct client *client = subscription->client;
     struct topic *topic = subscription->topic;
-    client->subscribed_bytes -= bytes_of(topic);
-    client->subscription_counts[topic->kind]--;
+    client->subscriber->bytes -= bytes_of(topic);
+    client->subscriber->counts[topic->kind]--;
     list_remove(&subscription->of_client);
     list_remove(&subscription->of_topic);
     free(subscription);
     if (!list_empty(&topic->subscriptions))
         return;
-    table_remove(&client->resp->topics.tables[topic->kind], &topic->node);
-    client->resp->topics.notice_topic_count -= text_begins(topic_name(topic), NOTICE_START);
+    table_remove(&client->resp->topics->tables[topic->kind], &topic->node);
+    client->resp->topics->notice_topic_count -= text_begins(topic_name(topic), NOTICE_START);
     free(topic);
     follow(client->resp);
 }
@@ -207,9 +197,9 @@ bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slic
 
 void topics_forget(struct client *client)
 {
-    while (!list_empty(&client->subscriptions))
-        end_subscription(
-            LIST_ITEM(list_take_first(&client->subscriptions), struct subscription, of_client));
+    while (!list_empty(&client->subscriber->subscriptions))
+        end_subscription(LIST_ITEM(list_take_first(&client->subscriber->subscriptions),
+                                   struct subscription, of_client));
 }
 
 static unsigned topic_count(const struct topic *topic)
@@ -337,7 +327,7 @@ void topics_set_notices(struct resp *resp, struct slice letters)
     for (const char *at = LETTERS; letters.length > 0 && *at != 0; at++)
         if (memchr(letters.bytes, *at, letters.length) != NULL)
             chosen[count++] = *at;
-    memcpy(resp->topics.notices, chosen, sizeof chosen);
+    memcpy(resp->topics->notices, chosen, sizeof chosen);
     follow(resp);
 }
 
@@ -385,7 +375,7 @@ static void disconnect_subscribers(const struct topic *topic, uint64_t before_us
     const struct list *all = &topic->subscriptions;
     for (const struct list *at = all->next; at != all; at = at->next) {
         struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
-        if (client->subscribed_us <= before_us)
+        if (client->subscriber->since_us <= before_us)
             client_evict(client, "its subscription may have missed a message");
     }
 }
@@ -415,7 +405,7 @@ static void disconnect_subscribers_of_notices(const struct topics *topics)
 
 void topics_run(struct resp *resp)
 {
-    struct topics *topics = &resp->topics;
+    struct topics *topics = resp->topics;
     struct commit commit;
     struct database database;
     enum err error = ERR_OK;
@@ -438,7 +428,7 @@ void topics_run(struct resp *resp)
 
 bool topics_have_news(const struct resp *resp)
 {
-    const struct topics *topics = &resp->topics;
+    const struct topics *topics = resp->topics;
     const struct strong *strong = host_strong(resp->host);
     return needs_commits(topics) && strong != NULL &&
            (!topics->follows_commits || topics->delivered_commits < strong_commits(strong)->last);

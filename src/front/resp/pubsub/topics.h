@@ -12,11 +12,9 @@
 #include "base/list.h"
 #include "base/table.h"
 #include "core/command/writer.h"
+#include "front/resp/connection/client.h"
 
 #include <stdint.h>
-
-struct client;
-struct resp;
 
 enum topic_kind { TOPIC_CHANNEL, TOPIC_PATTERN, TOPIC_SHARD_CHANNEL, TOPIC_KINDS };
 
@@ -39,6 +37,22 @@ struct subscription {
     struct client *client;
     struct topic *topic;
 };
+
+// One client's subscriptions.
+struct subscriber {
+    struct list subscriptions;
+    unsigned counts[TOPIC_KINDS];
+    uint64_t since_us;       // since when the client has had subscriptions
+    size_t bytes;            // memory used by the subscriptions
+    bool receives_redirects; // another client has redirected its invalidations to this one
+};
+
+// Whether the client is in RESP2 subscriber mode. RESP2 cannot distinguish replies from push
+// messages, so most commands are then forbidden.
+static inline bool client_is_subscriber(const struct client *client)
+{
+    return client->out.version == RESP2 && !list_empty(&client->subscriber->subscriptions);
+}
 
 // Keyspace notifications use the same channels as in Redis:
 //

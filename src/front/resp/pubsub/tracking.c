@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "core/strong/replication/commits.h"
-#include "front/resp/keys/transaction.h"
+#include "front/resp/pubsub/topics.h"
 
 #include <stdlib.h>
 
@@ -74,8 +74,7 @@ static void remove_keys_of(struct tracking *tracking)
 {
     struct list *link;
     while ((link = list_take_first(&tracking->keys)) != NULL)
-        remove_key(&tracking->client->resp->tracker,
-                   LIST_ITEM(link, struct tracked_key, of_client));
+        remove_key(tracking->client->resp->tracker, LIST_ITEM(link, struct tracked_key, of_client));
 }
 
 static void invalidate(struct tracking *tracking, struct slice key)
@@ -190,7 +189,7 @@ static unsigned find_covered(const struct host *host, uint32_t out[KEYSPACES_MAX
 
 void tracker_update(struct resp *resp)
 {
-    struct tracker *tracker = &resp->tracker;
+    struct tracker *tracker = resp->tracker;
     uint32_t covered[KEYSPACES_MAX] = {0};
     unsigned count = find_covered(resp->host, covered);
     for (unsigned i = 0; i < tracker->covered_count; i++)
@@ -242,13 +241,13 @@ static bool has_clients(const struct tracker *tracker)
 
 bool tracker_has_work(const struct resp *resp)
 {
-    return has_clients(&resp->tracker) &&
-           resp->tracker.last_commit < strong_commits(host_strong(resp->host))->last;
+    return has_clients(resp->tracker) &&
+           resp->tracker->last_commit < strong_commits(host_strong(resp->host))->last;
 }
 
 void tracker_run(struct resp *resp)
 {
-    struct tracker *tracker = &resp->tracker;
+    struct tracker *tracker = resp->tracker;
     struct commit commit;
     uint32_t database = 0;
     enum err error = ERR_OK;
@@ -270,7 +269,7 @@ void tracker_run(struct resp *resp)
 static struct tracking *tracking_new(struct client *client, bool is_broadcast)
 {
     struct resp *resp = client->resp;
-    struct tracker *tracker = &resp->tracker;
+    struct tracker *tracker = resp->tracker;
     struct tracking *tracking = memory_zeroed(1, sizeof *tracking);
     host_follow_strong(resp->host);
     if (!has_clients(tracker))
@@ -290,7 +289,7 @@ void tracking_begin(struct client *client, struct tracking_options options, stru
         client->tracking = tracking_new(client, options.is_broadcast);
     client->tracking->options = options;
     client->tracking->receiver = receiver;
-    receiver->receives_redirects |= receiver != client;
+    receiver->subscriber->receives_redirects |= receiver != client;
 }
 
 void tracking_end(struct client *client)
@@ -309,7 +308,7 @@ void tracking_end(struct client *client)
 void tracking_forget_receiver(struct client *client)
 {
     const struct list *clients = &client->resp->clients;
-    for (struct list *at = clients->next; client->receives_redirects && at != clients;
+    for (struct list *at = clients->next; client->subscriber->receives_redirects && at != clients;
          at = at->next) {
         struct tracking *tracking = LIST_ITEM(at, struct client, link)->tracking;
         if (tracking != NULL && tracking->receiver == client)
@@ -337,7 +336,7 @@ static bool tracks_reads(const struct tracking *tracking)
 static void add_keys(struct client *client, const struct command *command,
                      struct arguments arguments)
 {
-    struct tracker *tracker = &client->resp->tracker;
+    struct tracker *tracker = client->resp->tracker;
     struct key_iterator keys = command_keys(command, arguments);
     struct slice key;
     if ((command->flags & (READS | WRITES)) != READS && (command->flags & SCRIPTED) == 0)
@@ -444,8 +443,7 @@ static void send_messages(const struct tracking *tracking)
 void tracking_send(struct client *client)
 {
     struct tracking *tracking = client->tracking;
-    if (tracking == NULL || (tracking->invalidated.length == 0 && !tracking->must_flush) ||
-        ((client->under_way || client->batch.count > 0) && !client->batch.is_blocked))
+    if (tracking == NULL || (tracking->invalidated.length == 0 && !tracking->must_flush))
         return;
     send_messages(tracking);
     buf_release(&tracking->invalidated);

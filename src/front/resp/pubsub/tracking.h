@@ -104,7 +104,7 @@ void tracking_add_command(struct client *client, const struct command *command);
 // Tracks the keys that the encoded transactions (core/command/program.h) read.
 void tracking_add_transactions(struct client *client, struct cursor in);
 
-// Sends the client's pending invalidations, unless the reply to a read is outstanding.
+// Sends the client's pending invalidations. No reply to a read may be outstanding.
 void tracking_send(struct client *client);
 
 #endif

@@ -74,15 +74,13 @@ void monitor_report(const struct client *client, const struct command *command)
 
 static void handle_monitor(struct client *client)
 {
-    if (!client_allow(client, "monitor", ROLE_ADMIN))
-        return;
     if (list_empty(&client->monitor_link))
         list_append(&client->resp->monitors, &client->monitor_link);
     writer_status(&client->out, "OK");
 }
 
 const struct command monitor_commands[] = {
-    {"monitor", NULL, 1, NO_MULTI, .serve = handle_monitor, .syntax = "",
+    {"monitor", NULL, 1, NO_MULTI | ADMINISTERS, .serve = handle_monitor, .syntax = "",
      .summary = "Stream the commands of this node's clients"},
     {0},
 };

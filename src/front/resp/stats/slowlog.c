@@ -62,7 +62,7 @@ static void write_arguments(struct writer *out, struct arguments arguments)
 
 void slowlog_add(struct client *client, struct arguments arguments, uint64_t duration_us)
 {
-    struct slowlog *slowlog = &client->resp->slowlog;
+    struct slowlog *slowlog = client->resp->slowlog;
     struct entry *entry = memory_zeroed(1, sizeof *entry);
     struct writer *out = &entry->reply;
     char address[CLIENT_ADDRESS_BYTES];
@@ -74,7 +74,7 @@ void slowlog_add(struct client *client, struct arguments arguments, uint64_t dur
     writer_integer(out, (int64_t)duration_us);
     write_arguments(out, arguments);
     writer_text(out, address);
-    writer_bytes(out, buf_slice(&client->name));
+    writer_bytes(out, buf_slice(&client->profile.name));
     list_init(&entry->link);
     list_append(&slowlog->entries, &entry->link);
     slowlog->length++;
@@ -86,7 +86,7 @@ void slowlog_add(struct client *client, struct arguments arguments, uint64_t dur
 // The log contains the keys and values of all clients, so it appears empty to a scoped token.
 static int64_t visible_length(const struct client *client)
 {
-    return permit_is_limited(&client->access.permit) ? 0 : client->resp->slowlog.length;
+    return permit_is_limited(&client->access.permit) ? 0 : client->resp->slowlog->length;
 }
 
 static void slowlog_get(struct client *client)
@@ -100,7 +100,7 @@ static void slowlog_get(struct client *client)
     if (count == -1 || count > visible_length(client))
         count = visible_length(client);
     writer_array(&client->out, (size_t)count);
-    for (const struct list *at = client->resp->slowlog.entries.previous; count > 0;
+    for (const struct list *at = client->resp->slowlog->entries.previous; count > 0;
          at = at->previous, count--)
         buf_append_slice(&client->out.bytes,
                          buf_slice(&LIST_ITEM(at, const struct entry, link)->reply.bytes));
@@ -113,9 +113,7 @@ static void slowlog_len(struct client *client)
 
 static void slowlog_reset(struct client *client)
 {
-    if (!client_allow(client, "slowlog|reset", ROLE_ADMIN))
-        return;
-    slowlog_trim(&client->resp->slowlog, 0);
+    slowlog_trim(client->resp->slowlog, 0);
     writer_status(&client->out, "OK");
 }
 
@@ -125,7 +123,7 @@ static const struct command slowlog_subcommands[] = {
     HELP_SUBCOMMAND("slowlog"),
     {"slowlog|len", NULL, 2, 0, .serve = slowlog_len, .syntax = "",
      .summary = "Count the entries of the slow log"},
-    {"slowlog|reset", NULL, 2, 0, .serve = slowlog_reset, .syntax = "",
+    {"slowlog|reset", NULL, 2, ADMINISTERS, .serve = slowlog_reset, .syntax = "",
      .summary = "Empty the slow log"},
     {0},
 };

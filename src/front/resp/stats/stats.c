@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "front/resp/connection/client.h"
+#include "front/resp/stats/slowlog.h"
 
 static bool is_lookup(const struct command *command)
 {
@@ -25,17 +26,17 @@ struct command_stats *stats_of(struct stats *stats, const struct command *comman
 uint64_t stats_lap(struct client *client)
 {
     uint64_t now_us = resp_now_us(client->resp);
-    uint64_t duration_us = now_us - client->meter.start_us;
-    client->resp->stats.clock_us = client->meter.start_us = now_us;
+    uint64_t duration_us = now_us - client->meter->start_us;
+    client->resp->stats->clock_us = client->meter->start_us = now_us;
     return duration_us;
 }
 
 void stats_begin(struct client *client, const struct command *command)
 {
-    struct stats *stats = &client->resp->stats;
-    client->meter.current = stats_of(stats, command);
-    client->meter.current->calls++;
-    client->meter.start_us = stats->clock_us;
+    struct stats *stats = client->resp->stats;
+    client->meter->current = stats_of(stats, command);
+    client->meter->current->calls++;
+    client->meter->start_us = stats->clock_us;
 }
 
 // Counts each string in a reply as a hit, and each null as a miss.
@@ -69,42 +70,42 @@ void stats_count_reply(struct stats *stats, struct command_stats *command, struc
 
 void stats_end(struct client *client)
 {
-    struct command_stats *stats = client->meter.current;
+    struct command_stats *stats = client->meter->current;
     if (stats == NULL)
         return;
     uint64_t duration_us = stats_lap(client);
-    client->meter.current = NULL;
+    client->meter->current = NULL;
     stats->total_us += duration_us;
     // Keep commands such as AUTH and HELLO, which are allowed before authentication, out of the
     // slow log, because their arguments may contain a token.
-    if (slowlog_is_slow(&client->resp->slowlog, duration_us) &&
+    if (slowlog_is_slow(client->resp->slowlog, duration_us) &&
         (stats->command->flags & NO_AUTH) == 0)
         slowlog_add(client, client->reader.arguments, duration_us);
 }
 
 void stats_add_to_batch(struct client *client, size_t index)
 {
-    struct meter *meter = &client->meter;
+    struct command_meter *meter = client->meter;
     CHECK(meter->current != NULL && index < BATCH_COMMANDS_MAX);
-    meter->batch[index] = (uint16_t)(meter->current - client->resp->stats.commands);
+    meter->batch[index] = (uint16_t)(meter->current - client->resp->stats->commands);
     meter->batch_next = 0;
     meter->unshared_us = 0;
     meter->current = NULL;
 }
 
-void stats_on_batch_reply(struct client *client)
+void stats_on_batch_reply(struct client *client, bool was_blocked)
 {
     uint64_t duration_us = stats_lap(client);
-    if (!client->batch.is_blocked)
-        client->meter.unshared_us += duration_us;
+    if (!was_blocked)
+        client->meter->unshared_us += duration_us;
 }
 
-uint64_t stats_end_in_batch(struct client *client, const struct result *result)
+uint64_t stats_end_in_batch(struct client *client, const struct result *result, size_t unanswered)
 {
-    struct meter *meter = &client->meter;
-    struct stats *stats = &client->resp->stats;
+    struct command_meter *meter = client->meter;
+    struct stats *stats = client->resp->stats;
     struct command_stats *command = &stats->commands[meter->batch[meter->batch_next++]];
-    uint64_t duration_us = meter->unshared_us / client->batch.count;
+    uint64_t duration_us = meter->unshared_us / unanswered;
     meter->unshared_us -= duration_us;
     command->total_us += duration_us;
     command->failed += result->kind == RESULT_FAILED || is_error(result->body);
@@ -114,12 +115,12 @@ uint64_t stats_end_in_batch(struct client *client, const struct result *result)
 uint64_t stats_expired_keys(const struct resp *resp)
 {
     const struct strong *strong = host_strong(resp->host);
-    return strong == NULL ? 0 : strong_expired_keys(strong) - resp->stats.expired_before;
+    return strong == NULL ? 0 : strong_expired_keys(strong) - resp->stats->expired_before;
 }
 
 void stats_reset(struct resp *resp)
 {
-    struct stats *stats = &resp->stats;
+    struct stats *stats = resp->stats;
     // Reset the counters, but leave each entry assigned to its command, because running commands
     // hold pointers to these entries.
     for (struct command_stats *slot = stats->commands; slot < stats->commands + STATS_SLOTS; slot++)

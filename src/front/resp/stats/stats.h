@@ -9,11 +9,9 @@
 #define BRUSIO_FRONT_RESP_STATS_STATS_H
 
 #include "core/command/command.h"
-#include "front/resp/keys/batch.h"
+#include "front/resp/connection/client.h"
 
 #define STATS_SLOTS 1024
-
-struct resp;
 
 struct command_stats {
     const struct command *command; // NULL if this hash table entry is free
@@ -37,7 +35,7 @@ struct stats {
 };
 
 // Measures one client's current command or batch.
-struct meter {
+struct command_meter {
     // The statistics entry of the command being measured outside a batch, or NULL.
     struct command_stats *current;
     uint64_t start_us;
@@ -67,9 +65,9 @@ void stats_end(struct client *client);
 void stats_add_to_batch(struct client *client, size_t index);
 // Call it when a reply to the client's batch of commands arrives. Adds the elapsed time to the
 // batch's duration, unless the time was spent waiting in a blocking command.
-void stats_on_batch_reply(struct client *client);
+void stats_on_batch_reply(struct client *client, bool was_blocked);
 // Ends the measurement of the batch's first unanswered command, and returns its duration.
-uint64_t stats_end_in_batch(struct client *client, const struct result *result);
+uint64_t stats_end_in_batch(struct client *client, const struct result *result, size_t unanswered);
 
 // Returns the number of keys that have expired on this node.
 uint64_t stats_expired_keys(const struct resp *resp);

@@ -16,7 +16,7 @@ static void refuse(struct client *client)
 
 static bool finds_nodes(struct client *client, struct routes *routes)
 {
-    if (!client->finds_nodes)
+    if (!client_finds_nodes(client))
         refuse(client);
     else if (!routes_find(client, routes))
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
@@ -218,7 +218,8 @@ static void cluster_info(struct client *client)
     buf_append_format(&text,
                       "cluster_enabled:%d\r\ncluster_state:%s\r\ncluster_slots_assigned:%u\r\n"
                       "cluster_slots_ok:%u\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:%u\r\n",
-                      client->finds_nodes, serves ? "ok" : "fail", SLOTS, slots, SLOTS - slots);
+                      client_finds_nodes(client), serves ? "ok" : "fail", SLOTS, slots,
+                      SLOTS - slots);
     buf_append_format(&text,
                       "cluster_known_nodes:%u\r\ncluster_size:%u\r\n"
                       "cluster_current_epoch:%" PRIu64 "\r\n",
@@ -233,7 +234,7 @@ static void cluster_info(struct client *client)
 
 static void choose_replicas(struct client *client, bool reads_replicas)
 {
-    if (!client->finds_nodes) {
+    if (!client_finds_nodes(client)) {
         refuse(client);
         return;
     }
@@ -254,7 +255,7 @@ static void handle_readwrite(struct client *client)
 // The server never sends ASK redirections, so ASKING has no effect.
 static void handle_asking(struct client *client)
 {
-    if (client->finds_nodes)
+    if (client_finds_nodes(client))
         writer_status(&client->out, "OK");
     else
         refuse(client);

@@ -88,7 +88,7 @@ bool routes_redirect(const struct client *client, const struct command *command,
     const struct cluster_map *map = host_map(host);
     struct key_iterator keys = command_keys(command, client->arguments);
     struct slice key;
-    if (!client->finds_nodes || map == NULL || !key_iterator_next(&keys, &key))
+    if (!client_finds_nodes(client) || map == NULL || !key_iterator_next(&keys, &key))
         return false;
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, client->database);
     const struct map_node *self = cluster_map_node_of_store(map, host_store_id(host));
@@ -100,7 +100,8 @@ bool routes_redirect(const struct client *client, const struct command *command,
         reads_here(client, command, set, self->id))
         return false;
     struct slice name = address_host(address);
-    writer_error(out, "MOVED %u %.*s:%u", slot, (int)name.length, (const char *)name.bytes,
-                 address_port(address));
+    if (out != NULL)
+        writer_error(out, "MOVED %u %.*s:%u", slot, (int)name.length, (const char *)name.bytes,
+                     address_port(address));
     return true;
 }

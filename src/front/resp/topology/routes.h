@@ -49,7 +49,8 @@ node_id routes_followed(const struct routes *routes, node_id node);
 // so that a scan of all owners returns every key once.
 bool routes_scan_includes(const struct routes *routes, uint16_t slot);
 
-// Writes MOVED to `out` and returns true if the command's first key belongs to another node.
+// Returns whether the command's first key belongs to another node. If so, writes MOVED to `out`,
+// which may be NULL.
 bool routes_redirect(const struct client *client, const struct command *command,
                      struct writer *out);
 

@@ -3,6 +3,8 @@
 #include "base/address.h"
 #include "core/command/help.h"
 #include "front/resp/connection/client.h"
+#include "front/resp/pubsub/announcements.h"
+#include "front/resp/pubsub/topics.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -48,22 +50,22 @@ static void publish_switch(struct resp *resp, const char *former, const char *ma
 {
     struct buf text;
     buf_init(&text, EVENT_BYTES_MAX);
-    buf_append_format(&text, "%s", resp->sentinel.name);
+    buf_append_format(&text, "%s", resp->sentinel->name);
     append_address(&text, former);
     append_address(&text, master);
-    topics_publish_sentinel_event(&resp->topics, "+switch-master", buf_slice(&text));
+    topics_publish_sentinel_event(resp->topics, "+switch-master", buf_slice(&text));
     buf_clear(&text);
     buf_append_format(&text, "slave %s", former);
     append_address(&text, former);
-    buf_append_format(&text, " @ %s", resp->sentinel.name);
+    buf_append_format(&text, " @ %s", resp->sentinel->name);
     append_address(&text, master);
-    topics_publish_sentinel_event(&resp->topics, "+slave", buf_slice(&text));
+    topics_publish_sentinel_event(resp->topics, "+slave", buf_slice(&text));
     buf_release(&text);
 }
 
 void sentinel_update(struct resp *resp)
 {
-    struct sentinel *sentinel = &resp->sentinel;
+    struct sentinel *sentinel = resp->sentinel;
     node_id master = find_master(resp);
     if (master == NODE_NONE)
         return;
@@ -141,7 +143,7 @@ static void write_node(struct client *client, node_id node, enum node_role role)
     char id[ID_BYTES + 1];
     format_id(cluster_map_node(map, node)->store_id, id);
     put_text(&fields, "name",
-             role == AS_MASTER    ? resp->sentinel.name
+             role == AS_MASTER    ? resp->sentinel->name
              : role == AS_REPLICA ? address
                                   : id);
     put_bytes(&fields, "ip", address_host(address));
@@ -168,19 +170,19 @@ static void write_nodes(struct client *client, node_set nodes, enum node_role ro
 // The Redis Cluster port monitors no master.
 static node_id master_for(const struct client *client)
 {
-    return client->finds_nodes ? NODE_NONE : find_master(client->resp);
+    return client_finds_nodes(client) ? NODE_NONE : find_master(client->resp);
 }
 
 static bool names_master(const struct client *client)
 {
-    return slice_equal(client_argument(client, 2), slice_of_text(client->resp->sentinel.name));
+    return slice_equal(client_argument(client, 2), slice_of_text(client->resp->sentinel->name));
 }
 
 // Finds the master that the command names. Replies with an error and returns false if it cannot.
 static bool find_named(struct client *client, node_id *master)
 {
     *master = master_for(client);
-    if (!names_master(client) || client->finds_nodes)
+    if (!names_master(client) || client_finds_nodes(client))
         writer_error(&client->out, "ERR No such master with that name");
     else if (*master == NODE_NONE)
         client_fail(client, ERR_CUT_OFF);
