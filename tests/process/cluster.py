@@ -19,6 +19,10 @@ import time
 import unittest
 import urllib.parse
 
+import redis_py
+
+redis_py.configure()
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("BRUSIO_BUILD_DIR") or os.path.join(ROOT, "build"))
 BRUSIO = os.path.join(BUILD, "brusio")

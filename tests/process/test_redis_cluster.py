@@ -111,7 +111,7 @@ class RedisClusterTest(RedisClusterCase):
             self.assertTrue(client.set(key, number))
         for route in routes[:4]:
             self.assertEqual(route.replicas, [])
-        listed = self.cluster.client(1).page(limit=1000).json()["keys"]
+        listed = self.cluster.client(1).pages()
         self.assertEqual(client.dbsize(target_nodes="primaries"), len(listed))
         self.assertEqual(sorted(client.keys("key-*", target_nodes="primaries")), sorted(KEYS))
         self.assertEqual(sorted(client.scan_iter("key-*")), sorted(KEYS))

@@ -581,6 +581,8 @@ class RepliesTest(cluster.ClusterTest):
                            Connection(self.cluster.described[0]["redis_port"], version, self.cluster.token)]
             for line in block.splitlines():
                 theirs, ours = (connection.ask(shlex.split(line)) for connection in connections)
+                if line == "MODULE LIST":
+                    theirs = theirs[:1]  # Redis 8 has built-in modules
                 if theirs != ours:
                     found[line] = (theirs, ours)
             for connection in connections:

@@ -41,6 +41,9 @@ class CmockaCounting(unittest.TestCase):
                  "[  PASSED  ] 2 test(s)."]
         self.expect(cmocka(0, *group, *group), 4, 0)
 
+    def test_accepts_the_group_name_that_newer_releases_print(self):
+        self.expect(cmocka(0, "[==========] tests: Running 1 test(s).", "[ RUN      ] test_a", "[       OK ] test_a"), 1, 0)
+
     def test_counts_a_failure_once_though_the_summary_repeats_it(self):
         self.expect(cmocka(1, "[==========] Running 2 test(s).", "[ RUN      ] test_a", "[  FAILED  ] test_a",
                            "[ RUN      ] test_b", "[       OK ] test_b", "[==========] 2 test(s) run.",

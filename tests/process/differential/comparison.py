@@ -109,7 +109,7 @@ class Comparison:
         self.protocol = protocol
         self.readers = {f"+{family.type}".encode(): family.read for family in families}
         self.differences = [difference for family in families for difference in family.differences
-                            if difference.until is None or version < difference.until]
+                            if difference.since <= version and (difference.until is None or version < difference.until)]
 
     def is_accepted(self, mismatch: Mismatch, mode: str) -> bool:
         return any(difference.mode in (None, mode)

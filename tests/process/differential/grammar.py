@@ -78,6 +78,8 @@ class Difference:
     until: tuple[int, ...] | None = None
     # If set, the difference is accepted only in this mode, such as "multi".
     mode: str | None = None
+    # If set, Redis has changed in this version, and Brusio behaves like Redis 7 or Valkey.
+    since: tuple[int, ...] = ()
 
 
 @dataclasses.dataclass

@@ -1,6 +1,6 @@
 """Bitmap commands."""
 
-from ..grammar import INT64_MAX, Command, Family
+from ..grammar import INT64_MAX, Command, Difference, Family
 
 GET = "GET <bit-type> <field-offset>"
 WRITE = "(SET | INCRBY) <bit-type> <field-offset> <field-value>"
@@ -26,5 +26,9 @@ FAMILY = Family(
         Command(f"BITFIELD <string> [({GET} | {WRITE} | OVERFLOW (WRAP | SAT | FAIL))...]", 2),
         Command(f"BITFIELD <string> OVERFLOW (WRAP | SAT | FAIL) {WRITE} [{GET}]", 4),
         Command(f"BITFIELD_RO <string> [{GET}] [{GET} | {WRITE}]"),
+    ],
+    differences=[
+        Difference("The arguments are checked before the key", "^BIT(COUNT|POS)", redis="-ERR",
+                   brusio="':(0|-1)'|WRONGTYPE", since=(7, 4)),
     ],
 )

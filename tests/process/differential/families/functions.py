@@ -4,8 +4,9 @@ import random
 
 from ..grammar import Command, Difference, Family, Reply, Words
 
+# Redis 8.0 crashes in FUNCTION FLUSH after a function has passed nil to redis.call.
 BODIES = [
-    "return {keys, args}", "return redis.call('incr', keys[1])", "return redis.call('get', keys[1])",
+    "return {keys, args}", "return redis.call('incr', keys[1] or 'k')", "return redis.call('get', keys[1] or 'k')",
     "calls = calls + 1 return calls", "error('oops')", "return redis.call('nothing')", "return KEYS", "x = 1",
     "return cjson.encode({bit.band(7, #args)})", "return redis.register_function('late', print)",
     "return loading.register_function('late', function() end)", "redis.setresp(3) return {map = {a = 1}}",

@@ -1,6 +1,6 @@
 """Hash commands."""
 
-from ..grammar import Command, Family
+from ..grammar import Command, Difference, Family
 from ..replies import scanned, scanned_pairs, shape, unordered, unordered_pairs
 
 FAMILY = Family(
@@ -29,5 +29,8 @@ FAMILY = Family(
         Command("HSCAN <hash> 0 NOVALUES [MATCH <pattern>] COUNT 10000 [NOSCORES]", normalize=scanned,
                 may_mutate=False, since=(8,)),
         Command("HSCAN <hash> (x | 1x | 99999999999999999999)", 0.3, may_mutate=False),
+    ],
+    differences=[
+        Difference("Only Valkey has NOSCORES", "^[HZ]SCAN.* NOSCORES", redis="syntax error", since=(7, 4)),
     ],
 )

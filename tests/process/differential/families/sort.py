@@ -1,6 +1,6 @@
 """SORT and SORT_RO."""
 
-from ..grammar import Command, Family
+from ..grammar import Command, Difference, Family
 
 OPTIONS = "[LIMIT <index> <index>] [GET <lookup>] [GET <lookup>] [ASC | DESC]"
 
@@ -24,5 +24,8 @@ FAMILY = Family(
         Command(f"SORT (ids | list1) BY nosort {OPTIONS} [STORE sorted]", 2),
         Command("SORT id-set BY nosort [DESC] STORE sorted", may_mutate=False),
         Command("SORT (ids | id-set) BY weight-* ALPHA GET weight-* [DESC]", may_mutate=False),
+    ],
+    differences=[
+        Difference("A weight may not start with a space", "^SORT", redis="converted into double", since=(7, 4)),
     ],
 )

@@ -92,5 +92,6 @@ FAMILY = Family(
     ],
     differences=[
         Difference("Brusio stores the score -0 as 0", r"^B?Z", redis=r"[$,]\d*-0\b(?!\.)"),
+        Difference("A negative offset can select members", "^Z.*RANGE.* LIMIT -", since=(7, 4)),
     ],
 )
