@@ -13,7 +13,7 @@ static struct guest_machine *guests[SENDER + 1];
 static void create_world(void)
 {
     struct guest_limits limits = guest_limits_default();
-    guest_world_init(&world, 1, &limits);
+    guest_world_init(&world, 1, GUEST_WORLD_MEMBERS, &limits);
     for (uint32_t person = OWNER; person <= SENDER; person++) {
         guests[person] = guest_world_add_guest(&world, person);
         CHECK(guest_world_grant(&world, GUEST_WORLD_CHANNEL, person, CHANNEL_ROLE_WRITE));

@@ -156,7 +156,7 @@ void guest_disaster_run(struct guest_disaster *disaster, uint64_t duration_us)
     struct guest_world *world = disaster->oracle->world;
     for (uint64_t done_us = 0; done_us < duration_us; done_us += STEP_US) {
         guest_world_run(world, STEP_US);
-        for (uint32_t i = GUEST_WORLD_MEMBERS; i < world->machine_count; i++) {
+        for (uint32_t i = world->member_count; i < world->machine_count; i++) {
             struct guest_machine *guest = &world->machines[i];
             if (guest->host == NULL || !guest_host_hub(guest->guests)->local.cluster_was_replaced ||
                 !store_sim_is_even(guest->data))

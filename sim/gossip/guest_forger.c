@@ -353,7 +353,7 @@ void guest_forger_act(struct guest_world *world, const struct guest_machine *for
                       struct guest_machine *target)
 {
     const struct guest_machine *source =
-        &world->machines[rng_below(&world->rng, GUEST_WORLD_MEMBERS)];
+        &world->machines[rng_below(&world->rng, world->member_count)];
     struct act act = {
         .world = world,
         .rng = &world->rng,

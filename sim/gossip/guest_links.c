@@ -105,6 +105,14 @@ static void post(struct guest_links *links, struct link *link, unsigned to, enum
     list_append(&links->packets, &packet->link);
     link->packets++;
     links->bytes += bytes.length;
+    for (unsigned i = 0; i < 2 && kind == PACKET_MESSAGE; i++) {
+        if (link->endpoints[i] == NULL)
+            continue;
+        link->endpoints[i]->bytes += bytes.length;
+        link->endpoints[i]->messages++;
+    }
+    if (kind == PACKET_OPEN)
+        link->endpoints[to]->connections++;
 }
 
 static bool is_up(const struct guest_endpoint *endpoint)
@@ -150,6 +158,7 @@ static void connect_to(void *self, uint64_t id, const char *address)
             link->endpoints[1] = links->endpoints[i];
     list_append(&links->links, &link->link);
     if (!can_talk(link)) {
+        client->failures++;
         break_link(links, link);
         return;
     }

@@ -9,7 +9,7 @@
 #include "port/guest_net.h"
 #include "sim/ports/timeline.h"
 
-#define GUEST_ENDPOINTS_MAX 16u
+#define GUEST_ENDPOINTS_MAX 1025u
 #define GUEST_ENDPOINT_PORT 2u
 
 struct guest_links;
@@ -19,7 +19,11 @@ struct guest_endpoint {
     char host[16];
     struct guest_identity identity;
     struct guest_net_events events; // the callback `opened` is NULL while the process is down
-    uint32_t side;                  // side of a network partition; other sides are unreachable
+    uint64_t bytes;                 // total size of the messages that it has sent and received
+    uint64_t messages;
+    uint64_t connections; // opened in either direction
+    uint64_t failures;    // connection attempts that failed
+    uint32_t side;        // side of a network partition; other sides are unreachable
 };
 
 struct guest_links {

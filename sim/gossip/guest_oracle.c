@@ -68,7 +68,7 @@ void guest_oracle_on_crash(struct guest_oracle *oracle, const struct guest_machi
 
 bool guest_oracle_is_uploaded(const struct guest_oracle *oracle, const struct guest_machine *guest)
 {
-    for (uint32_t member = 0; member < GUEST_WORLD_MEMBERS; member++) {
+    for (uint32_t member = 0; member < oracle->world->member_count; member++) {
         const struct space *space = guest_world_space(&oracle->world->machines[member]);
         for (uint32_t i = 0; i < oracle->count; i++)
             if ((oracle->writes[i].kept_by & bit_of(oracle, guest)) != 0 &&
@@ -154,7 +154,7 @@ void guest_oracle_check(struct guest_oracle *oracle)
         if (space->reissued > 0)
             guest_world_violation(oracle->world, "%s abandoned its origin", machine->endpoint.host);
         check_writes(oracle, machine, space);
-        if (i < GUEST_WORLD_MEMBERS)
+        if (i < oracle->world->member_count)
             check_inventions(oracle, machine, space);
     }
 }

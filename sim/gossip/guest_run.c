@@ -68,7 +68,7 @@ static void cut_off_guests(struct run *run, struct guest_machine *machine)
 {
     (void)machine;
     for (uint32_t i = 0; i < run->world.machine_count; i++)
-        guest_world_set_side(&run->world, &run->world.machines[i], i >= GUEST_WORLD_MEMBERS);
+        guest_world_set_side(&run->world, &run->world.machines[i], i >= run->world.member_count);
 }
 
 static void heal(struct run *run, struct guest_machine *machine)
@@ -179,7 +179,7 @@ static void grant_access(struct run *run)
     for (uint32_t person = 1; person <= GUEST_WORLD_PERSONS; person++)
         CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, person,
                                 person == READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE));
-    for (uint32_t i = GUEST_WORLD_MEMBERS; i < world->machine_count; i++) {
+    for (uint32_t i = run->world.member_count; i < world->machine_count; i++) {
         const struct guest_machine *guest = &world->machines[i];
         CHECK(guest_world_set_device(world, GUEST_WORLD_CHANNEL, guest, true));
         if (guest->guest_config.person == 1)
@@ -192,7 +192,7 @@ static void set_up(struct run *run, uint64_t seed)
     struct guest_world *world = &run->world;
     struct guest_limits limits = guest_limits_default();
     limits.operations = QUOTA_OPERATIONS;
-    guest_world_init(world, seed, &limits);
+    guest_world_init(world, seed, GUEST_WORLD_MEMBERS, &limits);
     world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
     run->oracle.world = world;
     run->oracle.faulty = FAULTY;

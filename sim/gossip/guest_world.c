@@ -5,6 +5,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum {
     LEASE_MS = 4000,
@@ -65,8 +66,8 @@ void guest_world_set_side(struct guest_world *world, struct guest_machine *machi
     machine->endpoint.side = side;
     guest_links_update(&world->links);
     net_sim_unblock_all(world->net);
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++) {
-        for (uint32_t j = 0; j < GUEST_WORLD_MEMBERS; j++) {
+    for (uint32_t i = 0; i < world->member_count; i++) {
+        for (uint32_t j = 0; j < world->member_count; j++) {
             const struct guest_machine *from = &world->machines[i];
             const struct guest_machine *to = &world->machines[j];
             if (from->host != NULL && to->host != NULL && from->endpoint.side != to->endpoint.side)
@@ -110,7 +111,7 @@ enum err guest_world_write(struct guest_world *world, struct guest_machine *mach
 static bool publish(struct guest_world *world, const char *channel, struct control_record *record)
 {
     struct signing_key owner = signing_key_of(&world->control);
-    uint64_t first = rng_below(&world->rng, GUEST_WORLD_MEMBERS);
+    uint64_t first = rng_below(&world->rng, world->member_count);
     enum err error = ERR_UNAVAILABLE;
     struct buf key, value;
     buf_init(&key, CONTROL_KEY_BYTES_MAX);
@@ -118,8 +119,8 @@ static bool publish(struct guest_world *world, const char *channel, struct contr
     record->sequence = ++world->sequence;
     control_key_encode(&key, &owner, record->kind, control_record_subject(record));
     control_record_encode(&value, record);
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS && error != ERR_OK; i++) {
-        struct guest_machine *member = &world->machines[(first + i) % GUEST_WORLD_MEMBERS];
+    for (uint32_t i = 0; i < world->member_count && error != ERR_OK; i++) {
+        struct guest_machine *member = &world->machines[(first + i) % world->member_count];
         struct request request = {.kind = REQUEST_PUT,
                                   .keyspace = guest_machine_family(member, KEYSPACE_CONTROL),
                                   .channel = slice_of_text(channel),
@@ -183,16 +184,27 @@ static struct signing_secret draw_secret(struct guest_world *world)
     return secret;
 }
 
+static void create_persons(struct guest_world *world, uint32_t last)
+{
+    CHECK(last <= GUEST_WORLD_PERSONS_MAX);
+    while (world->person_count <= last) {
+        struct guest_person *person = &world->persons[world->person_count++];
+        person->secret = draw_secret(world);
+        struct signing_key key = signing_key_of(&person->secret);
+        space_fingerprint(&key, person->author);
+    }
+}
+
 static struct guest_machine *add_machine(struct guest_world *world, const char *kind)
 {
     char name[sizeof world->probe.host];
     CHECK(world->machine_count < GUEST_WORLD_MACHINES_MAX);
-    snprintf(name, sizeof name, "%s-%u", kind, (uint8_t)world->machine_count);
+    snprintf(name, sizeof name, "%s-%u", kind, (uint16_t)world->machine_count);
     struct guest_machine *machine = &world->machines[world->machine_count++];
     guest_machine_init(machine, name, world->net, &world->links, rng_u64(&world->rng));
     machine->node_config = (struct node_config){.peer_address = machine->peer_address,
                                                 .http_address = machine->peer_address,
-                                                .replication_factor = GUEST_WORLD_MEMBERS,
+                                                .replication_factor = (uint8_t)world->member_count,
                                                 .primaries = PRIMARIES_ONE,
                                                 .repair_delay_ms = UINT32_MAX,
                                                 .lease_ms = LEASE_MS,
@@ -206,6 +218,7 @@ struct guest_machine *guest_world_add_guest(struct guest_world *world, uint32_t 
 {
     struct guest_machine *guest = add_machine(world, "guest");
     struct guest_config *config = &guest->guest_config;
+    create_persons(world, person);
     config->self =
         (struct guest_identity){.role = GUEST_ROLE_GUEST, .device = rng_u64(&world->rng)};
     memcpy(config->self.author, world->persons[person].author, GUEST_AUTHOR_BYTES);
@@ -219,7 +232,7 @@ struct guest_machine *guest_world_add_guest(struct guest_world *world, uint32_t 
 
 static bool members_are_ready(const struct guest_world *world)
 {
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+    for (uint32_t i = 0; i < world->member_count; i++)
         if (world->machines[i].host != NULL && !host_is_serving(world->machines[i].host))
             return false;
     return true;
@@ -309,7 +322,7 @@ static void plant_secrets(struct guest_world *world)
 
 static void create_cluster(struct guest_world *world)
 {
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+    for (uint32_t i = 0; i < world->member_count; i++)
         start_new_member(world, &world->machines[i]);
     create_keyspace(world, GUEST_WORLD_PRIVATE_KEYSPACE, false);
     create_keyspace(world, KEYSPACE_ANNOTATIONS, true);
@@ -319,21 +332,24 @@ static void create_cluster(struct guest_world *world)
 
 void guest_world_replace_members(struct guest_world *world)
 {
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+    for (uint32_t i = 0; i < world->member_count; i++)
         guest_machine_wipe(&world->machines[i]);
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+    for (uint32_t i = 0; i < world->member_count; i++)
         guest_world_set_side(world, &world->machines[i], 0);
     buf_clear(&world->hoard);
     create_cluster(world);
 }
 
-void guest_world_init(struct guest_world *world, uint64_t seed, const struct guest_limits *limits)
+void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members,
+                      const struct guest_limits *limits)
 {
     const struct net_sim_faults faults = {.delay = {.us_min = 50, .us_max = 5000}};
     memset(world, 0, sizeof *world);
     log_set_level(LOG_ERROR);
     rng_init(&world->rng, seed);
     world->limits = *limits;
+    world->member_count = members;
+    world->machines = memory_zeroed(GUEST_WORLD_MACHINES_MAX, sizeof *world->machines);
     buf_init(&world->hoard, GUEST_MESSAGE_BYTES_MAX);
     world->timeline = timeline_new();
     world->net = net_sim_new(world->timeline, rng_u64(&world->rng), &faults);
@@ -344,12 +360,8 @@ void guest_world_init(struct guest_world *world, uint64_t seed, const struct gue
     guest_links_add(&world->links, &world->probe);
     world->authority = draw_secret(world);
     world->control = draw_secret(world);
-    for (uint32_t i = 0; i <= GUEST_WORLD_PERSONS; i++) {
-        world->persons[i].secret = draw_secret(world);
-        struct signing_key key = signing_key_of(&world->persons[i].secret);
-        space_fingerprint(&key, world->persons[i].author);
-    }
-    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+    create_persons(world, GUEST_WORLD_PERSONS);
+    for (uint32_t i = 0; i < world->member_count; i++)
         add_member(world);
     create_cluster(world);
 }
@@ -362,4 +374,5 @@ void guest_world_release(struct guest_world *world)
     guest_links_release(&world->links);
     net_sim_free(world->net);
     timeline_free(world->timeline);
+    free(world->machines);
 }

@@ -1,4 +1,4 @@
-// A simulated cluster of three members with guests (untrusted peers), in virtual time.
+// A simulated cluster with guests (untrusted peers), in virtual time.
 //
 // The simulation has no registry of people, so it writes grants and bans (control records)
 // directly. The functions below are synchronous: each runs the simulation until its request has
@@ -13,8 +13,9 @@
 #include "sim/gossip/guest_machine.h"
 
 #define GUEST_WORLD_MEMBERS 3u
-#define GUEST_WORLD_MACHINES_MAX 10u
-#define GUEST_WORLD_PERSONS 8u
+#define GUEST_WORLD_MACHINES_MAX (GUEST_ENDPOINTS_MAX - 1)
+#define GUEST_WORLD_PERSONS 8u // guest_world_add_guest creates further ones
+#define GUEST_WORLD_PERSONS_MAX 256u
 #define GUEST_WORLD_SECRET "private"
 #define GUEST_WORLD_CHANNEL "films"
 // Only the guests of person 1 have access to this channel. No other guest may learn that it exists.
@@ -45,10 +46,12 @@ struct guest_world {
     struct guest_limits limits;
     struct signing_secret authority;
     struct signing_secret control;
-    uint64_t sequence;                                       // number of the last control record
-    struct guest_person persons[GUEST_WORLD_PERSONS + 1];    // indexed by person number
-    struct guest_machine machines[GUEST_WORLD_MACHINES_MAX]; // the members come first
+    uint64_t sequence;                                        // number of the last control record
+    struct guest_person persons[GUEST_WORLD_PERSONS_MAX + 1]; // indexed by person number
+    struct guest_machine *machines;                           // owned; the members come first
     uint32_t machine_count;
+    uint32_t member_count;
+    uint32_t person_count; // including person 0
     uint64_t private_spaces[GUEST_PRIVATE_COUNT];
     // The network endpoint of the test client that sends arbitrary messages (guest_probe.h).
     struct guest_endpoint probe;
@@ -57,7 +60,8 @@ struct guest_world {
 };
 
 // Starts the members and creates the keyspaces and the private data.
-void guest_world_init(struct guest_world *world, uint64_t seed, const struct guest_limits *limits);
+void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members,
+                      const struct guest_limits *limits);
 void guest_world_release(struct guest_world *world);
 
 // Destroys the members' data and creates a new cluster with the same keys and addresses.

@@ -1,6 +1,7 @@
 #include "sim/main/sim_guests.h"
 
 #include "base/check.h"
+#include "sim/gossip/guest_crowd.h"
 #include "sim/gossip/guest_run.h"
 #include "sim/main/sim_command.h"
 #include "sim/main/sim_progress.h"
@@ -14,7 +15,15 @@ enum {
     JOBS_MAX = 64,
     STATUS_REPORTED = 3 // a seed's process has printed its failure; sanitizers exit with 1
 };
-enum { OPTION_SEEDS, OPTION_JOBS, OPTION_VERBOSE, OPTION_TRACE, OPTION_BREAK, OPTION_COUNT };
+enum {
+    OPTION_SEEDS,
+    OPTION_JOBS,
+    OPTION_VERBOSE,
+    OPTION_TRACE,
+    OPTION_BREAK,
+    OPTION_CROWD,
+    OPTION_COUNT
+};
 
 static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_SEEDS] = SPEC_TEXT("seeds", "A..B", "inclusive range of seeds, or a single seed"),
@@ -22,6 +31,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print one line per seed"),
     [OPTION_TRACE] = SPEC_FLAG("trace", "print every action; the trace is deterministic"),
     [OPTION_BREAK] = SPEC_TEXT("break", "RULE", "disable a protocol rule (mutants builds only)"),
+    [OPTION_CROWD] = SPEC_NUMBER("crowd", "N", 2, GUEST_CROWD_MAX,
+                                 "instead, measure the delay and traffic of N guests"),
 };
 
 struct seeds {
@@ -40,7 +51,7 @@ static bool take_text(void *context, unsigned option, const char *text)
 static const struct sim_command command = {
     .name = "guests",
     .usage =
-        "Usage: brusio-sim guests --seeds A..B [--jobs J] [--verbose] [--trace]\n"
+        "Usage: brusio-sim guests --seeds A..B [--jobs J] [--verbose] [--trace] [--crowd N]\n"
         "\n"
         "Runs three members, five honest guests and one faulty guest in virtual time, with\n"
         "partitions, crashes, restored disks, bans and a short retention. The faulty guest forges\n"
@@ -62,6 +73,23 @@ static void print_failure(uint64_t seed, const char *reason)
     printf(" --trace\n");
 }
 
+static void print_phase(const char *name, const struct guest_crowd_phase *phase)
+{
+    printf("%s the members: equal after %" PRIu64 " ms; an idle guest uses %" PRIu64
+           " kB a day (the busiest: %" PRIu64 ")\n",
+           name, phase->spread_ms, phase->idle_bytes_mean / 1000, phase->idle_bytes_max / 1000);
+}
+
+static int run_crowd(uint64_t seed, uint32_t guests)
+{
+    struct guest_crowd_result result;
+    bool passes = guest_crowd_run(seed, guests, &result);
+    print_phase("with", &result.online);
+    print_phase("without", &result.offline);
+    fflush(stdout);
+    return passes ? 0 : STATUS_REPORTED;
+}
+
 // Each seed runs in its own process, so that a failed assertion names its seed.
 static pid_t start_seed(uint64_t seed, const uint64_t *numbers)
 {
@@ -71,6 +99,8 @@ static pid_t start_seed(uint64_t seed, const uint64_t *numbers)
     CHECK(pid >= 0);
     if (pid > 0)
         return pid;
+    if (numbers[OPTION_CROWD] != 0)
+        _exit(run_crowd(seed, (uint32_t)numbers[OPTION_CROWD]));
     guest_run(seed, numbers[OPTION_TRACE] != 0, &result);
     if (numbers[OPTION_VERBOSE] != 0)
         printf("seed %" PRIu64 ": %" PRIu64 " writes, %" PRIu64 " forgeries, %" PRIu64 " events\n",

@@ -228,6 +228,7 @@ static enum err open_beacon(struct guest_service *service, struct errmsg *detail
                                    .store_id = service->config.self.device,
                                    .address = address,
                                    .key = slice_of(admission->beacon_key, GUEST_BEACON_KEY_BYTES),
+                                   .takes_turns = true,
                                    .heard = on_beacon,
                                    .context = service};
     return options->beacon_port != 0 && service->config.port != 0

@@ -16,6 +16,9 @@ class Guests(seeds.SeedsTest):
     def test_many_seeds(self) -> None:
         self.run_all(seeds.FAST, 1, SEEDS)
 
+    def test_a_large_group_converges_and_stays_quiet_with_and_without_its_cluster(self) -> None:
+        self.assertIn("1 seeds passed", self.simulate(seeds.FAST, "--seeds", "1", "--crowd", "60").stdout)
+
     def test_a_seed_prints_the_same_trace_every_time(self) -> None:
         first, second = (self.simulate(seeds.FAST, "--seeds", "9", "--trace", "--verbose").stdout for _ in range(2))
         self.assertGreater(len(first.splitlines()), 100)

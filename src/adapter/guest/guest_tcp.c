@@ -19,7 +19,9 @@ enum {
     // The kernel closes an outgoing connection if sent data stays unacknowledged for this long, and
     // probes one that has been silent for KEEPALIVE_S. The probes cost about 1 MB a day.
     UNACKNOWLEDGED_MS = 4000,
-    KEEPALIVE_S = 10
+    KEEPALIVE_S = 10,
+    // A guest has several connections to other guests, so it need not notice a lost one as quickly.
+    PARTNER_KEEPALIVE_S = 90
 };
 
 enum stage {
@@ -229,9 +231,9 @@ static void format_host(int socket, char out[NET_ADDRESS_TEXT_BYTES])
         *colon = '\0';
 }
 
-static void watch_liveness(int socket)
+static void watch_liveness(int socket, int idle_s)
 {
-    const int one = 1, timeout_ms = UNACKNOWLEDGED_MS, idle_s = KEEPALIVE_S;
+    const int one = 1, timeout_ms = UNACKNOWLEDGED_MS;
     const int interval_s = UNACKNOWLEDGED_MS / 1000;
     (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
     (void)setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
@@ -257,7 +259,8 @@ static void shake_hands(struct connection *connection)
     connection->stage = STAGE_OPEN;
     connection->untried = NULL;
     if (connection->is_outgoing)
-        watch_liveness(connection->socket);
+        watch_liveness(connection->socket,
+                       stream->peer.role == GUEST_ROLE_MEMBER ? KEEPALIVE_S : PARTNER_KEEPALIVE_S);
     connection->deadline_ms = stream->peer.role == GUEST_ROLE_ANONYMOUS
                                   ? uv_now(tcp->loop) + GUEST_ANONYMOUS_MS_MAX
                                   : UINT64_MAX;

@@ -21,6 +21,8 @@ struct beacon {
     unsigned handles_open;
     struct sockaddr_in broadcast; // with everywhere, only the port counts
     bool everywhere;
+    bool takes_turns;
+    bool skips_turn;
     uint64_t interval_ms;
     uint64_t store_id;
     uint8_t key[KEY_BYTES_MAX];
@@ -103,8 +105,10 @@ static int send_everywhere(struct beacon *beacon)
 static void on_timer(uv_timer_t *timer)
 {
     struct beacon *beacon = timer->data;
-    report(beacon,
-           beacon->everywhere ? send_everywhere(beacon) : send_to(beacon, &beacon->broadcast));
+    if (!beacon->skips_turn)
+        report(beacon,
+               beacon->everywhere ? send_everywhere(beacon) : send_to(beacon, &beacon->broadcast));
+    beacon->skips_turn = false;
     uint64_t quarter_ms = beacon->interval_ms / 4;
     uint64_t next_ms =
         beacon->interval_ms - quarter_ms + rng_below(&beacon->rng, 2 * quarter_ms + 1);
@@ -135,6 +139,7 @@ static void hear(struct beacon *beacon, const struct beacon_datagram *datagram,
     char address[NET_ADDRESS_TEXT_BYTES];
     CHECK(net_address_parse(datagram->address, &said) == ERR_OK);
     beacon->counters.heard++;
+    beacon->skips_turn = beacon->takes_turns && beacon->counters.sent > 0;
     if (!net_address_is_wildcard(&said)) {
         beacon->heard(beacon->context, datagram->store_id, datagram->address);
         return;
@@ -264,6 +269,7 @@ enum err beacon_open(const struct beacon_config *config, struct beacon **out, st
     beacon->store_id = config->store_id;
     memcpy(beacon->key, config->key.bytes, config->key.length);
     beacon->key_bytes = config->key.length;
+    beacon->takes_turns = config->takes_turns;
     beacon->heard = config->heard;
     beacon->context = config->context;
     beacon->left = BEACON_HEARD_BURST;

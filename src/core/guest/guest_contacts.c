@@ -1,5 +1,6 @@
 #include "core/guest/guest_contacts.h"
 
+#include "base/check.h"
 #include "base/text.h"
 
 bool guest_contact_init(struct guest_contact *contact, uint64_t device, struct slice address)
@@ -41,4 +42,20 @@ void guest_contacts_note(struct guest_contacts *contacts, const struct guest_con
         contacts->count++;
     memmove(contacts->items + 1, contacts->items, at * sizeof *contacts->items);
     contacts->items[0] = *contact;
+}
+
+void guest_roster_note(struct guest_roster *roster, const struct guest_contact *contact,
+                       struct rng *rng)
+{
+    uint64_t at = 0;
+    while (at < roster->count && roster->items[at].device != contact->device)
+        at++;
+    if (at < roster->count && strcmp(roster->items[at].address, contact->address) == 0)
+        return;
+    if (at == GUEST_ROSTER_MAX)
+        at = rng_below(rng, GUEST_ROSTER_MAX);
+    else if (at == roster->count)
+        roster->items = memory_resize(roster->items, ++roster->count * sizeof *roster->items);
+    roster->items[at] = *contact;
+    roster->revision++;
 }

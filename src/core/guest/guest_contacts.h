@@ -5,8 +5,10 @@
 #define BRUSIO_CORE_GUEST_GUEST_CONTACTS_H
 
 #include "base/buf.h"
+#include "base/random.h"
 
 #define GUEST_CONTACTS_MAX 32u
+#define GUEST_ROSTER_MAX 4096u
 // Room for an IPv6 address in brackets and a port.
 #define GUEST_CONTACT_BYTES_MAX 63u
 
@@ -33,5 +35,17 @@ void guest_contact_encode(struct buf *out, const struct guest_contact *contact);
 bool guest_contact_next(struct cursor *in, struct guest_contact *out);
 
 void guest_contacts_note(struct guest_contacts *contacts, const struct guest_contact *contact);
+
+// The guests of one channel that a member has seen. The member gives each guest a random sample.
+struct guest_roster {
+    uint64_t control;            // identifies the channel by the replica ID of its access records
+    struct guest_contact *items; // owned
+    uint32_t count;
+    uint64_t revision; // increases when a device is added or its address changes
+};
+
+// Adds or updates an entry. In a full roster, a new entry replaces a random one.
+void guest_roster_note(struct guest_roster *roster, const struct guest_contact *contact,
+                       struct rng *rng);
 
 #endif

@@ -1,38 +1,26 @@
 #include "core/guest/guest_outbound.h"
 
 #include "base/check.h"
+#include "core/guest/guest_partners.h"
 
 #include <stdlib.h>
 
 enum {
     SECOND_US = 1000 * 1000,
     RETRY_US_MIN = 250 * 1000,
-    GRACE_US = SECOND_US, // how long a guest tries members before it connects to other guests
+    GRACE_US = SECOND_US,      // how long a guest tries members before it connects to other guests
+    CHOICE_US = 5 * SECOND_US, // the longest time between checks for missing partners
+    RETRY_US_PER_CONTACT = 15 * SECOND_US,
+    // The pause after a download from a partner, so that a burst of writes travels in few batches.
+    BATCHING_US = 100 * 1000,
     GREETING_US = 20 * SECOND_US,
     REPLY_US = 60 * SECOND_US,
     SPREADING_US = 5 * SECOND_US // how long an upload may take to reach the other members
 };
 
 #define REVISIT_US (UINT64_C(3600) * SECOND_US)
-
-struct guest_target {
-    struct list link;
-    char address[ADDRESS_BYTES_MAX + 1];
-    uint64_t device; // the device ID of another guest; 0 if the target is a member
-    bool is_listed;
-    uint64_t connection; // the connection's ID; 0 if not connected
-    bool is_open;
-    // The time of the next connection attempt. On an open connection, the time of the next poll, or
-    // the deadline for the pending reply.
-    uint64_t next_us;
-    uint64_t failing_since_us; // when the current series of failures began; 0 if there is none
-    struct guest_visit visit;
-};
-
-static struct guest_target *target_at(struct list *link)
-{
-    return LIST_ITEM(link, struct guest_target, link);
-}
+// A guest replaces one partner this often, so that groups that formed separately merge.
+#define ROTATION_US (UINT64_C(600) * SECOND_US)
 
 static bool is_member(const struct guest_target *target)
 {
@@ -75,7 +63,7 @@ void guest_outbound_init(struct guest_outbound *outbound, struct guest_local *lo
 void guest_outbound_release(struct guest_outbound *outbound)
 {
     while (!list_empty(&outbound->targets)) {
-        struct guest_target *target = target_at(list_take_first(&outbound->targets));
+        struct guest_target *target = guest_target_at(list_take_first(&outbound->targets));
         guest_visit_release(&target->visit);
         free(target);
     }
@@ -85,8 +73,9 @@ void guest_outbound_release(struct guest_outbound *outbound)
 
 static void hurry(struct guest_outbound *outbound, uint64_t delay_us)
 {
+    outbound->choice_us = 0;
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
-        struct guest_target *target = target_at(at);
+        struct guest_target *target = guest_target_at(at);
         uint64_t next_us = jittered_us(outbound, delay_us);
         if (target->connection == 0 && next_us < target->next_us) {
             target->next_us = next_us;
@@ -102,6 +91,8 @@ static void hang_up(struct guest_outbound *outbound, struct guest_target *target
     guest_visit_release(&target->visit);
     target->connection = 0;
     target->is_open = false;
+    target->resume_us = 0;
+    outbound->choice_us = 0;
     target->next_us = jittered_us(outbound, delay_us);
     if (outbound->home != target)
         return;
@@ -120,7 +111,10 @@ static void give_up(struct guest_outbound *outbound, struct guest_target *target
     if (target->failing_since_us == 0)
         target->failing_since_us = now_us;
     uint64_t delay_us = RETRY_US_MIN + (now_us - target->failing_since_us) / 4;
-    hang_up(outbound, target, delay_us < GUEST_RETRY_US_MAX ? delay_us : GUEST_RETRY_US_MAX);
+    uint64_t limit_us = (uint64_t)outbound->local->contacts.count * RETRY_US_PER_CONTACT;
+    if (is_member(target) || limit_us < GUEST_RETRY_US_MAX)
+        limit_us = GUEST_RETRY_US_MAX;
+    hang_up(outbound, target, delay_us < limit_us ? delay_us : limit_us);
     if (!is_member(target) || now_us < outbound->cut_off_us || outbound->state == GUEST_LINK_DENIED)
         return;
     struct buf text;
@@ -138,7 +132,7 @@ static void list_target(struct guest_outbound *outbound, struct slice address, u
 {
     uint32_t members = 0;
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
-        struct guest_target *target = target_at(at);
+        struct guest_target *target = guest_target_at(at);
         if (target->device == device && slice_equal(slice_of_text(target->address), address)) {
             target->is_listed = true;
             return;
@@ -172,7 +166,7 @@ static void update_targets(struct guest_outbound *outbound)
     struct guest_local *local = outbound->local;
     struct list *targets = &outbound->targets;
     for (struct list *at = targets->next; at != targets; at = at->next)
-        target_at(at)->is_listed = false;
+        guest_target_at(at)->is_listed = false;
     list_seeds(outbound);
     for (unsigned id = 1; id <= NODES_MAX; id++)
         list_target(outbound, slice_of_text(local->addresses.of[id]), 0);
@@ -182,16 +176,26 @@ static void update_targets(struct guest_outbound *outbound)
             list_target(outbound, slice_of_text(contact->address), contact->device);
     }
     for (struct list *at = targets->next, *next; at != targets; at = next) {
-        struct guest_target *target = target_at(at);
+        struct guest_target *target = guest_target_at(at);
         next = at->next;
-        if (target->is_listed)
+        // A partner stays connected when newer addresses displace it from the contacts.
+        if (target->is_listed || (!is_member(target) && target->connection != 0))
             continue;
         hang_up(outbound, target, 0);
         list_remove(&target->link);
         free(target);
     }
     local->addresses_changed = false;
+    outbound->choice_us = 0;
     outbound->contacts_revision = local->contacts.revision;
+}
+
+static void dial(struct guest_outbound *outbound, struct guest_target *target)
+{
+    target->connection = GUEST_CONNECTION_OUTGOING | ++outbound->last_connection;
+    target->began_us = now_of(outbound);
+    target->next_us = target->began_us + REPLY_US;
+    emit(outbound, GUEST_ACTION_CONNECT, target->connection, slice_of_text(target->address));
 }
 
 static bool shares_channel(const struct guest_local *local, uint64_t device)
@@ -206,18 +210,25 @@ static bool shares_channel(const struct guest_local *local, uint64_t device)
 void guest_outbound_on_beacon(struct guest_outbound *outbound, uint64_t device,
                               struct slice address)
 {
+    struct guest_contacts *contacts = &outbound->local->contacts;
     struct guest_contact contact;
+    uint32_t partners = 0;
     if (outbound->home != NULL || !shares_channel(outbound->local, device))
         return;
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
-        struct guest_target *target = target_at(at);
+        struct guest_target *target = guest_target_at(at);
         if (target->device == device && target->is_open)
             return;
-        if (target->device == device && target->connection == 0)
-            target->next_us = 0;
+        partners += target->is_open;
+        // A guest that was unreachable may belong to a group that has formed separately.
+        if (target->device == device && target->connection == 0 && target->failing_since_us != 0)
+            dial(outbound, target);
     }
-    if (guest_contact_init(&contact, device, address))
-        guest_contacts_note(&outbound->local->contacts, &contact);
+    // Each new contact costs a disk write, so a guest that needs none takes only a sample.
+    bool is_wanted = partners < GUEST_PARTNERS || contacts->count < GUEST_CONTACTS_MAX ||
+                     rng_one_in(&outbound->local->rng, GUEST_CONTACTS_MAX);
+    if (is_wanted && guest_contact_init(&contact, device, address))
+        guest_contacts_note(contacts, &contact);
 }
 
 // --- events
@@ -225,8 +236,8 @@ void guest_outbound_on_beacon(struct guest_outbound *outbound, uint64_t device,
 static struct guest_target *find(const struct guest_outbound *outbound, uint64_t connection)
 {
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next)
-        if (target_at(at)->connection == connection)
-            return target_at(at);
+        if (guest_target_at(at)->connection == connection)
+            return guest_target_at(at);
     return NULL;
 }
 
@@ -244,6 +255,7 @@ void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connecti
         return;
     }
     target->is_open = true;
+    outbound->choice_us = 0;
     guest_visit_init(&target->visit, identity);
     target->visit.inquires_first = is_member(target) && outbound->state == GUEST_LINK_DENIED;
 }
@@ -283,6 +295,8 @@ void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connect
     if (message.kind != GUEST_CHANGED)
         target->next_us =
             jittered_us(outbound, target->visit.lacks_channel ? SECOND_US : GUEST_POLL_US);
+    if (!is_member(target) && message.kind == GUEST_BATCH && message.batch.is_last)
+        target->resume_us = jittered_us(outbound, BATCHING_US);
     if (target->visit.deleted[0] != '\0')
         emit(outbound, GUEST_REPORT_DELETED, 0, slice_of_text(target->visit.deleted));
     target->visit.deleted[0] = '\0';
@@ -305,8 +319,8 @@ void guest_outbound_on_closed(struct guest_outbound *outbound, uint64_t connecti
 static bool is_any_waiting(const struct guest_outbound *outbound, bool only_members)
 {
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
-        const struct guest_target *target = target_at(at);
-        if (target->is_open && guest_visit_is_waiting(&target->visit) &&
+        const struct guest_target *target = guest_target_at(at);
+        if (target->is_open && (guest_visit_is_waiting(&target->visit) || target->resume_us != 0) &&
             (!only_members || (is_member(target) && target->visit.is_greeted)))
             return true;
     }
@@ -358,7 +372,7 @@ static void advance(struct guest_outbound *outbound, struct guest_target *target
     buf_release(&request);
 }
 
-// Connects to the target (a member or another guest), or continues its exchange. Returns the time
+// Continues the exchange with the target, or connects to it if it is a member. Returns the time
 // at which the target next needs attention.
 static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target *target)
 {
@@ -368,14 +382,54 @@ static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target
             hang_up(outbound, target, 0);
         return outbound->cut_off_us;
     }
-    if (target->is_open) {
+    if (now_us < target->resume_us)
+        return target->resume_us;
+    target->resume_us = 0;
+    if (target->is_open)
         advance(outbound, target);
-    } else if (target->connection == 0 && target->next_us <= now_us) {
-        target->connection = GUEST_CONNECTION_OUTGOING | ++outbound->last_connection;
-        target->next_us = now_us + REPLY_US;
-        emit(outbound, GUEST_ACTION_CONNECT, target->connection, slice_of_text(target->address));
+    else if (is_member(target) && target->connection == 0 && target->next_us <= now_us)
+        dial(outbound, target);
+    return target->is_open || (is_member(target) && target->connection == 0) ? target->next_us
+                                                                             : UINT64_MAX;
+}
+
+// Returns when a connection attempt will have taken too long, or another guest may be tried again.
+static uint64_t next_choice_us(const struct guest_outbound *outbound)
+{
+    uint64_t next_us = now_of(outbound) + CHOICE_US;
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
+        const struct guest_target *target = guest_target_at(at);
+        uint64_t at_us =
+            target->connection != 0 ? target->began_us + GUEST_ATTEMPT_US : target->next_us;
+        if (at_us > now_of(outbound) && at_us < next_us)
+            next_us = at_us;
     }
-    return target->connection != 0 && !target->is_open ? UINT64_MAX : target->next_us;
+    return next_us;
+}
+
+// Connects to missing partners and disconnects from surplus ones. Returns the time of the next
+// check.
+static uint64_t keep_partners(struct guest_outbound *outbound)
+{
+    uint64_t now_us = now_of(outbound);
+    struct guest_target *target;
+    if (now_us < outbound->cut_off_us) {
+        outbound->rotation_us = 0;
+        return outbound->cut_off_us;
+    }
+    if (now_us < outbound->choice_us)
+        return outbound->choice_us;
+    if (outbound->rotation_us == 0)
+        outbound->rotation_us = now_us + rng_below(&outbound->local->rng, ROTATION_US);
+    while ((target = guest_partners_surplus(outbound->local, &outbound->targets)) != NULL) {
+        hang_up(outbound, target, 0);
+        outbound->rotation_us = jittered_us(outbound, ROTATION_US);
+    }
+    uint32_t wanted = GUEST_PARTNERS + (now_us >= outbound->rotation_us);
+    while ((target = guest_partners_choose(outbound->local, &outbound->targets, wanted)) != NULL)
+        dial(outbound, target);
+    outbound->choice_us = next_choice_us(outbound);
+    return outbound->choice_us;
 }
 
 // If there was a local write and this guest has no lasting connection to a member, schedules new
@@ -403,7 +457,6 @@ static uint64_t watch_link(struct guest_outbound *outbound)
 uint64_t guest_outbound_tick(struct guest_outbound *outbound)
 {
     const struct guest_local *local = outbound->local;
-    uint64_t wake_us = UINT64_MAX;
     if (!outbound->has_started)
         outbound->cut_off_us = now_of(outbound) + GRACE_US;
     if (!outbound->has_started || local->addresses_changed ||
@@ -415,8 +468,9 @@ uint64_t guest_outbound_tick(struct guest_outbound *outbound)
     // synchronized with it rather than with another member.
     if (outbound->home != NULL)
         advance(outbound, outbound->home);
+    uint64_t wake_us = keep_partners(outbound);
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
-        uint64_t next_us = tick_target(outbound, target_at(at));
+        uint64_t next_us = tick_target(outbound, guest_target_at(at));
         if (next_us < wake_us)
             wake_us = next_us;
     }

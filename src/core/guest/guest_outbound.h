@@ -2,7 +2,7 @@
 //
 // A guest visits every member when it starts and then once an hour, so that each member knows its
 // address. It stays connected to one member, its *home*, which notifies it of changes. While it
-// cannot reach any member, it connects to the other guests of its channels.
+// cannot reach any member, it connects to a few other guests of its channels (guest_partners.h).
 #ifndef BRUSIO_CORE_GUEST_GUEST_OUTBOUND_H
 #define BRUSIO_CORE_GUEST_GUEST_OUTBOUND_H
 
@@ -13,7 +13,8 @@
 // An idle guest sends a HELLO message to its connected member this often, to keep the connection
 // alive.
 #define GUEST_POLL_US (UINT64_C(60) * 1000 * 1000)
-// The longest delay between attempts to reach an address.
+// The longest delay between attempts to reach a member. For other guests, the limit grows with
+// their number.
 #define GUEST_RETRY_US_MAX (UINT64_C(120) * 1000 * 1000)
 
 struct guest_target;
@@ -31,6 +32,8 @@ struct guest_outbound {
     uint64_t cut_off_us;        // from this time on, the guest regards all members as unreachable
     uint64_t contacts_revision; // the revision of the guests' address list that `targets` reflects
     uint64_t writes_mark;       // changes with every local write
+    uint64_t choice_us;         // when the partners are next checked
+    uint64_t rotation_us;       // when a partner is next replaced; 0 while a member is reachable
     bool has_started;
     enum guest_link_state state; // the connection state that was last reported to the log
 };

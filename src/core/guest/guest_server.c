@@ -10,10 +10,12 @@
 
 #include <stdlib.h>
 
-enum { NOTICE_BYTES_MAX = 64 << 10 };
+enum { NOTICE_BYTES_MAX = 64 << 10, SAMPLES_PER_TURNOVER = 8 };
 
 void guest_server_release(struct guest_server *server)
 {
+    for (uint32_t i = 0; i < server->roster_count; i++)
+        free(server->rosters[i].items);
     free(server->rosters);
 }
 
@@ -38,6 +40,8 @@ static uint32_t roster_of(struct guest_server *server, const struct gossip *goss
     if (at == server->roster_count)
         server->rosters =
             memory_resize(server->rosters, ++server->roster_count * sizeof *server->rosters);
+    else
+        free(server->rosters[at].items);
     server->rosters[at] = (struct guest_roster){.control = control};
     return at;
 }
@@ -83,16 +87,27 @@ static uint64_t revision_of(const struct guest_local *local, uint64_t space)
     return replica != NULL ? replica->space.revision : UINT64_MAX;
 }
 
+// Returns a number that changes when a channel's guests need a new sample of the roster. In a large
+// roster, a single new address matters little, and is not worth a message to every guest.
+static uint64_t roster_mark(const struct guest_server *server, const struct guest_channel *channel)
+{
+    if (channel->roster == UINT32_MAX)
+        return 0;
+    const struct guest_roster *roster = &server->rosters[channel->roster];
+    uint64_t step = 1;
+    while (roster->count > GUEST_CONTACTS_MAX && step * SAMPLES_PER_TURNOVER < roster->count)
+        step *= 2;
+    return roster->revision / step * step;
+}
+
 uint64_t guest_server_mark(const struct guest_server *server, const struct guest_local *local,
                            const struct guest_client *client)
 {
     uint64_t mark = guest_view_hash(buf_slice(&local->view));
     for (uint32_t i = 0; i < client->channel_count; i++) {
         const struct guest_channel *channel = &client->channels[i];
-        uint64_t words[] = {
-            channel->control, revision_of(local, channel->control),
-            revision_of(local, channel->notes),
-            channel->roster != UINT32_MAX ? server->rosters[channel->roster].contacts.revision : 0};
+        uint64_t words[] = {channel->control, revision_of(local, channel->control),
+                            revision_of(local, channel->notes), roster_mark(server, channel)};
         mark = hash64(slice_of(words, sizeof words), mark);
     }
     return mark;
@@ -113,7 +128,7 @@ static void note_address(struct guest_server *server, struct guest_local *local,
     if (port != 0 && port <= UINT16_MAX && client->channel_count > 0 &&
         guest_contact_init(&contact, client->identity.device, buf_slice(&address))) {
         for (uint32_t i = 0; i < client->channel_count && guest_local_is_member(local); i++)
-            guest_contacts_note(&server->rosters[client->channels[i].roster].contacts, &contact);
+            guest_roster_note(&server->rosters[client->channels[i].roster], &contact, &local->rng);
         if (!guest_local_is_member(local))
             guest_contacts_note(&local->contacts, &contact);
     }
@@ -132,20 +147,43 @@ static void append_channel(struct buf *out, const struct guest_local *local,
     buf_append_varint(out, revision_of(local, channel->notes));
 }
 
-// Appends the addresses of a channel's guests, most recently seen last. Appends at most `*room`
-// addresses, and subtracts their number from `*room`.
-static void append_contacts(struct buf *out, const struct guest_local *local,
-                            const struct guest_roster *roster, uint64_t except, uint32_t *room)
+// Appends a random sample of at most `wanted` addresses from a roster, and returns their number.
+static uint32_t append_sample(struct buf *out, struct guest_local *local,
+                              struct guest_roster *roster, uint64_t except, uint32_t wanted)
 {
     struct replica *control = replica_find(local->gossip, roster->control);
-    for (uint32_t i = roster->contacts.count; i-- > 0 && *room > 0;) {
-        const struct guest_contact *contact = &roster->contacts.items[i];
-        if (contact->device == except ||
-            control_access_of_device(control, contact->device).role == CHANNEL_ROLE_NONE)
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < roster->count && count < wanted; i++) {
+        struct guest_contact *drawn = &roster->items[i + rng_below(&local->rng, roster->count - i)];
+        struct guest_contact contact = *drawn;
+        *drawn = roster->items[i];
+        roster->items[i] = contact;
+        if (contact.device == except ||
+            control_access_of_device(control, contact.device).role == CHANNEL_ROLE_NONE)
             continue;
-        guest_contact_encode(out, contact);
-        (*room)--;
+        guest_contact_encode(out, &contact);
+        count++;
     }
+    return count;
+}
+
+// Appends addresses from each of the client's channels, unless the client already has current ones.
+static void append_contacts(struct buf *out, struct guest_server *server, struct guest_local *local,
+                            struct guest_client *client)
+{
+    uint32_t room = GUEST_CONTACTS_MAX;
+    uint64_t mark = 0;
+    for (uint32_t i = 0; i < client->channel_count; i++) {
+        const struct guest_channel *channel = &client->channels[i];
+        mark +=
+            channel->control + revision_of(local, channel->control) + roster_mark(server, channel);
+    }
+    for (uint32_t i = 0; i < client->channel_count && mark != client->told_contacts; i++) {
+        uint32_t left = client->channel_count - i;
+        room -= append_sample(out, local, &server->rosters[client->channels[i].roster],
+                              client->identity.device, (room + left - 1) / left);
+    }
+    client->told_contacts = mark;
 }
 
 // Appends the records that revoke or ban this guest, for each channel to which it has lost access.
@@ -171,21 +209,17 @@ static void append_notices(struct buf *out, const struct guest_local *local,
 }
 
 static void welcome(struct guest_server *server, struct guest_local *local,
-                    const struct guest_client *client, uint64_t view_hash, struct buf *reply)
+                    struct guest_client *client, uint64_t view_hash, struct buf *reply)
 {
     struct slice view = buf_slice(&local->view);
     struct buf channels, contacts, notices;
-    uint32_t room = GUEST_CONTACTS_MAX;
     buf_init(&channels, GUEST_MESSAGE_BYTES_MAX);
     buf_init(&contacts, GUEST_MESSAGE_BYTES_MAX);
     buf_init(&notices, GUEST_MESSAGE_BYTES_MAX);
-    for (uint32_t i = 0; i < client->channel_count; i++) {
-        const struct guest_channel *channel = &client->channels[i];
-        append_channel(&channels, local, channel);
-        if (channel->roster != UINT32_MAX)
-            append_contacts(&contacts, local, &server->rosters[channel->roster],
-                            client->identity.device, &room);
-    }
+    for (uint32_t i = 0; i < client->channel_count; i++)
+        append_channel(&channels, local, &client->channels[i]);
+    if (guest_local_is_member(local))
+        append_contacts(&contacts, server, local, client);
     append_notices(&notices, local, &client->identity);
     bool sends_view = client->channel_count > 0 && view_hash != guest_view_hash(view);
     struct guest_message message = {.kind = GUEST_WELCOME,

@@ -11,12 +11,6 @@
 #include "core/guest/guest_access.h"
 #include "core/guest/guest_message.h"
 
-// The recently seen guests of one channel.
-struct guest_roster {
-    uint64_t control; // identifies the channel by the replica ID of its access records
-    struct guest_contacts contacts;
-};
-
 // The state that all incoming guest connections share. A zeroed struct is ready for use.
 struct guest_server {
     struct guest_roster *rosters; // each channel's recent guests; owned; empty on a guest
@@ -37,7 +31,8 @@ struct guest_client {
     uint32_t channel_count;
     bool may_stay; // set by the caller: there is room to keep the connection open
     bool is_greeted;
-    uint64_t told_mark; // guest_server_mark() when the client's last HELLO was answered
+    uint64_t told_contacts; // identifies the state of the rosters when it was last sent contacts
+    uint64_t told_mark;     // guest_server_mark() when the client's last HELLO was answered
 };
 
 void guest_server_release(struct guest_server *server);

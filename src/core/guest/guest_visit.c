@@ -115,8 +115,11 @@ static void ask_hello(struct guest_visit *visit, const struct guest_local *local
                                     .hello = {.version = GUEST_PROTOCOL_VERSION,
                                               .port = local->config.port,
                                               .view_hash = guest_view_hash(view)}};
-    if (!is_with_member(visit) && visit->introduced != 0)
+    if (!is_with_member(visit) && visit->introduced != 0 &&
+        visit->sent_view != message.hello.view_hash) {
         message.hello.view = view;
+        visit->sent_view = message.hello.view_hash;
+    }
     visit->needs_greeting = false;
     guest_message_encode(request, &message);
 }

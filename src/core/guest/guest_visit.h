@@ -25,6 +25,7 @@ struct guest_visit {
     struct guest_identity server;
     enum guest_message_kind asked; // the pending request, or GUEST_MESSAGE_KIND_COUNT
     uint64_t introduced; // highest replica ID for which this guest has sent its proof of access
+    uint64_t sent_view;  // hash of the last view that was sent on this connection
     uint64_t inquired;   // highest replica ID that was checked for a deletion
     // If set, the guest asks about deleted channels before it sends HELLO. The caller sets this
     // field if it expects that the guest has no channel left, because a member then closes the

@@ -8,7 +8,7 @@
 struct guest_world *guest_bench_new(const struct guest_limits *limits)
 {
     struct guest_world *world = memory_new(sizeof *world);
-    guest_world_init(world, 1, limits);
+    guest_world_init(world, 1, GUEST_WORLD_MEMBERS, limits);
     return world;
 }
 
