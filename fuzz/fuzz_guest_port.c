@@ -39,6 +39,7 @@ static void set_space(struct guest_message *message, uint64_t space)
         WITH_SPACE(COMPARE, compare)
         WITH_SPACE(LIST, list)
         WITH_SPACE(FETCH, fetch)
+        WITH_SPACE(OFFER, offer)
 #undef WITH_SPACE
     default:
         break;

@@ -45,6 +45,16 @@ static void check_entry(struct slice key, struct slice value)
     buf_release(&encoded);
 }
 
+static void check_histories(struct slice bytes)
+{
+    struct cursor channels;
+    struct buf batch;
+    buf_init(&batch, ENTRY_VALUE_BYTES_MAX);
+    if (transfer_read_histories(bytes, &batch, &channels) == ERR_OK)
+        CHECK(cursor_left(&channels) == bytes.length - SIGNING_SECRET_BYTES);
+    buf_release(&batch);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     static struct draft draft;
@@ -55,6 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     struct slice value = cursor_counted(&in);
     if (!in.failed)
         check_entry(key, value);
+    check_histories(batch);
     if (change_restore(&draft, &batch, &detail) == ERR_OK && draft_has_writes(&draft)) {
         struct buf parts;
         CHECK(draft_commit_request(&draft, 1, &parts).value.length > 0);

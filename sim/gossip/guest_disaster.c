@@ -1,49 +1,9 @@
 #include "sim/gossip/guest_disaster.h"
 
 #include "base/check.h"
-#include "core/guest/guest_recovery.h"
+#include "sim/gossip/guest_value.h"
 
 enum { STEP_US = 100 * 1000 };
-
-// --- values. An original value is the number of its write, which also serves as its time.
-
-struct restored_value {
-    uint64_t number;
-    uint64_t space;
-    struct dot dot;
-};
-
-static bool find_source(struct slice value, uint64_t *space, struct dot *dot)
-{
-    struct restored_value restored;
-    if (value.length != sizeof restored)
-        return false;
-    memcpy(&restored, value.bytes, sizeof restored);
-    *space = restored.space;
-    *dot = restored.dot;
-    return true;
-}
-
-static uint64_t number_of(struct slice key, struct slice value)
-{
-    struct restored_value restored;
-    uint32_t original = 0;
-    (void)key;
-    if (value.length == sizeof restored)
-        return ((struct restored_value *)memcpy(&restored, value.bytes, sizeof restored))->number;
-    memcpy(&original, value.bytes, value.length < sizeof original ? value.length : sizeof original);
-    return original;
-}
-
-static void append_recovered(struct buf *out, const struct operation *former)
-{
-    struct restored_value value = {number_of(former->key, former->value), former->space,
-                                   former->dot};
-    buf_append(out, &value, sizeof value);
-}
-
-static const struct guest_recovery_rules rules = {
-    .find_source = find_source, .append_recovered = append_recovered, .modified_ms = number_of};
 
 // --- the backup
 
@@ -55,7 +15,8 @@ struct shown {
 static bool add_shown(void *context, const struct space_version *version)
 {
     struct shown *shown = context;
-    shown->numbers[shown->count++] = number_of(slice_of(NULL, 0), version->value);
+    shown->numbers[shown->count++] =
+        guest_value_rules.modified_ms(slice_of(NULL, 0), version->value);
     return shown->count < VERSIONS_LIVE_MAX;
 }
 
@@ -79,23 +40,136 @@ static bool shows(const struct shown *shown, uint64_t number)
     return false;
 }
 
+// Returns the form of a stored operation that supersedes the write, or OPERATION_FORM_COUNT. A
+// machine can have one without ever having received that write.
+static enum operation_form find_replacement(const struct guest_disaster *disaster,
+                                            struct space *space,
+                                            const struct guest_oracle_write *write)
+{
+    uint8_t bytes[GUEST_WORLD_KEY_BYTES];
+    struct slice key = guest_world_key(disaster->oracle->world, write->person, write->note, bytes);
+    struct operation replacement;
+    enum operation_form form;
+    return space_find_coverer(space, key, write->dot, &replacement, &form) == ERR_OK
+               ? form
+               : OPERATION_FORM_COUNT;
+}
+
+void guest_disaster_release(struct guest_disaster *disaster)
+{
+    history_release(&disaster->history);
+    for (unsigned i = 0; disaster->has_snapshot && i < STORE_TABLE_COUNT; i++) {
+        pairs_release(&disaster->data[i]);
+        pairs_release(&disaster->voter[i]);
+    }
+}
+
 void guest_disaster_back_up(struct guest_disaster *disaster, const struct guest_machine *member)
 {
     struct space *space = guest_world_space(member);
-    if (space == NULL || member->guest_config.self.role != GUEST_ROLE_MEMBER)
+    struct replica *control = guest_machine_replica(member, KEYSPACE_CONTROL, GUEST_WORLD_CHANNEL);
+    bool is_snapshot = disaster->kind == GUEST_DISASTER_SNAPSHOT;
+    if (space == NULL || control == NULL || member->guest_config.self.role != GUEST_ROLE_MEMBER)
         return;
-    disaster->former_space = space->id;
+    const struct gossip *gossip = host_gossip(member->host);
+    while (!store_sim_is_even(member->data) || gossip->overlay.durable < gossip->overlay.token)
+        CHECK(timeline_step(member->timeline));
+    guest_disaster_release(disaster);
+    CHECK(history_capture(gossip, host_map(member->host), control, &disaster->history) == ERR_OK);
+    disaster->has_snapshot = is_snapshot;
+    if (is_snapshot) {
+        store_sim_copy(member->data, disaster->data);
+        store_sim_copy(member->voter, disaster->voter);
+    }
     for (uint32_t i = 0; i < disaster->oracle->count; i++) {
-        struct shown shown = read_note(disaster, space, &disaster->oracle->writes[i]);
-        disaster->writes[i].is_in_backup = shown.count > 0 && shown.numbers[0] == i;
+        const struct guest_oracle_write *write = &disaster->oracle->writes[i];
+        struct shown shown = read_note(disaster, space, write);
+        bool is_saved = shows(&shown, i) && (is_snapshot || shown.numbers[0] == i);
+        disaster->writes[i] = (struct guest_disaster_write){
+            .is_in_backup = is_saved,
+            .is_restored = is_snapshot,
+            .is_obsolete = !is_saved && disaster->kind != GUEST_DISASTER_OLD_BACKUP &&
+                           knowledge_has(&space->known, write->dot),
+            .may_be_removed = find_replacement(disaster, space, write) != OPERATION_FORM_COUNT};
+    }
+}
+
+// --- the devices
+
+static bool can_recover(const struct guest_disaster *disaster, const struct guest_machine *guest,
+                        uint32_t author)
+{
+    uint32_t person = guest->guest_config.person;
+    return disaster->kind == GUEST_DISASTER_OLD_BACKUP ? person == author
+                                                       : person != disaster->oracle->faulty;
+}
+
+static bool has_ban(const struct guest_world *world, const struct guest_machine *machine)
+{
+    return control_is_active(guest_machine_replica(machine, KEYSPACE_CONTROL, GUEST_WORLD_CHANNEL),
+                             CONTROL_BAN, slice_of(world->persons[0].author, GUEST_AUTHOR_BYTES));
+}
+
+static void record_holdings(struct guest_disaster *disaster, const struct guest_machine *guest)
+{
+    struct space *space = guest_world_space(guest);
+    disaster->is_ban_held |=
+        can_recover(disaster, guest, 0) && has_ban(disaster->oracle->world, guest);
+    for (uint32_t i = 0; i < disaster->oracle->count && space != NULL; i++) {
+        const struct guest_oracle_write *write = &disaster->oracle->writes[i];
+        struct shown shown = read_note(disaster, space, write);
+        disaster->writes[i].is_held |=
+            shows(&shown, i) && can_recover(disaster, guest, write->person);
+        disaster->writes[i].may_be_removed |=
+            find_replacement(disaster, space, write) != OPERATION_FORM_COUNT ||
+            (write->is_superseded && !shows(&shown, i) && knowledge_has(&space->known, write->dot));
+    }
+}
+
+// A proof is a signed replacement, or the word of the author's own device.
+static void record_proofs(struct guest_disaster *disaster, const struct guest_machine *guest)
+{
+    struct space *space = guest_world_space(guest);
+    for (uint32_t i = 0; i < disaster->oracle->count && space != NULL; i++) {
+        const struct guest_oracle_write *write = &disaster->oracle->writes[i];
+        struct shown shown = read_note(disaster, space, write);
+        enum operation_form form = find_replacement(disaster, space, write);
+        bool has_word = write->person == guest->guest_config.person && write->is_superseded &&
+                        !shows(&shown, i) && knowledge_has(&space->known, write->dot);
+        disaster->writes[i].is_obsolete |=
+            can_recover(disaster, guest, write->person) &&
+            (form == OPERATION_PUT || form == OPERATION_DELETE || has_word);
     }
 }
 
 // --- the restore
 
+static void roll_back(struct guest_disaster *disaster, struct guest_machine *member)
+{
+    store_sim_put_back(member->data, disaster->data);
+    store_sim_put_back(member->voter, disaster->voter);
+    buf_clear(&disaster->oracle->world->hoard);
+    guest_machine_start(member);
+    while (!host_is_serving(member->host))
+        CHECK(timeline_step(member->timeline));
+}
+
 void guest_disaster_strike(struct guest_disaster *disaster)
 {
-    guest_world_replace_members(disaster->oracle->world);
+    struct guest_world *world = disaster->oracle->world;
+    (void)guest_world_set_ban(world, GUEST_WORLD_CHANNEL, 0, true);
+    guest_world_run(world, rng_below(&world->rng, GUEST_WORLD_SECOND_US));
+    for (uint32_t i = 0; i < world->machine_count; i++)
+        (i < world->member_count ? guest_machine_crash : guest_machine_start)(&world->machines[i]);
+    guest_world_run(world, STEP_US);
+    for (uint32_t i = world->member_count; i < world->machine_count; i++)
+        record_holdings(disaster, &world->machines[i]);
+    if (disaster->kind == GUEST_DISASTER_SNAPSHOT)
+        roll_back(disaster, world->machines);
+    else
+        guest_world_replace_members(world);
+    if (disaster->kind == GUEST_DISASTER_BACKUP)
+        guest_world_set_history(world, &disaster->history);
 }
 
 bool guest_disaster_restore_next(struct guest_disaster *disaster)
@@ -105,50 +179,27 @@ bool guest_disaster_restore_next(struct guest_disaster *disaster)
     while (i < disaster->oracle->count &&
            (!disaster->writes[i].is_in_backup || disaster->writes[i].is_restored))
         i++;
-    if (i == disaster->oracle->count)
+    if (i == disaster->oracle->count) {
+        disaster->history.is_restoring = false;
+        if (disaster->kind == GUEST_DISASTER_BACKUP)
+            guest_world_set_history(world, &disaster->history);
         return false;
+    }
     const struct guest_oracle_write *write = &disaster->oracle->writes[i];
-    struct restored_value value = {i, disaster->former_space, write->dot};
+    struct guest_value_copy value = {i, disaster->history.notes, write->dot};
     struct space *space = guest_world_space(world->machines);
     struct shown shown = space != NULL ? read_note(disaster, space, write) : (struct shown){0};
     bool is_news = true;
-    // Like an import, the restore does not replace a later version.
+    // Like an import, the restore keeps only the later side of a conflict. Guests can get ahead of
+    // it only if the backup has no history.
     for (unsigned j = 0; j < shown.count; j++)
         is_news &= shown.numbers[j] < i;
+    for (unsigned j = 0; j < shown.count && disaster->kind == GUEST_DISASTER_OLD_BACKUP; j++)
+        disaster->writes[is_news ? shown.numbers[j] : i].may_be_removed |= shown.numbers[j] != i;
     disaster->writes[i].is_restored =
         !is_news || guest_world_write(world, world->machines, GUEST_WORLD_CHANNEL, write->person,
                                       write->note, slice_of(&value, sizeof value)) == ERR_OK;
     return true;
-}
-
-// A device can have the operation that replaced a write without ever having received that write.
-static bool has_replacement(const struct guest_disaster *disaster, struct space *space,
-                            const struct guest_oracle_write *write)
-{
-    uint8_t bytes[GUEST_WORLD_KEY_BYTES];
-    struct slice key = guest_world_key(disaster->oracle->world, write->person, write->note, bytes);
-    struct operation replacement;
-    enum operation_form form;
-    return space_find_coverer(space, key, write->dot, &replacement, &form) == ERR_OK &&
-           form != OPERATION_BARE;
-}
-
-static void record_device(struct guest_disaster *disaster, const struct guest_machine *guest)
-{
-    struct space *space = guest_world_space(guest);
-    for (uint32_t i = 0; i < disaster->oracle->count && space != NULL; i++) {
-        const struct guest_oracle_write *write = &disaster->oracle->writes[i];
-        struct guest_disaster_write *fate = &disaster->writes[i];
-        if (write->person != guest->guest_config.person)
-            continue;
-        fate->is_obsolete |= has_replacement(disaster, space, write);
-        if (!knowledge_has(&space->known, write->dot))
-            continue;
-        struct shown shown = read_note(disaster, space, write);
-        fate->is_held |= shows(&shown, i);
-        fate->is_obsolete |= !shows(&shown, i) && write->is_superseded;
-        fate->is_missed |= shown.count == 0;
-    }
 }
 
 void guest_disaster_run(struct guest_disaster *disaster, uint64_t duration_us)
@@ -158,12 +209,12 @@ void guest_disaster_run(struct guest_disaster *disaster, uint64_t duration_us)
         guest_world_run(world, STEP_US);
         for (uint32_t i = world->member_count; i < world->machine_count; i++) {
             struct guest_machine *guest = &world->machines[i];
-            if (guest->host == NULL || !guest_host_hub(guest->guests)->local.cluster_was_replaced ||
+            if (guest->host == NULL || !guest_host_hub(guest->guests)->local.must_start_over ||
                 !store_sim_is_even(guest->data))
                 continue;
             if (guest->guest_config.formers == NULL)
-                record_device(disaster, guest);
-            guest_machine_set_aside(guest, &rules);
+                record_proofs(disaster, guest);
+            guest_machine_set_aside(guest);
             guest_machine_start(guest);
         }
     }
@@ -171,30 +222,9 @@ void guest_disaster_run(struct guest_disaster *disaster, uint64_t duration_us)
 
 // --- the outcome
 
-static unsigned count_devices(const struct guest_world *world, uint32_t person)
+static bool must_show(const struct guest_disaster_write *fate)
 {
-    unsigned count = 0;
-    for (uint32_t i = 0; i < world->machine_count; i++)
-        count += world->machines[i].guest_config.person == person;
-    return count;
-}
-
-static bool survives(const struct guest_disaster_write *fate)
-{
-    return (fate->is_in_backup || fate->is_held) && !fate->is_obsolete;
-}
-
-static bool must_show(const struct guest_disaster *disaster, uint32_t number)
-{
-    const struct guest_oracle *oracle = disaster->oracle;
-    const struct guest_oracle_write *write = &oracle->writes[number];
-    bool has_several = count_devices(oracle->world, write->person) > 1;
-    for (uint32_t i = 0; i < oracle->count; i++)
-        if (oracle->writes[i].person == write->person && oracle->writes[i].note == write->note &&
-            ((i > number && survives(&disaster->writes[i])) ||
-             (has_several && disaster->writes[i].is_missed)))
-            return false;
-    return survives(&disaster->writes[number]);
+    return (fate->is_in_backup || fate->is_held) && !fate->is_obsolete && !fate->may_be_removed;
 }
 
 const char *guest_disaster_pending(const struct guest_disaster *disaster)
@@ -208,12 +238,17 @@ const char *guest_disaster_pending(const struct guest_disaster *disaster)
             (space == NULL || space->id != first->id ||
              !digest_equal(&space->digests.total, &first->digests.total)))
             return "the machines have different notes after the restore";
+        if (machine->guest_config.person != oracle->faulty &&
+            host_gossip(machine->host)->differs_from_cluster)
+            return "a guest reports a difference after the restore";
     }
+    if (disaster->is_ban_held && !has_ban(oracle->world, oracle->world->machines))
+        return "the restore lost a ban";
     for (uint32_t i = 0; i < oracle->count; i++) {
         struct shown shown = read_note(disaster, first, &oracle->writes[i]);
         if (shows(&shown, i) && disaster->writes[i].is_obsolete)
-            return "the restore revived a version that its author's device had replaced";
-        if (!shows(&shown, i) && must_show(disaster, i))
+            return "the restore revived a version that had been replaced or deleted";
+        if (!shows(&shown, i) && must_show(&disaster->writes[i]))
             return "the restore lost a note";
     }
     return NULL;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/guest/guest_dots.h"
+#include "core/space/space_change.h"
 #include "sim/gossip/guest_probe.h"
 
 enum { FORGED_NOTES = 4, FLOODS = 3, FUTURE = 1000, GARBAGE_BYTES = 48, HOARD_BYTES = 4096 };
@@ -328,6 +329,91 @@ static void send_garbage(struct act *act)
     buf_release(&bytes);
 }
 
+// --- offers
+
+static void offer(struct act *act, uint64_t former)
+{
+    const struct space *space = &act->notes->space;
+    struct guest_message reply;
+    struct guest_message request = {
+        .kind = GUEST_OFFER,
+        .offer = {.space = space->id, .former = former, .operations = buf_slice(&act->operations)}};
+    (void)guest_probe_ask(&act->probe, &request, &reply);
+    if (space->origin != 0 && space->next > 1)
+        CHECK(knowledge_add(&act->world->copies, (struct dot){space->origin, space->next - 1}) ==
+              ERR_OK);
+}
+
+// Copies an operation from what a guest has set aside, or else from a current replica.
+static bool pick_lost(struct act *act, struct operation *out)
+{
+    const struct list *formers =
+        &act->world->machines[rng_below(act->rng, act->world->machine_count)].formers.channels;
+    enum operation_form form;
+    for (const struct list *at = formers->next; at != formers; at = at->next) {
+        const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
+        if (former->version_count > 0 && rng_one_in(act->rng, 2)) {
+            guest_former_decode(former, rng_below(act->rng, former->version_count), out);
+            return true;
+        }
+    }
+    return pick_genuine(act, out, &form);
+}
+
+// Offers a genuine operation that may be stale, merely delayed or of another channel.
+static void offer_genuine(struct act *act)
+{
+    struct operation operation;
+    if (!pick_lost(act, &operation))
+        return;
+    operation_encode(&act->operations, &operation,
+                     operation.dead ? OPERATION_DELETE : OPERATION_PUT);
+    offer(act, operation.space);
+}
+
+// Offers a deletion of a genuine note, under that note's signature.
+static void offer_false_deletion(struct act *act)
+{
+    struct operation note;
+    if (!pick_lost(act, &note))
+        return;
+    struct operation deletion = {.dot = {note.dot.origin, note.dot.sequence + FUTURE},
+                                 .counter = note.counter,
+                                 .dead = true,
+                                 .context = {.count = 1, .entries = {note.dot}},
+                                 .is_signed = true,
+                                 .author = note.author,
+                                 .signature = note.signature,
+                                 .key = note.key};
+    operation_encode(&act->operations, &deletion, OPERATION_DELETE);
+    offer(act, note.space);
+}
+
+// Offers a new note under the dot of a lost one, with a context that names a future write.
+static void offer_stolen_dot(struct act *act)
+{
+    const uint32_t signers[] = {act->person, GUEST_FORGER_ACCOMPLICE, GUEST_FORGER_BANNED,
+                                GUEST_FORGER_REVOKED};
+    uint32_t signer = signers[rng_below(act->rng, sizeof signers / sizeof *signers)];
+    struct dot future = {.origin = act->notes->space.origin, .sequence = FUTURE};
+    struct operation victim;
+    if (!pick_lost(act, &victim))
+        return;
+    struct operation operation = note_of(act, signer, victim.dot);
+    operation.space = victim.space;
+    operation.dot.sequence += rng_below(act->rng, 2);
+    if (future.origin != 0 && future.origin != victim.dot.origin)
+        CHECK(context_raise(&operation.context, future) == ERR_OK);
+    add(act, operation, text(), signer);
+    offer(act, victim.space);
+    CHECK(space_hand_load(&act->notes->space, operation.key) == ERR_OK);
+    if ((signer == GUEST_FORGER_BANNED || signer == GUEST_FORGER_REVOKED) &&
+        act->notes->space.versions.count > 0)
+        guest_world_violation(act->world,
+                              "%s accepted an offered note of person %u, who lost access",
+                              act->target->endpoint.host, signer);
+}
+
 static void (*const forgeries[])(struct act *) = {send_own_twin,
                                                   steal_next_dot,
                                                   steal_stable_dot,
@@ -347,7 +433,12 @@ static void (*const forgeries[])(struct act *) = {send_own_twin,
                                                   replay,
                                                   alter,
                                                   smuggle,
-                                                  relay_stolen_dot};
+                                                  relay_stolen_dot,
+                                                  offer_genuine,
+                                                  offer_genuine,
+                                                  offer_false_deletion,
+                                                  offer_stolen_dot,
+                                                  offer_stolen_dot};
 
 void guest_forger_act(struct guest_world *world, const struct guest_machine *forger,
                       struct guest_machine *target)

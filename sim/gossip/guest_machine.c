@@ -116,7 +116,7 @@ void guest_machine_init(struct guest_machine *machine, const char *name, struct 
     snprintf(machine->peer_address, sizeof machine->peer_address, "private-%s:1", name);
     guest_links_add(links, &machine->endpoint);
     create_stores(machine);
-    guest_formers_init(&machine->formers, NULL);
+    guest_formers_init(&machine->formers);
     struct clock_sim_setting clock = {.start_us = CLOCK_START_US,
                                       .wall_start_ms = UTC_START_MS,
                                       .late_us_max = TURN_US,
@@ -205,11 +205,18 @@ static bool wants_all(void *context, uint64_t space)
     return true;
 }
 
-void guest_machine_set_aside(struct guest_machine *guest, const struct guest_recovery_rules *rules)
+void guest_machine_set_aside(struct guest_machine *guest)
 {
     guest_machine_crash(guest);
     struct store former = store_sim_open(guest->data, on_data_done, guest);
-    guest->formers.rules = rules;
+    // The daemon reloads earlier stores at this point, and so forgets the progress of their
+    // recovery.
+    for (struct list *at = guest->formers.channels.next; at != &guest->formers.channels;
+         at = at->next) {
+        struct guest_former *earlier = LIST_ITEM(at, struct guest_former, link);
+        earlier->successor = 0;
+        knowledge_clear(&earlier->seen);
+    }
     guest->guest_config.formers = &guest->formers;
     CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, wants_all, NULL) ==
           ERR_OK);

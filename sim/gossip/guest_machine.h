@@ -44,7 +44,7 @@ void guest_machine_crash(struct guest_machine *machine);
 // Crashes the machine and replaces its stores with empty ones.
 void guest_machine_wipe(struct guest_machine *machine);
 // Like guest_machine_wipe, but first reads the guest's channels for a recovery (guest_recovery.h).
-void guest_machine_set_aside(struct guest_machine *guest, const struct guest_recovery_rules *rules);
+void guest_machine_set_aside(struct guest_machine *guest);
 
 // Sends a request and runs the simulation until the reply arrives. Returns the reply's error.
 // `on_reply` may be NULL.

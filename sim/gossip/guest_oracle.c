@@ -111,9 +111,9 @@ static void check_writes(struct guest_oracle *oracle, const struct guest_machine
 
 static uint64_t greatest_written(const struct guest_oracle *oracle, uint64_t origin)
 {
-    uint64_t greatest = 0;
+    uint64_t greatest = knowledge_greatest(&oracle->world->copies, origin);
     for (uint32_t i = 0; i < oracle->count; i++)
-        if (oracle->writes[i].dot.origin == origin)
+        if (oracle->writes[i].dot.origin == origin && oracle->writes[i].dot.sequence > greatest)
             greatest = oracle->writes[i].dot.sequence;
     return greatest;
 }

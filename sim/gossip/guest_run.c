@@ -11,6 +11,7 @@
 enum {
     ACTIONS = 200,
     ACTIONS_BEFORE_RESTORE = 40,
+    RETURNS = 12, // after the restore, before all partitions end
     NOTES = 4,
     WRITERS = 3, // persons 1 to 3 write notes; person 1 has two guest devices
     READER = 4,
@@ -48,6 +49,8 @@ static void write_note(struct run *run, struct guest_machine *machine)
 {
     uint32_t person =
         is_guest(machine) ? machine->guest_config.person : 1 + (uint32_t)draw(run, WRITERS);
+    if (!is_guest(machine) && draw(run, WRITERS + 1) == 0)
+        person = GUEST_WORLD_BROWSER_PERSON;
     for (uint64_t count = 1 + draw(run, 3); count > 0; count--)
         guest_oracle_write(&run->oracle, machine, person, (uint8_t)draw(run, NOTES),
                            draw(run, 4) != 0);
@@ -187,12 +190,21 @@ static void grant_access(struct run *run)
     }
 }
 
+static const struct scenario {
+    uint32_t members;
+    enum guest_disaster_kind disaster;
+} scenarios[] = {{1, GUEST_DISASTER_SNAPSHOT}, {GUEST_WORLD_MEMBERS, GUEST_DISASTER_BACKUP},
+                 {1, GUEST_DISASTER_SNAPSHOT}, {GUEST_WORLD_MEMBERS, GUEST_DISASTER_OLD_BACKUP},
+                 {1, GUEST_DISASTER_BACKUP},   {GUEST_WORLD_MEMBERS, GUEST_DISASTER_BACKUP}};
+
 static void set_up(struct run *run, uint64_t seed)
 {
     struct guest_world *world = &run->world;
     struct guest_limits limits = guest_limits_default();
     limits.operations = QUOTA_OPERATIONS;
-    guest_world_init(world, seed, GUEST_WORLD_MEMBERS, &limits);
+    const struct scenario *scenario = &scenarios[seed % (sizeof scenarios / sizeof *scenarios)];
+    guest_world_init(world, seed, scenario->members, &limits);
+    run->disaster.kind = scenario->disaster;
     world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
     run->oracle.world = world;
     run->oracle.faulty = FAULTY;
@@ -203,6 +215,9 @@ static void set_up(struct run *run, uint64_t seed)
     grant_access(run);
     heal(run, NULL);
     guest_world_run(world, 3 * GUEST_WORLD_SECOND_US);
+    while (guest_world_space(world->machines) == NULL)
+        guest_world_run(world, GUEST_WORLD_SECOND_US);
+    back_up(run, world->machines);
 }
 
 // Gives the faulty guest and its accomplice a role, and lifts the other persons' bans.
@@ -234,6 +249,15 @@ static void settle(struct run *run)
         guest_world_violation(world, "the machines did not converge: %s", pending);
 }
 
+static void let_one_return(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    guest_world_set_side(world, &world->machines[draw(run, world->machine_count)], 0);
+    guest_disaster_run(&run->disaster, draw(run, 3 * GUEST_WORLD_SECOND_US));
+    forge(run, &world->machines[draw(run, world->machine_count)]);
+    forge(run, &world->machines[draw(run, world->member_count)]);
+}
+
 // Loses the cluster in the middle of further faults, and restores the last backup while the guests
 // return one by one.
 static void lose_and_restore(struct run *run)
@@ -245,13 +269,11 @@ static void lose_and_restore(struct run *run)
         act(run);
     guest_disaster_strike(&run->disaster);
     grant_access(run);
-    while (guest_disaster_restore_next(&run->disaster)) {
-        struct guest_machine *machine = &world->machines[draw(run, world->machine_count)];
-        guest_machine_start(machine);
-        guest_world_set_side(world, machine, 0);
-        guest_disaster_run(&run->disaster, draw(run, 3 * GUEST_WORLD_SECOND_US));
-        forge(run, &world->machines[draw(run, world->machine_count)]);
-    }
+    while (guest_disaster_restore_next(&run->disaster))
+        if (run->disaster.kind == GUEST_DISASTER_OLD_BACKUP || draw(run, 4) == 0)
+            let_one_return(run);
+    for (unsigned i = 0; i < RETURNS; i++)
+        let_one_return(run);
     heal(run, NULL);
     set_faulty_role(run, CHANNEL_ROLE_NONE);
     for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL; i++) {
@@ -277,6 +299,7 @@ void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
                                      .events = timeline_steps(run->world.timeline)};
     memcpy(out->violation, run->world.violation, sizeof out->violation);
     release_copy(run);
+    guest_disaster_release(&run->disaster);
     guest_world_release(&run->world);
     free(run);
 }

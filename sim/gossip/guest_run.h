@@ -3,7 +3,7 @@
 // People write notes at members and at their guest devices, while the run injects partitions,
 // crashes, disk rollbacks, bans and forged messages. The faulty guest is then revoked, the faults
 // end, and the honest machines must converge. Finally the cluster is lost and restored from a
-// backup (guest_disaster.h). Two runs with the same seed are identical.
+// backup or a snapshot (guest_disaster.h). Two runs with the same seed are identical.
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_RUN_H
 #define BRUSIO_SIM_GOSSIP_GUEST_RUN_H
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "sim/gossip/guest_value.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -108,17 +109,12 @@ enum err guest_world_write(struct guest_world *world, struct guest_machine *mach
                                  : ERR_UNAVAILABLE;
 }
 
-static bool publish(struct guest_world *world, const char *channel, struct control_record *record)
+// Writes to a control channel at a random member, and releases `key` and `value`.
+static bool write_control(struct guest_world *world, const char *channel, struct buf key,
+                          struct buf value)
 {
-    struct signing_key owner = signing_key_of(&world->control);
     uint64_t first = rng_below(&world->rng, world->member_count);
     enum err error = ERR_UNAVAILABLE;
-    struct buf key, value;
-    buf_init(&key, CONTROL_KEY_BYTES_MAX);
-    buf_init(&value, CONTROL_VALUE_BYTES_MAX);
-    record->sequence = ++world->sequence;
-    control_key_encode(&key, &owner, record->kind, control_record_subject(record));
-    control_record_encode(&value, record);
     for (uint32_t i = 0; i < world->member_count && error != ERR_OK; i++) {
         struct guest_machine *member = &world->machines[(first + i) % world->member_count];
         struct request request = {.kind = REQUEST_PUT,
@@ -133,6 +129,29 @@ static bool publish(struct guest_world *world, const char *channel, struct contr
     buf_release(&key);
     buf_release(&value);
     return error == ERR_OK;
+}
+
+static bool publish(struct guest_world *world, const char *channel, struct control_record *record)
+{
+    struct signing_key owner = signing_key_of(&world->control);
+    struct buf key, value;
+    buf_init(&key, CONTROL_KEY_BYTES_MAX);
+    buf_init(&value, CONTROL_VALUE_BYTES_MAX);
+    record->sequence = ++world->sequence;
+    control_key_encode(&key, &owner, record->kind, control_record_subject(record));
+    control_record_encode(&value, record);
+    return write_control(world, channel, key, value);
+}
+
+void guest_world_set_history(struct guest_world *world, const struct history *history)
+{
+    struct signing_key owner = signing_key_of(&world->control);
+    struct buf key, value;
+    buf_init(&key, CONTROL_KEY_BYTES_MAX);
+    buf_init(&value, VALUE_BYTES_MAX);
+    history_key_encode(&key, &owner);
+    history_encode(&value, history);
+    CHECK(write_control(world, GUEST_WORLD_CHANNEL, key, value));
 }
 
 static struct control_record record_of(const struct guest_world *world, enum control_kind kind,
@@ -195,6 +214,17 @@ static void create_persons(struct guest_world *world, uint32_t last)
     }
 }
 
+static struct guest_author find_author(void *context, const uint8_t author[GUEST_AUTHOR_BYTES])
+{
+    const struct guest_world *world = context;
+    for (uint32_t i = 1; i < world->person_count; i++)
+        if (memcmp(world->persons[i].author, author, GUEST_AUTHOR_BYTES) == 0)
+            return (struct guest_author){.has_secret = true,
+                                         .secret = world->persons[i].secret,
+                                         .is_trusted = i == GUEST_WORLD_BROWSER_PERSON};
+    return (struct guest_author){.has_secret = false};
+}
+
 static struct guest_machine *add_machine(struct guest_world *world, const char *kind)
 {
     char name[sizeof world->probe.host];
@@ -210,6 +240,9 @@ static struct guest_machine *add_machine(struct guest_world *world, const char *
                                                 .lease_ms = LEASE_MS,
                                                 .fresh_secret = draw_secret(world)};
     machine->guest_config = (struct guest_config){.authority = signing_key_of(&world->authority),
+                                                  .rules = &guest_value_rules,
+                                                  .find_author = find_author,
+                                                  .context = world,
                                                   .limits = world->limits};
     return machine;
 }
@@ -370,6 +403,7 @@ void guest_world_release(struct guest_world *world)
 {
     for (uint32_t i = 0; i < world->machine_count; i++)
         guest_machine_release(&world->machines[i]);
+    knowledge_release(&world->copies);
     buf_release(&world->hoard);
     guest_links_release(&world->links);
     net_sim_free(world->net);

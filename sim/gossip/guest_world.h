@@ -9,12 +9,13 @@
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_WORLD_H
 #define BRUSIO_SIM_GOSSIP_GUEST_WORLD_H
 
-#include "core/gossip/control.h"
+#include "core/gossip/history.h"
 #include "sim/gossip/guest_machine.h"
 
 #define GUEST_WORLD_MEMBERS 3u
 #define GUEST_WORLD_MACHINES_MAX (GUEST_ENDPOINTS_MAX - 1)
-#define GUEST_WORLD_PERSONS 8u // guest_world_add_guest creates further ones
+#define GUEST_WORLD_BROWSER_PERSON 9u // has no device, so only members have the key
+#define GUEST_WORLD_PERSONS 9u        // guest_world_add_guest creates further ones
 #define GUEST_WORLD_PERSONS_MAX 256u
 #define GUEST_WORLD_SECRET "private"
 #define GUEST_WORLD_CHANNEL "films"
@@ -55,8 +56,9 @@ struct guest_world {
     uint64_t private_spaces[GUEST_PRIVATE_COUNT];
     // The network endpoint of the test client that sends arbitrary messages (guest_probe.h).
     struct guest_endpoint probe;
-    struct buf hoard;    // genuine operations that the faulty guest keeps for replaying
-    char violation[256]; // describes the first failed check; empty if none has failed
+    struct knowledge copies; // the dots under which members have copied the faulty guest's offers
+    struct buf hoard;        // genuine operations that the faulty guest keeps for replaying
+    char violation[256];     // describes the first failed check; empty if none has failed
 };
 
 // Starts the members and creates the keyspaces and the private data.
@@ -90,6 +92,9 @@ bool guest_world_set_device(struct guest_world *world, const char *channel,
 bool guest_world_revoke_new_device(struct guest_world *world, const char *channel, uint32_t person);
 bool guest_world_set_ban(struct guest_world *world, const char *channel, uint32_t person,
                          bool active);
+
+// Stores the history of GUEST_WORLD_CHANNEL, as a restore does.
+void guest_world_set_history(struct guest_world *world, const struct history *history);
 
 // Builds the key of the person's note number `note` in `bytes`, and returns a slice of it.
 struct slice guest_world_key(const struct guest_world *world, uint32_t person, uint8_t note,

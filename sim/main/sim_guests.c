@@ -53,12 +53,12 @@ static const struct sim_command command = {
     .usage =
         "Usage: brusio-sim guests --seeds A..B [--jobs J] [--verbose] [--trace] [--crowd N]\n"
         "\n"
-        "Runs three members, five honest guests and one faulty guest in virtual time, with\n"
+        "Runs one or three members, five honest guests and a faulty one in virtual time, with\n"
         "partitions, crashes, restored disks, bans and a short retention. The faulty guest forges\n"
         "dots, authors, contexts and claims, relays what it must not, exceeds quotas and asks\n"
         "for private channels. Members must never lose a note, and no guest may receive private\n"
         "data. After the faulty guest is revoked, all other nodes must converge. Finally the\n"
-        "cluster is restored from an old backup, and the guests must recover their notes.\n",
+        "cluster is restored from a backup or a snapshot, and the guests must recover its notes.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,

@@ -100,8 +100,8 @@ enum err guest_files_set_stores_aside(const char *directory, struct errmsg *deta
             return errmsg_set(detail, ERR_IO, "cannot move %.400s: %s", from, strerror(errno));
     }
     log_line(LOG_WARNING,
-             "the cluster was restored from a backup, so this guest downloads its channels again "
-             "and then uploads your notes that the backup lacks; its previous data is in %s",
+             "the cluster was restored or rolled back, so this guest downloads its channels again "
+             "and then uploads what the cluster has lost; its previous data is in %s",
              aside);
     return ERR_OK;
 }

@@ -33,7 +33,7 @@ static bool decode(struct slice key, struct slice value, struct annotation *out)
 }
 
 // A recovered note carries the proof of its original write, exactly like a restored one.
-static void append_recovered(struct buf *out, const struct operation *former)
+static void append_copy(struct buf *out, const struct operation *former)
 {
     struct annotation note;
     uint8_t via[ANNOTATION_VIA_BYTES_MAX];
@@ -56,15 +56,15 @@ static uint64_t modified_ms(struct slice key, struct slice value)
     return decode(key, value, &note) ? note.modified_ms : 0;
 }
 
-static const struct guest_recovery_rules rules = {
-    .find_source = find_source, .append_recovered = append_recovered, .modified_ms = modified_ms};
+const struct guest_value_rules guest_restore_rules = {
+    .find_source = find_source, .append_copy = append_copy, .modified_ms = modified_ms};
 
 // --- the stores that were set aside
 
 void guest_restore_init(struct guest_restore *restore)
 {
     restore->directories = (glob_t){.gl_pathc = 0};
-    guest_formers_init(&restore->formers, &rules);
+    guest_formers_init(&restore->formers);
 }
 
 void guest_restore_release(struct guest_restore *restore)
@@ -133,20 +133,29 @@ void guest_restore_load(struct guest_restore *restore, const struct guest_option
         load_directory(restore, restore->directories.gl_pathv[i], options, config);
 }
 
+static void log_report(const struct guest_former *former, const struct replica *replica)
+{
+    const char *what = replica->space.setting.has_owner ? "access and moderation records"
+                                                        : "notes, edits and deletions";
+    log_line(LOG_INFO, "recovered %" PRIu64 " %s in channel \"%s\"", former->recovered, what,
+             replica->channel);
+    if (former->report == GUEST_FORMER_PARTIAL)
+        log_line(
+            LOG_WARNING,
+            "the cluster did not accept some %s in channel \"%s\"; keep %s, which still has them",
+            what, replica->channel, (const char *)former->store);
+}
+
 void guest_restore_record_finished(struct guest_restore *restore, const struct gossip *gossip)
 {
     const struct guest_former *former;
-    while (gossip != NULL && (former = guest_recovery_take_finished(
-                                  &restore->formers, gossip->overlay.durable)) != NULL) {
-        const struct replica *notes = replica_find(gossip, former->successor);
+    while (gossip != NULL && (former = guest_recovery_take_report(&restore->formers)) != NULL) {
+        const struct replica *replica = replica_find(gossip, former->successor);
         char name[sizeof "recovered-" + 16];
         snprintf(name, sizeof name, MARKER_FORMAT, former->space);
-        // A channel's ID is unique, so the marker can go into every directory.
-        for (size_t i = 0; i < restore->directories.gl_pathc; i++)
-            guest_files_write_marker(restore->directories.gl_pathv[i], name);
-        if (notes != NULL)
-            log_line(LOG_INFO,
-                     "recovered %" PRIu64 " of your notes, edits and deletions in channel \"%s\"",
-                     former->rewritten, notes->channel);
+        if (former->report == GUEST_FORMER_COMPLETE)
+            guest_files_write_marker(former->store, name);
+        if (replica != NULL)
+            log_report(former, replica);
     }
 }

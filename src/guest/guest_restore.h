@@ -1,13 +1,17 @@
-// The daemon's part in recovering a guest's notes after its cluster was restored from a backup
+// The daemon's part in recovering notes after a guest's cluster was restored or rolled back
 // (core/guest/guest_recovery.h). It reads the stores that were set aside, and marks each recovered
 // channel with a file next to its store, so that no channel is recovered twice.
 #ifndef BRUSIO_GUEST_GUEST_RESTORE_H
 #define BRUSIO_GUEST_GUEST_RESTORE_H
 
+#include "core/guest/guest_copy.h"
 #include "core/guest/guest_recovery.h"
 #include "guest/guest_options.h"
 
 #include <glob.h>
+
+// The rules for values that are annotations.
+extern const struct guest_value_rules guest_restore_rules;
 
 // Must not be moved after guest_restore_init.
 struct guest_restore {
@@ -23,7 +27,7 @@ void guest_restore_release(struct guest_restore *restore);
 void guest_restore_load(struct guest_restore *restore, const struct guest_options *options,
                         const struct guest_config *config);
 
-// Marks the channels whose recovery has become durable. `gossip` may be NULL.
+// Logs and marks the channels whose recovery has finished. `gossip` may be NULL.
 void guest_restore_record_finished(struct guest_restore *restore, const struct gossip *gossip);
 
 #endif

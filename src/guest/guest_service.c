@@ -96,6 +96,28 @@ static void on_closed(void *context, uint64_t connection, const char *reason)
         service->events.closed(service->guests, connection, reason);
 }
 
+static struct guest_author find_author(void *context, const uint8_t id[GUEST_AUTHOR_BYTES])
+{
+    const struct guest_service *service = context;
+    const struct signing_secret *own = host_gossip(service->host)->author;
+    struct signing_key key = signing_key_of(own);
+    struct guest_author author = {.has_secret = true, .secret = *own, .is_trusted = true};
+    struct person person;
+    enum err error = registry_person(service->changes.registry, id, &person);
+    if (error == ERR_OK) {
+        author.secret = person.secret;
+        for (unsigned i = 0; i < person.credential_count; i++)
+            author.is_trusted &= person.credentials[i].kind != CREDENTIAL_DEVICE;
+        return author;
+    }
+    if (error != ERR_NOT_FOUND)
+        return (struct guest_author){.is_unavailable = true};
+    space_fingerprint(&key, person.id);
+    return memcmp(person.id, id, sizeof person.id) == 0
+               ? author
+               : (struct guest_author){.has_secret = false};
+}
+
 static void on_beacon(void *context, uint64_t device, const char *address)
 {
     struct guest_service *service = context;
@@ -249,6 +271,9 @@ enum err guest_service_new(const struct guest_options *options, struct uv_loop_s
     service->loop = loop;
     service->timer = clock_os_open(loop, on_timer, service);
     service->wake_us = UINT64_MAX;
+    config->rules = &guest_restore_rules;
+    config->find_author = find_author;
+    config->context = service;
     config->limits = guest_limits_default();
     registry_random(&config->seed, sizeof config->seed);
     buf_init(&service->file, GUEST_CREDENTIALS_BYTES_MAX);
@@ -411,5 +436,5 @@ bool guest_service_is_idle(const struct guest_service *service)
 bool guest_service_must_start_over(const struct guest_service *service)
 {
     return service != NULL && service->guests != NULL &&
-           guest_host_hub(service->guests)->local.cluster_was_replaced;
+           guest_host_hub(service->guests)->local.must_start_over;
 }

@@ -46,7 +46,7 @@ void guest_service_append_metrics(const struct guest_service *service, struct bu
 // Returns whether a guest has nothing left to send to the nodes that it is connected to.
 bool guest_service_is_idle(const struct guest_service *service);
 
-// Returns whether a guest has found that its cluster was replaced by one restored from a backup.
+// Returns whether a guest has found that its cluster was restored or rolled back.
 bool guest_service_must_start_over(const struct guest_service *service);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "core/guest/guest_offer.h"
 
 #include <stdlib.h>
 
@@ -116,10 +117,16 @@ static void on_opened(void *context, uint64_t connection, const struct guest_ide
 static void on_message(void *context, uint64_t connection, const struct guest_identity *identity,
                        struct slice message)
 {
+    struct guest_host *guests = context;
+    const struct guest_config *config = &guests->hub.local.config;
+    struct guest_event event = {
+        .kind = GUEST_EVENT_MESSAGE, .connection = connection, .message = message};
+    const uint8_t *author = guest_offer_author(message);
     (void)identity;
-    deliver(context, &(struct guest_event){.kind = GUEST_EVENT_MESSAGE,
-                                           .connection = connection,
-                                           .message = message});
+    // The registry cannot be read during a step of the node.
+    if (author != NULL && guest_local_is_member(&guests->hub.local))
+        event.author = config->find_author(config->context, author);
+    deliver(guests, &event);
 }
 
 static void on_closed(void *context, uint64_t connection, const char *reason)

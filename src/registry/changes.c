@@ -2,6 +2,8 @@
 
 // A used or expired invitation is kept this long, so that a redemption can be retried.
 #define INVITATION_GRACE_MS (UINT64_C(24) * 3600 * 1000)
+// A revoked token is remembered for longer than a browser session lasts.
+#define REVOCATION_MS (UINT64_C(31) * 24 * 3600 * 1000)
 
 static enum err fail_to_decode(enum err error, struct errmsg *detail)
 {
@@ -27,6 +29,13 @@ static enum err get_generation(struct draft *draft, struct channel_name *channel
     return get_number(draft, &key, &channel->generation, detail);
 }
 
+// Sequence numbers follow the clock, so that a change after a restore wins over the lost changes
+// that guests bring back later (rule R28).
+static uint64_t next_sequence(const struct draft *draft, uint64_t previous)
+{
+    return draft->now_ms > previous ? draft->now_ms : previous + 1;
+}
+
 // --- people
 
 static enum err get_person(struct draft *draft, const uint8_t id[PERSON_ID_BYTES],
@@ -42,7 +51,7 @@ static enum err get_person(struct draft *draft, const uint8_t id[PERSON_ID_BYTES
 static void put_person(struct draft *draft, struct person *person)
 {
     struct entry_key key = entry_key_of(ENTRY_PERSON, slice_of(person->id, PERSON_ID_BYTES));
-    person->revision++;
+    person->revision = next_sequence(draft, person->revision);
     person_encode(draft_put(draft, &key, 0), person);
 }
 
@@ -100,7 +109,12 @@ static enum err set_grant(struct person *person, const struct grant *grant, stru
 static enum err add_credential(struct draft *draft, struct person *person,
                                const struct credential *credential, struct errmsg *detail)
 {
+    static const struct sha256 unknown;
     const struct credential *known = person_credential(person, credential->id);
+    // The registry has only the ID of a device that it has adopted.
+    if (known != NULL && known->kind == credential->kind &&
+        sha256_compare(&known->hash, &unknown) == 0)
+        person->credentials[known - person->credentials].hash = credential->hash;
     if (known != NULL &&
         (known->is_revoked || sha256_compare(&known->hash, &credential->hash) != 0))
         return errmsg_set(detail, ERR_DENIED,
@@ -124,20 +138,28 @@ static enum err add_credential(struct draft *draft, struct person *person,
     return ERR_OK;
 }
 
-static void revoke_all(struct person *person)
+static void end_credential(struct draft *draft, struct person *person, uint64_t id)
+{
+    struct entry_key key = entry_key_of_id(ENTRY_REVOKED, id);
+    buf_append_u8(draft_put(draft, &key, draft->now_ms + REVOCATION_MS), 0);
+    person_revoke_credential(person, id);
+}
+
+static void revoke_all(struct draft *draft, struct person *person)
 {
     person->revocations++;
     for (unsigned i = 0; i < person->grant_count; i++)
         person->grants[i].role = CHANNEL_ROLE_NONE;
     for (unsigned i = person->credential_count; i-- > 0;)
-        person_revoke_credential(person, person->credentials[i].id);
+        end_credential(draft, person, person->credentials[i].id);
 }
 
-static enum err revoke_credential(struct person *person, uint64_t id, struct errmsg *detail)
+static enum err revoke_credential(struct draft *draft, struct person *person, uint64_t id,
+                                  struct errmsg *detail)
 {
     if (person_credential(person, id) == NULL)
         return errmsg_set(detail, ERR_NOT_FOUND, "the person has no token or device with this id");
-    person_revoke_credential(person, id);
+    end_credential(draft, person, id);
     return ERR_OK;
 }
 
@@ -152,7 +174,7 @@ enum err change_person(struct draft *draft, void *argument, struct errmsg *detai
     if (error != ERR_OK)
         return error;
     if (edit->revokes_all)
-        revoke_all(person);
+        revoke_all(draft, person);
     if (edit->renames)
         memcpy(person->name, edit->name, sizeof person->name);
     for (unsigned i = 0; i < edit->grant_count && error == ERR_OK; i++) {
@@ -163,7 +185,7 @@ enum err change_person(struct draft *draft, void *argument, struct errmsg *detai
     if (error == ERR_OK && edit->adds_credential)
         error = add_credential(draft, person, &edit->credential, detail);
     if (error == ERR_OK && edit->revokes_credential)
-        error = revoke_credential(person, edit->credential.id, detail);
+        error = revoke_credential(draft, person, edit->credential.id, detail);
     put_person(draft, person);
     return error;
 }
@@ -389,9 +411,9 @@ enum err change_moderate(struct draft *draft, void *argument, struct errmsg *det
         error = fail_to_decode(moderation_decode(rest, value, &stored), detail);
     bool is_active =
         stored.record.active && stored.channel.generation == moderation->channel.generation;
-    if (error != ERR_OK || is_active == moderation->record.active)
+    if (error != ERR_OK || (is_active == moderation->record.active && !moderation->is_contradicted))
         return error;
-    moderation->record.sequence = stored.record.sequence + 1;
+    moderation->record.sequence = next_sequence(draft, stored.record.sequence);
     moderation_encode(draft_put(draft, &key, 0), moderation);
     return ERR_OK;
 }
@@ -414,4 +436,81 @@ enum err change_delete_channel(struct draft *draft, void *argument, struct errms
     enum err error = get_generation(draft, channel, detail);
     buf_append_varint(draft_put(draft, &key, 0), ++channel->generation);
     return error;
+}
+
+// --- records that guests have recovered
+
+static enum err adopt_moderation(struct draft *draft, const struct moderation *moderation,
+                                 struct errmsg *detail)
+{
+    struct moderation stored = {.record = {.sequence = 0}};
+    struct entry_key key = entry_key_of_moderation(moderation);
+    struct slice rest, value;
+    enum err error = ERR_OK;
+    entry_kind_of(entry_key_slice(&key), &rest);
+    if (draft_get(draft, &key, &value))
+        error = fail_to_decode(moderation_decode(rest, value, &stored), detail);
+    if (stored.record.sequence < moderation->record.sequence)
+        moderation_encode(draft_put(draft, &key, 0), moderation);
+    return error;
+}
+
+// Keeps the number of a lost person from being given to another.
+static enum err reserve_number(struct draft *draft, uint32_t number, struct errmsg *detail)
+{
+    struct entry_key key = entry_key_of(ENTRY_COUNT, slice_of(NULL, 0));
+    uint64_t count;
+    enum err error = get_number(draft, &key, &count, detail);
+    if (count < number)
+        buf_append_varint(draft_put(draft, &key, 0), number);
+    return error;
+}
+
+static enum err adopt_device(struct draft *draft, struct person *person,
+                             const struct control_record *record, struct errmsg *detail)
+{
+    struct cursor subject = cursor_of(control_record_subject(record));
+    const struct credential device = {.kind = CREDENTIAL_DEVICE, .id = cursor_u64_be(&subject)};
+    enum err error = person_credential(person, device.id) == NULL
+                         ? add_credential(draft, person, &device, detail)
+                         : ERR_OK;
+    if (!record->active)
+        person_revoke_credential(person, device.id);
+    return error;
+}
+
+// The person keeps its revision. A higher one would publish its other, possibly stale, records over
+// those that guests have yet to bring back.
+static enum err adopt_access(struct draft *draft, const struct moderation *published,
+                             struct errmsg *detail)
+{
+    const struct control_record *record = &published->record;
+    const uint8_t *id = record->kind == CONTROL_DEVICE ? record->author : record->subject;
+    struct entry_key key = entry_key_of(ENTRY_PERSON, slice_of(id, PERSON_ID_BYTES));
+    struct person person = {.number = 0};
+    enum err error = get_person(draft, id, &person, detail);
+    if (error != ERR_OK)
+        return error == ERR_NOT_FOUND ? reserve_number(draft, record->number, detail) : error;
+    if (record->kind == CONTROL_DEVICE)
+        error = adopt_device(draft, &person, record, detail);
+    else if (record->sequence <= person.revision)
+        return ERR_OK;
+    else if (record->kind == CONTROL_GRANT)
+        error = set_grant(&person, &(struct grant){published->channel, record->role}, detail);
+    else
+        (void)person_name_copy(slice_of_text(record->name), person.name);
+    person_encode(draft_put(draft, &key, 0), &person);
+    return error;
+}
+
+enum err change_adopt(struct draft *draft, void *argument, struct errmsg *detail)
+{
+    const struct moderation *published = argument;
+    struct channel_name current = published->channel;
+    enum control_kind kind = published->record.kind;
+    enum err error = get_generation(draft, &current, detail);
+    if (error != ERR_OK || current.generation != published->channel.generation)
+        return error;
+    return kind == CONTROL_BAN || kind == CONTROL_HIDE ? adopt_moderation(draft, published, detail)
+                                                       : adopt_access(draft, published, detail);
 }

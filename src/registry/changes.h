@@ -96,4 +96,8 @@ registry_change change_decide;
 // (deletion count). Stores the new generation in the argument.
 registry_change change_delete_channel;
 
+// Updates the registry from a control record that is newer than its entry (adoption.h). The
+// argument is a `struct moderation`, whose record may also be a grant, a device or a name.
+registry_change change_adopt;
+
 #endif

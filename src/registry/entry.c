@@ -12,7 +12,8 @@ const char *entry_prefix(enum entry_kind kind)
         [ENTRY_REVISION] = "revision", [ENTRY_PERSON] = "person/",
         [ENTRY_DEVICE] = "device/",    [ENTRY_INVITATION] = "invitation/",
         [ENTRY_CHANNEL] = "channel/",  [ENTRY_MODERATION] = "moderation/",
-        [ENTRY_RECEIPT] = "receipt/",  [ENTRY_UNKNOWN] = ""};
+        [ENTRY_RECEIPT] = "receipt/",  [ENTRY_REVOKED] = "revoked/",
+        [ENTRY_AUTHOR] = "author",     [ENTRY_UNKNOWN] = ""};
     return prefixes[kind];
 }
 

@@ -8,6 +8,8 @@
 //     person/ID                       a person (person.h)
 //     device/ID                       the id of the person who owns the device
 //     invitation/ID                   an invitation (invitation.h)
+//     revoked/ID                      present for a while after the token was revoked
+//     author                          for a while after a restore, the owner's author key
 //     channel/NAME                    the channel's generation, as a varint; absent for 0
 //     moderation/NAME/KIND SUBJECT    the channel's generation, then a ban or hide record
 //
@@ -30,6 +32,8 @@ enum entry_kind {
     ENTRY_CHANNEL,
     ENTRY_MODERATION,
     ENTRY_RECEIPT,
+    ENTRY_REVOKED,
+    ENTRY_AUTHOR,
     ENTRY_UNKNOWN
 };
 
@@ -49,6 +53,9 @@ struct registry_root {
 struct moderation {
     struct channel_name channel;
     struct control_record record;
+    // Not stored. The control channel says the opposite, perhaps in a record that the registry has
+    // yet to adopt (adoption.h), so the decision must be written even if its entry agrees.
+    bool is_contradicted;
 };
 
 static inline struct slice entry_key_slice(const struct entry_key *key)

@@ -42,7 +42,7 @@ struct person {
     uint8_t id[PERSON_ID_BYTES];
     struct signing_secret secret;
     uint32_t number; // a serial number from 1 to CONTROL_NUMBER_MAX; never reused
-    // Incremented by every change. The access records that are published for this person carry it
+    // Raised by every change. The access records that are published for this person carry it
     // as their sequence number.
     uint64_t revision;
     uint64_t revocations; // how often all of the person's access has been revoked

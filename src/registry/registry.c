@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/executor/conditional.h"
+#include "core/gossip/control.h"
 #include "registry/publisher.h"
 
 #include <errno.h>
@@ -136,6 +137,12 @@ static enum err look_up(struct registry *registry, struct entry_key key, struct 
     else
         lookup->is_over = true;
     return error;
+}
+
+enum err registry_entry(struct registry *registry, struct entry_key key, struct buf *value)
+{
+    struct stamp stamp;
+    return look_up(registry, key, value, &stamp);
 }
 
 enum err registry_root(struct registry *registry, struct registry_root *out)
@@ -648,6 +655,13 @@ void registry_decide(struct registry *registry, struct decision *decision, regis
                      void *context)
 {
     const struct registry_remote *remote = &registry->remote;
+    struct moderation *moderation = &decision->moderation;
+    const struct control_record *record = &moderation->record;
+    const struct gossip *gossip = host_gossip(registry->host);
+    struct replica *control =
+        gossip != NULL ? control_find(gossip, slice_of_text(moderation->channel.name)) : NULL;
+    moderation->is_contradicted =
+        control_is_active(control, record->kind, control_record_subject(record)) != record->active;
     if (remote->self != NULL)
         remote->submit(remote->self, decision, done, context);
     else

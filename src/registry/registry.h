@@ -52,6 +52,9 @@ void registry_random(void *out, size_t length);
 WARN_UNUSED enum err registry_root(struct registry *registry, struct registry_root *out);
 WARN_UNUSED enum err registry_person(struct registry *registry, const uint8_t id[PERSON_ID_BYTES],
                                      struct person *out);
+// Reads any entry. Always initializes `value`, which the caller must release.
+WARN_UNUSED enum err registry_entry(struct registry *registry, struct entry_key key,
+                                    struct buf *value);
 // Sets `*out` to the registry's version, which differs after every change.
 WARN_UNUSED enum err registry_revision(struct registry *registry, struct stamp *out);
 

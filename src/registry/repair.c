@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "core/gossip/control.h"
+#include "registry/adoption.h"
 #include "registry/publisher.h"
 
 #include <stdlib.h>
@@ -42,6 +43,7 @@ struct repair {
     uint64_t look_us; // the earliest time at which the next scan may start
     struct listing listing;
     struct naming naming;
+    struct adoption adoption;
     struct publisher publisher;
     bool is_closed;
 };
@@ -86,6 +88,7 @@ static void free_if_closed(struct repair *repair)
     if (!repair->is_closed || repair->publisher.pending > 0)
         return;
     buf_release(&repair->naming.after);
+    adoption_release(&repair->adoption);
     free(repair);
 }
 
@@ -220,7 +223,9 @@ void repair_run(struct repair *repair)
         continue_listing(repair);
     if (has_names && repair->naming.is_running)
         continue_naming(repair, notes->id);
-    if (repair->listing.is_running || repair->naming.is_running)
+    bool is_adopting =
+        adoption_step(&repair->adoption, repair->registry, host_gossip(repair->host));
+    if (is_adopting || repair->listing.is_running || repair->naming.is_running)
         repair->due_us = now_us + STEP_US;
 }
 

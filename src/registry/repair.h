@@ -1,5 +1,5 @@
 // A background task that publishes missing access and name records (control records) to the
-// channels' peers. It runs on the primary of the keyspace that holds these records, and has two
+// channels' peers. It runs on the primary of the keyspace that holds these records, and has three
 // passes. A pass runs only after its input has changed.
 //
 // The first pass lists the registry. It publishes the changes of a member that crashed after a
@@ -8,6 +8,8 @@
 // The second pass copies the display name of each author in a shared channel to that channel's
 // control records. Guests do not replicate the cluster-wide display names, so they could not
 // otherwise name authors who are not in the registry, such as the cluster's owner.
+//
+// The third pass works in the other direction (adoption.h).
 #ifndef BRUSIO_REGISTRY_REPAIR_H
 #define BRUSIO_REGISTRY_REPAIR_H
 

@@ -1,6 +1,10 @@
 #include "registry/transfer.h"
 
-#include "core/gossip/control.h"
+#include "core/gossip/history.h"
+
+// The members take over a restored author key within this time. It then expires, so that an
+// operator can give a node another key.
+enum { AUTHOR_MS = 10 * 60 * 1000 };
 
 // Resets the channel's generation (deletion count) to 0 for a backup. Returns false if the channel
 // has been deleted since the entry was written.
@@ -60,7 +64,50 @@ enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct 
     return error;
 }
 
+enum err transfer_append_histories(struct buf *out, const struct gossip *gossip,
+                                   const struct cluster_map *map)
+{
+    struct history history = {.is_restoring = false};
+    struct buf value;
+    enum err error = ERR_OK;
+    buf_init(&value, VALUE_BYTES_MAX);
+    buf_append(out, gossip->author->bytes, SIGNING_SECRET_BYTES);
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas && error == ERR_OK;
+         at = at->next) {
+        struct replica *control = LIST_ITEM(at, struct replica, link);
+        if (!control->space.setting.has_owner || control->leaving ||
+            strcmp(control->channel, CONTROL_CATALOG) == 0)
+            continue;
+        error = history_capture(gossip, map, control, &history);
+        buf_clear(&value);
+        history_encode(&value, &history);
+        // A channel without a history is still restored, so one that does not fit is left out.
+        if (out->length + value.length + 2 * sizeof control->channel > out->max)
+            continue;
+        buf_append_counted(out, slice_of_text(control->channel));
+        buf_append_counted(out, buf_slice(&value));
+    }
+    history_release(&history);
+    buf_release(&value);
+    return error;
+}
+
 // --- restoring
+
+enum err transfer_read_histories(struct slice bytes, struct buf *batch, struct cursor *channels)
+{
+    struct history history = {.is_restoring = false};
+    struct cursor in = cursor_of(bytes);
+    buf_append_counted(batch, slice_of_text(entry_prefix(ENTRY_AUTHOR)));
+    buf_append_counted(batch, cursor_bytes(&in, SIGNING_SECRET_BYTES));
+    *channels = in;
+    while (!in.failed && cursor_left(&in) > 0)
+        if (!keyspace_name_is_valid(cursor_counted(&in)) ||
+            history_decode(cursor_counted(&in), &history) != ERR_OK)
+            in.failed = true;
+    history_release(&history);
+    return in.failed ? ERR_INVALID : ERR_OK;
+}
 
 // Returns whether a person's entry from a backup is valid. Raises `*highest` to the person's serial
 // number.
@@ -87,6 +134,8 @@ static bool check_entry(enum entry_kind kind, struct slice rest, struct slice va
         return registry_root_decode(value, &root) == ERR_OK;
     case ENTRY_PERSON:
         return check_person(rest, value, highest);
+    case ENTRY_AUTHOR:
+        return value.length == SIGNING_SECRET_BYTES;
     case ENTRY_DEVICE:
         return rest.length == CONTROL_DEVICE_BYTES && value.length == PERSON_ID_BYTES;
     case ENTRY_MODERATION:
@@ -124,7 +173,9 @@ enum err change_restore(struct draft *draft, void *argument, struct errmsg *deta
                               "the batch is damaged, or a newer release wrote it");
         struct entry_key key = entry_key_of(kind, rest);
         if (!draft_get(draft, &key, &stored))
-            buf_append_slice(draft_put(draft, &key, 0), value);
+            buf_append_slice(
+                draft_put(draft, &key, kind == ENTRY_AUTHOR ? draft->now_ms + AUTHOR_MS : 0),
+                value);
         else if (!slice_equal(stored, value))
             return errmsg_set(
                 detail, ERR_EXISTS,

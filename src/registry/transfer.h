@@ -19,6 +19,16 @@
 WARN_UNUSED enum err transfer_append(struct buf *batch, const struct gossip *gossip,
                                      struct slice key, struct slice value);
 
+// Appends what a restored cluster needs to accept lost notes from guests: this node's author key,
+// and then the name and history (core/gossip/history.h) of each shared channel, both
+// length-prefixed.
+WARN_UNUSED enum err transfer_append_histories(struct buf *out, const struct gossip *gossip,
+                                               const struct cluster_map *map);
+// Validates such bytes. Appends the entry for the author key to `batch`, and points `channels` at
+// the first name in `bytes`.
+WARN_UNUSED enum err transfer_read_histories(struct slice bytes, struct buf *batch,
+                                             struct cursor *channels);
+
 // Restores a batch of registry entries from a backup. The argument is the batch, a `struct slice`.
 // Entries that already exist with the same value are skipped. Returns ERR_INVALID if the batch is
 // malformed or has more than TRANSFER_ENTRIES_MAX entries, and ERR_EXISTS if an entry exists with

@@ -148,7 +148,7 @@ class Story(GuestTest):
         new.succeed("restore", backup)
         anna.join(guests.invite(new, "films"))
         people.await_texts(new.client(1), "films", "kept", "edited", "to delete later", "uploaded", "unsent")
-        cluster.wait_for("the recovery is recorded", lambda: "recovered 4 of your notes" in anna.log(1))
+        cluster.wait_for("the recovery is recorded", lambda: "recovered 4 notes" in anna.log(1))
         recovered = people.notes(new.client(1), "films")
         self.assertEqual(recovered["unsent"]["id"], unsent["id"])
         self.assertEqual({note["author_name"] for note in recovered.values()}, {"Anna"})

@@ -26,4 +26,11 @@ static inline uint64_t origin_of_person(uint32_t person, uint64_t random)
     return head << ORIGIN_RANDOM_BITS | (random & ((UINT64_C(1) << ORIGIN_RANDOM_BITS) - 1));
 }
 
+// Returns whether the origin is an *alias*, which is in the range of the person number 0. Nobody
+// writes under an alias. It stands for a lost origin in the context of a recovered note (rule R29).
+static inline bool origin_is_alias(uint64_t origin)
+{
+    return origin == origin_of_person(0, origin);
+}
+
 #endif

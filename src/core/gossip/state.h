@@ -94,6 +94,7 @@ struct gossip {
     struct clocks clocks;
     struct gossip_asked *asked;          // recently requested operations; allocated on first use
     const struct signing_secret *author; // the key that signs local writes; not owned
+    bool differs_from_cluster; // set on a guest while its channels are not equal to a member's
     struct gossip_counts counts;
     struct recent feed; // the change feed (feed.h)
     struct buf scratch;

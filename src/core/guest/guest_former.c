@@ -5,9 +5,8 @@
 
 #include <stdlib.h>
 
-void guest_formers_init(struct guest_formers *formers, const struct guest_recovery_rules *rules)
+void guest_formers_init(struct guest_formers *formers)
 {
-    formers->rules = rules;
     list_init(&formers->channels);
 }
 
@@ -18,6 +17,9 @@ static void free_former(struct guest_former *former)
     free(former->versions);
     knowledge_release(&former->horizon);
     knowledge_release(&former->seen);
+    knowledge_release(&former->known);
+    history_release(&former->history);
+    buf_release(&former->view);
     free(former);
 }
 
@@ -40,6 +42,50 @@ size_t guest_former_find(const struct guest_former *former, const uint8_t key[CO
     return low;
 }
 
+bool guest_formers_know(const struct guest_formers *formers, uint64_t space, struct dot dot)
+{
+    if (formers == NULL)
+        return false;
+    for (const struct list *at = formers->channels.next; at != &formers->channels; at = at->next) {
+        const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
+        if (former->space == space && knowledge_has(&former->known, dot))
+            return true;
+    }
+    return false;
+}
+
+void guest_former_insert(struct guest_former *former, size_t at, const struct operation *operation)
+{
+    struct buf bytes;
+    if (former->version_count == former->version_capacity) {
+        former->version_capacity = 2 * former->version_capacity + 1;
+        former->versions =
+            memory_resize(former->versions, former->version_capacity * sizeof *former->versions);
+    }
+    struct guest_former_version *version = &former->versions[at];
+    memmove(version + 1, version, (former->version_count++ - at) * sizeof *version);
+    buf_init(&bytes, OPERATION_BYTES_MAX);
+    operation_encode(&bytes, operation, operation->dead ? OPERATION_DELETE : OPERATION_PUT);
+    *version = (struct guest_former_version){.dot = operation->dot,
+                                             .is_put = !operation->dead,
+                                             .is_due = true,
+                                             .operation = memory_copy(bytes.bytes, bytes.length),
+                                             .operation_bytes = bytes.length};
+    memcpy(version->key, operation->key.bytes,
+           operation->key.length < sizeof version->key ? operation->key.length
+                                                       : sizeof version->key);
+    buf_release(&bytes);
+}
+
+void guest_former_decode(const struct guest_former *former, size_t at, struct operation *out)
+{
+    const struct guest_former_version *version = &former->versions[at];
+    struct cursor in = cursor_of(slice_of(version->operation, version->operation_bytes));
+    enum operation_form form;
+    operation_decode(&in, former->space, out, &form);
+    CHECK(!in.failed);
+}
+
 // --- loading
 
 struct loader {
@@ -47,11 +93,8 @@ struct loader {
     const struct guest_config *config;
     struct overlay store;
     struct cluster_id cluster;
-    uint32_t family;
-    struct signing_key control_key;
-    struct guest_former *former; // the channel that is being read
-    size_t capacity;             // of its versions
-    bool is_control;             // it holds access records, not notes
+    uint32_t families[2];
+    struct buf view;
 };
 
 static enum err load_view(struct loader *loader)
@@ -62,12 +105,10 @@ static enum err load_view(struct loader *loader)
     if (error == ERR_OK)
         error = guest_view_decode(bytes, &loader->config->authority, map);
     loader->cluster = map->cluster;
-    for (unsigned i = 0; i < map->optimistic_count; i++) {
-        if (map->optimistic[i].has_owner)
-            loader->control_key = map->optimistic[i].owner;
-        else
-            loader->family = map->optimistic[i].id;
-    }
+    if (error == ERR_OK)
+        buf_append_slice(&loader->view, bytes);
+    for (unsigned i = 0; i < map->optimistic_count; i++)
+        loader->families[map->optimistic[i].has_owner] = map->optimistic[i].id;
     cluster_map_release(map);
     free(map);
     return error;
@@ -76,28 +117,10 @@ static enum err load_view(struct loader *loader)
 static bool add_version(void *context, const struct operation *operation, enum operation_form form,
                         uint64_t id_head)
 {
-    struct loader *loader = context;
-    struct guest_former *former = loader->former;
+    struct guest_former *former = context;
     (void)id_head;
-    loader->is_control |= memcmp(&operation->author, &loader->control_key, SIGNING_KEY_BYTES) == 0;
-    if (form == OPERATION_BARE || operation->key.length != CONTROL_NOTE_BYTES ||
-        memcmp(operation->key.bytes, loader->config->self.author, GUEST_AUTHOR_BYTES) != 0)
-        return !loader->is_control;
-    if (former->version_count == loader->capacity) {
-        loader->capacity = 2 * loader->capacity + 1;
-        former->versions =
-            memory_resize(former->versions, loader->capacity * sizeof *former->versions);
-    }
-    struct buf bytes;
-    buf_init(&bytes, OPERATION_BYTES_MAX);
-    operation_encode(&bytes, operation, form);
-    struct guest_former_version *version = &former->versions[former->version_count++];
-    *version = (struct guest_former_version){.dot = operation->dot,
-                                             .is_put = form == OPERATION_PUT,
-                                             .operation = memory_copy(bytes.bytes, bytes.length),
-                                             .operation_bytes = bytes.length};
-    memcpy(version->key, operation->key.bytes, CONTROL_NOTE_BYTES);
-    buf_release(&bytes);
+    if (form != OPERATION_BARE)
+        guest_former_insert(former, former->version_count, operation);
     return true;
 }
 
@@ -109,7 +132,7 @@ static int compare_versions(const void *left, const void *right)
     return order != 0 ? order : memcmp(&a->dot, &b->dot, sizeof a->dot);
 }
 
-static enum err load_channel(struct loader *loader, uint64_t id)
+static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted, void *context)
 {
     const struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
     struct space space;
@@ -117,17 +140,23 @@ static enum err load_channel(struct loader *loader, uint64_t id)
         space_open(&space, id, &(struct space_setting){.is_signed = true}, &loader->store, 0);
     if (error != ERR_OK)
         return error;
-    struct guest_former *former = loader->former = memory_new(sizeof *former);
-    *former =
-        (struct guest_former){.cluster = loader->cluster, .family = loader->family, .space = id};
-    loader->capacity = 0;
-    loader->is_control = false;
-    knowledge_copy(&former->horizon, &space.horizon);
-    bool is_empty = knowledge_is_empty(&space.known);
-    for (uint32_t i = 0; i < space.known.count && error == ERR_OK; i++)
-        error = space_walk_origin(&space, space.known.origins[i].origin, all, add_version, loader);
+    struct guest_former *former = memory_new(sizeof *former);
+    *former = (struct guest_former){.store = context,
+                                    .cluster = loader->cluster,
+                                    .space = id,
+                                    .was_recovered = !is_wanted,
+                                    .control_revision = UINT64_MAX};
+    memcpy(former->families, loader->families, sizeof former->families);
+    buf_init(&former->view, GUEST_VIEW_BYTES_MAX);
+    buf_append_slice(&former->view, buf_slice(&loader->view));
+    knowledge_copy(&former->known, &space.known);
+    // In a damaged replica, a missing version does not prove a deletion.
+    if (!space.damaged)
+        knowledge_copy(&former->horizon, &space.horizon);
+    for (uint32_t i = 0; is_wanted && i < space.known.count && error == ERR_OK; i++)
+        error = space_walk_origin(&space, space.known.origins[i].origin, all, add_version, former);
     space_release(&space);
-    if (error != ERR_OK || loader->is_control || is_empty) {
+    if (error != ERR_OK || knowledge_is_empty(&former->known)) {
         free_former(former);
         return error;
     }
@@ -153,8 +182,8 @@ static enum err load_channels(struct loader *loader, guest_former_filter *is_wan
         space_key_range(&first, &end, previous + 1);
         enum err error = overlay_scan(&loader->store, STORE_SPACES, space_key_slice(&first),
                                       slice_of(NULL, 0), read_space_id, &id);
-        if (error == ERR_OK && id > previous && is_wanted(context, id))
-            error = load_channel(loader, id);
+        if (error == ERR_OK && id > previous)
+            error = load_channel(loader, id, is_wanted(context, id), context);
         if (first_error == ERR_OK)
             first_error = error;
         if (id <= previous)
@@ -168,10 +197,12 @@ enum err guest_formers_load(struct guest_formers *formers, const struct store *s
                             void *context)
 {
     struct loader loader = {.formers = formers, .config = config};
+    buf_init(&loader.view, GUEST_VIEW_BYTES_MAX);
     overlay_init(&loader.store, store);
     enum err error = load_view(&loader);
     if (error == ERR_OK)
         error = load_channels(&loader, is_wanted, context);
+    buf_release(&loader.view);
     overlay_release(&loader.store);
     // A store without a view has never received a channel.
     return error == ERR_NOT_FOUND ? ERR_OK : error;

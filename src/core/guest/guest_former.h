@@ -1,46 +1,61 @@
-// What a guest knew about its own notes in a channel before the cluster was restored from a backup.
-// It is read from a store that was set aside, and is the input of guest_recovery.h.
+// What a guest had of a channel before the cluster was restored or rolled back. It is read from a
+// store that was set aside, and is the input of guest_recovery.h.
 #ifndef BRUSIO_CORE_GUEST_GUEST_FORMER_H
 #define BRUSIO_CORE_GUEST_GUEST_FORMER_H
 
-#include "core/gossip/control_record.h"
+#include "core/gossip/history.h"
 #include "core/guest/guest_local.h"
 
-struct guest_recovery_rules;
-
-// A current version or a tombstone of one of the person's notes.
+// A current version or a tombstone.
 struct guest_former_version {
-    uint8_t key[CONTROL_NOTE_BYTES];
+    uint8_t key[CONTROL_NOTE_BYTES]; // a note's key, or the start of a control record's
     struct dot dot;
     bool is_put;
+    bool is_due; // it must be compared with the channel, and offered if the channel lacks it
+    bool is_denied;
     uint8_t *operation; // owned; encoded
     size_t operation_bytes;
 };
 
+// One former replica: of a channel's notes, or of its control records.
 struct guest_former {
     struct list link;
+    void *store; // the `context` that guest_formers_load was given
     struct cluster_id cluster;
-    uint32_t family;
+    uint32_t families[2]; // the keyspaces of notes and of control records in that cluster
+    struct buf view;
     uint64_t space;
+    struct knowledge known;
     struct knowledge horizon;
     struct guest_former_version *versions; // owned; sorted by key
     size_t version_count;
+    size_t version_capacity;
+    bool was_recovered; // by an earlier process; `versions` is then empty
     // The remaining fields are the progress of the recovery.
-    uint64_t successor;    // the restored channel's ID, once it has been downloaded; else 0
-    size_t next;           // the first of `versions` that has not been recovered yet
-    struct knowledge seen; // the restored channel's operations that have been examined
-    uint64_t rewritten;    // the number of notes that were written or deleted again
-    bool is_finished;      // all of `versions` are recovered, in store writes up to `token`
-    uint64_t token;
-    bool is_taken;
+    uint64_t successor; // the ID of the channel's new replica, once it has been downloaded; else 0
+    uint64_t control_revision; // of the control channel when `history` was read
+    struct history history;
+    struct knowledge seen; // the new replica's operations that have been examined
+    size_t next;           // no version before this one is due
+    bool is_waiting;       // an OFFER for the versions from `next` to `offer_end` is pending
+    size_t offer_end;
+    uint32_t offer_count;
+    struct dot last_tombstone; // the last one that the recovery has created itself
+    uint64_t recovered;        // the number of operations that members have accepted
+    bool has_denied;
+    bool is_finished; // nothing is due
+    enum guest_former_report {
+        GUEST_FORMER_UNREPORTED,
+        GUEST_FORMER_PARTIAL,
+        GUEST_FORMER_COMPLETE
+    } report;
 };
 
 struct guest_formers {
-    const struct guest_recovery_rules *rules; // borrowed
     struct list channels;
 };
 
-void guest_formers_init(struct guest_formers *formers, const struct guest_recovery_rules *rules);
+void guest_formers_init(struct guest_formers *formers);
 void guest_formers_release(struct guest_formers *formers);
 
 // Returns whether the former channel with this ID still has to be recovered.
@@ -52,7 +67,15 @@ WARN_UNUSED enum err guest_formers_load(struct guest_formers *formers, const str
                                         const struct guest_config *config,
                                         guest_former_filter *is_wanted, void *context);
 
+// Returns whether a former replica of `space` had received the operation. `formers` may be NULL.
+bool guest_formers_know(const struct guest_formers *formers, uint64_t space, struct dot dot);
+
 // Returns the index of the first version of `key`, or of the first greater key.
 size_t guest_former_find(const struct guest_former *former, const uint8_t key[CONTROL_NOTE_BYTES]);
+
+// Inserts a copy of a put or delete as the due version with the index `at`.
+void guest_former_insert(struct guest_former *former, size_t at, const struct operation *operation);
+// Decodes the version with the index `at`. `out` borrows from `former`.
+void guest_former_decode(const struct guest_former *former, size_t at, struct operation *out);
 
 #endif

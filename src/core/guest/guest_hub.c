@@ -55,6 +55,7 @@ void guest_hub_step(struct guest_hub *hub, const struct node_parts *node,
     local->node = *node;
     local->gossip = &node->peering->gossip;
     local->effects = node->effects;
+    local->offer_author = &event->author;
     if (is_member) {
         guest_directory_refresh(local);
         guest_local_refresh_view(local);
@@ -74,7 +75,8 @@ void guest_hub_step(struct guest_hub *hub, const struct node_parts *node,
         on_inbound(&hub->inbound, event);
     if (!is_member) {
         wake_at(hub, guest_outbound_tick(&hub->outbound));
-        wake_at(hub, guest_recovery_tick(local));
+        local->gossip->differs_from_cluster =
+            hub->outbound.differs || local->loss.space != 0 || guest_recovery_is_pending(local);
         guest_local_save(local);
         peering_set_guest_link(node->peering, hub->outbound.state == GUEST_LINK_UP);
     }

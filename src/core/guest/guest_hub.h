@@ -21,8 +21,9 @@ struct guest_event {
     enum guest_event_kind kind;
     uint64_t connection;
     struct guest_identity identity;
-    const char *text;     // borrowed
-    struct slice message; // borrowed
+    const char *text;           // borrowed
+    struct slice message;       // borrowed
+    struct guest_author author; // set if the message is an OFFER
 };
 
 // All state of the guest protocol on one node. Its fields point to each other, so it must not be

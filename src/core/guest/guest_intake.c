@@ -2,7 +2,9 @@
 
 #include "base/rule.h"
 #include "core/guest/guest_dots.h"
+#include "core/guest/guest_former.h"
 #include "core/guest/guest_relay.h"
+#include "core/space/space_change.h"
 
 // Returns whether the person with this grant may write and owns both the operation's key and its
 // writer ID (origin). The signature is not checked here: space_apply later verifies that the author
@@ -14,17 +16,16 @@ static bool is_own(const struct control_access *grant, const struct operation *o
            (origin_person(operation->dot.origin) == grant->number || !RULE(GUEST_ORIGIN));
 }
 
-// Returns false if the causal context names another writer's operation that, as far as this node
-// knows, has not been written yet. That writer would conclude that it has been cloned, abandon its
-// writer ID (origin) and reissue its writes (rule R1). The author's own writer IDs are not checked.
-static bool context_is_plausible(const struct space *space, const struct context *context,
-                                 uint32_t author)
+bool guest_intake_is_plausible(struct space *space, const struct operation *operation,
+                               uint32_t author)
 {
-    for (uint32_t i = 0; i < context->count && RULE(GUEST_CONTEXT); i++) {
-        struct dot dot = context->entries[i];
-        if (origin_person(dot.origin) != author &&
+    for (uint32_t i = 0; i < operation->context.count && RULE(GUEST_CONTEXT); i++) {
+        struct dot dot = operation->context.entries[i];
+        if (origin_person(dot.origin) != author && !origin_is_alias(dot.origin) &&
             dot.sequence > knowledge_greatest(&space->known, dot.origin) &&
-            dot.sequence > knowledge_greatest(&space->stable, dot.origin))
+            dot.sequence > knowledge_greatest(&space->stable, dot.origin) &&
+            (space_hand_load(space, operation->key) != ERR_OK ||
+             !versions_cover(&space->versions, dot)))
             return false;
     }
     return true;
@@ -72,8 +73,8 @@ static enum guest_outcome judge_relayed(struct guest_local *local,
 {
     struct replica *notes = sender->replica;
     struct control_access author = guest_relay_author(local, notes, operation);
-    if (!context_is_plausible(&notes->space, &operation->context,
-                              author.number != 0 ? author.number : sender->grant.number))
+    if (!guest_intake_is_plausible(&notes->space, operation,
+                                   author.number != 0 ? author.number : sender->grant.number))
         return GUEST_REFUSED;
     if (is_confirmed(local, sender, &author, operation))
         return GUEST_ACCEPTED;
@@ -102,7 +103,7 @@ static enum guest_outcome judge(struct guest_local *local, const struct guest_ac
         return is_member ? GUEST_DENIED : GUEST_ACCEPTED;
     if (!is_upload)
         return judge_relayed(local, sender, quota, operation, form);
-    if (!context_is_plausible(space, &operation->context, sender->grant.number))
+    if (!guest_intake_is_plausible(space, operation, sender->grant.number))
         return GUEST_REFUSED;
     return charge(local, space, sender->grant.number, quota, operation, form);
 }
@@ -124,6 +125,23 @@ static enum guest_outcome apply(struct guest_local *local, struct replica *repli
     }
 }
 
+enum guest_outcome guest_intake_operation(struct guest_local *local,
+                                          const struct guest_access *sender,
+                                          struct guest_quota *quota,
+                                          const struct operation *operation,
+                                          enum operation_form form)
+{
+    if (knowledge_has(&sender->replica->space.known, operation->dot))
+        return GUEST_ACCEPTED;
+    if (sender->is_member)
+        return apply(local, sender->replica, operation, form);
+    // A guest that has not noticed a rollback still relays what this guest has set aside.
+    if (guest_formers_know(local->config.formers, operation->space, operation->dot))
+        return GUEST_ACCEPTED;
+    enum guest_outcome outcome = judge(local, sender, quota, operation, form);
+    return outcome == GUEST_ACCEPTED ? apply(local, sender->replica, operation, form) : outcome;
+}
+
 enum guest_outcome guest_intake_operations(struct guest_local *local,
                                            const struct guest_access *sender,
                                            struct slice operations, uint32_t operations_max)
@@ -138,12 +156,8 @@ enum guest_outcome guest_intake_operations(struct guest_local *local,
         operation_decode(&in, space->id, &operation, &form);
         if (in.failed || count == operations_max)
             return GUEST_MALFORMED;
-        if (knowledge_has(&space->known, operation.dot))
-            continue;
         enum guest_outcome outcome =
-            sender->is_member ? GUEST_ACCEPTED : judge(local, sender, &quota, &operation, form);
-        if (outcome == GUEST_ACCEPTED)
-            outcome = apply(local, sender->replica, &operation, form);
+            guest_intake_operation(local, sender, &quota, &operation, form);
         if (outcome > worst)
             worst = outcome;
     }

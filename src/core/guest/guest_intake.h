@@ -12,6 +12,21 @@
 #include "core/guest/guest_access.h"
 #include "core/guest/guest_message.h"
 
+// Returns false if the causal context names another writer's operation that, as far as this node
+// knows, has not been written yet. That writer would conclude that it has been cloned, abandon its
+// writer ID (origin) and reissue its writes (rule R1). The author's own writer IDs are not checked.
+// Nor are entries that the key's stored versions already have.
+bool guest_intake_is_plausible(struct space *space, const struct operation *operation,
+                               uint32_t author);
+
+// Applies one operation if it passes the trust rules. `quota` is zeroed before the first operation
+// of a message.
+enum guest_outcome guest_intake_operation(struct guest_local *local,
+                                          const struct guest_access *sender,
+                                          struct guest_quota *quota,
+                                          const struct operation *operation,
+                                          enum operation_form form);
+
 // Decodes the operations from `sender` and applies those that pass the trust rules. More than
 // `operations_max` operations count as malformed input. Returns the worst outcome of any operation.
 enum guest_outcome guest_intake_operations(struct guest_local *local,

@@ -75,7 +75,7 @@ static bool is_newer(struct guest_local *local, const struct cluster_map *map,
 {
     const struct cluster_map *own = &local->node.agreement->map;
     if (own->epoch > 0 && !cluster_id_equal(map->cluster, own->cluster)) {
-        local->cluster_was_replaced |= sender == GUEST_ROLE_MEMBER;
+        local->must_start_over |= sender == GUEST_ROLE_MEMBER;
         return false;
     }
     return map->epoch > local->view_epoch ||

@@ -12,6 +12,22 @@
 #define GUEST_VIEW_KEY "guest/view"
 
 struct guest_formers;
+struct guest_value_rules;
+
+// What a member's registry says about the author of an offer.
+struct guest_author {
+    bool is_unavailable; // the registry cannot be read now
+    bool has_secret;
+    struct signing_secret secret;
+    bool is_trusted; // no guest has ever been given `secret`
+};
+
+// An operation that a guest has from the cluster, but that a member lacks (guest_loss.h).
+struct guest_loss {
+    uint64_t space; // 0 if there is none
+    struct dot dot;
+    node_set lacking;
+};
 
 struct guest_config {
     struct guest_identity self;
@@ -28,6 +44,10 @@ struct guest_config {
     struct slice seeds;
     // On a guest, its channels from before a restore (guest_recovery.h). Borrowed; may be NULL.
     struct guest_formers *formers;
+    const struct guest_value_rules *rules; // borrowed
+    // On a member, looks up an author. The host calls it before it delivers an OFFER.
+    struct guest_author (*find_author)(void *context, const uint8_t author[GUEST_AUTHOR_BYTES]);
+    void *context;
     struct guest_limits limits;
     uint64_t seed; // random, and different at every start
 };
@@ -53,10 +73,12 @@ struct guest_local {
     uint64_t directory_mark; // lets guest_directory_refresh detect that its inputs have changed
     struct guest_contacts contacts; // on a guest, the addresses of its channels' other guests
     uint64_t saved_contacts;        // the revision of `contacts` that is in the store
-    // A member has reported a different cluster ID, which means that the cluster was restored from
-    // a backup.
-    bool cluster_was_replaced;
-    // The next three fields are valid only during a call of guest_hub_step.
+    struct guest_loss loss;
+    // The cluster was restored from a backup or rolled back, so the guest must set its stores
+    // aside.
+    bool must_start_over;
+    // The next four fields are valid only during a call of guest_hub_step.
+    const struct guest_author *offer_author;
     struct node_parts node;
     struct gossip *gossip;
     struct effects *effects;

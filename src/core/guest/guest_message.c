@@ -2,6 +2,9 @@
 
 #define F_NONE buf_append_u8(out, body->nothing);
 #define F_U64(field) buf_append_varint(out, body->field);
+#define F_TAIL(field)                                                                              \
+    if (body->field != 0)                                                                          \
+        buf_append_varint(out, body->field - 1);
 #define F_FLAG(field) buf_append_u8(out, body->field);
 #define F_STAMP(field) stamp_encode(out, body->field);
 #define F_SLICE(field) buf_append_counted(out, body->field);
@@ -14,6 +17,7 @@
 #undef GUEST_MESSAGE
 #undef F_NONE
 #undef F_U64
+#undef F_TAIL
 #undef F_FLAG
 #undef F_STAMP
 #undef F_SLICE
@@ -35,6 +39,7 @@ void guest_message_encode(struct buf *out, const struct guest_message *message)
 
 #define F_NONE body->nothing = (uint8_t)cursor_varint_max(in, 0);
 #define F_U64(field) body->field = cursor_varint(in);
+#define F_TAIL(field) body->field = cursor_left(in) > 0 ? cursor_varint_max(in, INT64_MAX) + 1 : 0;
 #define F_FLAG(field) body->field = cursor_varint_max(in, 1) == 1;
 #define F_STAMP(field) body->field = stamp_decode(in);
 #define F_SLICE(field) body->field = cursor_counted(in);

@@ -7,7 +7,9 @@
 
 #include "model/stamp.h"
 
-#define GUEST_PROTOCOL_VERSION 1u
+// Version 2 adds OFFER and the last field of WELCOME.
+#define GUEST_PROTOCOL_VERSION 2u
+#define GUEST_PROTOCOL_VERSION_MIN 1u
 
 // The result of sending operations over a guest connection. If the operations have different
 // results, the highest value is reported.
@@ -28,6 +30,7 @@ enum guest_message_kind {
 
 #define F_NONE uint8_t nothing;
 #define F_U64(field) uint64_t field;
+#define F_TAIL(field) uint64_t field;
 #define F_FLAG(field) bool field;
 #define F_STAMP(field) struct stamp field;
 #define F_SLICE(field) struct slice field;
@@ -39,6 +42,7 @@ enum guest_message_kind {
 #undef GUEST_MESSAGE
 #undef F_NONE
 #undef F_U64
+#undef F_TAIL
 #undef F_FLAG
 #undef F_STAMP
 #undef F_SLICE

@@ -360,7 +360,11 @@ static void advance(struct guest_outbound *outbound, struct guest_target *target
     bool is_redundant = is_member(target) && target != outbound->home && visit->is_greeted &&
                         (is_any_waiting(outbound, true) || now_of(outbound) < outbound->spread_us);
     buf_init(&request, GUEST_MESSAGE_BYTES_MAX);
-    if (!is_redundant && guest_visit_next(visit, outbound->local, &request)) {
+    bool asks = !is_redundant && guest_visit_next(visit, outbound->local, &request);
+    if (is_member(target) && visit->is_greeted &&
+        (outbound->home == NULL || outbound->home == target))
+        outbound->differs = guest_visit_differs(visit);
+    if (asks) {
         emit(outbound, GUEST_ACTION_SEND, target->connection, buf_slice(&request));
         target->next_us = now_of(outbound) + (visit->asked == GUEST_HELLO ? GREETING_US : REPLY_US);
         if (target == outbound->home && visit->asked == GUEST_PUSH)
@@ -445,6 +449,23 @@ static void watch_writes(struct guest_outbound *outbound)
     outbound->writes_mark = mark;
 }
 
+// Visits the other members while one of them lacks an operation that the cluster once had
+// (guest_loss.h). Returns the time of the next check.
+static uint64_t watch_loss(struct guest_outbound *outbound)
+{
+    if (outbound->local->loss.space == 0 || outbound->home == NULL) {
+        outbound->inquiry_us = 0;
+        return UINT64_MAX;
+    }
+    if (outbound->inquiry_us == 0)
+        outbound->inquiry_us = now_of(outbound) + SPREADING_US;
+    if (outbound->inquiry_us <= now_of(outbound)) {
+        outbound->inquiry_us = now_of(outbound) + GUEST_POLL_US;
+        hurry(outbound, SPREADING_US);
+    }
+    return outbound->inquiry_us;
+}
+
 // Reports a lost connection without waiting for the next attempt, which can take long to fail.
 // Returns the time of the next check.
 static uint64_t watch_link(struct guest_outbound *outbound)
@@ -469,6 +490,9 @@ uint64_t guest_outbound_tick(struct guest_outbound *outbound)
     if (outbound->home != NULL)
         advance(outbound, outbound->home);
     uint64_t wake_us = keep_partners(outbound);
+    uint64_t inquiry_us = watch_loss(outbound);
+    if (inquiry_us < wake_us)
+        wake_us = inquiry_us;
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
         uint64_t next_us = tick_target(outbound, guest_target_at(at));
         if (next_us < wake_us)

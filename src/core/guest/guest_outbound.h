@@ -34,6 +34,8 @@ struct guest_outbound {
     uint64_t writes_mark;       // changes with every local write
     uint64_t choice_us;         // when the partners are next checked
     uint64_t rotation_us;       // when a partner is next replaced; 0 while a member is reachable
+    uint64_t inquiry_us; // when the other members are next asked for a missing operation, or 0
+    bool differs;        // guest_visit_differs() of the member with which this guest synchronizes
     bool has_started;
     enum guest_link_state state; // the connection state that was last reported to the log
 };

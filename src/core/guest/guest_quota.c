@@ -176,3 +176,29 @@ bool guest_quota_allows_claim(const struct guest_quota *quota, const struct know
     knowledge_release(&merged);
     return fits || !RULE(GUEST_QUOTA);
 }
+
+struct guest_copies *guest_quota_copies(struct guest_quotas *quotas, const struct space *space,
+                                        const struct signing_key *author)
+{
+    uint64_t hash = hash64(slice_of(author, sizeof *author), quotas->hash_seed + space->id);
+    return &quotas->copies[hash % GUEST_USAGES_MAX];
+}
+
+bool guest_quota_charge_copy(struct guest_quotas *quotas, struct space *space,
+                             const struct operation *operation)
+{
+    const struct guest_limits *limits = &quotas->limits;
+    struct guest_copies *copies = guest_quota_copies(quotas, space, &operation->author);
+    uint64_t factor = operation->dead ? 2 : 1;
+    if (space_hand_load_tidy(space, operation->key) != ERR_OK)
+        return false;
+    bool fits = copies->origins < limits->origins &&
+                copies->operations < factor * limits->operations &&
+                copies->bytes + size_of(operation) <= factor * limits->bytes &&
+                count_headers(&space->versions) < factor * limits->headers_per_key;
+    if (!fits && RULE(GUEST_QUOTA))
+        return false;
+    copies->operations++;
+    copies->bytes += size_of(operation);
+    return true;
+}

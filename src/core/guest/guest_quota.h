@@ -35,10 +35,18 @@ struct guest_usage {
     uint64_t bytes;
 };
 
+// What this process has signed again for one person in one channel (guest_copy.h).
+struct guest_copies {
+    uint64_t bytes;
+    uint32_t operations;
+    uint32_t origins;
+};
+
 struct guest_quotas {
     struct guest_limits limits;
     uint64_t hash_seed;
-    struct guest_usage usages[GUEST_USAGES_MAX]; // a direct-mapped cache
+    struct guest_usage usages[GUEST_USAGES_MAX];  // a direct-mapped cache
+    struct guest_copies copies[GUEST_USAGES_MAX]; // persons with the same hash share an entry
 };
 
 // The quota usage of one person during one upload. It is valid only while the current event is
@@ -64,5 +72,14 @@ bool guest_quota_charge(struct guest_quota *quota, const struct operation *opera
 // Returns whether the person's quota allows adding the operation IDs in `claim` to the version
 // vector.
 bool guest_quota_allows_claim(const struct guest_quota *quota, const struct knowledge *claim);
+
+// Like guest_quota_charge, for an operation that a member copies under its own origin. Such copies
+// are not in the person's range, so they have a second quota, which lasts until the process exits.
+bool guest_quota_charge_copy(struct guest_quotas *quotas, struct space *space,
+                             const struct operation *operation);
+
+// Returns the usage of that second quota, borrowed from `quotas`. The caller counts the origins.
+struct guest_copies *guest_quota_copies(struct guest_quotas *quotas, const struct space *space,
+                                        const struct signing_key *author);
 
 #endif

@@ -6,6 +6,7 @@
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
+#include "core/guest/guest_offer.h"
 #include "core/guest/guest_repair.h"
 
 #include <stdlib.h>
@@ -209,7 +210,8 @@ static void append_notices(struct buf *out, const struct guest_local *local,
 }
 
 static void welcome(struct guest_server *server, struct guest_local *local,
-                    struct guest_client *client, uint64_t view_hash, struct buf *reply)
+                    struct guest_client *client, const struct guest_message_hello *hello,
+                    struct buf *reply)
 {
     struct slice view = buf_slice(&local->view);
     struct buf channels, contacts, notices;
@@ -221,13 +223,16 @@ static void welcome(struct guest_server *server, struct guest_local *local,
     if (guest_local_is_member(local))
         append_contacts(&contacts, server, local, client);
     append_notices(&notices, local, &client->identity);
-    bool sends_view = client->channel_count > 0 && view_hash != guest_view_hash(view);
+    bool sends_view = client->channel_count > 0 && hello->view_hash != guest_view_hash(view);
     struct guest_message message = {.kind = GUEST_WELCOME,
                                     .welcome = {.may_stay = client->may_stay,
                                                 .view = sends_view ? view : slice_of(NULL, 0),
                                                 .channels = buf_slice(&channels),
                                                 .contacts = buf_slice(&contacts),
                                                 .notices = buf_slice(&notices)}};
+    if (hello->version > GUEST_PROTOCOL_VERSION_MIN && client->channel_count > 0 &&
+        guest_offer_is_supported(local))
+        message.welcome.member = agreement_self(local->node.agreement);
     guest_message_encode(reply, &message);
     buf_release(&channels);
     buf_release(&contacts);
@@ -238,7 +243,7 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
                      struct guest_client *client, const struct guest_message_hello *hello,
                      struct buf *reply)
 {
-    if (hello->version < GUEST_PROTOCOL_VERSION)
+    if (hello->version < GUEST_PROTOCOL_VERSION_MIN)
         return false;
     if (!guest_local_is_member(local) &&
         !guest_local_adopt_view(local, hello->view, GUEST_ROLE_GUEST))
@@ -251,7 +256,7 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
     if (guest_local_is_member(local) && client->channel_count > 0)
         presence_record(local->gossip, local->effects, &local->config.control_secret,
                         client->identity.device);
-    welcome(server, local, client, hello->view_hash, reply);
+    welcome(server, local, client, hello, reply);
     client->is_greeted = true;
     client->told_mark = guest_server_mark(server, local, client);
     return true;
@@ -312,7 +317,9 @@ static void encode_batch(const struct guest_local *local, const struct replica *
                                               .covered_strays = buf_slice(&strays),
                                               .known = buf_slice(&known),
                                               .live = buf_slice(&live)}};
-    if (stamp_compare(stability, replica->stability_number) < 0)
+    // After a rollback, a member's new records can have lower numbers than the client's.
+    int order = stamp_compare(stability, replica->stability_number);
+    if (order < 0 || (order > 0 && guest_local_is_member(local)))
         message.batch.record = buf_slice(&replica->stability);
     guest_message_encode(reply, &message);
     buf_release(&covered);
@@ -363,6 +370,9 @@ static bool space_of(const struct guest_message *request, uint64_t *out)
     case GUEST_PUSH:
         *out = request->push.space;
         return true;
+    case GUEST_OFFER:
+        *out = request->offer.space;
+        return true;
     case GUEST_COMPARE:
         *out = request->compare.space;
         return true;
@@ -400,6 +410,8 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
     struct space *space = &access.replica->space;
     if (!guest_local_is_member(local) || space->damaged)
         return done(GUEST_REFUSED, reply);
+    if (request->kind == GUEST_OFFER)
+        return done(guest_offer_take(local, &access, &request->offer), reply);
     if (request->kind == GUEST_COMPARE)
         return guest_repair_serve_compare(space, &request->compare, reply);
     if (request->kind == GUEST_LIST)

@@ -3,6 +3,7 @@
 #include "base/rule.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
+#include "core/guest/guest_loss.h"
 #include "core/guest/guest_recovery.h"
 #include "core/space/space_revert.h"
 
@@ -10,15 +11,19 @@ void guest_sync_release(struct guest_sync *sync)
 {
     guest_progress_release(&sync->have);
     knowledge_release(&sync->known);
+    knowledge_release(&sync->expected);
     guest_repair_release(&sync->repair);
     *sync = (struct guest_sync){.stage = GUEST_SYNC_DONE};
 }
 
-void guest_sync_begin(struct guest_sync *sync, const struct space *space)
+void guest_sync_begin(struct guest_sync *sync, const struct space *space, node_id member)
 {
     guest_sync_release(sync);
     sync->stage = GUEST_SYNC_PULL;
     sync->space = space->id;
+    sync->member = member;
+    if (member != NODE_NONE)
+        guest_loss_expect(space, &sync->expected);
     sync->may_merge = true;
     sync->pushed_revision = space->revision;
     knowledge_copy(&sync->have.known, &space->known);
@@ -64,6 +69,10 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
     struct cursor live = cursor_of(batch->live);
     digest_decode(&live, &sync->live);
     if (cursor_finish(&live) != ERR_OK || !guest_dots_decode(batch->known, &sync->known))
+        return false;
+    if (sync->member != NODE_NONE)
+        guest_loss_compare(local, sync->member, sync->space, &sync->expected, &sync->known);
+    if (local->must_start_over)
         return false;
     if (!sync->may_merge)
         note_outcome(sync, GUEST_REFUSED);
@@ -231,6 +240,7 @@ bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
 {
     if (reply->kind == GUEST_DONE && reply->done.outcome < GUEST_MALFORMED) {
         enum guest_outcome outcome = (enum guest_outcome)reply->done.outcome;
+        sync->has_uploaded |= outcome == GUEST_ACCEPTED;
         // A relayed operation that a member refuses is offered again when the channel changes, and
         // not at every poll, so that it costs an idle guest no traffic.
         if (sync->stage != GUEST_SYNC_PUSH || sync->scope != GUEST_BATCH_RELAYED ||
@@ -246,4 +256,10 @@ bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
         return on_batch(sync, local, server, &reply->batch);
     return sync->stage == GUEST_SYNC_REPAIR &&
            guest_repair_on_reply(&sync->repair, local, server->replica, reply);
+}
+
+bool guest_sync_differs(const struct guest_sync *sync, const struct space *space)
+{
+    return sync->outcome != GUEST_ACCEPTED ||
+           (!sync->has_uploaded && !digest_equal(&space->digests.total, &sync->live));
 }

@@ -17,6 +17,8 @@ enum guest_sync_stage { GUEST_SYNC_DONE, GUEST_SYNC_PULL, GUEST_SYNC_PUSH, GUEST
 struct guest_sync {
     enum guest_sync_stage stage;
     uint64_t space;
+    node_id member;             // the server, if it accepts offers; otherwise NODE_NONE
+    struct knowledge expected;  // what that member should have (guest_loss.h)
     struct guest_progress have; // operations that this guest (pull) or the server (push) has
     uint32_t batches;           // the number of batches downloaded so far
     uint64_t restored;          // the server's count of repairs, from the first batch
@@ -26,12 +28,13 @@ struct guest_sync {
     struct digest live;           // digest of the server's current versions, from the last batch
     enum guest_batch_scope scope; // of the pushes
     bool is_last_push;
+    bool has_uploaded;        // the server has accepted a push, so `live` is out of date
     uint64_t pushed_revision; // the replica's revision when the last push was collected
     enum guest_outcome outcome;
     struct guest_repair repair;
 };
 
-void guest_sync_begin(struct guest_sync *sync, const struct space *space);
+void guest_sync_begin(struct guest_sync *sync, const struct space *space, node_id member);
 void guest_sync_release(struct guest_sync *sync);
 
 // Appends the next request. Returns false if the sync has finished; `outcome` then says how.
@@ -42,5 +45,8 @@ bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
 WARN_UNUSED bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
                                      const struct guest_access *server,
                                      const struct guest_message *reply);
+
+// Returns whether a finished sync has left the replica different from the server's.
+bool guest_sync_differs(const struct guest_sync *sync, const struct space *space);
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/gossip/answers.h"
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_intake.h"
+#include "core/guest/guest_recovery.h"
 
 #include <stdlib.h>
 
@@ -14,8 +15,17 @@ void guest_visit_init(struct guest_visit *visit, const struct guest_identity *se
         .server = *server, .asked = GUEST_MESSAGE_KIND_COUNT, .needs_greeting = true};
 }
 
+static void end_offer(struct guest_visit *visit, uint64_t outcome)
+{
+    if (visit->offered != NULL)
+        guest_recovery_on_reply(visit->offered, outcome);
+    visit->offered = NULL;
+    visit->offer_was_refused = outcome == GUEST_REFUSED;
+}
+
 void guest_visit_release(struct guest_visit *visit)
 {
+    end_offer(visit, GUEST_REFUSED);
     guest_sync_release(&visit->sync);
     free(visit->spaces);
     visit->spaces = NULL;
@@ -25,10 +35,18 @@ void guest_visit_release(struct guest_visit *visit)
 void guest_visit_poll(struct guest_visit *visit)
 {
     visit->needs_greeting = true;
-    visit->name_was_refused = false;
+    visit->name_was_refused = visit->offer_was_refused = false;
     for (uint32_t i = 0; i < visit->space_count; i++)
         if (visit->spaces[i].outcome != GUEST_ACCEPTED)
             visit->spaces[i].is_synced = false;
+}
+
+bool guest_visit_differs(const struct guest_visit *visit)
+{
+    for (uint32_t i = 0; i < visit->space_count; i++)
+        if (!visit->spaces[i].is_equal)
+            return true;
+    return visit->lacks_channel;
 }
 
 static bool is_with_member(const struct guest_visit *visit)
@@ -107,6 +125,15 @@ static bool ask_rename(struct guest_visit *visit, struct guest_local *local, str
     return true;
 }
 
+static bool ask_offer(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    if (visit->member == NODE_NONE || visit->offer_was_refused)
+        return false;
+    for (uint32_t i = 0; i < visit->space_count && visit->offered == NULL; i++)
+        visit->offered = guest_recovery_ask(local, visit->spaces[i].id, request);
+    return visit->offered != NULL;
+}
+
 static void ask_hello(struct guest_visit *visit, const struct guest_local *local,
                       struct buf *request)
 {
@@ -168,11 +195,13 @@ static bool ask_sync(struct guest_visit *visit, struct guest_local *local, struc
             shared->synced_access_revision =
                 access_revision(local, replica_find(local->gossip, shared->id));
         if (server.replica != NULL && !has_begun)
-            guest_sync_begin(&visit->sync, &server.replica->space);
+            guest_sync_begin(&visit->sync, &server.replica->space, visit->member);
         if (server.replica == NULL)
             visit->sync.outcome = GUEST_DENIED;
         else if (guest_sync_next(&visit->sync, local, &server, request))
             return true;
+        shared->is_equal =
+            server.replica != NULL && !guest_sync_differs(&visit->sync, &server.replica->space);
         end_sync(visit);
     }
     return false;
@@ -194,7 +223,8 @@ static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf
     if (ask_sync(visit, local, request))
         return true;
     return is_with_member(visit) &&
-           (ask_inquire(visit, local, request) || ask_rename(visit, local, request));
+           (ask_offer(visit, local, request) || ask_inquire(visit, local, request) ||
+            ask_rename(visit, local, request));
 }
 
 bool guest_visit_next(struct guest_visit *visit, struct guest_local *local, struct buf *request)
@@ -281,11 +311,13 @@ static bool on_welcome(struct guest_visit *visit, struct guest_local *local,
     struct cursor contacts = cursor_of(welcome->contacts);
     struct guest_contact contact;
     if (!guest_local_adopt_view(local, welcome->view, visit->server.role) ||
-        local->cluster_was_replaced || !take_notices(local, welcome->notices))
+        local->must_start_over || !take_notices(local, welcome->notices))
         return false;
     while (is_with_member(visit) && guest_contact_next(&contacts, &contact))
         guest_contacts_note(&local->contacts, &contact);
     visit->is_greeted = true;
+    visit->member = is_with_member(visit) && welcome->member <= NODES_MAX ? (node_id)welcome->member
+                                                                          : NODE_NONE;
     visit->may_stay = welcome->may_stay;
     return take_channels(visit, local, welcome->channels);
 }
@@ -330,7 +362,10 @@ bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local
         on_inquired(visit, local, message->done.outcome);
     if (asked == GUEST_RENAME && message->kind == GUEST_DONE)
         on_renamed(visit, local, message->done.outcome);
-    if (asked == GUEST_INTRODUCE || asked == GUEST_INQUIRE || asked == GUEST_RENAME)
+    if (asked == GUEST_OFFER && message->kind == GUEST_DONE)
+        end_offer(visit, message->done.outcome);
+    if (asked == GUEST_INTRODUCE || asked == GUEST_OFFER || asked == GUEST_INQUIRE ||
+        asked == GUEST_RENAME)
         return message->kind == GUEST_DONE;
     // If the server, another guest, has lost its access to the channel in the meantime, ignore its
     // reply. The next call of guest_visit_next then ends the synchronization.

@@ -8,6 +8,7 @@
 #ifndef BRUSIO_CORE_GUEST_GUEST_VISIT_H
 #define BRUSIO_CORE_GUEST_GUEST_VISIT_H
 
+#include "core/guest/guest_former.h"
 #include "core/guest/guest_sync.h"
 
 // The synchronization state of one replica that both this guest and the server have.
@@ -19,6 +20,7 @@ struct guest_shared_space {
     uint64_t synced_local_revision;
     uint64_t synced_access_revision; // of the channel's access records when that sync began
     enum guest_outcome outcome;      // the result of the last sync
+    bool is_equal;                   // that sync left both replicas with the same versions
 };
 
 struct guest_visit {
@@ -31,6 +33,9 @@ struct guest_visit {
     // field if it expects that the guest has no channel left, because a member then closes the
     // connection right after its reply to HELLO.
     bool inquires_first;
+    node_id member;               // the server, if it accepts offers; otherwise NODE_NONE
+    struct guest_former *offered; // borrowed; the source of the pending OFFER, or NULL
+    bool offer_was_refused;       // since the last poll
     bool is_greeted;
     bool needs_greeting;
     bool may_stay;
@@ -67,5 +72,8 @@ WARN_UNUSED bool guest_visit_on_message(struct guest_visit *visit, struct guest_
 // Schedules a HELLO message to the server, and another attempt for each channel whose last
 // synchronization was incomplete.
 void guest_visit_poll(struct guest_visit *visit);
+
+// Returns whether a channel has not been synchronized yet, or still differed afterwards.
+bool guest_visit_differs(const struct guest_visit *visit);
 
 #endif

@@ -513,6 +513,35 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
     return ERR_OK;
 }
 
+enum err space_write_exact(struct space *space, struct effects *effects,
+                           const struct space_write *write, const struct context *context,
+                           struct space_written *out)
+{
+    struct operation operation = {.dead = write->dead, .key = write->key, .context = *context};
+    enum err error = space->forgetting ? ERR_BUSY : check_write(space, write);
+    if (error == ERR_OK)
+        error = space_hand_load_tidy(space, write->key);
+    if (error == ERR_OK)
+        error = check_room(space, write);
+    if (error != ERR_OK)
+        return error;
+    if (!write->dead)
+        operation_set_value(&operation, write->value);
+    // Whatever supersedes this write also supersedes its origin's earlier versions (rule R16).
+    for (uint32_t i = 0; i < space->versions.count; i++) {
+        const struct version *version = &space->versions.list[i];
+        if (version_is_live(version) && version->header.dot.origin == space->origin &&
+            !context_covers(context, version->header.dot))
+            leave_origin(space);
+    }
+    error = issue(space, effects, &operation, write->author);
+    if (error == ERR_OK)
+        space_signers_add(space, write->key, write->author);
+    *out = (struct space_written){
+        .dot = operation.dot, .count = 1, .stamp = operation_stamp(&operation)};
+    return error;
+}
+
 // - reissuing writes whose origin (writer ID) a clone of this process also uses
 
 struct lost_walk {

@@ -22,6 +22,12 @@ void space_hand_store(struct space *space, struct effects *effects, struct slice
 void space_hand_store_as_is(struct space *space, struct effects *effects, struct slice key,
                             const struct operation *arrived);
 
+// Like space_write, but supersedes only what `context` names. The write has no condition and no
+// expiry time, and a delete leaves a tombstone even if the key has no current version.
+WARN_UNUSED enum err space_write_exact(struct space *space, struct effects *effects,
+                                       const struct space_write *write,
+                                       const struct context *context, struct space_written *out);
+
 // Repeats a batch of this process's writes under a new origin (writer ID). These writes used an
 // origin that was abandoned because a clone also uses it (rule R1). Returns true if no such writes
 // remain.

@@ -1,5 +1,8 @@
 #include "prog/brusiod/author_key.h"
 
+#include "base/log.h"
+#include "registry/registry.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -30,19 +33,16 @@ static enum err read_key(int fd, const char *path, struct signing_secret *out,
 }
 
 // Written under another name first, so that there is never a part of a key.
-static enum err make_key(const char *directory, const char *path, struct signing_secret *out,
-                         struct errmsg *detail)
+static enum err write_key(const char *directory, const char *path, const struct signing_secret *key,
+                          struct errmsg *detail)
 {
     char draft[PATH_BYTES_MAX + 8];
     enum err error = ERR_OK;
     snprintf(draft, sizeof draft, "%s.new", path);
-    if (getrandom(out->bytes, sizeof out->bytes, 0) != (ssize_t)sizeof out->bytes)
-        return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system: %s",
-                          strerror(errno));
     int fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0)
         return io_error("create", draft, detail);
-    if (write(fd, out->bytes, sizeof out->bytes) != (ssize_t)sizeof out->bytes || fsync(fd) != 0)
+    if (write(fd, key->bytes, sizeof key->bytes) != (ssize_t)sizeof key->bytes || fsync(fd) != 0)
         error = io_error("write", draft, detail);
     close(fd);
     if (error == ERR_OK && rename(draft, path) != 0)
@@ -53,6 +53,15 @@ static enum err make_key(const char *directory, const char *path, struct signing
     if (parent >= 0)
         close(parent);
     return error;
+}
+
+static enum err make_key(const char *directory, const char *path, struct signing_secret *out,
+                         struct errmsg *detail)
+{
+    if (getrandom(out->bytes, sizeof out->bytes, 0) != (ssize_t)sizeof out->bytes)
+        return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system: %s",
+                          strerror(errno));
+    return write_key(directory, path, out, detail);
 }
 
 enum err author_key_open(const char *directory, struct signing_secret *out, struct errmsg *detail)
@@ -68,4 +77,38 @@ enum err author_key_open(const char *directory, struct signing_secret *out, stru
     enum err error = read_key(fd, path, out, detail);
     close(fd);
     return error;
+}
+
+static void replace_key(const char *directory, struct signing_secret *key, struct slice restored)
+{
+    char path[PATH_BYTES_MAX];
+    struct errmsg detail;
+    snprintf(path, sizeof path, "%s/author.key.old", directory);
+    enum err error = write_key(directory, path, key, &detail);
+    memcpy(key->bytes, restored.bytes, sizeof key->bytes);
+    snprintf(path, sizeof path, "%s/author.key", directory);
+    if (error == ERR_OK && write_key(directory, path, key, &detail) == ERR_OK)
+        log_line(LOG_INFO, "restored %s from the backup; the previous key is in %s.old", path,
+                 path);
+    else
+        log_line(LOG_WARNING, "the backup's author key lasts only until this node stops: %s",
+                 detail.text);
+}
+
+void author_key_follow_restore(const char *directory, const struct cluster_map *map,
+                               struct registry *registry, uint64_t *checked_epoch,
+                               struct signing_secret *key)
+{
+    struct buf value;
+    // A restore stores the key before it creates the control keyspace, which changes the map.
+    if (map == NULL || map->epoch == *checked_epoch)
+        return;
+    enum err error =
+        registry_entry(registry, entry_key_of(ENTRY_AUTHOR, slice_of(NULL, 0)), &value);
+    if (error != ERR_UNAVAILABLE)
+        *checked_epoch = map->epoch;
+    if (error == ERR_OK && value.length == sizeof key->bytes &&
+        memcmp(value.bytes, key->bytes, value.length) != 0)
+        replace_key(directory, key, buf_slice(&value));
+    buf_release(&value);
 }

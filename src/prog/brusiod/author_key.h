@@ -13,4 +13,13 @@
 WARN_UNUSED enum err author_key_open(const char *directory, struct signing_secret *out,
                                      struct errmsg *detail);
 
+struct cluster_map;
+struct registry;
+
+// Replaces `key` and its file if a restore has brought the key of the backup's node. A member calls
+// it in every iteration of the event loop. `*checked_epoch` starts at 0, and `map` may be NULL.
+void author_key_follow_restore(const char *directory, const struct cluster_map *map,
+                               struct registry *registry, uint64_t *checked_epoch,
+                               struct signing_secret *key);
+
 #endif

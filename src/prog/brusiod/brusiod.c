@@ -86,6 +86,7 @@ struct daemon {
     struct health_watch health_watch;
     struct certificate_watch certificate_watch;
     struct signing_secret author;
+    uint64_t author_epoch; // for author_key_follow_restore
     struct sha256 seal_key;
     uv_timer_t leave_timer;
     bool leaving; // others are to take over first
@@ -431,6 +432,10 @@ static void on_prepare(uv_prepare_t *handle)
 {
     struct daemon *daemon = handle->data;
     serve_clients(daemon);
+    if (!daemon->options->roams && host_is_serving(daemon->host))
+        author_key_follow_restore(daemon->options->data_directory, host_map(daemon->host),
+                                  http_server_registry(daemon->http), &daemon->author_epoch,
+                                  &daemon->author);
     guest_service_turn(daemon->guests);
     end_turn(daemon);
     follow_level(daemon);

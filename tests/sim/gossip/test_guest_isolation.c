@@ -45,6 +45,7 @@ static const struct row {
     [GUEST_LIST] = {{GUEST_ITEMS, GUEST_DONE}, true},
     [GUEST_FETCH] = {{GUEST_VERSIONS, GUEST_DONE}, true},
     [GUEST_INQUIRE] = {{GUEST_DONE, GUEST_DONE}, true},
+    [GUEST_OFFER] = {{GUEST_DONE, GUEST_DONE}, true},
     [GUEST_RENAME] = {{CLOSED, CLOSED}, false}, // a member's daemon answers it; see test_guests.py
     [GUEST_MODERATE] = {{CLOSED, CLOSED}, false}, // likewise
     [GUEST_WELCOME] = {{CLOSED, CLOSED}, false},
@@ -71,6 +72,9 @@ static struct guest_message message_of(unsigned kind, uint64_t space, struct sli
         message = guest_probe_pull_all(space);
     else if (kind == GUEST_PUSH)
         message.push = (struct guest_message_push){.space = space, .operations = operations};
+    else if (kind == GUEST_OFFER)
+        message.offer =
+            (struct guest_message_offer){.space = space, .former = space, .operations = operations};
     else if (kind == GUEST_COMPARE)
         message.compare.space = space;
     else if (kind == GUEST_LIST)
@@ -120,8 +124,8 @@ static struct answer ask(const struct guest_identity *identity, const struct gue
     buf_release(&operations);
     const struct replica *replica = replica_find(host_gossip(server->host), space);
     bool is_stored = replica != NULL && knowledge_has(&replica->space.known, note.dot);
-    assert_int_equal(is_stored, kind == GUEST_PUSH && answer.kind == GUEST_DONE &&
-                                    answer.outcome == GUEST_ACCEPTED);
+    assert_int_equal(is_stored, (kind == GUEST_PUSH || kind == GUEST_OFFER) &&
+                                    answer.kind == GUEST_DONE && answer.outcome == GUEST_ACCEPTED);
     return answer;
 }
 

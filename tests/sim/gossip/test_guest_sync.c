@@ -246,3 +246,21 @@ TEST_IN_WORLD(test_guest_sync__an_edit_whose_dot_the_members_know_as_another_ope
     assert_true(guest_bench_shows(world, anna, BEN, 0, "note"));
     assert_true(guest_bench_shows(world, anna, BEN, 1, "twin"));
 }
+
+TEST(test_guest_sync__a_member_that_is_only_behind_is_reported_but_causes_no_recovery)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *guest = guest_bench_invite(world, 2, CHANNEL_ROLE_WRITE);
+    guest_world_set_side(world, &world->machines[0], 1);
+    guest_world_set_side(world, guest, 1);
+    guest_bench_write(world, &world->machines[0], 2, 0, "only here");
+    guest_bench_run(world, 5);
+    assert_false(host_gossip(guest->host)->differs_from_cluster);
+    guest_world_set_side(world, guest, 0);
+    guest_bench_run(world, 20);
+    assert_true(host_gossip(guest->host)->differs_from_cluster);
+    guest_world_set_side(world, &world->machines[0], 0);
+    guest_bench_run(world, 60);
+    assert_false(host_gossip(guest->host)->differs_from_cluster);
+    assert_false(guest_host_hub(guest->guests)->local.must_start_over);
+}

@@ -73,10 +73,17 @@ static enum err save_state(struct client *client, json_t **state, struct errmsg 
                                              : error;
 }
 
+static void restore_state(struct client *client, const json_t *state, bool is_new_cluster,
+                          json_t *omissions)
+{
+    annotate_backup_restore_state(client, state, is_new_cluster, omissions);
+    annotate_backup_admit_guests(client, state, omissions);
+}
+
 const struct signed_family annotate_backup = {.name = "annotations",
                                               .state_channel = AUTHOR_NAMES_CHANNEL,
                                               .read = read_channel,
                                               .write = write_channel,
                                               .save_state = save_state,
                                               .restore_authors = annotate_backup_restore_people,
-                                              .restore_state = annotate_backup_restore_state};
+                                              .restore_state = restore_state};

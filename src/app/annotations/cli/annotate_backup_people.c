@@ -9,7 +9,9 @@
 
 enum { PAGES_MAX = 1000000 };
 
-static enum err fetch_batches(struct client *client, json_t *batches, struct errmsg *detail)
+// Also stores the history in `state`, unless that is NULL.
+static enum err fetch_batches(struct client *client, json_t *batches, json_t *state,
+                              struct errmsg *detail)
 {
     char cursor[CURSOR_BYTES_MAX] = "";
     bool more = true;
@@ -24,6 +26,8 @@ static enum err fetch_batches(struct client *client, json_t *batches, struct err
                              : ERR_TOO_LARGE;
         if (members_slice(page, "batch").length > 0)
             json_array_append(batches, json_object_get(page, "batch"));
+        if (state != NULL && members_slice(page, "history").length > 0)
+            json_object_set(state, "history", json_object_get(page, "history"));
         if (error == ERR_OK)
             error = cursor_move(cursor, page, &more, detail);
         json_decref(page);
@@ -35,7 +39,7 @@ static enum err fetch_batches(struct client *client, json_t *batches, struct err
 enum err annotate_backup_save_people(struct client *client, json_t *state, struct errmsg *detail)
 {
     json_t *batches = json_array();
-    enum err error = fetch_batches(client, batches, detail);
+    enum err error = fetch_batches(client, batches, state, detail);
     if (json_array_size(batches) > 0)
         json_object_set(state, "registry", batches);
     json_decref(batches);
@@ -47,9 +51,33 @@ static bool is_unchanged(struct client *client, const json_t *saved)
     struct errmsg ignored;
     json_t *current = json_array();
     bool is_equal =
-        fetch_batches(client, current, &ignored) == ERR_OK && json_equal(current, saved);
+        fetch_batches(client, current, NULL, &ignored) == ERR_OK && json_equal(current, saved);
     json_decref(current);
     return is_equal;
+}
+
+static enum err send_batch(struct client *client, const char *batch, json_t *history,
+                           struct errmsg *why)
+{
+    json_t *body = json_pack("{ss*,sO*}", "batch", batch, "history", history);
+    enum err error = client_ask_json(client, METHOD_POST, REGISTRY_PATH, body, NULL, why);
+    // A server of release 0.2.0 rejects the history.
+    if (error == ERR_INVALID && json_object_del(body, "history") == 0)
+        error = batch == NULL
+                    ? ERR_OK
+                    : client_ask_json(client, METHOD_POST, REGISTRY_PATH, body, NULL, why);
+    json_decref(body);
+    return error;
+}
+
+void annotate_backup_admit_guests(struct client *client, const json_t *state, json_t *omissions)
+{
+    json_t *history = json_object_get(state, "history");
+    struct errmsg why = {""};
+    if (history != NULL && send_batch(client, NULL, history, &why) != ERR_OK)
+        omissions_add(omissions,
+                      "the notes that only guest peers have: %s; restore again with --replace",
+                      why.text);
 }
 
 enum err annotate_backup_restore_people(struct client *client, const json_t *state,
@@ -61,11 +89,9 @@ enum err annotate_backup_restore_people(struct client *client, const json_t *sta
     enum err error = is_new_cluster ? ERR_OK : ERR_EXISTS;
     if (batches == NULL || (!is_new_cluster && is_unchanged(client, batches)))
         return ERR_OK;
-    for (size_t i = 0; i < json_array_size(batches) && error == ERR_OK; i++) {
-        json_t *body = json_pack("{sO}", "batch", json_array_get(batches, i));
-        error = client_ask_json(client, METHOD_POST, REGISTRY_PATH, body, NULL, &why);
-        json_decref(body);
-    }
+    for (size_t i = 0; i < json_array_size(batches) && error == ERR_OK; i++)
+        error = send_batch(client, json_string_value(json_array_get(batches, i)),
+                           i == 0 ? json_object_get(state, "history") : NULL, &why);
     if (error == ERR_EXISTS)
         omissions_add(omissions, "people, bans and the hiding of annotations: %s", why.text);
     else if (error != ERR_OK)

@@ -1,6 +1,6 @@
 // Saves and restores the registry: people with their keys, tokens and devices, bans and hidden
 // annotations. A backup stores it as "registry" in the application's state, an array of the opaque
-// batches that GET /v1/registry returns.
+// batches that GET /v1/registry returns. The "history" of that response is stored beside it.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_PEOPLE_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_PEOPLE_H
 
@@ -16,5 +16,8 @@ WARN_UNUSED enum err annotate_backup_save_people(struct client *client, json_t *
 WARN_UNUSED enum err annotate_backup_restore_people(struct client *client, const json_t *state,
                                                     bool is_new_cluster, json_t *omissions,
                                                     struct errmsg *detail);
+
+// Tells the cluster that the backup's notes are in place, so that guests can offer what it lacks.
+void annotate_backup_admit_guests(struct client *client, const json_t *state, json_t *omissions);
 
 #endif

@@ -5,6 +5,7 @@
 #include "app/annotations/http/registry_call.h"
 #include "base/base64.h"
 #include "base/check.h"
+#include "core/gossip/history.h"
 #include "front/http/server/offload.h"
 #include "json/members.h"
 #include "registry/transfer.h"
@@ -13,6 +14,7 @@
 
 enum {
     BATCH_BYTES_MAX = TRANSFER_ENTRIES_MAX * (ENTRY_KEY_BYTES_MAX + ENTRY_VALUE_BYTES_MAX + 8),
+    HISTORIES_BYTES_MAX = 2 << 20,
 };
 
 _Static_assert(REGISTRY_PAGE_ENTRIES_MAX <= TRANSFER_ENTRIES_MAX, "a page is one batch");
@@ -21,6 +23,9 @@ struct work {
     struct registry_page page;
     struct buf bytes;
     struct slice batch; // points into `bytes`
+    struct buf histories;
+    struct cursor channels; // the part of `histories` that has not been written yet
+    bool is_complete;       // the backup's notes have been restored
 };
 
 static void end_work(void *context)
@@ -28,6 +33,7 @@ static void end_work(void *context)
     struct work *work = context;
     buf_release(&work->page.entries);
     buf_release(&work->bytes);
+    buf_release(&work->histories);
     free(work);
 }
 
@@ -35,6 +41,7 @@ static struct work *begin_work(struct exchange *exchange)
 {
     struct work *work = memory_zeroed(1, sizeof *work);
     buf_init(&work->bytes, BATCH_BYTES_MAX);
+    buf_init(&work->histories, HISTORIES_BYTES_MAX);
     exchange->work = work;
     exchange->end_work = end_work;
     return work;
@@ -55,6 +62,15 @@ static void advance_kind(struct registry_page *page)
     }
 }
 
+static void put_base64(json_t *answer, const char *name, const struct buf *bytes)
+{
+    struct buf text;
+    buf_init(&text, 2 * bytes->max);
+    base64_append(&text, buf_slice(bytes));
+    members_put(answer, name, members_new_string("", buf_slice(&text)));
+    buf_release(&text);
+}
+
 static void answer_page(struct exchange *exchange)
 {
     struct work *work = exchange->work;
@@ -65,19 +81,20 @@ static void answer_page(struct exchange *exchange)
         struct slice value = cursor_counted(&in);
         error = transfer_append(&work->bytes, host_gossip(exchange->front->host), key, value);
     }
+    if (error == ERR_OK && work->page.kind == ENTRY_ROOT && work->bytes.length > 0)
+        error = transfer_append_histories(&work->histories, host_gossip(exchange->front->host),
+                                          host_map(exchange->front->host));
     if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});
         return;
     }
-    struct buf text;
-    buf_init(&text, 2 * BATCH_BYTES_MAX);
-    base64_append(&text, buf_slice(&work->bytes));
     advance_kind(&work->page);
     json_t *answer = exchange_success();
-    members_put(answer, "batch", members_new_string("", buf_slice(&text)));
+    put_base64(answer, "batch", &work->bytes);
+    if (work->histories.length > 0)
+        put_base64(answer, "history", &work->histories);
     members_put(answer, "cursor", registry_call_cursor(&work->page));
     exchange_answer(exchange, 200, answer);
-    buf_release(&text);
 }
 
 void handle_registry_export(struct exchange *exchange)
@@ -90,30 +107,114 @@ void handle_registry_export(struct exchange *exchange)
         registry_call_list(exchange, &work->page, answer_page);
 }
 
-static void answer_restored(struct exchange *exchange)
+// --- restoring
+
+static void write_histories(struct exchange *exchange);
+
+static void on_history_written(struct exchange *exchange, const struct reply *reply)
 {
-    exchange_answer(exchange, 200, exchange_success());
+    if (reply->error == ERR_OK)
+        exchange_later(exchange, write_histories);
+    else
+        exchange_fail_reply(exchange, reply);
+}
+
+static void write_history(struct exchange *exchange, struct slice channel,
+                          const struct history *history)
+{
+    struct registry_root root;
+    struct buf key, value;
+    enum err error = registry_root(exchange->front->registry, &root);
+    if (error != ERR_OK) {
+        exchange_fail_reply(exchange, &(struct reply){.error = error});
+        return;
+    }
+    struct signing_key owner = signing_key_of(&root.control);
+    buf_init(&key, CONTROL_KEY_BYTES_MAX);
+    buf_init(&value, VALUE_BYTES_MAX);
+    history_key_encode(&key, &owner);
+    history_encode(&value, history);
+    const struct optimistic_keyspace *family = cluster_map_optimistic_named(
+        host_map(exchange->front->host), slice_of_text(KEYSPACE_CONTROL));
+    struct request request = {.kind = REQUEST_PUT,
+                              .keyspace = family != NULL ? family->id : 0,
+                              .channel = channel,
+                              .key = buf_slice(&key),
+                              .value = buf_slice(&value),
+                              .item.author = &root.control};
+    exchange_ask(exchange, &request, on_history_written);
+    buf_release(&key);
+    buf_release(&value);
+}
+
+// Writes one channel's history per call. The end of a restore only updates histories that its start
+// has written, so it changes nothing in a cluster that did not get the backup's people.
+static void write_histories(struct exchange *exchange)
+{
+    struct work *work = exchange->work;
+    struct history history = {.is_restoring = false};
+    if (work->histories.length == 0 || cursor_left(&work->channels) == 0) {
+        exchange_answer(exchange, 200, exchange_success());
+        return;
+    }
+    struct slice channel = cursor_counted(&work->channels);
+    CHECK(history_decode(cursor_counted(&work->channels), &history) == ERR_OK);
+    if (work->is_complete)
+        history_read(control_find(host_gossip(exchange->front->host), channel), &history);
+    bool is_written = history.is_restoring;
+    history.is_restoring = !work->is_complete;
+    if (is_written)
+        write_history(exchange, channel, &history);
+    else
+        exchange_later(exchange, write_histories);
+    history_release(&history);
+}
+
+static void on_batch_restored(struct exchange *exchange)
+{
+    exchange_later(exchange, write_histories);
+}
+
+static enum err take_base64(const json_t *fields, const char *name, struct buf *out,
+                            struct errmsg *problem)
+{
+    struct slice text;
+    enum err error = members_text(fields, name, &text, problem);
+    if (error == ERR_OK && base64_read(out, text) != ERR_OK)
+        error = errmsg_set(problem, ERR_INVALID,
+                           "the field \"%s\" must be a %s from GET /v1/registry", name, name);
+    return error;
+}
+
+static enum err take_histories(const json_t *fields, struct work *work, struct errmsg *problem)
+{
+    enum err error = take_base64(fields, "history", &work->histories, problem);
+    if (error == ERR_OK && transfer_read_histories(buf_slice(&work->histories), &work->bytes,
+                                                   &work->channels) != ERR_OK)
+        error =
+            errmsg_set(problem, ERR_INVALID, "the history is damaged, or a newer release wrote it");
+    return error;
 }
 
 void handle_registry_restore(struct exchange *exchange)
 {
-    static const char *const names[] = {"batch"};
+    static const char *const names[] = {"batch", "history"};
     struct work *work = begin_work(exchange);
     json_t *fields = NULL;
     struct errmsg problem;
-    struct slice text;
     enum err error = offload_fields(exchange, &fields, &problem);
     if (error == ERR_OK)
-        error = members_only(fields, names, 1, &problem);
-    if (error == ERR_OK)
-        error = members_text(fields, "batch", &text, &problem);
-    if (error == ERR_OK && base64_read(&work->bytes, text) != ERR_OK)
-        error = errmsg_set(&problem, ERR_INVALID,
-                           "the field \"batch\" must be a batch from GET /v1/registry");
+        error = members_only(fields, names, 2, &problem);
+    work->is_complete =
+        error == ERR_OK && members_have(fields, "history") && !members_have(fields, "batch");
+    if (error == ERR_OK && !work->is_complete)
+        error = take_base64(fields, "batch", &work->bytes, &problem);
+    if (error == ERR_OK && members_have(fields, "history"))
+        error = take_histories(fields, work, &problem);
     json_decref(fields);
-    work->batch = buf_slice(&work->bytes);
+    work->batch = slice_of(work->bytes.bytes, work->is_complete ? 0 : work->bytes.length);
     if (error == ERR_OK)
-        registry_call_change(exchange, change_restore, &work->batch, answer_restored);
+        registry_call_change(exchange, change_restore, &work->batch, on_batch_restored);
     else
         annotation_fail(exchange, error, &problem);
 }

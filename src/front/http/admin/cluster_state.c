@@ -1,6 +1,7 @@
 #include "front/http/admin/cluster_state.h"
 
 #include "front/http/admin/node_health.h"
+#include "core/gossip/state.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/node_json.h"
 #include "host/warnings.h"
@@ -17,6 +18,7 @@ struct view {
     const struct health *health;
     struct node_status status;
     bool is_guest;
+    bool guest_differs;
 };
 
 // --- text fragments
@@ -302,6 +304,9 @@ static void append_live_nodes(struct buf *out, const struct cluster_map *map)
 // the members' states nor the strong keyspaces.
 static const char *guest_sentence(const struct view *view)
 {
+    if (view->status.cut_off_us == 0 && view->guest_differs)
+        return "This node is a guest peer. It is connected to the cluster, but their notes "
+               "still differ.";
     return view->status.cut_off_us == 0
                ? "This node is a guest peer, and it is connected to the cluster."
                : "This node is a guest peer, and it is not connected to the cluster: no member is "
@@ -349,7 +354,7 @@ static const char *overall_state(const struct view *view, const struct tolerance
     if (view->status.cut_off_us > 0)
         return "cut_off";
     if (view->is_guest)
-        return "healthy";
+        return view->guest_differs ? "degraded" : "healthy";
     if (!tolerance_is_served(tolerance) || view->status.witness != NODE_NONE)
         return "critical";
     bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
@@ -376,7 +381,9 @@ json_t *cluster_state_to_json(const struct front *front)
                         .event_log = &front->event_log,
                         .health = host_health(front->host),
                         .status = host_status(front->host),
-                        .is_guest = front->is_guest};
+                        .is_guest = front->is_guest,
+                        .guest_differs =
+                            front->is_guest && host_gossip(front->host)->differs_from_cluster};
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();

@@ -10,6 +10,7 @@
 #include <string.h>
 
 enum { NAME_BYTES = 24, VALUE_BYTES = 128, TIME_DIGITS_MAX = 12, ATTRIBUTES_BYTES = 72 };
+enum { OTHER_COOKIES_MAX = 16 };
 
 _Static_assert(NAME_BYTES + VALUE_BYTES + FORWARDED_PREFIX_BYTES_MAX + ATTRIBUTES_BYTES <=
                    ANSWER_COOKIE_BYTES,
@@ -36,21 +37,24 @@ static void name_of(const struct front *front, const struct cluster_map *map, ch
     snprintf(name, NAME_BYTES, NAME_START "%08" PRIx64, map->cluster.high >> 32);
 }
 
+// A portable cookie depends only on its personal token, which a restore preserves.
 static void value_of(struct slice token, const struct cluster_map *map, const struct access *access,
-                     uint64_t end_s, char value[VALUE_BYTES])
+                     bool is_portable, uint64_t end_s, char value[VALUE_BYTES])
 {
     const struct permit *permit = &access->permit;
     bool is_named = permit->name[0] != '\0';
+    struct cluster_id cluster = is_portable ? (struct cluster_id){0} : map->cluster;
     struct buf message;
     struct buf text;
     buf_init(&message, 2 * VALUE_BYTES);
     buf_append_format(&message, "session of %016" PRIx64 "%016" PRIx64 " until %" PRIu64,
-                      map->cluster.high, map->cluster.low, end_s);
+                      cluster.high, cluster.low, end_s);
     if (is_named) {
         buf_append_format(&message, " for %s ", permit->name);
         text_append_hex(&message, slice_of(permit->sum.bytes, SHA256_BYTES));
     }
-    struct mac mac = mac_of(token, buf_slice(&message));
+    struct mac mac = mac_of(is_portable ? slice_of(permit->sum.bytes, SHA256_BYTES) : token,
+                            buf_slice(&message));
     buf_init(&text, VALUE_BYTES);
     buf_append_format(&text, "%" PRIu64 ".", end_s);
     personal_append_handle(&text, access);
@@ -97,14 +101,10 @@ static bool has_any_session_cookie(const struct exchange *exchange)
            memmem(cookies.bytes, cookies.length, NAME_START, strlen(NAME_START)) != NULL;
 }
 
-enum err browser_session_check(const struct exchange *exchange, struct access *out)
+static enum err check_cookie(const struct exchange *exchange, const struct cluster_map *map,
+                             const char *name, struct access *out)
 {
-    const struct cluster_map *map = host_map(exchange->front->host);
-    if (map == NULL)
-        return has_any_session_cookie(exchange) ? ERR_UNAVAILABLE : ERR_NOT_FOUND;
-    char name[NAME_BYTES];
     char expected[VALUE_BYTES];
-    name_of(exchange->front, map, name);
     struct slice given = exchange_cookie(exchange, name);
     uint64_t end_s = end_of(given);
     struct access claimed;
@@ -113,11 +113,58 @@ enum err browser_session_check(const struct exchange *exchange, struct access *o
     enum err error = find_access(exchange->front, given, &claimed);
     if (error != ERR_OK)
         return error;
-    value_of(exchange->front->token, map, &claimed, end_s, expected);
+    value_of(exchange->front->token, map, &claimed, claimed.is_personal, end_s, expected);
+    // Release 0.2.0 gave people cookies that are not portable.
+    if (!mac_text_equal(given, slice_of_text(expected)))
+        value_of(exchange->front->token, map, &claimed, false, end_s, expected);
     if (!mac_text_equal(given, slice_of_text(expected)))
         return ERR_NOT_FOUND;
     *out = claimed;
     return ERR_OK;
+}
+
+// Returns whether a cookie with another cluster's name holds a session of this one, even if it has
+// been revoked or cannot be checked now. Only a person's handle is unique across clusters.
+static bool is_inherited(const struct exchange *exchange, const struct cluster_map *map,
+                         const char *name)
+{
+    struct access access;
+    struct slice value = exchange_cookie(exchange, name);
+    enum err error = check_cookie(exchange, map, name, &access);
+    return error == ERR_OK || (error != ERR_NOT_FOUND && value.length > 0 &&
+                               memmem(value.bytes, value.length, "._", 2) != NULL);
+}
+
+// Finds the name of the browser's cookie for this cluster. A session from before a restore keeps
+// the name of the former cluster.
+static void find_name(const struct exchange *exchange, const struct cluster_map *map,
+                      char name[NAME_BYTES])
+{
+    struct slice rest = exchange_header(exchange, "Cookie");
+    name_of(exchange->front, map, name);
+    size_t length = strlen(name);
+    if (host_status(exchange->front->host).roams || exchange_cookie(exchange, name).length > 0)
+        return;
+    for (unsigned tried = 0; rest.length > length && tried < OTHER_COOKIES_MAX;
+         rest = slice_of(rest.bytes + 1, rest.length - 1)) {
+        if (!text_begins(rest, NAME_START) || rest.bytes[length] != '=')
+            continue;
+        tried++;
+        memcpy(name, rest.bytes, length);
+        if (is_inherited(exchange, map, name))
+            return;
+    }
+    name_of(exchange->front, map, name);
+}
+
+enum err browser_session_check(const struct exchange *exchange, struct access *out)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    char name[NAME_BYTES];
+    if (map == NULL)
+        return has_any_session_cookie(exchange) ? ERR_UNAVAILABLE : ERR_NOT_FOUND;
+    find_name(exchange, map, name);
+    return check_cookie(exchange, map, name, out);
 }
 
 bool browser_session_is_valid(const struct exchange *exchange, struct access *out)
@@ -134,7 +181,7 @@ static void set_cookie(struct exchange *exchange, const struct cluster_map *map,
                        uint64_t seconds)
 {
     char name[NAME_BYTES];
-    name_of(exchange->front, map, name);
+    find_name(exchange, map, name);
     struct slice path = forwarded_prefix(exchange_proxy_header(exchange, "X-Forwarded-Prefix"));
     bool is_secure = exchange->front->is_secret ||
                      forwarded_is_https(exchange_proxy_header(exchange, "X-Forwarded-Proto"));
@@ -148,7 +195,8 @@ uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_m
 {
     char value[VALUE_BYTES];
     uint64_t end_s = wall_s(exchange) + SESSION_S;
-    value_of(exchange->front->token, map, access, end_s, value);
+    value_of(exchange->front->token, map, access,
+             access->is_personal && cluster_map_speaks(map, LEVEL_0_3), end_s, value);
     set_cookie(exchange, map, value, SESSION_S);
     return end_s * 1000;
 }

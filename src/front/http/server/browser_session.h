@@ -2,7 +2,8 @@
 //
 // Guarantees
 //  1. Sessions are stateless. A cookie is valid at every node of the cluster, also after a restart,
-//     until it expires, the root token changes, or its own token is revoked.
+//     until it expires or its own token is revoked. A new root token or a restore ends all sessions
+//     except those of people.
 //  2. The cookie contains no token. A stolen cookie could still be replayed, or be used to guess a
 //     weak root token offline. The cookie is therefore HttpOnly and expires.
 //
@@ -12,7 +13,8 @@
 //     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<token handle (personal.h)>.<HMAC>
 //
 // The HMAC is keyed with the root token. It covers the cluster id and the expiry, and in the second
-// form also the named token's name and hash.
+// form also the named token's name and hash. A person's HMAC is instead keyed with that hash, and
+// omits the cluster id.
 //
 // The cookie is Secure if the node or a trusted proxy terminates TLS. Its path is the sub-path that
 // a trusted proxy reports, so that other applications on the same host do not receive it.
@@ -30,7 +32,7 @@
 bool browser_session_is_valid(const struct exchange *exchange, struct access *out);
 
 // Like browser_session_is_valid, but gives the reason. Returns ERR_DENIED if the cookie has not
-// expired but names a token that does not exist, ERR_UNAVAILABLE if this node cannot look the token
+// expired but names a token that was revoked, ERR_UNAVAILABLE if this node cannot look the token
 // up yet, and ERR_NOT_FOUND if there is no valid cookie for another reason.
 WARN_UNUSED enum err browser_session_check(const struct exchange *exchange, struct access *out);
 

@@ -123,6 +123,16 @@ void personal_append_handle(struct buf *out, const struct access *access)
     buf_append_format(out, "%016" PRIx64, sha256_head(&access->permit.sum));
 }
 
+// A token that a restored registry lacks is unknown, but has not been revoked.
+static enum err check_revoked(const struct front *front, uint64_t credential)
+{
+    struct buf value;
+    enum err error =
+        registry_entry(front->registry, entry_key_of_id(ENTRY_REVOKED, credential), &value);
+    buf_release(&value);
+    return error == ERR_OK ? ERR_DENIED : error;
+}
+
 enum err personal_find_handle(const struct front *front, struct slice handle, struct access *out)
 {
     const struct cluster_map *map = host_map(front->host);
@@ -133,8 +143,13 @@ enum err personal_find_handle(const struct front *front, struct slice handle, st
         return ERR_UNAVAILABLE;
     if (cursor_u8(&in) == HANDLE_START[0] &&
         text_read_hex(cursor_bytes(&in, ID_DIGITS), id, sizeof id) &&
-        text_read_hex_u64(cursor_bytes(&in, cursor_left(&in)), &credential))
-        return find_access(front, id, credential, out);
+        text_read_hex_u64(cursor_bytes(&in, cursor_left(&in)), &credential)) {
+        enum err error = find_access(front, id, credential, out);
+        // Members of release 0.2.0 do not record revocations.
+        return error == ERR_DENIED && cluster_map_speaks(map, LEVEL_0_3)
+                   ? check_revoked(front, credential)
+                   : error;
+    }
     const struct permit *permit = cluster_map_permit_named(map, handle);
     if (permit == NULL)
         return ERR_DENIED;

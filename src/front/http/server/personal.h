@@ -51,8 +51,8 @@ WARN_UNUSED enum err personal_find_token(const struct front *front, struct slice
 // root token.
 void personal_append_handle(struct buf *out, const struct access *access);
 // Looks up a token's permissions by its handle, the non-secret identifier used in cookies and feed
-// URLs. `handle` must not be empty. Returns ERR_DENIED if no such token exists, and ERR_UNAVAILABLE
-// if this node cannot tell yet.
+// URLs. `handle` must not be empty. Returns ERR_DENIED if the token was revoked, ERR_NOT_FOUND for
+// an unknown personal token, and ERR_UNAVAILABLE if this node cannot tell yet.
 WARN_UNUSED enum err personal_find_handle(const struct front *front, struct slice handle,
                                           struct access *out);
 

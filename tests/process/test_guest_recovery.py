@@ -1,0 +1,138 @@
+"""A guest peer gives back what its cluster has lost in a restore from a backup or in a rollback of its disks."""
+
+import glob
+import json
+import os
+import shutil
+import unittest
+from typing import Any
+
+import cluster
+import guests
+import people
+
+RECOVERED = ("edited", "by the owner", "by Anna", "from the phone", "reply", "unsent")
+
+
+def path_of(note: Any) -> str:
+    return f"/v1/annotations/{note['id']}?channel=films"
+
+
+def sign_in(client: cluster.Client) -> str:
+    answer = client.ask("POST", "/v1/session", json.dumps({"token": client.token}).encode(), X_Brusio_Page="1")
+    return str(answer.headers["Set-Cookie"].split(";")[0])
+
+
+def session(nodes: cluster.Cluster, cookie: str) -> tuple[bool, bool]:
+    """Returns whether the cookie is signed in, and whether it is reported as revoked."""
+    answer = nodes.client(1).ask("GET", "/v1/session", Authorization=None, Cookie=cookie).json()
+    return answer["signed_in"], answer.get("revoked", False)
+
+
+class Recovery(people.PeopleTest):
+    def begin(self, members: int) -> None:
+        self.old = self.new_cluster(members)
+        self.bruno = guests.Guest()
+        self.own_clusters.append(self.bruno)
+        self.addCleanup(self.bruno.end)
+        self.ids: dict[str, str] = {}
+        self.clients: dict[str, cluster.Client] = {}
+        for name in ("Anna", "Bruno", "Spammer", "Leaver"):
+            self.ids[name], self.clients[name] = self.add_person(name, "films", nodes=self.old)
+        self.bruno.join(guests.invite(self.old, "films", person=self.ids["Bruno"]))
+        self.parent = people.write(self.old.client(1), "films", "parent")
+        self.regret = people.write(self.clients["Anna"], "films", "regret")
+        people.write(self.clients["Spammer"], "films", "spam")
+        for client in (*self.old.all_clients(), self.bruno.own()):
+            people.await_texts(client, "films", "parent", "regret", "spam")
+
+    def write_and_lose(self) -> None:
+        people.ask(self.old.client(1), "PATCH", path_of(self.parent), {"text": "edited"})
+        people.ask(self.clients["Anna"], "DELETE", path_of(self.regret), status=204)
+        self.old.succeed("people", "revoke", "Leaver")
+        self.old.succeed("moderation", "ban", "Spammer", "--channel", "films")
+        people.write(self.old.client(1), "films", "by the owner")
+        people.write(self.clients["Anna"], "films", "by Anna")
+        people.write(self.clients["Bruno"], "films", "from the phone")
+        people.write(self.bruno.own(), "films", "reply", replies_to=self.parent["id"])
+        people.await_texts(self.bruno.own(), "films", *RECOVERED[:-1])
+        self.old.stop()
+        people.write(self.bruno.own(), "films", "unsent")
+        self.before = people.notes(self.bruno.own(), "films")
+        self.bruno.disconnect()
+
+    def check_recovered(self, nodes: cluster.Cluster) -> None:
+        for client in (*nodes.all_clients(), self.bruno.own()):
+            people.await_texts(client, "films", *RECOVERED)
+        self.bruno.await_state("healthy")
+        for text, note in people.notes(nodes.client(1), "films").items():
+            for field in ("id", "author", "replies_to", "created", "modified"):
+                self.assertEqual(note.get(field), self.before[text].get(field), (text, field))
+        leaver = self.client_of(self.clients["Leaver"].token, nodes=nodes)
+        cluster.wait_for("the revocation is in force", lambda: "films" not in people.channels(leaver))
+        people.ask(nodes.client(nodes.count), "PATCH", path_of(self.parent), {"text": "still mine"})
+        nodes.succeed("moderation", "unban", "Spammer", "--channel", "films")
+        people.await_texts(self.bruno.own(), "films", "still mine", "spam", *RECOVERED[1:])
+        self.assertEqual(len(glob.glob(os.path.join(self.bruno.directory, "node-1", "before-restore-*"))), 1)
+
+    def back_up(self) -> str:
+        path = os.path.join(self.old.scratch, "backup")
+        self.old.succeed("backup", path)
+        return path
+
+    def restore(self, backup: str, members: int) -> cluster.Cluster:
+        new: cluster.Cluster = self.new_cluster(members)
+        self.assertNotIn("guest peers", new.succeed("restore", backup).errors)
+        self.bruno.join(guests.invite(new, "films"))
+        return new
+
+    def roll_back(self, members: int) -> None:
+        self.begin(members)
+        snapshot = os.path.join(self.old.scratch, "snapshot")
+        self.old.stop()
+        shutil.copytree(self.old.directory, snapshot)
+        self.old.start()
+        for client in self.clients.values():
+            client.close()
+        self.write_and_lose()
+        shutil.rmtree(self.old.directory)
+        os.rename(snapshot, self.old.directory)
+        self.check_recovered(self.old.start())
+
+    def test_a_rollback_of_the_only_member(self) -> None:
+        self.roll_back(1)
+
+    def test_a_rollback_of_all_members(self) -> None:
+        self.roll_back(2)
+
+    def test_a_restore_keeps_notes_authors_bans_and_sessions(self) -> None:
+        self.begin(1)
+        cookie = sign_in(self.clients["Anna"])
+        backup = self.back_up()
+        late_cookie = sign_in(self.add_person("Late", "films", nodes=self.old)[1])
+        self.write_and_lose()
+        new = self.restore(backup, 2)
+        self.check_recovered(new)
+        self.assertEqual(session(new, cookie), (True, False))
+        self.assertEqual(session(new, late_cookie), (False, False))
+        signed_out = new.client(1).ask("DELETE", "/v1/session", Authorization=None, Cookie=cookie, X_Brusio_Page="1")
+        self.assertTrue(signed_out.headers["Set-Cookie"].startswith(cookie.split("=")[0] + "=;"))
+        new.succeed("people", "revoke", "Anna")
+        cluster.wait_for("the session is revoked", lambda: session(new, cookie) == (False, True))
+
+    def test_a_stale_guest_does_not_revive_what_was_deleted_or_lifted_before_the_backup(self) -> None:
+        self.begin(1)
+        self.old.succeed("moderation", "ban", "Spammer", "--channel", "films")
+        people.await_texts(self.bruno.own(), "films", "parent", "regret")
+        self.bruno.stop()
+        self.old.succeed("moderation", "unban", "Spammer", "--channel", "films")
+        people.ask(self.clients["Anna"], "DELETE", path_of(self.regret), status=204)
+        backup = self.back_up()
+        self.old.stop()
+        new = self.restore(backup, 1)
+        cluster.wait_for("the recovery has ended", lambda: "recovered 0 notes" in self.bruno.log(1))
+        self.assertEqual(set(people.notes(new.client(1), "films")), {"parent", "spam"})
+
+
+if __name__ == "__main__":
+    unittest.main()
