@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-enum { HANDLES = 2, KEY_BYTES_MAX = 1024, LOOPBACK_NET = 127 };
+enum { HANDLES = 2, KEY_BYTES_MAX = 1024, LOOPBACK_NET = 127, TURNS_AFTER_SENDING = 2 };
 
 struct beacon {
     uv_udp_t socket;
@@ -22,7 +22,9 @@ struct beacon {
     struct sockaddr_in broadcast; // with everywhere, only the port counts
     bool everywhere;
     bool takes_turns;
-    bool skips_turn;
+    bool is_crowded; // it takes turns, and has heard two different nodes
+    uint64_t last_heard;
+    unsigned turns_to_skip;
     uint64_t interval_ms;
     uint64_t store_id;
     uint8_t key[KEY_BYTES_MAX];
@@ -105,10 +107,13 @@ static int send_everywhere(struct beacon *beacon)
 static void on_timer(uv_timer_t *timer)
 {
     struct beacon *beacon = timer->data;
-    if (!beacon->skips_turn)
+    if (beacon->turns_to_skip > 0) {
+        beacon->turns_to_skip--;
+    } else {
         report(beacon,
                beacon->everywhere ? send_everywhere(beacon) : send_to(beacon, &beacon->broadcast));
-    beacon->skips_turn = false;
+        beacon->turns_to_skip = beacon->is_crowded ? TURNS_AFTER_SENDING : 0;
+    }
     uint64_t quarter_ms = beacon->interval_ms / 4;
     uint64_t next_ms =
         beacon->interval_ms - quarter_ms + rng_below(&beacon->rng, 2 * quarter_ms + 1);
@@ -139,7 +144,11 @@ static void hear(struct beacon *beacon, const struct beacon_datagram *datagram,
     char address[NET_ADDRESS_TEXT_BYTES];
     CHECK(net_address_parse(datagram->address, &said) == ERR_OK);
     beacon->counters.heard++;
-    beacon->skips_turn = beacon->takes_turns && beacon->counters.sent > 0;
+    beacon->is_crowded |=
+        beacon->takes_turns && beacon->last_heard != 0 && beacon->last_heard != datagram->store_id;
+    beacon->last_heard = datagram->store_id;
+    if (beacon->is_crowded && beacon->turns_to_skip == 0)
+        beacon->turns_to_skip = 1;
     if (!net_address_is_wildcard(&said)) {
         beacon->heard(beacon->context, datagram->store_id, datagram->address);
         return;

@@ -44,8 +44,8 @@ struct beacon_config {
     uint64_t store_id;     // of this node; not 0
     const char *address;   // where it is reached: "host:port"
     struct slice key;      // the cluster key, not empty
-    // If set, the node skips a broadcast when it has heard another node since its last turn, so the
-    // traffic on a network does not grow with the number of nodes.
+    // If set, three or more nodes share about one broadcast per interval. A node skips its turn
+    // after it has heard another, and pauses after its own broadcast so that the others get a turn.
     bool takes_turns;
     beacon_heard *heard;
     void *context;
