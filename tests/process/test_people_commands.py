@@ -134,7 +134,7 @@ class PeopleCommands(people.PeopleTest):
         new.succeed("moderation", "unhide", hidden["id"])
         people.await_texts(ada, "films", "question", "answer", "rude", "hidden")
 
-        # A restored note has a new id, under which it can be hidden too.
+        # A restored note can be hidden too.
         new.succeed("moderation", "hide", restored["answer"]["id"])
         people.await_texts(ada, "films", "question", "rude", "hidden")
         new.succeed("moderation", "unhide", restored["answer"]["id"])

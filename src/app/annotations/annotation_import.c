@@ -171,8 +171,14 @@ static void keep_proof(struct annotation_import *import, const json_t *item,
     struct slice first = first_proof(import, &proof, out);
     if (first.length < import->proof.length)
         out->proof = first;
-    if (proof.space != import->space_of(import->context, out->channel))
-        move_parent(import, own, out);
+    if (proof.space == import->space_of(import->context, out->channel))
+        return;
+    move_parent(import, own, out);
+    // A restored note keeps its original write, by which digests and guests identify it.
+    if (import->signs_for != NULL && first.length > 0) {
+        out->via = annotation_said_by(out, import->via);
+        out->proof = first;
+    }
 }
 
 enum err annotation_import_read(struct annotation_import *import, size_t index,

@@ -247,7 +247,7 @@ TEST_IN_WORLD(test_guest_sync__an_edit_whose_dot_the_members_know_as_another_ope
     assert_true(guest_bench_shows(world, anna, BEN, 1, "twin"));
 }
 
-TEST(test_guest_sync__a_member_that_is_only_behind_is_reported_but_causes_no_recovery)
+TEST_IN_WORLD(test_guest_sync__a_member_that_is_only_behind_is_reported_but_causes_no_recovery)
 {
     struct guest_world *world = *state;
     struct guest_machine *guest = guest_bench_invite(world, 2, CHANNEL_ROLE_WRITE);
