@@ -18,7 +18,7 @@ endforeach()
 
 # What each target is made of beside its file; all others stand on the node's cores.
 set(of_adapter fuzz_beacon fuzz_log fuzz_net_address fuzz_net_frames fuzz_net_handshake fuzz_net_tls_record
-               fuzz_store)
+               fuzz_store fuzz_store_tree)
 set(of_stores fuzz_node fuzz_record_store fuzz_voter_store)
 set(of_http fuzz_fields fuzz_forwarded fuzz_http fuzz_http_text)
 set(of_resp fuzz_announcement fuzz_client_filter fuzz_command_reader)

@@ -31,14 +31,28 @@ static bool correct_bit(int table, struct slice key, struct slice sealed, uint8_
     return false;
 }
 
-static bool recover_key(int table, struct store_pair *pair)
+// A lost write can leave a page of another table.
+static bool is_foreign(const struct store_pair *pair)
 {
-    uint8_t *at = pair->name_bytes;
-    struct slice name = slice_copy_to(&at, pair->key);
-    if (!correct_bit(table, name, pair->sealed, pair->name_bytes, name.length))
-        return false;
-    pair->name = name;
-    return true;
+    struct store_head head;
+    for (int table = 0; table < STORE_TABLE_COUNT; table++)
+        if (verify(table, pair->key, pair->sealed, &head) != PAIR_DAMAGED)
+            return true;
+    return false;
+}
+
+// It can also leave a page of LMDB's own tables, in which nothing has a checksum.
+static bool lacks_checksums(struct store_tree *tree, int table)
+{
+    struct store_head head;
+    unsigned count = store_tree_leaf(tree)->count;
+    for (unsigned i = 0; i < count; i++) {
+        struct slice sealed = store_tree_value(tree, i);
+        if (sealed.length == 0 ||
+            verify(table, store_tree_key(tree, i), sealed, &head) != PAIR_DAMAGED)
+            return false;
+    }
+    return count > 1 && tree->root.depth > 1;
 }
 
 static bool is_below(struct slice key, struct slice bound)
@@ -51,22 +65,56 @@ static size_t key_bytes_max(int table)
     return table == STORE_ENV_PIECES ? STORE_CHUNK_KEY_BYTES_MAX : STORE_KEY_BYTES_MAX;
 }
 
+static struct slice key_before(struct store_tree *tree, unsigned index)
+{
+    return index > 0 ? store_tree_key(tree, index - 1) : store_tree_leaf(tree)->low;
+}
+
+static struct slice key_after(struct store_tree *tree, unsigned index)
+{
+    const struct store_level *leaf = store_tree_leaf(tree);
+    return index + 1 < leaf->count ? store_tree_key(tree, index + 1) : leaf->high;
+}
+
+// Returns whether `name` would be in order as entry `index`.
+static bool fits(struct store_tree *tree, unsigned index, struct slice name)
+{
+    int order = slice_compare(key_before(tree, index), name);
+    return (order < 0 || (order == 0 && index == 0)) && is_below(name, key_after(tree, index));
+}
+
+// The checksum of an overflow page proves nothing about the key: after a lost write, that page can
+// have the intact value of a similar key.
+static bool is_beside_key(const struct store_pair *pair)
+{
+    return pair->sealed.bytes == pair->key.bytes + pair->key.length;
+}
+
+static bool recover_key(struct store_tree *tree, int table, unsigned index, struct store_pair *pair)
+{
+    uint8_t *at = pair->name_bytes;
+    struct slice name = slice_copy_to(&at, pair->key);
+    if ((!is_beside_key(pair) && fits(tree, index, pair->key)) ||
+        !correct_bit(table, name, pair->sealed, pair->name_bytes, name.length))
+        return false;
+    pair->name = name;
+    return true;
+}
+
 // Gives the pair a substitute name if its key is out of order and those of its neighbours are not.
 static void keep_in_order(struct store_tree *tree, int table, unsigned index,
                           struct store_pair *pair)
 {
-    const struct store_level *leaf = store_tree_leaf(tree);
-    struct slice low = index > 0 ? store_tree_key(tree, index - 1) : leaf->low;
-    struct slice high = index + 1 < leaf->count ? store_tree_key(tree, index + 1) : leaf->high;
+    struct slice low = key_before(tree, index);
     uint8_t *at = pair->name_bytes;
     store_require(low.length <= key_bytes_max(table));
     struct slice least = slice_copy_to(&at, low);
     if (index > 0 || least.length == 0)
         pair->name_bytes[least.length++] = 0;
-    bool is_in_order = slice_compare(least, pair->key) <= 0 && is_below(pair->key, high);
-    if (is_in_order || !is_below(least, high))
+    if (fits(tree, index, pair->key) || !fits(tree, index, least))
         return;
-    store_require(least.length <= key_bytes_max(table));
+    // Without a neighbour, nothing shows that the page itself is the right one.
+    store_require(store_tree_leaf(tree)->count > 1 && least.length <= key_bytes_max(table));
     pair->name = least;
 }
 
@@ -81,10 +129,12 @@ void store_pair_read(struct store_tree *tree, int table, unsigned index, struct 
         out->state = verify(table, out->key, out->sealed, &out->head);
         if (out->state != PAIR_DAMAGED)
             return;
+        store_require(!is_foreign(out) && !lacks_checksums(tree, table));
         store_tree_leaf(tree)->state = PAGE_UNCHECKED; // the damage may be newer than the check
     }
     bool is_ordered = store_tree_check_leaf(tree);
-    if (out->state == PAIR_DAMAGED && (out->sealed.length == 0 || recover_key(table, out)))
+    if (out->state == PAIR_DAMAGED &&
+        (out->sealed.length == 0 || recover_key(tree, table, index, out)))
         out->state = PAIR_LOST;
     else if (!is_ordered)
         keep_in_order(tree, table, index, out);
@@ -93,7 +143,8 @@ void store_pair_read(struct store_tree *tree, int table, unsigned index, struct 
 bool store_pair_belongs_to(const struct store_pair *pair, int table, struct slice key)
 {
     struct store_head head;
-    return pair->state == PAIR_DAMAGED && verify(table, key, pair->sealed, &head) != PAIR_DAMAGED;
+    return pair->state == PAIR_DAMAGED && is_beside_key(pair) &&
+           verify(table, key, pair->sealed, &head) != PAIR_DAMAGED;
 }
 
 bool store_pair_is_unidentified(const struct store_pair *pair, int table)
@@ -161,10 +212,8 @@ static bool confirm_search(struct store_tree *tree, int table, struct slice key,
     if (index == 0 || !is_intact(&out->pair))
         return false;
     store_pair_read(tree, table, index - 1, &out->before);
-    struct slice high = index + 1 < leaf->count ? store_tree_key(tree, index + 1) : leaf->high;
-    return is_intact(&out->before) && is_below(out->pair.key, high) &&
-           slice_compare(leaf->low, out->before.key) <= 0 &&
-           (index < 2 || is_below(store_tree_key(tree, index - 2), out->before.key));
+    return is_intact(&out->before) && fits(tree, index - 1, out->before.key) &&
+           is_below(out->pair.key, key_after(tree, index));
 }
 
 static bool precedes(const struct store_pair *pair, struct slice key)

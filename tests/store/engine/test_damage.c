@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -117,6 +118,8 @@ static void flip(size_t offset, unsigned mask)
 static int make_image(void **state)
 {
     make_scratch(state);
+    // Without the right to mount, only STORE_BYTES limits what a faulty store can take.
+    (void)mount("none", scratch.path, "tmpfs", 0, "size=200m");
     CHECK(open_store(KIND_LMDB_COMMIT) == ERR_OK);
     for (unsigned number = 0; number < KEYS; number += 2)
         set(number, 1);
@@ -131,6 +134,12 @@ static int make_image(void **state)
     image_bytes = (size_t)length;
     close(fd);
     return 0;
+}
+
+static int remove_image(void **state)
+{
+    (void)umount2(scratch.path, MNT_DETACH);
+    return remove_scratch(state);
 }
 
 static void restore_image(void)
@@ -275,7 +284,7 @@ static void check_repaired_and_close(void)
     store_fixture_close(&fixture);
 }
 
-TEST_WITH(test_damage__a_pair_stays_damaged_until_it_is_removed, make_image, remove_scratch)
+TEST_WITH(test_damage__a_pair_stays_damaged_until_it_is_removed, make_image, remove_image)
 {
     for (size_t i = 0; i < (size_t)DAMAGES * 2; i++) {
         const struct damage *damage = &damages[i / 2];
@@ -297,7 +306,7 @@ TEST_WITH(test_damage__a_pair_stays_damaged_until_it_is_removed, make_image, rem
     }
 }
 
-TEST_WITH(test_damage__a_write_of_the_original_key_repairs_a_pair, make_image, remove_scratch)
+TEST_WITH(test_damage__a_write_of_the_original_key_repairs_a_pair, make_image, remove_image)
 {
     for (size_t i = 0; i < (size_t)DAMAGES * 2; i++) {
         open_damaged(&damages[i / 2]);
@@ -313,7 +322,7 @@ static bool skip_ten(void *context, struct slice key)
     return ++findings.skipped < 10;
 }
 
-TEST_WITH(test_damage__a_scan_can_stop_among_removed_keys, make_image, remove_scratch)
+TEST_WITH(test_damage__a_scan_can_stop_among_removed_keys, make_image, remove_image)
 {
     assert_int_equal(open_store(KIND_LOGGED), ERR_OK);
     for (unsigned number = 0; number < 20; number++)
@@ -328,7 +337,7 @@ TEST_WITH(test_damage__a_scan_can_stop_among_removed_keys, make_image, remove_sc
 
 // --- structural damage
 
-TEST_WITH(test_damage__a_page_with_too_low_a_count_fails_the_store, make_image, remove_scratch)
+TEST_WITH(test_damage__a_page_with_too_low_a_count_fails_the_store, make_image, remove_image)
 {
     struct store_page_header header;
     restore_image();
@@ -344,7 +353,7 @@ TEST_WITH(test_damage__a_page_with_too_low_a_count_fails_the_store, make_image, 
     store_fixture_close(&fixture);
 }
 
-TEST_WITH(test_damage__no_size_in_the_header_is_trusted, make_image, remove_scratch)
+TEST_WITH(test_damage__no_size_in_the_header_is_trusted, make_image, remove_image)
 {
     for (size_t i = 0; i < STORE_HEADER_PAGES * sizeof(struct store_header); i++) {
         struct stat file;
@@ -421,12 +430,15 @@ static bool use_and_repair(struct rng *rng)
     return true;
 }
 
-TEST_WITH(test_damage__random_damage_is_repaired_or_fails_the_store, make_image, remove_scratch)
+TEST_WITH(test_damage__random_damage_is_repaired_or_fails_the_store, make_image, remove_image)
 {
     const char *setting = getenv("BRUSIO_DAMAGE_ROUNDS");
     uint64_t rounds = setting != NULL ? strtoull(setting, NULL, 10) : DEFAULT_ROUNDS;
     uint64_t repaired = 0;
-    for (uint64_t seed = 1; seed <= rounds; seed++) {
+    // These seeds have left foreign pages that looked like damaged pairs.
+    static const uint64_t hard_seeds[] = {236, 528, 1279};
+    for (uint64_t i = 0; i < rounds; i++) {
+        uint64_t seed = i < sizeof hard_seeds / sizeof *hard_seeds ? hard_seeds[i] : i;
         struct rng rng;
         rng_init(&rng, seed);
         restore_image();
