@@ -187,7 +187,7 @@ class DataDirectory(cluster.ClusterTest):
 
     def test_a_format_of_a_newer_version_is_refused(self):
         self.cluster.stop()
-        path = self.path("node-1", "data", "brusio.format")
+        path = self.path("node-1", "voter", "brusio.format")
         with open(path, encoding="utf-8") as stream:
             text = stream.read()
         for other, word in (("brusio store format 999\n", "newer"), ("nonsense\n", "damaged"), ("", "damaged")):

@@ -289,9 +289,7 @@ class DamagedStores(FleetTest):
         self.write_kept([1, 2, 3])
         fleet.kill(2)
         self.rewrite([1, 3], "while it was away")
-        for cut in (True, False):
-            self.damage(2, "data", "data.mdb", cut=cut)
-            self.expect_refusal(2)
+        self.damage(2, "data", "data.mdb")
         with open(fleet.home(2, "data", "data.mdb"), "rb") as stream:
             damaged = stream.read()
         self.rebuild(2, through=1)

@@ -23,6 +23,7 @@
 #include "prog/brusiod/daemon_advice.h"
 #include "prog/brusiod/daemon_metrics.h"
 #include "front/entry/client_tcp.h"
+#include "prog/brusiod/damaged_store.h"
 #include "front/http/server.h"
 #include "front/resp/server.h"
 #include "host/guest_host.h"
@@ -81,6 +82,9 @@ struct daemon {
     struct script_engine script_engine;
     struct host *host;
     struct rebuild rebuild;
+    struct damaged_store damaged_store;
+    bool has_damaged_data;
+    bool is_signaled;
     struct daemon_advice advice;
     struct clock_watch clock_watch;
     struct health_watch health_watch;
@@ -221,7 +225,9 @@ static void leave(struct daemon *daemon)
     if (daemon->leaving)
         return;
     daemon->leaving = true;
-    service_notify("STOPPING=1\nSTATUS=handing over to other nodes");
+    // After STOPPING, the service manager would kill a process that starts over.
+    if (!daemon->has_damaged_data)
+        service_notify("STOPPING=1\nSTATUS=handing over to other nodes");
     host_stop(daemon->host);
     uv_timer_start(&daemon->leave_timer, on_left, LEAVE_MS_MAX, 0);
 }
@@ -232,6 +238,7 @@ static void on_signal(uv_signal_t *handle, int number)
     struct daemon *daemon = handle->data;
     log_line(LOG_INFO, "signal %d: %s", number,
              daemon->leaving ? "stopping immediately" : "stopping");
+    daemon->is_signaled = true;
     if (daemon->leaving || daemon->host == NULL)
         stop(daemon);
     else
@@ -255,24 +262,12 @@ static const char *failure_sentence(enum err failure)
                : err_sentence(failure);
 }
 
-// For how many slots the map lists this node alone.
-static unsigned count_slots_alone(const struct daemon *daemon)
-{
-    const struct cluster_map *map = host_map(daemon->host);
-    node_set self = node_bit(host_status(daemon->host).self);
-    unsigned count = 0;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned slot = 0; slot < SLOTS; slot++)
-            count += map_keyspace_slot(&map->keyspaces[i], (uint16_t)slot)->in_sync == self;
-    return count;
-}
-
 // A map names this process: what its store lacked it holds no more, or what it has counts.
 static void end_suspicion(struct daemon *daemon)
 {
     if (!store_logged_suspect(daemon->data))
         return;
-    unsigned alone = count_slots_alone(daemon);
+    unsigned alone = rebuild_sole_slots(host_map(daemon->host), host_status(daemon->host).self);
     if (alone > 0)
         log_line(LOG_WARNING,
                  "%u slots have no replica that is known to have every write, so they use "
@@ -318,16 +313,25 @@ static void report_long_turn(struct daemon *daemon)
     daemon->long_turns = turns.count;
 }
 
+static void report_failure(struct daemon *daemon, enum err failure)
+{
+    daemon->has_damaged_data = store_logged_is_damaged(daemon->data) ||
+                               (failure == ERR_CORRUPT && !store_lmdb_is_damaged(daemon->voter));
+    if (daemon->has_damaged_data)
+        log_line(LOG_ERROR, "stopping: the store is damaged and cannot be repaired in place");
+    else
+        log_line(LOG_ERROR, "stopping: %s; %s", failure_sentence(failure),
+                 daemon_advise_after(failure));
+    daemon->failure_told = true;
+    daemon->status = failure == ERR_REMOVED ? EXIT_SUCCESS : EXIT_FAILURE;
+    leave(daemon);
+}
+
 static void report(struct daemon *daemon)
 {
     enum err failure = host_failure(daemon->host);
-    if (failure != ERR_OK && !daemon->failure_told) {
-        log_line(LOG_ERROR, "stopping: %s; %s", failure_sentence(failure),
-                 daemon_advise_after(failure));
-        daemon->failure_told = true;
-        daemon->status = failure == ERR_REMOVED ? EXIT_SUCCESS : EXIT_FAILURE;
-        leave(daemon);
-    }
+    if (failure != ERR_OK && !daemon->failure_told)
+        report_failure(daemon, failure);
     bool gone = daemon->leaving && host_has_left(daemon->host) && host_is_idle(daemon->host) &&
                 guest_service_is_idle(daemon->guests);
     if (gone || guest_service_must_start_over(daemon->guests) ||
@@ -337,6 +341,7 @@ static void report(struct daemon *daemon)
     }
     uint64_t now_ms = uv_now(&daemon->loop);
     rebuild_watch(&daemon->rebuild, daemon->host, now_ms);
+    damaged_store_watch(&daemon->damaged_store, daemon->host);
     clock_watch_poll(&daemon->clock_watch, daemon->host, now_ms);
     health_watch_poll(&daemon->health_watch, daemon->host, now_ms);
     struct clock clock = clock_os_port(daemon->clock);
@@ -500,7 +505,9 @@ static enum err open_data(struct daemon *daemon, const char *path, struct errmsg
                                          .fetched = on_data_fetched,
                                          .stalled = on_data_stalled,
                                          .context = daemon};
-    return store_logged_open(&config, &daemon->data, detail);
+    enum err error = store_logged_open(&config, &daemon->data, detail);
+    daemon->has_damaged_data = error == ERR_CORRUPT;
+    return error;
 }
 
 static enum err open_stores(struct daemon *daemon, struct errmsg *detail)
@@ -516,9 +523,13 @@ static enum err open_stores(struct daemon *daemon, struct errmsg *detail)
     if (daemon->advice.is_new)
         error = unmounted_check(directory, detail);
     if (error == ERR_OK)
-        error = rebuild_begin(&daemon->rebuild, directory, daemon->options->rebuild, detail);
+        error = rebuild_begin(&daemon->rebuild, directory, daemon->options->rebuild,
+                              daemon->options->force, detail);
     if (error == ERR_OK)
         error = open_voter(daemon, path, detail);
+    if (error == ERR_OK)
+        error = damaged_store_resume(&daemon->damaged_store, directory,
+                                     daemon->options->trust_store, detail);
     if (error == ERR_OK)
         error = saved_copy_finish(directory, detail);
     if (error == ERR_OK)
@@ -587,8 +598,9 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
             (ssize_t)sizeof config.fresh_secret)
         return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system: %s",
                           strerror(errno));
-    if (store_logged_suspect(daemon->data)) {
+    if (store_logged_suspect(daemon->data))
         config.claim = options->trust_store ? CLAIM_TRUSTED : CLAIM_SUSPECT;
+    if (config.claim != CLAIM_WHOLE && !daemon->damaged_store.is_empty) {
         log_line(LOG_WARNING,
                  "after a power loss, this node's store may be missing acknowledged writes; %s",
                  options->trust_store
@@ -606,6 +618,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     config.fibers = &fiber_os_ops;
     guest_service_configure_node(daemon->guests, &config);
     enum err error = host_new(&config, &ports, &daemon->host, detail);
+    daemon->has_damaged_data = error == ERR_CORRUPT && damaged_store_has_bad_metadata(&ports.data);
     if (error == ERR_OK)
         store_logged_set_progress(daemon->data, host_progress(daemon->host));
     return error;
@@ -816,6 +829,16 @@ static void raise_open_files(rlim_t enough)
         log_line(LOG_WARNING, "cannot raise the open file limit: %s", strerror(errno));
 }
 
+// Returns true if the node can start over with an empty data store.
+static bool replace_damaged_data(const struct daemon_options *options)
+{
+    struct errmsg reason = {"the node was started with --trust-store"};
+    if (!options->trust_store && damaged_store_replace(options->data_directory, &reason) == ERR_OK)
+        return true;
+    log_line(LOG_ERROR, "the damaged store is not rebuilt automatically: %s", reason.text);
+    return false;
+}
+
 // Returns the exit status, or STATUS_START_OVER.
 static int run(const struct daemon_options *options)
 {
@@ -837,6 +860,8 @@ static int run(const struct daemon_options *options)
     bool starts_over = !daemon.leaving && guest_service_must_start_over(daemon.guests);
     close_stores(&daemon);
     uv_loop_close(&daemon.loop);
+    if (daemon.has_damaged_data && replace_damaged_data(options))
+        return daemon.is_signaled ? EXIT_SUCCESS : STATUS_START_OVER;
     if (!starts_over)
         return daemon.status;
     if (guest_files_set_stores_aside(options->data_directory, &detail) == ERR_OK)
@@ -861,10 +886,12 @@ int main(int count, char **arguments)
     struct daemon_options options;
     int status = EXIT_SUCCESS;
     enum options_outcome outcome = daemon_options_read(count, arguments, &options);
-    if (outcome == OPTIONS_BAD)
-        status = 2;
-    while (outcome == OPTIONS_RUN && (status = run(&options)) == STATUS_START_OVER)
-        continue;
+    while (outcome == OPTIONS_RUN && (status = run(&options)) == STATUS_START_OVER) {
+        // A reload may have changed the settings, for example to revoke a token.
+        daemon_options_release(&options);
+        outcome = daemon_options_read(count, arguments, &options);
+        options.init = false;
+    }
     daemon_options_release(&options);
-    return status;
+    return outcome == OPTIONS_BAD ? 2 : status;
 }

@@ -40,6 +40,7 @@ enum {
     OPTION_ZONE,
     OPTION_TRUST_STORE,
     OPTION_REBUILD,
+    OPTION_FORCE,
     OPTION_PEER,
     OPTION_KEYSPACE,
     OPTION_BEACON,
@@ -125,6 +126,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                             "rejoin as a new node and copy the data from other\n"
                                             "replicas. Requires a quorum of the other voters. The\n"
                                             "old node id is removed"),
+    [OPTION_FORCE] = SPEC_FLAG("force", "with --rebuild: move the stores aside even if they\n"
+                                        "have the last in-sync copy of some keys"),
     [OPTION_PEER] = SPEC_FLAG("peer", "run as a non-member (roaming) peer, which stores only\n"
                                       "optimistic keyspaces and works offline. --join may\n"
                                       "list members or other peers. It needs no inbound\n"
@@ -472,6 +475,7 @@ static bool take(size_t option, const char *value, struct daemon_options *out)
     uint64_t number = BEACON_PORT_DEFAULT; // the only one that may be left out
     out->init |= option == OPTION_INIT;
     out->rebuild |= option == OPTION_REBUILD;
+    out->force |= option == OPTION_FORCE;
     out->trust_store |= option == OPTION_TRUST_STORE;
     out->roams |= option == OPTION_PEER || option == OPTION_GUEST;
     out->is_guest |= option == OPTION_GUEST;
@@ -538,6 +542,8 @@ static bool is_whole(const struct daemon_options *options)
     if (options->redis_tls && (options->https_certificate == NULL || !has_redis))
         return option_refuse("missing option",
                              "--redis-tls requires --redis and --https-certificate");
+    if (options->force && !options->rebuild)
+        return option_refuse("missing option", "--force requires --rebuild");
     if (options->init && options->rebuild)
         return option_refuse("conflicting options", "--init and --rebuild");
     if (options->roams && (options->init || options->rebuild || options->trust_store))

@@ -52,6 +52,7 @@ struct daemon_options {
     bool init;
     char join[NET_SEEDS_BYTES_MAX]; // all addresses to join through, separated by commas
     bool rebuild;
+    bool force;
     char zone[ZONE_BYTES_MAX + 1]; // empty without --zone
     enum strategy strategy;
     uint8_t replication_factor;

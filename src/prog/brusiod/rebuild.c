@@ -194,6 +194,29 @@ static enum err check_votes(const struct recovery_survivor *old, struct errmsg *
                       self->id, self->id);
 }
 
+unsigned rebuild_sole_slots(const struct cluster_map *map, node_id node)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned slot = 0; slot < SLOTS; slot++)
+            count +=
+                map_keyspace_slot(&map->keyspaces[i], (uint16_t)slot)->in_sync == node_bit(node);
+    return count;
+}
+
+static enum err check_copies(const struct recovery_survivor *old, struct errmsg *detail)
+{
+    const struct map_node *self = cluster_map_node_of_store(&old->map, old->identity.store_id);
+    unsigned sole = self != NULL ? rebuild_sole_slots(&old->map, self->id) : 0;
+    if (sole == 0)
+        return ERR_OK;
+    return errmsg_set(detail, ERR_ILLEGAL,
+                      "node %u has the last in-sync copy of %u slots, which a rebuild cannot fetch "
+                      "from other nodes. Start it without --rebuild, or add --force to give up "
+                      "that data",
+                      self->id, sole);
+}
+
 // Who this node was; nobody (0) when that cannot be read, which the damage may well be the reason
 // of.
 static enum err read_old_node(struct rebuild *rebuild, struct errmsg *detail)
@@ -215,6 +238,8 @@ static enum err read_old_node(struct rebuild *rebuild, struct errmsg *detail)
                  reason.text);
     else if (offline_voter_read(voter, &old, &reason) == ERR_OK)
         error = check_votes(&old, detail);
+    if (error == ERR_OK && !rebuild->is_forced)
+        error = check_copies(&old, detail);
     cluster_map_release(&old.map);
     offline_voter_close(voter);
     return rebuild->old_store_id != 0 ? error : ERR_OK;
@@ -228,10 +253,10 @@ static enum err begin(struct rebuild *rebuild, struct errmsg *detail)
     return error == ERR_OK ? write_note(rebuild, REBUILD_SETTING_ASIDE, detail) : error;
 }
 
-enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool asked,
+enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool asked, bool is_forced,
                        struct errmsg *detail)
 {
-    *rebuild = (struct rebuild){.directory = directory};
+    *rebuild = (struct rebuild){.directory = directory, .is_forced = is_forced};
     enum err error = read_note(rebuild, detail);
     if (error != ERR_OK)
         return error;
@@ -254,17 +279,6 @@ enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool aske
 }
 
 // --- replacing the old node
-
-// Slots that nobody but this node has in sync.
-static unsigned sole_slots(const struct cluster_map *map, node_id node)
-{
-    unsigned count = 0;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned slot = 0; slot < SLOTS; slot++)
-            count +=
-                map_keyspace_slot(&map->keyspaces[i], (uint16_t)slot)->in_sync == node_bit(node);
-    return count;
-}
 
 static void on_removal(void *context, const struct reply *reply)
 {
@@ -295,7 +309,7 @@ static void tell_leaving(struct rebuild *rebuild, const struct cluster_map *map)
     rebuild->leaving_told = true;
     log_line(LOG_INFO, "rebuild: removing node %u, this node's previous identity",
              rebuild->old_node);
-    unsigned sole = sole_slots(map, rebuild->old_node);
+    unsigned sole = rebuild_sole_slots(map, rebuild->old_node);
     if (sole > 0)
         log_line(
             LOG_ERROR,

@@ -32,15 +32,19 @@ struct rebuild {
     node_id old_node;      // of the old store, once a map named it
     bool asking;           // for its removal
     bool leaving_told;
+    bool is_forced;
     uint64_t ask_ms; // not before
 };
 
 // Before the stores of `directory` are opened: begins a rebuild when it is `asked` for and none is
 // known, goes on with one that was begun, or does nothing. ERR_LOCKED (the node runs), ERR_ILLEGAL
-// (it is the only voter), ERR_CORRUPT (the file), ERR_EXISTS (too many set aside), ERR_FULL or
-// ERR_IO.
+// (it is the only voter, or has the last copy of a slot and `is_forced` is not set), ERR_CORRUPT
+// (the file), ERR_EXISTS (too many set aside), ERR_FULL or ERR_IO.
 WARN_UNUSED enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool asked,
-                                   struct errmsg *detail);
+                                   bool is_forced, struct errmsg *detail);
+
+// Returns the number of slots whose only in-sync replica is `node`.
+unsigned rebuild_sole_slots(const struct cluster_map *map, node_id node);
 
 // In each turn of the loop: has the old node removed once this one is a member, and says so.
 void rebuild_watch(struct rebuild *rebuild, struct host *host, uint64_t now_ms);

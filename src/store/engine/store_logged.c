@@ -505,6 +505,11 @@ struct log_syncer_counters store_logged_syncs(const struct store_logged *store)
     return log_syncer_counters(store->syncer);
 }
 
+bool store_logged_is_damaged(const struct store_logged *store)
+{
+    return store_lmdb_is_damaged(store->lmdb);
+}
+
 bool store_logged_suspect(const struct store_logged *store)
 {
     return hot_store_suspect(store->hot);

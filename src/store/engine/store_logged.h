@@ -101,6 +101,9 @@ struct log_syncer_counters store_logged_syncs(const struct store_logged *store);
 // store_logged_trust.
 bool store_logged_suspect(const struct store_logged *store);
 
+// Returns true once structural damage has made the store fail.
+bool store_logged_is_damaged(const struct store_logged *store);
+
 // Ends the suspicion, synced: the store was brought in sync with others. ERR_FULL or ERR_IO: it
 // stays.
 WARN_UNUSED enum err store_logged_trust(struct store_logged *store);
