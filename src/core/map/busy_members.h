@@ -21,6 +21,7 @@ struct busy_members {
     // When each member was last known to delay requests, for any cause.
     uint64_t delay_us[NODES_MAX + 1];
     uint64_t any_delay_us;
+    node_set hung_disks; // being busy does not explain the late acknowledgments of these members
 };
 
 // Returns the interval between two BUSY messages. A turn that lasts this long is a long turn.

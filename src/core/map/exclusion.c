@@ -107,18 +107,30 @@ static bool is_held_for_links(const struct health *health, const struct cluster_
 
 // --- slow disks
 
-// Returns whether every slot has enough live in-sync replicas without the node.
-static bool has_enough_copies_without(const struct cluster_map *map, node_id id)
+// Returns whether the node's slots in the keyspace have enough live in-sync replicas without it.
+static bool has_enough_copies_without(const struct cluster_map *map,
+                                      const struct map_keyspace *keyspace, node_id id)
 {
     node_set others = cluster_map_live(map) & ~node_bit(id);
-    for (unsigned i = 0; i < map->keyspace_count; i++) {
-        const struct map_keyspace *keyspace = &map->keyspaces[i];
-        for (unsigned j = 0; j < keyspace->set_count; j++) {
-            unsigned copies = node_set_count(keyspace->sets[j].in_sync & others);
-            if (copies < COPIES_MIN || copies < keyspace->keyspace.min_in_sync)
-                return false;
-        }
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        const struct replica_set *set = &keyspace->sets[i];
+        unsigned copies = node_set_count(set->in_sync & others);
+        if (node_set_has(set->in_sync | set->target, id) &&
+            (copies < COPIES_MIN || copies < keyspace->keyspace.min_in_sync))
+            return false;
     }
+    return true;
+}
+
+// A slow disk is still a copy, so every keyspace must be able to spare it. No keyspace can write
+// through a hung disk, so that is kept only for the last copy of a slot.
+static bool can_spare_disk(const struct health *health, const struct cluster_map *map, node_id id)
+{
+    if (node_set_has(health_hung_disks(health), id))
+        return !has_only_copy(map, id);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        if (!has_enough_copies_without(map, &map->keyspaces[i], id))
+            return false;
     return true;
 }
 
@@ -140,7 +152,7 @@ static node_id choose_for_disk(const struct health *health, const struct cluster
 {
     node_set slow = health_slow_disks(health) & cluster_map_live(map);
     for (node_id id = node_set_first(slow); id != NODE_NONE; id = node_set_after(slow, id))
-        if (is_outlier(health, map, id) && has_enough_copies_without(map, id))
+        if (is_outlier(health, map, id) && can_spare_disk(health, map, id))
             return id;
     return NODE_NONE;
 }
@@ -152,7 +164,7 @@ static bool is_held_for_disk(const struct health *health, const struct cluster_m
     bool is_held = node->down_reason == DOWN_SLOW_DISK
                        ? is_slow || !node_set_has(health->reporting, node->id)
                        : is_slow && is_outlier(health, map, node->id);
-    return is_held && has_enough_copies_without(map, node->id);
+    return is_held && can_spare_disk(health, map, node->id);
 }
 
 // --- combining the link and disk checks

@@ -102,6 +102,16 @@ node_set health_slow_disks(const struct health *health)
     return slow;
 }
 
+node_set health_hung_disks(const struct health *health)
+{
+    node_set slow = health_slow_disks(health);
+    node_set hung = 0;
+    for (node_id id = node_set_first(slow); id != NODE_NONE; id = node_set_after(slow, id))
+        if (health->members[id].report.disk_latency_us >= DISK_HUNG_LATENCY_US)
+            hung |= node_bit(id);
+    return hung;
+}
+
 bool health_has_faults(const struct health *health, const struct cluster_map *map)
 {
     for (unsigned i = 0; i < map->node_count; i++)

@@ -68,6 +68,11 @@ node_set health_broken_links(const struct health *health, const struct cluster_m
 // Returns the members whose current health reports say that their disks are slow.
 node_set health_slow_disks(const struct health *health);
 
+// A slow disk counts as hung while its latest write has taken this long.
+#define DISK_HUNG_LATENCY_US UINT64_C(2000000)
+
+node_set health_hung_disks(const struct health *health);
+
 // Returns whether any member has a slow disk or a broken link.
 bool health_has_faults(const struct health *health, const struct cluster_map *map);
 

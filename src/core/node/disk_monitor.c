@@ -1,6 +1,7 @@
 #include "core/node/disk_monitor.h"
 
 #include "base/rule.h"
+#include "core/map/health.h"
 
 enum {
     PROBE_INTERVAL_US = 200 * 1000,
@@ -28,6 +29,8 @@ void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint6
         monitor->slow_for_us = 0;
     if (monitor->was_last_slow || !monitor->is_slow)
         monitor->latency_us = latency_us;
+    else if (monitor->latency_us >= DISK_HUNG_LATENCY_US)
+        monitor->latency_us = DISK_HUNG_LATENCY_US / 2; // still distrusted, but no longer hung
 }
 
 bool disk_monitor_on_flush_step(struct disk_monitor *monitor, uint64_t now_us)

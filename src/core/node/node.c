@@ -638,6 +638,7 @@ static void tick_member(struct node *node, struct effects *effects)
     cluster_clock_tick(&node->clock, effects);
     node->strong.execution.time = node_time(node, effects->now_us);
     health_reporter_tick(&node->health_reporter, effects);
+    node->agreement.busy.hung_disks = health_hung_disks(&node->coordinator.health);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
     node->strong.execution.is_resuming = busy_is_resuming(&node->busy, effects->now_us);
     busy_report_backlog(&node->busy, effects, strong_delayed_since_us(&node->strong));

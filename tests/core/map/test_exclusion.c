@@ -114,6 +114,24 @@ TEST(test_exclusion__takes_a_slow_disk_out_only_while_enough_copies_remain)
     cluster_map_release(&map);
 }
 
+TEST(test_exclusion__takes_a_hung_disk_out_unless_it_has_the_last_copy)
+{
+    const struct health_report hung = {.disk_latency_us = DISK_HUNG_LATENCY_US,
+                                       .has_slow_disk = true};
+    struct replica_set two_copies = fixture_settled(node_bit(1) | node_bit(3));
+    begin(3);
+    fixture_add_keyspace(&map, &two_copies);
+    report_slow(3);
+    assert_int_equal(excluded(), NODE_NONE);
+    health_on_report(&health, 3, &hung, REPORT_US);
+    assert_int_equal(excluded(), 3);
+    mark_down(3, DOWN_SLOW_DISK);
+    assert_true(holds(3));
+    mark_down(1, DOWN_SILENT);
+    assert_false(holds(3));
+    cluster_map_release(&map);
+}
+
 TEST(test_exclusion__keeps_all_nodes_if_most_disks_are_slow)
 {
     begin(3);

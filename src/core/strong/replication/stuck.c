@@ -13,7 +13,8 @@ bool stuck_is_overdue(const struct replication *replication, node_id id, uint64_
     const struct agreement *agreement = replication->local->agreement;
     const uint64_t *stall_us = agreement->busy.stall_us;
     uint64_t busy_us = latest_us(stall_us[id], stall_us[replication->local->self], 0);
-    since_us = busy_excuse_us(since_us, busy_us, 2 * busy_turn_max_us(&agreement->map));
+    if (!node_set_has(agreement->busy.hung_disks, id))
+        since_us = busy_excuse_us(since_us, busy_us, 2 * busy_turn_max_us(&agreement->map));
     return now_us >= since_us + paced(replication, ACK_TIMEOUT_US);
 }
 

@@ -2,7 +2,7 @@
 // leases but do not acknowledge. This node reports itself if its own disk is stalled.
 //
 // A member that is still receiving data over a slow link is not reported, and the timeout waits
-// while either node is busy (rule 56).
+// while either node is busy (rule 56), unless the member's disk is hung.
 #ifndef BRUSIO_CORE_STRONG_REPLICATION_STUCK_H
 #define BRUSIO_CORE_STRONG_REPLICATION_STUCK_H
 
