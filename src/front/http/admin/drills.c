@@ -1,7 +1,20 @@
 // Making a node's replicas behave as dead, and bringing them back.
+#include "front/http/admin/placement_wait.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
+
+static void answer_drill(struct exchange *exchange)
+{
+    bool failed = exchange->change.kind == CHANGE_FAIL;
+    json_t *answer = exchange_success();
+    members_put(
+        answer, "message",
+        json_sprintf("node %u %s", exchange->change.node,
+                     failed ? "is in a drill: its replicas are offline" : "is serving again"));
+    members_put_number(answer, "node_id", exchange->change.node);
+    exchange_answer(exchange, 200, answer);
+}
 
 static void respond_drill(struct exchange *exchange, const struct reply *reply)
 {
@@ -13,14 +26,10 @@ static void respond_drill(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
-    bool failed = exchange->change.kind == CHANGE_FAIL;
-    json_t *answer = exchange_success();
-    members_put(
-        answer, "message",
-        json_sprintf("node %u %s", exchange->change.node,
-                     failed ? "is in a drill: its replicas are offline" : "is serving again"));
-    members_put_number(answer, "node_id", exchange->change.node);
-    exchange_answer(exchange, 200, answer);
+    if (exchange->change.kind == CHANGE_RECOVER)
+        placement_wait(exchange, answer_drill);
+    else
+        answer_drill(exchange);
 }
 
 static void ask(struct exchange *exchange, enum change_kind kind)

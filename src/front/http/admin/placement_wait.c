@@ -26,6 +26,14 @@ static bool is_copying(const struct cluster_map *map, const struct map_keyspace 
     return false;
 }
 
+static bool is_any_copying(const struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        if (is_copying(map, &map->keyspaces[i]))
+            return true;
+    return false;
+}
+
 static void check(struct exchange *exchange)
 {
     const struct wait *wait = exchange->work;
@@ -34,9 +42,10 @@ static void check(struct exchange *exchange)
     uint64_t now_us = front_now_us(exchange->front);
     bool is_late = now_us >= wait->end_us ||
                    (exchange->suspended && now_us + TIMEOUT_MARGIN_US >= exchange->deadline_us);
-    if (keyspace == NULL)
+    bool is_for_all = exchange->change.kind == CHANGE_RECOVER;
+    if (!is_for_all && keyspace == NULL)
         exchange_fail(exchange, 404, "not_found", "the keyspace was deleted during the change");
-    else if (is_late || !is_copying(map, keyspace))
+    else if (is_late || !(is_for_all ? is_any_copying(map) : is_copying(map, keyspace)))
         wait->respond(exchange);
     else
         exchange_poll(exchange, check);

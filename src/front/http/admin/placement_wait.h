@@ -12,7 +12,7 @@
 // Calls `respond` when no live replica of the keyspace in `exchange->change` is still copying data,
 // or after PLACEMENT_WAIT_MS. With the query argument wait=false, it calls `respond` immediately.
 // If the keyspace is deleted meanwhile, it responds with 404 instead. The wait's state is kept in
-// `exchange->work`.
+// `exchange->work`. The end of a drill waits for all keyspaces.
 void placement_wait(struct exchange *exchange, exchange_step *respond);
 
 // Adds the field "moves_left" to `answer`: the number of slot replicas that have not finished
