@@ -765,6 +765,15 @@ const struct agreement *host_agreement(const struct host *host)
     return node_agreement(host->node);
 }
 
+bool host_confirm_map(struct host *host, uint64_t since_us)
+{
+    if (node_confirm_map(host->node, since_us))
+        return true;
+    host->wake_us = now_us(host);
+    host->ports.clock.ops->wake_at(host->ports.clock.self, host->wake_us);
+    return false;
+}
+
 bool host_is_serving(const struct host *host)
 {
     return host->node != NULL && node_is_serving(host->node);

@@ -137,6 +137,9 @@ struct node_status host_status(const struct host *host);
 const struct health *host_health(const struct host *host);
 const struct agreement *host_agreement(const struct host *host);
 
+// See node_confirm_map. Call it only if host_map is not NULL.
+bool host_confirm_map(struct host *host, uint64_t since_us);
+
 // As host_status tells, without looking at all slots.
 bool host_is_serving(const struct host *host);
 

@@ -52,6 +52,16 @@ static void on_prepare(struct agreement *agreement, struct effects *effects, uin
     answer_when_synced(agreement, effects, peer, MESSAGE_PROMISE, ballot);
 }
 
+static bool creates_keyspace(const struct cluster_map *base, const struct cluster_map *next)
+{
+    bool creates = false;
+    for (unsigned i = 0; i < next->keyspace_count; i++)
+        creates |= next->keyspaces[i].keyspace.id >= base->next_keyspace_id;
+    for (unsigned i = 0; i < next->optimistic_count; i++)
+        creates |= next->optimistic[i].id >= base->next_keyspace_id;
+    return creates;
+}
+
 // What an acceptance before this one withheld stays withheld until this one is synced: a restart
 // may bring it back.
 void acceptor_withhold(struct agreement *agreement, bool synced)
@@ -65,7 +75,8 @@ void acceptor_withhold(struct agreement *agreement, bool synced)
     if (agreement->accepted.counter != 0 &&
         cluster_map_decode(buf_slice(&agreement->accepted_map), &next) == ERR_OK) {
         agreement->grants.withheld |= map_step_restricted(&agreement->map, &next);
-        agreement->grants.none |= next.voters != agreement->map.voters;
+        agreement->grants.none |=
+            next.voters != agreement->map.voters || creates_keyspace(&agreement->map, &next);
     }
     cluster_map_release(&next);
 }

@@ -51,3 +51,9 @@ void lease_on_grant(struct lease *lease, const struct cluster_map *map, node_id 
         lease->until_us[voter] = until_us;
     find_majority(lease, map->voters);
 }
+
+bool lease_is_renewed_since(const struct lease *lease, const struct cluster_map *map,
+                            uint64_t since_us)
+{
+    return lease->held_until_us >= since_us + held_us(map->lease_ms);
+}

@@ -35,6 +35,10 @@ void lease_on_map(struct lease *lease, const struct cluster_map *before,
 void lease_on_grant(struct lease *lease, const struct cluster_map *map, node_id voter,
                     uint64_t sent_us);
 
+// Returns whether a quorum has granted requests that were sent at or after `since_us`.
+bool lease_is_renewed_since(const struct lease *lease, const struct cluster_map *map,
+                            uint64_t since_us);
+
 // Whether the node may serve in this step.
 static inline bool lease_is_held(const struct lease *lease)
 {

@@ -876,6 +876,16 @@ bool node_is_serving(const struct node *node)
            agreement_serves(&node->agreement);
 }
 
+bool node_confirm_map(struct node *node, uint64_t since_us)
+{
+    const struct agreement *agreement = &node->agreement;
+    if (node->membership.roams ||
+        lease_is_renewed_since(&agreement->lease, &agreement->map, since_us))
+        return true;
+    node->membership.leases_asked_us = 0;
+    return false;
+}
+
 bool node_serves_slot(const struct node *node, uint32_t keyspace, uint16_t slot)
 {
     return node->strong.replication.ready && strong_serves(&node->strong, keyspace, slot);

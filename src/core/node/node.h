@@ -236,6 +236,10 @@ const struct agreement *node_agreement(const struct node *node);
 // As node_status tells, without looking at all slots.
 bool node_is_serving(const struct node *node);
 
+// Returns true if the node's map has every keyspace that was created before `since_us` (rule 9).
+// Otherwise the next tick asks the voters. A roaming peer cannot ask, and trusts its map.
+bool node_confirm_map(struct node *node, uint64_t since_us);
+
 // Whether this node has every acknowledged write of the slot, as of its last step.
 bool node_serves_slot(const struct node *node, uint32_t keyspace, uint16_t slot);
 

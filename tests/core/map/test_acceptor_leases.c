@@ -3,6 +3,7 @@
 
 #include "base/rule.h"
 #include "lone_voter.h"
+#include "map_fixture.h"
 #include "testing.h"
 
 #define LEASE_US (1000 * 1000)
@@ -247,6 +248,22 @@ TEST_WITH(test_acceptor_leases__grants_nobody_having_accepted_other_voters, lone
     struct lone_voter *voter = *state;
     assert_false(grants_while_voters_change(voter));
     goes_wrong_without(voter, RULE_WITHHOLD, grants_while_voters_change);
+}
+
+TEST_WITH(test_acceptor_leases__grants_nobody_having_accepted_a_new_keyspace, lone_voter_open,
+          close_voter)
+{
+    struct lone_voter *voter = *state;
+    struct cluster_map next;
+    wait_after_start(voter);
+    copy_next(voter, &next);
+    struct replica_set set = fixture_settled(next.voters);
+    fixture_add_keyspace(&next, &set);
+    buf_clear(&voter->bytes);
+    cluster_map_encode(&voter->bytes, &next);
+    cluster_map_release(&next);
+    assert_true(lone_voter_accepts(voter, 2, 1, buf_slice(&voter->bytes)));
+    assert_false(lone_voter_grants(voter, 3));
 }
 
 TEST_WITH(test_acceptor_leases__renews_a_refused_node_after_two_leases, lone_voter_open,

@@ -532,6 +532,13 @@ bool host_call(struct host *host, node_call *call, void *context)
     return false;
 }
 
+bool host_confirm_map(struct host *host, uint64_t since_us)
+{
+    (void)host;
+    (void)since_us;
+    return true;
+}
+
 struct node_status host_status(const struct host *host)
 {
     return host->status;

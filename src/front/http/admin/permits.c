@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/utc_time.h"
+#include "front/http/server/current_map.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
@@ -253,11 +254,11 @@ void handle_token_make(struct exchange *exchange)
     if (error == ERR_OK)
         error = take_permit(map, fields, permit, &problem);
     bool imports = members_have(fields, "sha256");
-    if (error != ERR_OK)
+    if (error == ERR_OK && (imports || generate_token(exchange, permit)))
+        ask(exchange, respond_make);
+    else if (error != ERR_OK && (error != ERR_NOT_FOUND || current_map_require(exchange)))
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
-    else if (imports || generate_token(exchange, permit))
-        ask(exchange, respond_make);
     json_decref(fields);
 }
 

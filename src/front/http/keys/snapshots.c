@@ -1,6 +1,7 @@
 // Serves point-in-time snapshots of strong keyspaces, page by page, for backups.
 #include "base/base64.h"
 #include "base/text.h"
+#include "front/http/server/current_map.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
@@ -27,6 +28,8 @@ static bool take_keyspaces(struct exchange *exchange, const struct cluster_map *
     {
         struct slice text = slice_of_json(name);
         const struct map_keyspace *found = cluster_map_keyspace_named(map, text);
+        if (found == NULL && !current_map_require(exchange))
+            return false;
         if (found == NULL || keyspace_name_is_reserved(text) || selection->count == KEYSPACES_MAX) {
             exchange_fail(
                 exchange, 404, "not_found",

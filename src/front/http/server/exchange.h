@@ -117,6 +117,7 @@ struct exchange {
     enum patience patience;
     struct list waiting;
     uint64_t deadline_us;
+    uint64_t map_doubted_us; // when a keyspace was first not found (current_map.h), or 0
 
     // What the handler keeps until the reply.
     struct slice key; // in key_bytes

@@ -64,7 +64,8 @@ static void handle(struct exchange *exchange, void *context)
     exchange->parsed = task->parsed;
     task->parsed.fields = NULL;
     exchange->route->handlers[exchange->method](exchange);
-    exchange_body_drop(exchange);
+    if (!exchange->keeps_body)
+        exchange_body_drop(exchange);
 }
 
 static void end_parse(struct job *job)

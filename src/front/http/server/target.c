@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "core/gossip/gossip.h"
+#include "front/http/server/current_map.h"
 #include "front/http/server/entity_tag.h"
 
 enum { LIMIT_DEFAULT = 100 };
@@ -35,7 +36,7 @@ const struct map_keyspace *target_keyspace(struct exchange *exchange, struct sli
     const struct map_keyspace *keyspace = cluster_map_keyspace_named(map, name);
     if (keyspace_name_is_reserved(name))
         keyspace = NULL;
-    if (keyspace == NULL)
+    if (keyspace == NULL && current_map_require(exchange))
         exchange_fail(exchange, 404, "not_found",
                       "there is no keyspace \"%.*s\": see /v1/keyspaces", (int)name.length,
                       (const char *)name.bytes);
@@ -68,7 +69,10 @@ static bool find_named(struct exchange *exchange, const struct cluster_map *map,
         *out = (struct named){0};
     if (out->strong != NULL || out->optimistic != NULL || find_channel(map, name, out))
         return true;
-    if (keyspace_name_is_valid(name) && out->optimistic == NULL)
+    bool is_valid = keyspace_name_is_valid(name) && out->optimistic == NULL;
+    if (is_valid && !current_map_require(exchange))
+        return false;
+    if (is_valid)
         exchange_fail(exchange, 404, "not_found", "there is no keyspace \"%s\": see /v1/keyspaces",
                       exchange->keyspace_path);
     else
