@@ -1,4 +1,4 @@
-"""Disks that fail, or that others fill, under real nodes: an orderly end, or a 507, and no wrong answer."""
+"""Disks that fail, or that others fill, under real nodes: a rebuild, or a 507, and no wrong answer."""
 
 import os
 import unittest
@@ -24,37 +24,33 @@ class Disks(unittest.TestCase):
         for key in KEYS:
             self.assertIn(self.fleet.client(1).put(key, VALUE).status, (200, 201, 204))
 
-    def read_until_it_ends(self, node: int) -> int:
-        """What it answers meanwhile is right, or an error; gives its exit status."""
-        process = self.fleet.processes[node]
+    def read_until_it_is_rebuilt(self, node: int) -> None:
+        """What it answers meanwhile is right, or an error."""
         client = self.fleet.client(node)
 
-        def ended() -> bool:
+        def is_rebuilt() -> bool:
             for key in KEYS:
-                if process.poll() is not None:
-                    return True
                 try:
                     answer = client.get(key)
                 except OSError:
                     continue
                 if answer.status == 200:
                     self.assertEqual(answer.body, VALUE)
-            return False
+            return "rebuild: done" in self.fleet.log(node)
 
-        cluster.wait_for(f"node {node} ends", ended)
-        return self.fleet.ended(node)
+        cluster.wait_for(f"node {node} is rebuilt", is_rebuilt)
 
-    def test_a_page_that_cannot_be_read_ends_the_node_in_order(self) -> None:
+    def test_a_page_that_cannot_be_read_makes_the_node_rebuild_itself(self) -> None:
         self.fleet.begin(3)
         self.put_all()
         self.fleet.stop_node(2)
         self.fleet.start_node(2)  # nothing is in memory, or in a log
         os.truncate(self.fleet.home(2, "data", "data.mdb"), KEPT_BYTES)
-        self.assertEqual(self.read_until_it_ends(2), 1)
+        self.read_until_it_is_rebuilt(2)
         log = self.fleet.log(2)
-        self.assertEqual(log.count("data.mdb cannot be read"), 1, log)
+        self.assertEqual(log.count("data.mdb is damaged or cannot be read"), 1, log)
         for key in KEYS:
-            self.assertEqual(self.fleet.client(1).get(key).body, VALUE)
+            self.assertEqual(self.fleet.client(2).get(key).body, VALUE)
 
     def test_a_disk_that_others_fill_refuses_puts_and_takes_deletes(self) -> None:
         home = self.fleet.home(1)
