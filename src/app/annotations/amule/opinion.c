@@ -8,6 +8,7 @@
 #include "json/members.h"
 
 #include <stdlib.h>
+#include <strings.h>
 #include <unigbrk.h>
 
 enum { RATING_POOR = 2, LONG_SEQUENCE = 4, TEXT_ROOM_BYTES = 1024 * 1024 };
@@ -51,6 +52,24 @@ static struct slice first_line(struct slice text)
     return slice_of(text.bytes, end != NULL ? (size_t)(end - text.bytes) : text.length);
 }
 
+static struct slice title_of(const json_t *note)
+{
+    bool has_title = json_is_true(json_object_get(note, "has_title"));
+    return has_title ? first_line(members_slice(note, "text")) : slice_of(NULL, 0);
+}
+
+// Returns the note's text without its title.
+static struct slice comment_of(const json_t *note)
+{
+    struct slice text = members_slice(note, "text");
+    size_t start = title_of(note).length;
+    if (start == 0)
+        return text;
+    while (start < text.length && text.bytes[start] == '\n')
+        start++;
+    return slice_of(text.bytes + start, text.length - start);
+}
+
 // Counts UTF-16 code units, which is how aMule measures a comment on some platforms.
 static size_t count_characters(struct slice text)
 {
@@ -85,7 +104,7 @@ static bool has_tag(const json_t *tags, const char *name)
 {
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const char *tag = json_string_value(json_array_get(tags, i));
-        if (tag != NULL && strcmp(tag, name) == 0)
+        if (tag != NULL && strcasecmp(tag, name) == 0)
             return true;
     }
     return false;
@@ -121,7 +140,7 @@ json_t *opinion_escaped(const json_t *opinion)
 
 json_t *opinion_of_note(const json_t *note)
 {
-    json_t *line = one_line(first_line(members_slice(note, "text")));
+    json_t *line = one_line(first_line(comment_of(note)));
     json_t *opinion = opinion_new(cut(slice_of_json(line)), rating_of(note));
     json_t *escaped = opinion_escaped(opinion);
     json_decref(opinion);
@@ -161,7 +180,8 @@ enum opinion_change opinion_compare(const char *name, const json_t *mule, const 
 
 static void put_text(json_t *body, const json_t *note, struct slice comment)
 {
-    struct slice text = members_slice(note, "text");
+    struct slice title = title_of(note);
+    struct slice text = comment_of(note);
     struct slice line = first_line(text);
     json_t *whole = one_line(line);
     bool is_whole = cut(slice_of_json(whole)).length == json_string_length(whole);
@@ -170,6 +190,9 @@ static void put_text(json_t *body, const json_t *note, struct slice comment)
         rest = slice_of(text.bytes + line.length, text.length - line.length);
     struct buf changed;
     buf_init(&changed, TEXT_ROOM_BYTES);
+    buf_append_slice(&changed, title);
+    if (title.length > 0)
+        buf_append_slice(&changed, slice_of_text("\n\n"));
     mule_unescape(comment, &changed);
     if (!is_whole)
         buf_append_u8(&changed, '\n');
@@ -177,7 +200,9 @@ static void put_text(json_t *body, const json_t *note, struct slice comment)
     if (comment.length > 0)
         members_put(body, "text", members_new_string("", buf_slice(&changed)));
     else if (is_whole && rest.length == 0)
-        members_put(body, "text", json_null());
+        members_put(body, "text", title.length > 0 ? members_new_string("", title) : json_null());
+    if (title.length > 0 && members_have(body, "text"))
+        members_put(body, "has_title", json_true());
     buf_release(&changed);
     json_decref(whole);
 }
@@ -189,7 +214,7 @@ static void put_rating(json_t *body, const json_t *note, json_int_t rating)
     CHECK(changed != NULL);
     for (size_t i = 0; i < json_array_size(tags); i++) {
         json_t *tag = json_array_get(tags, i);
-        if (strcmp(json_string_value(tag), OPINION_FAKE) != 0)
+        if (strcasecmp(json_string_value(tag), OPINION_FAKE) != 0)
             members_append(changed, json_incref(tag));
     }
     if (rating == OPINION_RATING_FAKE)

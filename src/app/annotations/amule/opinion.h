@@ -7,6 +7,7 @@
 // that is rated 0 or 1 is rated 2 in aMule.
 //
 // aMule gets a truncated copy of a long note, but synchronization never truncates the note itself.
+// A note's title is neither sent nor changed: "first line" below means the first line after it.
 // Repeating a synchronization changes nothing.
 //
 // A note is the JSON object that the HTTP API returns, with "text", "rating" and "tags". The caller

@@ -130,3 +130,26 @@ TEST(test_opinion__writes_a_warning_as_a_tag)
     json_decref(mule);
     json_decref(own);
 }
+
+static json_t *titled(const char *text)
+{
+    return json_pack("{ss,sb}", "text", text, "has_title", true);
+}
+
+TEST(test_opinion__leaves_the_title_to_the_note)
+{
+    // The note's text, aMule's comment, the edited comment and the resulting text.
+    static const char *const rows[][4] = {
+        {"Title\n\nold\nmore", "old", "new", "Title\n\nnew\nmore"},
+        {"Title", "", "new", "Title\n\nnew"},
+        {"Title\n\nold", "old", "", "Title"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        json_t *before = titled(rows[i][0]);
+        json_t *edited = opinion(rows[i][2], 0);
+        expect_json(opinion_of_note(before), opinion(rows[i][1], 0));
+        expect_json(opinion_body(before, edited, true, false), titled(rows[i][3]));
+        json_decref(edited);
+        json_decref(before);
+    }
+}
