@@ -146,11 +146,27 @@ static size_t read_link(struct reader *reader, const struct markup_tag *tag)
     return title_end + rest.length;
 }
 
+// linkding appends a bookmark's notes to its description, between two markers.
+static void add_comment(struct reader *reader, struct slice html)
+{
+    static const char *const markers[] = {"[linkding-notes]", "[/linkding-notes]"};
+    for (size_t i = 0; i < sizeof markers / sizeof *markers; i++) {
+        const uint8_t *marker = memmem(html.bytes, html.length, markers[i], strlen(markers[i]));
+        if (marker == NULL)
+            break;
+        size_t before = (size_t)(marker - html.bytes);
+        size_t after = before + strlen(markers[i]);
+        add_text(reader, "comment", slice_of(html.bytes, before));
+        html = slice_of(html.bytes + after, html.length - after);
+    }
+    add_text(reader, "comment", html);
+}
+
 static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
 {
     struct slice comment = text_until(reader->html, tag->end, " /body ");
     if (reader->has_note)
-        add_text(reader, "comment", comment);
+        add_comment(reader, comment);
     else if (charset_trim(comment).length > 0)
         importer_count_unused(reader->importer, slice_of_text("folder description"));
     return tag->end + comment.length;

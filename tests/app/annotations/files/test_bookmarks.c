@@ -123,3 +123,12 @@ TEST(test_bookmarks__may_be_nested_deeply)
                           "1 link=<http://a> title=<A> text=<x>\n");
     buf_release(&file);
 }
+
+TEST(test_bookmarks__of_linkding_have_their_notes_on_a_new_line)
+{
+    expect_notes(&format_bookmarks,
+                 "<DT><A HREF=http://a>A</A><DD>About[linkding-notes]Mine[/linkding-notes]\n"
+                 "<DT><A HREF=http://b>B</A><DD>[linkding-notes]Only[/linkding-notes]",
+                 "1 link=<http://a> title=<A> text=<About\nMine>\n"
+                 "2 link=<http://b> title=<B> text=<Only>\n");
+}
