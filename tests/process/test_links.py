@@ -59,6 +59,16 @@ class Links(people.PeopleTest):
         ask(self.owner, "PUT", f"/v1/authors/{person_id}/mute")
         self.assertEqual([(link["annotations"], link["rating"]) for link in self.links()], [(2, 5), (1, None)])
 
+    def test_tags_and_searches_ignore_the_spelling(self) -> None:
+        write(self.owner, self.channel, "Perché Europe's trains が", tags=["Été", "ÉTÉ"])
+        write(self.owner, self.channel, "Cafe\u0301 l’été", tags=["été", "SQL"], link="https://example.org/2")
+        for name, value, count in [("tag", "éTé", 2), ("tag", "ete", 0), ("q", "PERCHE", 1), ("q", "“café l'ete”", 1),
+                                   ("q", "Europe’s", 1), ("q", "か", 0), ("q", "#sql cafe", 1), ("q", "#sq", 0),
+                                   ("q", "#trains", 0)]:
+            self.assertEqual(len(self.links(f"&{name}={cluster.encoded(value)}")), count, value)
+        self.assertEqual(ask(self.owner, "GET", "/v1/tags?channel=" + self.channel)["tags"],
+                         [{"name": "été", "annotations": 2}, {"name": "SQL", "annotations": 1}])
+
     def test_a_future_time_does_not_pin_a_note(self) -> None:
         write(self.owner, self.channel, "now")
         self.import_notes(self.convert("url,title,date\nhttps://example.org/future,future,2090-01-01\n"))

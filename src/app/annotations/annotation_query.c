@@ -346,14 +346,6 @@ static bool answers(const struct annotation *annotation,
            memcmp(annotation->id.author, author, ANNOTATION_AUTHOR_BYTES) != 0;
 }
 
-static bool has_tag(const struct annotation *annotation, struct slice tag)
-{
-    for (unsigned i = 0; i < annotation->tag_count; i++)
-        if (slice_equal(annotation->tags[i], tag))
-            return true;
-    return false;
-}
-
 bool annotation_query_matches(const struct annotation_query *query,
                               const struct annotation *annotation)
 {
@@ -363,7 +355,7 @@ bool annotation_query_matches(const struct annotation_query *query,
            (!is_given(query, SETTING_ANSWERED) || answers(annotation, query->answered)) &&
            (!is_given(query, SETTING_SINCE) || annotation->modified_ms > query->since_ms) &&
            (query->tag_length == 0 ||
-            has_tag(annotation, slice_of(query->tag, query->tag_length))) &&
+            annotation_has_tag(annotation, slice_of(query->tag, query->tag_length))) &&
            annotation_search_matches(&query->search, annotation) &&
            (!is_given(query, SETTING_AUTHOR) || holds_for_speaker(query, annotation, is_asked_for));
 }

@@ -11,7 +11,7 @@
 //     answers_to  those in answer to one author, but for the author's own
 //     since       those that changed after this time, by their authors' clocks
 //     q           those that contain all of these words (annotation_search.h)
-//     tag         those that have exactly this tag
+//     tag         those that have this tag, in any letter case
 //     muted       "show": those of muted authors too
 //     conflicts   "only": those with versions in conflict (annotation_selection.h judges that)
 //     sort        "time" (of the last change; default), "created", or "rating" (then time)

@@ -4,8 +4,9 @@
 // annotation matches if each term occurs in its text, in one of its tags or in its link. A link is
 // searched both as written and percent-decoded, so that file names are found.
 //
-// Letter case is ignored in all scripts. A term also matches inside a longer word. Accents are
-// significant: "e" does not find "é".
+// Letter case, accents and the shapes of apostrophes and quotation marks are ignored. A term also
+// matches inside a longer word, and "#name" also matches the tag "name". The web page applies the
+// same rules to its copy (front/page/offline/search.js).
 #ifndef BRUSIO_APP_ANNOTATIONS_ANNOTATION_SEARCH_H
 #define BRUSIO_APP_ANNOTATIONS_ANNOTATION_SEARCH_H
 
@@ -17,7 +18,7 @@
 
 // A zeroed search has no terms and matches every annotation.
 struct annotation_search {
-    // The terms in lower case, each followed by a NUL byte.
+    // The folded terms, each followed by a NUL byte.
     uint8_t terms[ANNOTATION_SEARCH_GROWTH * ANNOTATION_SEARCH_BYTES_MAX + 1];
     size_t length;
 };
@@ -27,5 +28,14 @@ void annotation_search_parse(struct slice text, struct annotation_search *out);
 
 bool annotation_search_matches(const struct annotation_search *search,
                                const struct annotation *annotation);
+
+// A tag in lower case. Tags that differ only in letter case are the same tag.
+struct annotation_tag_key {
+    char text[ANNOTATION_SEARCH_GROWTH * ANNOTATION_TAG_BYTES_MAX + 1];
+};
+
+// `tag` must have at most ANNOTATION_TAG_BYTES_MAX bytes.
+struct annotation_tag_key annotation_tag_key_of(struct slice tag);
+bool annotation_has_tag(const struct annotation *annotation, struct slice tag);
 
 #endif

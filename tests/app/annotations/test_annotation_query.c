@@ -134,7 +134,7 @@ TEST(test_annotation_query__matches)
     expect_match("q", "D\xc3\xa9j\xc3\xa0", true);
     expect_match("q", "d\xc3\xa9J\xc3\xa0", true);
     expect_match("q", "d\xc3\x89j\xc3\x80", true);
-    expect_match("q", "deja", false);
+    expect_match("q", "deja", true);
     expect_match("q", "noir", true);
     expect_match("q", "RIVEDERE", true);
     // In the text or in one tag, not across.

@@ -12,7 +12,7 @@ enum { TAGS_COUNTED_MAX = 20000, TAGS_LISTED_MAX = 200 };
 struct work {
     struct annotation_scan scan;
     struct annotation_query query;
-    json_t *counts; // maps a tag to its number of annotations
+    json_t *counts; // maps a tag in lower case to its item of the response
 };
 
 struct counted_tag {
@@ -29,16 +29,32 @@ static void end_work(void *context)
     free(work);
 }
 
-static void count_tag(json_t *counts, struct slice tag)
+static void count_tag(json_t *counts, const char *key, struct slice tag)
 {
-    char name[ANNOTATION_TAG_BYTES_MAX + 1] = {0};
-    CHECK(tag.length < sizeof name);
-    memcpy(name, tag.bytes, tag.length);
-    json_t *count = json_object_get(counts, name);
-    if (count != NULL)
-        CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
-    else if (json_object_size(counts) < TAGS_COUNTED_MAX)
-        CHECK(json_object_set_new_nocheck(counts, name, json_integer(1)) == 0);
+    json_t *item = json_object_get(counts, key);
+    if (item == NULL && json_object_size(counts) >= TAGS_COUNTED_MAX)
+        return;
+    if (item == NULL) {
+        item = json_object();
+        members_put(counts, key, item);
+    }
+    // Of several spellings, the one in lower case sorts last.
+    if (slice_compare(tag, members_slice(item, "name")) > 0)
+        members_put(item, "name", members_new_string("", tag));
+    members_put_number(item, "annotations", members_number(item, "annotations") + 1);
+}
+
+static void count_tags(json_t *counts, const struct annotation *annotation)
+{
+    struct annotation_tag_key keys[ANNOTATION_TAGS_MAX];
+    for (unsigned i = 0; i < annotation->tag_count; i++) {
+        unsigned first = 0;
+        keys[i] = annotation_tag_key_of(annotation->tags[i]);
+        while (strcmp(keys[first].text, keys[i].text) != 0)
+            first++;
+        if (first == i)
+            count_tag(counts, keys[i].text, annotation->tags[i]);
+    }
 }
 
 static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
@@ -49,8 +65,7 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
         !annotation_query_matches(&work->query, &entry.annotation) ||
         annotation_query_hides(&work->query, &entry.annotation))
         return true;
-    for (unsigned i = 0; i < entry.annotation.tag_count; i++)
-        count_tag(work->counts, entry.annotation.tags[i]);
+    count_tags(work->counts, &entry.annotation);
     return true;
 }
 
@@ -72,7 +87,8 @@ static void finish(struct exchange *exchange)
     json_t *value;
     json_object_foreach(work->counts, name, value)
     {
-        tags[count++] = (struct counted_tag){name, json_integer_value(value)};
+        tags[count++] = (struct counted_tag){json_string_value(json_object_get(value, "name")),
+                                             (json_int_t)members_number(value, "annotations")};
     }
     qsort(tags, count, sizeof *tags, compare_tags);
     json_t *answer = exchange_success();
