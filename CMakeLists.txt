@@ -88,6 +88,7 @@ brusio_require(EDIT libedit 3.0)
 brusio_require(IDN libidn2 2.3)
 brusio_require(GUMBO gumbo 0.10)
 brusio_require(XXHASH libxxhash 0.8)
+brusio_require(ZLIB zlib 1.2)
 pkg_search_module(LUA51 REQUIRED IMPORTED_TARGET lua5.1 lua-5.1)
 find_library(UNISTRING unistring REQUIRED)
 
@@ -206,7 +207,7 @@ brusio_folder(guest src/guest registry app_annotations adapter_guest store_engin
 brusio_folder(front_entry src/front/entry model port)
 brusio_folder(front_status src/front/status host json)
 brusio_folder(front_http_server src/front/http/server front_status front_entry registry)
-target_link_libraries(front_http_server PRIVATE PkgConfig::MICROHTTPD)
+target_link_libraries(front_http_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::ZLIB)
 brusio_folder(front_http_keys src/front/http/keys front_http_server)
 brusio_folder(front_http_admin src/front/http/admin front_http_server)
 # Neither the build tool nor a compiler cache sees the file that the assembler includes, so its hash is an argument.

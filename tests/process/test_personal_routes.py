@@ -27,6 +27,8 @@ IN_CHANNEL: dict[tuple[str, str], tuple[str, Any]] = {
     ("get", "/v1/annotations/{annotation}"): ("?channel=CHANNEL", None),
     ("patch", "/v1/annotations/{annotation}"): ("?channel=CHANNEL", {"rating": 1}),
     ("post", "/v1/annotations/{annotation}/restore"): ("?channel=CHANNEL", {"version": "VERSION"}),
+    ("post", "/v1/annotations/{annotation}/recover"): (
+        "?channel=CHANNEL", {"write": "1" * 32, "modified": "2020-01-01T00:00:00Z", "annotation": None}),
     ("delete", "/v1/annotations/{annotation}"): ("?channel=CHANNEL", None),
     ("get", "/v1/annotation-files"): ("?channel=CHANNEL&format=csv", None),
     ("post", "/v1/annotation-files"): ("?channel=CHANNEL", [{"href": people.LINK, "description": "a bookmark"}]),
@@ -39,6 +41,8 @@ IN_CHANNEL: dict[tuple[str, str], tuple[str, Any]] = {
 # These name no channel. Their responses must not mention any other channel.
 FILTERED: dict[tuple[str, str], tuple[str, Any]] = {
     ("get", "/v1/channels"): ("", None),
+    ("post", "/v1/annotation-changes"): ("", {"cursors": {HIDDEN_CHANNEL: ""}}),
+    ("get", "/v1/link"): ("?link=" + people.LINK, None),
     ("post", "/v1/device-invitations"): ("", None),
     ("get", "/v1/atom"): ("?channel=films", None),
     ("get", "/v1/authors/name"): ("", None),

@@ -52,7 +52,7 @@ static json_t *name_of(struct slice text)
     return json;
 }
 
-static json_t *link_to_json(const struct annotation *annotation)
+json_t *annotation_link_to_json(const struct annotation *annotation)
 {
     json_t *object = new_object();
     members_put(object, "original", members_new_string("", annotation->link));
@@ -96,7 +96,7 @@ json_t *annotation_to_json(const struct annotation *annotation)
     json_t *tags = json_array();
     members_put(object, "id", annotation_id_to_json("", &annotation->id));
     members_put(object, "channel", members_new_string("", annotation->channel));
-    members_put(object, "link", link_to_json(annotation));
+    members_put(object, "link", annotation_link_to_json(annotation));
     members_put(object, "author", annotation_author_to_json(&annotation->id));
     members_put(object, "text", members_new_string("", annotation->text));
     if (annotation->has_title)

@@ -36,6 +36,9 @@ WARN_UNUSED enum err annotation_id_from_json(const json_t *object, const char *n
 // Gives the author whose id it is, in hexadecimal.
 json_t *annotation_author_to_json(const struct annotation_id *id);
 
+// Returns a new object with the value of the field "link".
+json_t *annotation_link_to_json(const struct annotation *annotation);
+
 // Gives the JSON of an annotation that annotation_check accepts.
 json_t *annotation_to_json(const struct annotation *annotation);
 

@@ -110,6 +110,8 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
     struct space_write write = {.key = request->key,
                                 .value = request->value,
                                 .dead = dead,
+                                .deletes_absent = replica->space.setting.is_signed &&
+                                                  request->item.condition == CONDITION_ABSENT,
                                 .expiry_ms = expiry_of(gossip, request),
                                 .condition = request->item.condition,
                                 .expected = request->item.expected,

@@ -3,7 +3,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 
-#include "front/http/server/exchange.h"
+#include "app/annotations/http/annotation_target.h"
 
 // channels.c: annotation channels.
 void handle_channels(struct exchange *exchange);
@@ -12,6 +12,14 @@ void handle_channel_unsubscribe(struct exchange *exchange);
 // Records whether this node's user is subscribed to the channel, and then calls `respond`.
 void channels_set_subscribed(struct exchange *exchange, struct slice channel, bool is_subscribed,
                              exchange_respond *respond);
+// Adds "author", "author_name", "nearby" and "lost" to a response. `kept` has the caller's
+// channels.
+void channels_put_caller(struct exchange *exchange, const struct annotation_channels *kept,
+                         json_t *json);
+
+// sync.c: the changes since a client's last request, and the normalized form of a link.
+void handle_annotation_changes(struct exchange *exchange);
+void handle_link(struct exchange *exchange);
 
 // channel_deletion.c: deletes a channel on every peer.
 void handle_channel_delete(struct exchange *exchange);

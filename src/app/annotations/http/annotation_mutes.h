@@ -16,6 +16,9 @@ void annotation_mutes_ask(struct exchange *exchange, exchange_respond *respond);
 // Mutes in the query those of the host's answer.
 void annotation_mutes_take(struct annotation_query *query, const struct reply *reply);
 
+// Returns a new array of the authors in the host's reply.
+json_t *annotation_mutes_to_json(const struct reply *reply);
+
 // Returns whether the caller has muted the author.
 bool annotation_mutes_has(const struct exchange *exchange,
                           const uint8_t author[ANNOTATION_AUTHOR_BYTES]);

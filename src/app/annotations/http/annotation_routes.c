@@ -2,12 +2,14 @@
 
 #include "app/annotations/http/annotation_files.h"
 #include "app/annotations/http/annotation_handlers.h"
+#include "app/annotations/http/annotation_recovery.h"
 #include "app/annotations/http/annotation_report.h"
 #include "app/annotations/http/annotation_target.h"
 #include "app/annotations/http/author_names.h"
 
 static const struct route routes[] = {
     {.path = "/v1/channels",
+     .compressed = true,
      .changer = ROLE_WRITE,
      .keyspace = ANNOTATION_FAMILY,
      .personal = true,
@@ -29,6 +31,7 @@ static const struct route routes[] = {
      .allow = "POST",
      .handlers = {[METHOD_POST] = handle_channel_delete}},
     {.path = "/v1/annotations",
+     .compressed = true,
      .changer = ROLE_WRITE,
      .keyspace = ANNOTATION_FAMILY,
      .personal = true,
@@ -55,12 +58,37 @@ static const struct route routes[] = {
      .body = BODY_FIELDS,
      .allow = "POST",
      .handlers = {[METHOD_POST] = handle_annotation_restore}},
+    {.path = "/v1/annotations/",
+     .suffix = "/recover",
+     .changer = ROLE_WRITE,
+     .keyspace = ANNOTATION_FAMILY,
+     .personal = true,
+     .untagged = true,
+     .body = BODY_DOCUMENT,
+     .allow = "POST",
+     .handlers = {[METHOD_POST] = handle_annotation_recover}},
+    {.path = "/v1/annotation-changes",
+     .changer = ROLE_READ, // it only reads, but the cursors may not fit in a URL
+     .compressed = true,
+     .keyspace = ANNOTATION_FAMILY,
+     .personal = true,
+     .untagged = true,
+     .body = BODY_DOCUMENT,
+     .allow = "POST",
+     .handlers = {[METHOD_POST] = handle_annotation_changes}},
+    {.path = "/v1/link",
+     .keyspace = ANNOTATION_FAMILY,
+     .personal = true,
+     .allow = "GET, HEAD",
+     .handlers = {[METHOD_GET] = handle_link, [METHOD_HEAD] = handle_link}},
     {.path = "/v1/links",
+     .compressed = true,
      .keyspace = ANNOTATION_FAMILY,
      .personal = true,
      .allow = "GET, HEAD",
      .handlers = {[METHOD_GET] = handle_links, [METHOD_HEAD] = handle_links}},
     {.path = "/v1/tags",
+     .compressed = true,
      .keyspace = ANNOTATION_FAMILY,
      .personal = true,
      .allow = "GET, HEAD",

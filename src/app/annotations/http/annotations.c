@@ -2,7 +2,9 @@
 #include "app/annotations/annotation_json.h"
 #include "app/annotations/http/annotation_find.h"
 #include "app/annotations/http/annotation_handlers.h"
+#include "app/annotations/http/annotation_recovery.h"
 #include "base/check.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
@@ -19,6 +21,7 @@ struct work {
     json_t *fields;
     struct annotation draft; // borrows from the fields
     struct stamp version;    // to be restored
+    bool may_undelete;
 };
 
 static void end_work(void *context)
@@ -57,13 +60,29 @@ static void get_one(struct exchange *exchange)
 
 // --- POST: a new one
 
+// Returns whether the request repeats the creation of a note that has been deleted since.
+static bool would_undelete(const struct exchange *exchange)
+{
+    const struct work *work = exchange->work;
+    struct slice channel = work->draft.channel;
+    if (personal_role(exchange, channel) < CHANNEL_ROLE_WRITE)
+        return false;
+    struct replica *notes =
+        replica_find_named(host_gossip(exchange->front->host), work->find.target.family, channel);
+    return annotation_recovery_is_deleted(notes, &work->draft.id);
+}
+
 static void write_new(struct exchange *exchange)
 {
     struct work *work = exchange->work;
     bool found = false;
     if (!annotation_family(exchange, &work->find.target.family, &found))
         return;
-    if (found)
+    if (found && !work->may_undelete && would_undelete(exchange))
+        exchange_fail(exchange, 410, "not_found",
+                      "the annotation with this id has been deleted: set \"undelete\" to true to "
+                      "create it again");
+    else if (found)
         annotation_find_write(exchange, &work->draft, (struct stamp){0});
     else
         exchange_fail(exchange, 503, "retry",
@@ -79,6 +98,10 @@ static enum err take_chosen_id(struct work *work, struct errmsg *problem)
     enum err error =
         annotation_id_from_json(work->fields, "id", "", &work->find.target.id, problem);
     CHECK(json_object_del(work->fields, "id") == 0);
+    if (error == ERR_OK && members_have(work->fields, "undelete")) {
+        error = members_boolean(work->fields, "undelete", &work->may_undelete, problem);
+        CHECK(json_object_del(work->fields, "undelete") == 0);
+    }
     return error;
 }
 

@@ -79,22 +79,27 @@ void annotation_mutes_take(struct annotation_query *query, const struct reply *r
     }
 }
 
-static void respond_muted(struct exchange *exchange, const struct reply *reply)
+json_t *annotation_mutes_to_json(const struct reply *reply)
 {
     struct scan_entry kept;
     struct cursor in = cursor_of(reply->entries);
-    if (reply->error != ERR_OK) {
-        exchange_fail_reply(exchange, reply);
-        return;
-    }
-    json_t *answer = exchange_success();
     json_t *authors = json_array();
-    members_put(answer, "authors", authors);
     while (scan_entry_next(&in, &kept)) {
         struct slice digits = digits_of(&kept);
         if (digits.length > 0)
             members_append(authors, members_new_string("", digits));
     }
+    return authors;
+}
+
+static void respond_muted(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    json_t *answer = exchange_success();
+    members_put(answer, "authors", annotation_mutes_to_json(reply));
     exchange_answer(exchange, 200, answer);
 }
 

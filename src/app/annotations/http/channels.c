@@ -109,13 +109,22 @@ static json_t *lost_to_json(const struct exchange *exchange)
     return lost;
 }
 
+void channels_put_caller(struct exchange *exchange, const struct annotation_channels *kept,
+                         json_t *json)
+{
+    put_author(exchange, json);
+    members_put(json, "nearby", nearby_to_json(exchange, kept));
+    if (exchange->access.is_personal)
+        members_put(json, "lost", lost_to_json(exchange));
+}
+
 static void answer(struct exchange *exchange)
 {
     struct listing *listing = exchange->work;
     const struct annotation_channels *channels = &listing->scan.channels;
     json_t *json = exchange_success();
     json_t *items = json_array();
-    put_author(exchange, json);
+    channels_put_caller(exchange, channels, json);
     members_put(json, "channels", items);
     for (size_t i = 0; i < channels->count; i++) {
         struct slice name = slice_of_text(channels->items[i].name);
@@ -126,9 +135,6 @@ static void answer(struct exchange *exchange)
         members_put(item, "role", json_string(channel_role_name(personal_role(exchange, name))));
         members_append(items, item);
     }
-    members_put(json, "nearby", nearby_to_json(exchange, channels));
-    if (exchange->access.is_personal)
-        members_put(json, "lost", lost_to_json(exchange));
     exchange_answer(exchange, 200, json);
 }
 

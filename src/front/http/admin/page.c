@@ -1,5 +1,6 @@
 #include "front/http/admin/page.h"
 
+#include "front/http/server/compression.h"
 #include "front/http/server/conditions.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/router.h"
@@ -66,7 +67,7 @@ void handle_page(struct exchange *exchange)
         exchange->answer.location = "../";
         return;
     }
-    bool packed = header_contains(exchange, "Accept-Encoding", "gzip");
+    bool packed = compression_is_accepted(exchange);
     if (!conditions_check_read(exchange, (struct stamp){.counter = file->sum, .id = file->sum},
                                packed ? FORM_PACKED : 0))
         return;

@@ -49,6 +49,8 @@ bool answer_add_headers(const struct answer *answer, struct MHD_Response *respon
     if (answer->authenticate)
         done = done &&
                MHD_add_response_header(response, "WWW-Authenticate", "Bearer realm=\"brusio\"");
+    if (answer->is_for_page)
+        done = done && MHD_add_response_header(response, "X-Brusio-Page", "1");
     if (answer->local)
         done = done && MHD_add_response_header(response, "Brusio-Consistency", "local");
     if (answer->expiry_ms != 0) {

@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "front/http/server/answer.h"
+#include "front/http/server/browser_session.h"
+#include "front/http/server/compression.h"
 #include "front/http/server/forwarded.h"
 #include "front/http/server/intake.h"
 #include "front/http/server/personal.h"
@@ -516,6 +518,8 @@ bool exchange_send(struct exchange *exchange)
     if (exchange->asked == 0)
         intake_leave(exchange);
     hold_answer(exchange);
+    compression_apply(exchange);
+    exchange->answer.is_for_page = browser_session_is_of_page(exchange);
     exchange->answer.close |= exchange->caller->is_outdated;
     caller_enter(exchange->caller, CALLER_SENDING);
     struct MHD_Response *response =

@@ -67,6 +67,7 @@ struct answer {
     const char *state;
     unsigned conflicts;               // versions that are in conflict with it; said with `state`
     char cookie[ANSWER_COOKIE_BYTES]; // to be set; empty: none
+    bool is_for_page; // repeats X-Brusio-Page, by which the page tells the node from a proxy
     bool authenticate;
     bool close; // the connection ends with this answer
 };

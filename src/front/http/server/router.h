@@ -44,7 +44,8 @@ struct route {
     bool tells_all; // it shows something of all keyspaces: no such token will do
     // Who finds it; for all others there is no such path. NULL: everybody.
     bool (*is_for)(const struct exchange *exchange);
-    bool untagged; // nothing there has an entity tag: changes under a condition are refused
+    bool untagged;   // nothing there has an entity tag: changes under a condition are refused
+    bool compressed; // its responses hold no credential, and may be compressed (compression.h)
     const char *allow;
     exchange_handler *handlers[METHOD_COUNT]; // NULL: not allowed
 };

@@ -1,0 +1,33 @@
+// What a client has received of one channel. The client stores the cursor, so nodes keep no state
+// for it. All nodes name operations alike, so any node can continue from a cursor.
+//
+// The text is Base64 of a format byte and the fields in order.
+#ifndef BRUSIO_APP_ANNOTATIONS_SYNC_CURSOR_H
+#define BRUSIO_APP_ANNOTATIONS_SYNC_CURSOR_H
+
+#include "core/causal/knowledge.h"
+
+#define SYNC_CURSOR_BYTES_MAX (1u << 20)
+
+// A zeroed cursor belongs to a client that has nothing.
+struct sync_cursor {
+    uint64_t space;
+    uint64_t generation;        // how often the channel had been deleted
+    uint64_t digest;            // of the live versions, if the client had them all; otherwise 0
+    struct knowledge seen;      // the operations that were reported
+    struct knowledge tentative; // those of `seen` that were not stable yet
+    struct knowledge control;   // the access and moderation records that were applied
+    // These two are empty except during a pass over the whole channel.
+    struct knowledge held;  // the operations that the client has from before the pass
+    struct knowledge floor; // the horizon at the start of the pass
+};
+
+void sync_cursor_release(struct sync_cursor *cursor);
+
+// Appends the text. Returns ERR_TOO_LARGE if it exceeds SYNC_CURSOR_BYTES_MAX or does not fit.
+WARN_UNUSED enum err sync_cursor_format(const struct sync_cursor *cursor, struct buf *out);
+
+// Accepts any bytes. On ERR_INVALID, `out` is zeroed.
+WARN_UNUSED enum err sync_cursor_parse(struct slice text, struct sync_cursor *out);
+
+#endif
