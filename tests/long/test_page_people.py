@@ -16,6 +16,14 @@ class People(unittest.TestCase):
         with pages.Served(members=1, peers=0) as served:
             served.run("offline.mjs")
 
+    def test_a_phone_loses_nothing(self) -> None:
+        pages.browser()
+        server, spare = cluster.Cluster(1), cluster.Cluster(1)
+        for nodes in server, spare:
+            self.addCleanup(nodes.end)
+            nodes.start()
+        pages.run_script("phone_faults.mjs", server, BRUSIO_SPARE=spare.directory)
+
     def test_guests_with_their_own_nodes(self) -> None:
         pages.browser()
         members, ada, bob = cluster.Cluster(3), guests.Guest(), guests.Guest()

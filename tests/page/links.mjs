@@ -64,15 +64,9 @@ test("annotations are listed by channel, by search text and by time, with pagina
         const notes = page.getByRole("list", { name: "Links" }).getByText(/^number \d+$/);
         await notes.nth(29).waitFor();
         assert.equal(await notes.count(), 30);
-        // A reload that is under way must not discard the page that the user asks for meanwhile.
-        const held = [];
-        const isFirstPage = (url) => url.pathname === "/v1/links" && !url.searchParams.has("cursor");
-        await page.route(isFirstPage, (route) => (held.length === 0 ? held.push(route) : route.continue()));
-        await annotate({ channel: "many", link: "https://example.org/35", text: "number 35" });
-        await until(() => held.length > 0);
         await button(page, "Show more").click();
         await notes.nth(34).waitFor();
-        await held[0].continue();
+        await annotate({ channel: "many", link: "https://example.org/35", text: "number 35" });
         await notes.nth(35).waitFor();
         await show(page, "number 17");
         await page.getByRole("heading", { name: "Results for" }).waitFor();
@@ -107,12 +101,43 @@ test("a link is added with a title, and is listed once with its rating and a sho
         await entry.getByText(/end$/).waitFor();
     }));
 
+test("a reply leaves a link's description in the list, and tags are found and completed in any case", () =>
+    withSession(here, async (page) => {
+        const fields = { channel: "talks", link: "https://youtube.com/watch?v=abcdefghijk" };
+        const { annotation } = await annotate({ ...fields, text: "Perché l'Europa?", tags: ["Travel"] });
+        await annotate({ ...fields, text: "ok then", replies_to: annotation.id });
+        const entry = page.locator(".note", { hasText: "Perché" });
+        await entry.getByText("ok then").waitFor();
+        await entry.getByRole("link", { name: "Travel" }).waitFor();
+        await show(page, "#travel perche l’europa");
+        await page.getByRole("heading", { name: "Results for" }).waitFor();
+        await entry.waitFor();
+        await show(page, "https://youtu.be/abcdefghijk");
+        await page.getByRole("article").getByText("ok then").waitFor();
+        await page.getByRole("textbox", { name: "Tags" }).fill("new, tr");
+        await button(page, "Travel").click();
+        assert.equal(await page.getByRole("textbox", { name: "Tags" }).inputValue(), "new, Travel, ");
+    }));
+
+test("the share menu finds the link in a text", () =>
+    withSession(here, async (page) => {
+        await page.getByRole("heading", { name: "Newest links" }).waitFor();
+        for (const link of [`ed2k://|file|The City (1939).avi|500|${"a".repeat(32)}|/`, "https://example.org/A_(b)"]) {
+            await page.goto(`${here}/?${new URLSearchParams({ text: `See this (${link}).` })}`);
+            assert.equal(await page.getByLabel("Link", { exact: true }).inputValue(), link);
+            assert.equal(await page.getByLabel("Your note").inputValue(), "See this.");
+        }
+    }));
+
 test("a muted author is hidden until unmuted", () =>
     withSession(here, async (page) => {
         const link = "https://example.org/muted";
         await annotate({ channel: "talks", link, text: "Buy my pills." });
         await show(page, link);
+        await page.locator("article .author").click();
         await button(page, "Mute").click();
+        await button(page, "Unmute").waitFor();
+        await show(page, link);
         await page.getByText("1 note by muted authors is hidden.").waitFor();
         assert.equal(await page.getByText("Buy my pills.").count(), 0);
         await page.getByRole("link", { name: "Muted", exact: true }).click();

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import test from "node:test";
 import { button, INSECURE_HOST, nodes, request, until, withPage, withProfile, withSession } from "./browser.mjs";
-import { noteWith, openThread, post } from "./people_steps.mjs";
+import { edit, noteWith, openThread, post, remove, storedIn } from "./people_steps.mjs";
 import { withProxy } from "./proxy.mjs";
 import { expectUsable, PHONE } from "./usable.mjs";
 
@@ -21,7 +21,7 @@ function intercept(response, next) {
     if (!network.isUp) return response.destroy();
     network.paths.push(url);
     network.open.add(response);
-    if (network.losesResponses && method !== "GET" && !network.lost.has(method))
+    if (network.losesResponses && method !== "GET" && url.startsWith("/v1/annotations") && !network.lost.has(method))
         return next(() => {
             network.lost.add(method);
             response.destroy();
@@ -47,27 +47,12 @@ async function textsOnNode(link) {
     return annotations.map((note) => note.text).sort();
 }
 
-/** Returns what the page has stored in IndexedDB. */
-const storedIn = (page) =>
-    page.evaluate(async () => {
-        const { stored, reread } = await import("/page/offline/storage.js");
-        await Promise.all([reread("copy"), reread("outbox")]);
-        return { texts: stored.copy?.notes.map((note) => note.text), unsent: stored.outbox.length };
-    });
-
-const awaitCopy = (page, condition) => until(async () => condition((await storedIn(page)).texts ?? []));
+const awaitCopy = (page, condition) => until(async () => condition((await storedIn(page)).texts));
 
 async function accept(page) {
     await button(page, "Accept invitation").click();
     await page.getByRole("link", { name: "Continue" }).click();
     await page.getByRole("banner").getByText("Ada (guest)").waitFor();
-}
-
-async function edit(page, before, after) {
-    await button(noteWith(page, before), "Edit").click();
-    await page.getByRole("form", { name: "Edit note" }).getByLabel("Your note").fill(after);
-    await button(page, "Save").click();
-    await noteWith(page, after).getByRole("button", { name: "Edit" }).waitFor();
 }
 
 /** Returns the link for a second device. */
@@ -80,11 +65,14 @@ async function prepare(phone, context) {
     const devtools = await context.newCDPSession(phone);
     assert.deepEqual((await devtools.send("Page.getInstallabilityErrors")).installabilityErrors, []);
 
-    // A new note takes one small request, and the deletion of an old note is noticed too.
+    // A new note needs no listing, and the deletion of an old note is noticed too.
     network.paths.length = 0;
     await annotate({ link: "https://example.org/news", text: "News." });
     await awaitCopy(phone, (texts) => texts.includes("News."));
-    assert.ok(!network.paths.some((path) => path.includes("cursor=")), network.paths.join("\n"));
+    assert.ok(
+        !network.paths.some((path) => /^\/v1\/(annotations|links|tags|channels)/.test(path)),
+        network.paths.join("\n"),
+    );
     const { annotations } = await request(node, "GET", "/v1/annotations?order=asc&limit=1");
     await request(node, "DELETE", `/v1/annotations/${annotations[0].id}`);
     await awaitCopy(phone, (texts) => !texts.includes(annotations[0].text));
@@ -105,9 +93,7 @@ async function writeOffline(phone, address) {
     await phone.getByRole("link", { name: "A film" }).click();
     await edit(phone, "To be edited.", "Edited offline.");
     await edit(phone, "To be disputed.", "Said on the phone.");
-    await button(noteWith(phone, "To be deleted."), "Delete").click();
-    await button(phone.getByRole("dialog"), "Delete").click();
-    await noteWith(phone, "To be deleted.").waitFor({ state: "detached" });
+    await remove(phone, "To be deleted.");
 
     await phone.goto(`${address}/?${new URLSearchParams({ title: "A shared page", text: `Look ${SHARED}` })}`);
     assert.equal(await phone.getByLabel("Link", { exact: true }).inputValue(), SHARED);
@@ -163,7 +149,7 @@ async function getRefusedAndSignOut(phone) {
     phone.once("dialog", (dialog) => dialog.accept());
     await button(phone, "Sign out").click();
     await phone.getByText("You are signed out.").waitFor();
-    assert.deepEqual(await storedIn(phone), { texts: undefined, unsent: 0 });
+    assert.deepEqual(await storedIn(phone), { texts: [], unsent: 0 });
     network.isUp = true;
     await phone.reload();
     await phone.getByRole("heading", { name: "Sign in to Brusio" }).waitFor();

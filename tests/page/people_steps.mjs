@@ -41,3 +41,24 @@ export async function openModeration(page, channel) {
     await page.getByRole("link", { name: "Moderation" }).click();
     await page.getByRole("heading", { name: "Banned authors" }).waitFor();
 }
+
+export async function edit(page, before, after) {
+    await button(noteWith(page, before), "Edit").click();
+    await page.getByRole("form", { name: "Edit note" }).getByLabel("Your note").fill(after);
+    await button(page, "Save").click();
+    await noteWith(page, after).getByRole("button", { name: "Edit" }).waitFor();
+}
+
+export async function remove(page, text) {
+    await button(noteWith(page, text), "Delete").click();
+    await button(page.getByRole("dialog"), "Delete").click();
+    await noteWith(page, text).waitFor({ state: "detached" });
+}
+
+/** Returns what the page has stored in IndexedDB. */
+export const storedIn = (page) =>
+    page.evaluate(async () => {
+        const { stored, reread } = await import("/page/offline/storage.js");
+        await reread();
+        return { texts: [...stored.notes.values()].map((note) => note.text).sort(), unsent: stored.outbox.length };
+    });

@@ -1,11 +1,8 @@
 // The entry point. Renders the sign-in form, or the header and the view that the URL selects.
 /** @import {Access} from "./base/access.js" */
-/** @import {Resource} from "./base/api.js" */
 import { AccessContext, accessOf } from "./base/access.js";
-import { setFallback, useResource } from "./base/api.js";
 import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
-import { useEvent } from "./base/live.js";
 import { DisconnectedBanner, OfflineBanner } from "./base/offline.js";
 import { hrefOf, useRoute } from "./base/route.js";
 import { Connecting, SignIn, useSession } from "./base/session.js";
@@ -14,8 +11,8 @@ import { Links } from "./links/links.js";
 import { UnsentBanner } from "./links/unsent.js";
 import { useCopyUpdates } from "./offline/copy.js";
 import { useOutboxDelivery } from "./offline/outbox.js";
-import { readCopy } from "./offline/query.js";
 import { ReleaseBanner, useReleaseChecks } from "./offline/release.js";
+import { userOf, useStored } from "./offline/storage.js";
 
 const People = lazy(async () => (await import("./people/people.js")).People);
 const Cluster = lazy(async () => (await import("./cluster/cluster.js")).Cluster);
@@ -34,22 +31,22 @@ function viewsOf(access) {
 
 /** The token of a guest's own node has no name, so the header shows the name of the node's author. */
 function GuestName() {
-    /** @type {Resource<ChannelList>} */
-    const { value, reload } = useResource("/v1/channels");
-    useEvent("author", reload);
-    useEvent("lagged", reload);
-    return value?.author_name ?? "this computer";
+    return useStored("sync").channelList?.author_name ?? "this computer";
 }
 
-/** Keeps the device's copy current and sends its changes, whichever view is open. */
-function Synchronization() {
-    useCopyUpdates();
+/**
+ * Keeps the device's copy current and sends its changes, whichever view is open.
+ * @param {{session: Session}} props
+ */
+function Synchronization({ session }) {
+    useCopyUpdates(session);
     useOutboxDelivery();
     return html`<${UnsentBanner} />`;
 }
 
-/** @param {{route: string[], access: Access, signOut: () => void}} props */
-function SignedIn({ route, access, signOut }) {
+/** @param {{route: string[], session: Session, signOut: () => void}} props */
+function SignedIn({ route, session, signOut }) {
+    const access = accessOf(session);
     useReleaseChecks();
     const views = viewsOf(access);
     const view = views.find((each) => each.name === route[0]) ?? views[0];
@@ -66,12 +63,12 @@ function SignedIn({ route, access, signOut }) {
             <strong class="brand">Brusio</strong>
             <nav aria-label="Main">${tabs}</nav>
             <span class="quiet user"><span class="hidden">Signed in as </span>${access.isGuestNode ? html`<${GuestName} />` : access.name} (${access.role})</span>
-            <button type="button" class="plain" onClick=${signOut}>Sign out</button>
         </header>
         <${OfflineBanner} showsNotes=${view.name === "links"} />
-        ${access.hasAnnotations && html`<${Synchronization} />`}
+        ${access.hasAnnotations && html`<${Synchronization} session=${session} />`}
         ${access.isGuestNode && html`<${DisconnectedBanner} />`}
         <main id="content" tabindex="-1"><${view.View} route=${view.name === route[0] ? route.slice(1) : []} /></main>
+        <footer><button type="button" class="plain" onClick=${signOut}>Sign out</button></footer>
     <//>`;
 }
 
@@ -82,8 +79,9 @@ function Page() {
     if (session === null) return html`<${Connecting} error=${error} />`;
     if (route[0].startsWith("invite="))
         return html`<main class="narrow"><${Accept} key=${route[0]} session=${session} onSignedIn=${onSignedIn} /></main>`;
-    if (!session.signed_in) return html`<${SignIn} isRevoked=${session.revoked} onSignedIn=${onSignedIn} />`;
-    return html`<${SignedIn} key=${session.person?.id ?? session.name} route=${route} access=${accessOf(session)} signOut=${signOut} />`;
+    if (!session.signed_in)
+        return html`<${SignIn} isRevoked=${session.revoked} signOut=${signOut} onSignedIn=${onSignedIn} />`;
+    return html`<${SignedIn} key=${userOf(session)} route=${route} session=${session} signOut=${signOut} />`;
 }
 
 /**
@@ -113,6 +111,5 @@ function skipToContent(event) {
     document.getElementById("content")?.focus();
 }
 
-setFallback(readCopy);
 routeSharedLink();
 render(html`<${ReleaseBanner} /><${Page} />`, document.body);

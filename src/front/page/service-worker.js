@@ -14,13 +14,15 @@ const CACHE = `${CACHE_PREFIX}RELEASE_HASH`;
 /** @param {string} hex */
 const base64Of = (hex) => btoa(hex.replace(/../g, (digits) => String.fromCharCode(Number.parseInt(digits, 16))));
 
-async function install() {
+/** Fetches the files that the cache lacks. A browser can evict the cache and still keep the worker. */
+async function fill() {
+    const cache = await caches.open(CACHE);
+    const cached = new Set((await cache.keys()).map(({ url }) => url));
     const requests = Object.entries(SHA256_OF_FILES).map(
         ([name, hash]) =>
             new Request(`${scope}page/${name}`, { cache: "no-cache", integrity: `sha256-${base64Of(hash)}` }),
     );
-    await (await caches.open(CACHE)).addAll(requests);
-    await worker.skipWaiting();
+    await cache.addAll(requests.filter(({ url }) => !cached.has(url)));
 }
 
 async function activate() {
@@ -39,7 +41,9 @@ function cachedUrlOf({ url, mode }) {
     return path.startsWith(`${scope}page/`) ? path : null;
 }
 
-worker.addEventListener("install", (event) => event.waitUntil(install()));
+worker.addEventListener("install", (event) => event.waitUntil(fill().then(() => worker.skipWaiting())));
+// The page sends a message whenever it has connected to the node.
+worker.addEventListener("message", (event) => event.waitUntil(fill()));
 worker.addEventListener("activate", (event) => event.waitUntil(activate()));
 worker.addEventListener("fetch", (event) => {
     const url = cachedUrlOf(event.request);

@@ -30,6 +30,8 @@ interface ServerEvents {
     event: ClusterEvent;
     lagged: object;
     moderation: { channel: string };
+    /** The page generates this event when it cannot update its copy of the notes. */
+    syncError: Error;
 }
 
 type ServerEventListener = (type: keyof ServerEvents, data: unknown) => void;
@@ -183,6 +185,7 @@ interface Link {
     original: string;
     identity: string;
     name: string | null;
+    keys?: string[];
 }
 
 interface NoteContent {
@@ -215,20 +218,33 @@ interface Annotation extends AnnotationVersion {
     signed_by?: string | null;
     created: string;
     state?: "stable" | "tentative";
+    write?: string;
+    /** Set by the page: the pass in which the node last listed the note (offline/merge.js). */
+    pass?: string;
     /** Set by the page on a note whose content comes from the outbox. */
     change?: Change;
     conflicts?: (AnnotationVersion | UnreadableVersion)[];
     conflicts_total?: number;
 }
 
-type AnnotationList = ListingPage<"annotations", Annotation> & { total: number; muted: number; checksum: string };
+interface NoteFilter {
+    channel?: string | null;
+    link?: Link;
+    author?: string;
+    answers_to?: string | null;
+    tag?: string;
+    q?: string;
+}
+
+type ListedLink = { latest: Annotation; notes: Annotation[] };
+
+type Tag = { name: string; annotations: number };
 
 interface LinkSummary {
     title: string | null;
     annotations: number;
     rating: number | null;
     ratings: number;
-    latest: Annotation;
 }
 
 interface LostChannel {
@@ -255,17 +271,54 @@ interface AnnotationDocument {
 
 // --- offline use
 
-interface NoteCopy {
-    session: Session;
-    channelList: ChannelList | null;
-    /** The newest of the node's `total` notes, newest first. */
-    notes: Annotation[];
-    total: number;
-    /** The part of the listing's checksum that belongs to the notes outside the copy. */
-    remainder: bigint;
-    /** The Unix time of the last update in milliseconds, or 0. */
+interface ChannelChanges {
+    name: string;
+    role: ChannelRole;
+    cursor?: string;
+    reset: boolean;
+    behind: boolean;
+    expired: boolean;
+    more: boolean;
+    annotations?: Annotation[];
+    unchanged?: string[];
+    deleted?: string[];
+    hidden?: string[];
+}
+
+interface Changes extends Omit<ChannelList, "channels"> {
+    channels: ChannelChanges[];
+    deleted_channels?: string[];
+    muted: string[];
+    names: Record<string, string | null>;
+    names_version: string;
+    more: boolean;
+}
+
+type ChannelState = { cursor: string; pass: string; isInPass?: boolean; isRecovering?: boolean; isExpired?: boolean };
+
+/** The last version of a note that the user has deleted. */
+type Deletion = Pick<Annotation, "id" | "channel" | "link" | "modified" | "write"> & { watchedUntil?: number };
+
+/** Everything in the copy except the notes. */
+interface SyncState {
+    /** A random id that is replaced whenever the copy changes. */
+    revision: string;
+    user: string;
+    /** The authors that have been signed in since the copy was made. */
+    authors: string[];
+    channelList: (Omit<ChannelList, "channels"> & { channels: { name: string; role: ChannelRole }[] }) | null;
+    channels: Map<string, ChannelState>;
+    muted: string[];
+    names: Changes["names"];
+    namesVersion: string;
+    deletions: Deletion[];
+    hasMore: boolean;
+    /** The Unix time in milliseconds at which the copy was last complete, or 0. */
     updated: number;
 }
+
+/** A change to the copy with the revision `base`. Null removes a note. */
+type CopyPatch = { base: string; sync: SyncState; notes: Map<string, Annotation | null> };
 
 /** An entry of the outbox. As a content, null means that the note does not exist. */
 interface Change extends Pick<Annotation, "id" | "channel" | "link" | "replies_to" | "modified"> {
@@ -274,6 +327,12 @@ interface Change extends Pick<Annotation, "id" | "channel" | "link" | "replies_t
     content: NoteContent | null;
     /** The contents that the change may overwrite, starting with the one that the user saw first. */
     replaces: (NoteContent | null)[];
+    /** The Unix time in milliseconds of the first request that may have created the note. */
+    firstSent?: number;
+    /** The user wants the note although it was deleted on another device. */
+    undelete?: boolean;
+    /** Present if the change gives back what the node has lost. */
+    offer?: { write?: string; created?: string; via?: string };
     /** Why the node did not apply the change. `theirs` is present for a conflict. */
     problem?: { message: string; theirs?: NoteContent | null };
 }

@@ -1,13 +1,16 @@
 // What the signed-in user may do. The page hides the actions that the node would refuse.
+import { userOf } from "../offline/storage.js";
 import { createContext, useContext } from "./library.js";
 
 /** @param {Session} session */
-export function accessOf({ name, role, roaming, guest_node: isGuestNode, keyspaces, prefix, person }) {
+export function accessOf(session) {
+    const { name, role, roaming, guest_node: isGuestNode, keyspaces, prefix, person } = session;
     const isAdmin = !person && role === "admin";
     const canWrite = isAdmin || (!person && role === "write");
     const isGuest = Boolean(person || isGuestNode);
     const tokenName = name === "default" ? "root" : name;
     return {
+        user: userOf(session),
         name: (person?.name ?? tokenName) || "unnamed",
         role: isGuest ? "guest" : role,
         /** A guest uses either a personal token on a member, or a node that `brusio join` has started. */

@@ -5,7 +5,7 @@ import { urlOf } from "./url.js";
 /** A failed request. The message is shown to the user. */
 export class ApiError extends Error {
     /**
-     * @param {number} status the HTTP status, or 0 if there was no response
+     * @param {number} status the HTTP status, or 0 if there was no response from the node
      * @param {string} message
      */
     constructor(status, message) {
@@ -17,6 +17,12 @@ export class ApiError extends Error {
 const UNREACHABLE =
     "This node is not responding. It may be stopped or still starting. Try again, or open another node's page.";
 
+// Other sites cannot send this header, so it protects against cross-site request forgery. The node repeats it, which
+// distinguishes the node's responses from those of a proxy or a captive portal.
+const PAGE_HEADER = "X-Brusio-Page";
+const TIMEOUT_MS = 120000;
+export const FILE_TIMEOUT_MS = 900000;
+
 let notifySignedOut = () => {};
 
 /**
@@ -27,18 +33,6 @@ export function onSignedOut(listener) {
     notifySignedOut = listener;
 }
 
-/** @type {(path: string) => unknown} */
-let readFallback = () => null;
-
-/**
- * Sets the function that answers for the node when the node is unreachable or slow. It returns null for a path that it
- * cannot answer.
- * @param {typeof readFallback} read
- */
-export function setFallback(read) {
-    readFallback = read;
-}
-
 /** @param {Response} response */
 async function errorOf(response) {
     /** @type {{message?: string}} */
@@ -47,24 +41,40 @@ async function errorOf(response) {
 }
 
 /**
- * Sends a request and returns the response. Throws an ApiError unless the status is 2xx.
+ * Returns a signal that aborts with `signal`, or with an ApiError after a timeout.
+ * @param {number} timeoutMs
+ * @param {AbortSignal} [signal]
+ */
+function withDeadline(timeoutMs, signal) {
+    const controller = new AbortController();
+    signal?.throwIfAborted();
+    signal?.addEventListener("abort", () => controller.abort(signal.reason), { signal: controller.signal });
+    setTimeout(() => controller.abort(new ApiError(0, UNREACHABLE)), timeoutMs);
+    return controller.signal;
+}
+
+/**
+ * Sends a request and returns the response. Throws an ApiError unless the node has responded with a status of 2xx. The
+ * timeout includes reading the body.
  * @param {string} method
  * @param {string} path
- * @param {{json?: object, body?: BodyInit, headers?: Record<string, string>, signal?: AbortSignal}} [options]
+ * @param {{json?: object, body?: BodyInit, headers?: Record<string, string>, signal?: AbortSignal, timeoutMs?: number}} [options]
  */
-export async function request(method, path, { json, body, headers, signal } = {}) {
-    // Other sites cannot send this header, so it protects against cross-site request forgery.
+export async function request(method, path, { json, body, headers, signal, timeoutMs } = {}) {
     /** @type {Record<string, string>} */
-    const allHeaders = { "X-Brusio-Page": "1", ...headers };
+    const allHeaders = { [PAGE_HEADER]: "1", ...headers };
     if (json !== undefined) allHeaders["Content-Type"] = "application/json";
     const content = json ? JSON.stringify(json) : body;
+    const deadline = withDeadline(timeoutMs ?? (body ? FILE_TIMEOUT_MS : TIMEOUT_MS), signal);
     let response;
     try {
-        response = await fetch(urlOf(path), { method, headers: allHeaders, signal, body: content });
+        response = await fetch(urlOf(path), { method, headers: allHeaders, signal: deadline, body: content });
     } catch (error) {
         if (signal?.aborted) throw error;
         throw new ApiError(0, UNREACHABLE);
     }
+    if (!response.headers.has(PAGE_HEADER))
+        throw new ApiError(0, `${UNREACHABLE} A proxy or another server returned HTTP status ${response.status}.`);
     if (response.ok) return response;
     if (response.status === 401 && path !== "/v1/session") notifySignedOut();
     throw await errorOf(response);
@@ -74,28 +84,11 @@ export async function request(method, path, { json, body, headers, signal } = {}
  * @template T
  * @param {string} path
  * @param {AbortSignal} [signal]
+ * @param {number} [timeoutMs]
  * @returns {Promise<T>}
  */
-export async function getJson(path, signal) {
-    return (await request("GET", path, { signal })).json();
-}
-
-/**
- * Like getJson, but uses the fallback if the node cannot answer.
- * @template T
- * @param {string} path
- * @param {AbortSignal} [signal]
- * @returns {Promise<{value: T, isFallback: boolean}>}
- */
-async function read(path, signal) {
-    try {
-        return { value: await getJson(path, signal), isFallback: false };
-    } catch (error) {
-        const isAnswer = error.status > 0 && error.status < 500;
-        const value = isAnswer || signal?.aborted ? null : /** @type {T | null} */ (readFallback(path));
-        if (value === null) throw error;
-        return { value, isFallback: true };
-    }
+export async function getJson(path, signal, timeoutMs) {
+    return (await request("GET", path, { signal, timeoutMs })).json();
 }
 
 /**
@@ -110,7 +103,6 @@ export function withQuery(path, query) {
     return parameters.length === 0 ? path : `${path}?${new URLSearchParams(parameters)}`;
 }
 
-const FALLBACK_DELAY_MS = 1500;
 const THROTTLE_MS = 300;
 const PAUSE_FACTOR = 4;
 const PAUSE_MS_MAX = 15000;
@@ -119,23 +111,21 @@ const PAUSE_MS_MAX = 15000;
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /**
- * `time` is the value of performance.now() at the start of the request that returned `value`.
  * @template T
- * @typedef {{value: T | null, error: ApiError | null, time: number, isFallback: boolean, reload: () => void}} Resource
+ * @typedef {{value: T | null, error: ApiError | null, reload: () => void}} Resource
  */
 
 /**
  * Fetches the JSON at a path. `value` is null until the first response, and keeps its old content during a reload.
  * Calls to `reload` are coalesced: at most one request is in flight, and the last request starts after the last call.
  * Each request is followed by a pause of several times its duration, so that live updates cannot keep the node busy.
- * If the first response is slow, `value` comes from the fallback in the meantime.
  * @template T
  * @param {string} path
  * @returns {Resource<T>}
  */
 export function useResource(path) {
     /** @type {Omit<Resource<T>, "reload"> & {path?: string}} */
-    const empty = { value: null, error: null, time: 0, isFallback: false };
+    const empty = { value: null, error: null };
     const [state, setState] = useState(empty);
     const loader = useRef(() => {});
     useEffect(() => {
@@ -150,8 +140,8 @@ export function useResource(path) {
             while (isStale && !signal.aborted) {
                 isStale = false;
                 const started = performance.now();
-                const next = await read(path, signal).then(
-                    (result) => ({ ...result, error: null, time: started }),
+                const next = await getJson(path, signal).then(
+                    (/** @type {T} */ value) => ({ value, error: null }),
                     (/** @type {ApiError} */ error) => ({ error }),
                 );
                 if (!signal.aborted) setState((old) => ({ ...(old.path === path ? old : empty), ...next, path }));
@@ -162,16 +152,7 @@ export function useResource(path) {
         };
         loader.current = load;
         load();
-        const timer = setTimeout(() => {
-            const value = () => /** @type {T | null} */ (readFallback(path));
-            setState((old) =>
-                old.path === path ? old : { ...empty, path, value: value(), time: performance.now(), isFallback: true },
-            );
-        }, FALLBACK_DELAY_MS);
-        return () => {
-            controller.abort();
-            clearTimeout(timer);
-        };
+        return () => controller.abort();
     }, [path]);
     const reload = useCallback(() => loader.current(), []);
     return { ...(state.path === path ? state : empty), reload };
@@ -191,10 +172,9 @@ export function useResource(path) {
  * @template {string} Name
  * @param {string} path
  * @param {Name} name the field of the response that holds the items
- * @param {number} [itemsMin] further pages are loaded automatically until the listing has this many items
  * @returns {Listing<Item>}
  */
-export function useListing(path, name, itemsMin = 1) {
+export function useListing(path, name) {
     /**
      * `first` is the first page, after which the other pages were fetched.
      * @typedef {{path: string, first: unknown, items: Item[] | null, cursor: string | null,
@@ -221,11 +201,8 @@ export function useListing(path, name, itemsMin = 1) {
             // The server may return an empty page that is not the last one.
             while (added.length === 0 && cursor !== null) {
                 url.searchParams.set("cursor", cursor);
-                const next = url.pathname + url.search;
-                // The node and the fallback do not understand each other's cursors.
-                const page = /** @type {ListingPage<Name, Item>} */ (
-                    first.isFallback ? readFallback(next) : await getJson(next)
-                );
+                /** @type {ListingPage<Name, Item>} */
+                const page = await getJson(url.pathname + url.search);
                 added = page[name];
                 cursor = page.cursor;
             }
@@ -245,7 +222,7 @@ export function useListing(path, name, itemsMin = 1) {
         first.reload();
     }, [first.reload]);
     if (requested.current.path !== path) requested.current = { path, count: 0 };
-    const countMin = Math.max(itemsMin, requested.current.count);
+    const countMin = Math.max(1, requested.current.count);
     const isShort = (pages.items?.length ?? 0) < countMin && pages.cursor !== null && !pages.error;
     useEffect(() => {
         if (isShort) loadMore();

@@ -60,7 +60,7 @@ function useTask() {
 
 /**
  * Returns the text of a form field, or an empty string if the form has no such field.
- * @param {FormData} data
+ * @param {FormData | URLSearchParams} data
  * @param {string} name
  */
 export const fieldOf = (data, name) => String(data.get(name) ?? "");

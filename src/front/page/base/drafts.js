@@ -1,22 +1,63 @@
-// Keeps the unsubmitted contents of forms while the user visits other views. Drafts are held in memory only, because
-// values may be secret. The browser asks for confirmation before it closes or reloads a tab that has drafts.
+// Keeps the unsubmitted contents of forms. Drafts are saved in local storage, because a phone discards tabs without
+// warning. The values of keys may be secret, so their drafts stay in memory, and the browser asks before it drops them.
 import { useLayoutEffect } from "./library.js";
+import { urlOf } from "./url.js";
 
-/** @type {Map<string, FormData>} */
-export const drafts = new Map();
+const PREFIX = `brusio draft ${urlOf("/")} `;
+
+/** @type {Map<string, URLSearchParams>} */
+const unsaved = new Map();
+
+const savedIds = () =>
+    Object.keys(localStorage).flatMap((key) => (key.startsWith(PREFIX) ? key.slice(PREFIX.length) : []));
+
+export const drafts = {
+    keys: () => [...unsaved.keys(), ...savedIds()],
+    hasUnsaved: () => unsaved.size > 0,
+    /** @param {string} id */
+    has: (id) => drafts.get(id) !== undefined,
+    /** @param {string} id */
+    get(id) {
+        const saved = localStorage.getItem(PREFIX + id);
+        return unsaved.get(id) ?? (saved === null ? undefined : new URLSearchParams(saved));
+    },
+    /**
+     * @param {string} id
+     * @param {FormData} data
+     */
+    set(id, data) {
+        const draft = new URLSearchParams([...data].map(([name, value]) => [name, String(value)]));
+        unsaved.set(id, draft);
+        if (id.startsWith("key ")) return;
+        try {
+            localStorage.setItem(PREFIX + id, String(draft));
+            unsaved.delete(id);
+        } catch {
+            // The storage is full, so the draft stays in memory.
+        }
+    },
+    /** @param {string} id */
+    delete(id) {
+        unsaved.delete(id);
+        localStorage.removeItem(PREFIX + id);
+    },
+    clear() {
+        for (const id of drafts.keys()) drafts.delete(id);
+    },
+};
 
 addEventListener("beforeunload", (event) => {
-    if (drafts.size > 0) event.preventDefault();
+    if (drafts.hasUnsaved()) event.preventDefault();
 });
 
 /**
  * @param {HTMLFormElement} form
- * @param {FormData} draft
+ * @param {URLSearchParams} draft
  */
 function restore(form, draft) {
     for (const [name, value] of draft) {
         const field = /** @type {HTMLInputElement | RadioNodeList | null} */ (form.elements.namedItem(name));
-        if (field) field.value = String(value);
+        if (field) field.value = value;
     }
 }
 

@@ -4,26 +4,23 @@ import { useStored } from "../offline/storage.js";
 import { getJson, request } from "./api.js";
 import { RelativeTime } from "./format.js";
 import { html, useEffect, useRef, useState } from "./library.js";
-import { useEvent } from "./live.js";
-import { urlOf } from "./url.js";
+import { restartEvents, useEvent } from "./live.js";
 
 const PROBE_INTERVAL_MS = 5000;
+const RARE_PROBE_INTERVAL_MS = 60000;
 const PROBE_TIMEOUT_MS = 4000;
 const LOST_CHANNEL = /^brusio_guest_channel_lost\{channel="(.*)",reason="(.*)"\} 1$/gm;
 
-async function isReachable() {
-    try {
-        // The status matters, because a reverse proxy still responds, with an error, when the node behind it is down.
-        return (await fetch(urlOf("/livez"), { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
-    } catch {
-        return false;
-    }
-}
+const isReachable = () => getJson("/livez", undefined, PROBE_TIMEOUT_MS).then(Boolean, () => false);
 
-/** Returns the time of the last successful probe while the node is unreachable, and null otherwise. */
-function useOfflineSince() {
+/**
+ * Returns the time of the last successful probe while the node is unreachable, and null otherwise.
+ * @param {boolean} savesData probes rarely while the node responds
+ */
+function useOfflineSince(savesData) {
     const lastSuccess = useRef(new Date());
     const [since, setSince] = useState(/** @type {Date | null} */ (null));
+    const intervalMs = savesData && !since ? RARE_PROBE_INTERVAL_MS : PROBE_INTERVAL_MS;
     useEffect(() => {
         const probe = async () => {
             if (document.hidden) return;
@@ -32,17 +29,20 @@ function useOfflineSince() {
             setSince(lastSuccess.current === started ? null : lastSuccess.current);
         };
         probe();
-        const timer = setInterval(probe, PROBE_INTERVAL_MS);
+        const timer = setInterval(probe, intervalMs);
         return () => clearInterval(timer);
-    }, []);
+    }, [intervalMs]);
+    // A stream that was open during an outage may stay silent without ever failing.
+    useEffect(() => (since ? restartEvents : undefined), [since]);
     return since;
 }
 
-/** Returns the time at which the event stream failed, once it has stayed closed for a while, and null otherwise. */
-function useInterruptedSince() {
-    const [isOpen, setOpen] = useState(true);
+/**
+ * Returns the time at which the event stream failed, once it has stayed closed for a while, and null otherwise.
+ * @param {boolean} isOpen
+ */
+function useInterruptedSince(isOpen) {
     const [since, setSince] = useState(/** @type {Date | null} */ (null));
-    useEvent("connection", (connection) => setOpen(connection.isOpen));
     useEffect(() => {
         setSince(null);
         if (isOpen) return undefined;
@@ -50,7 +50,7 @@ function useInterruptedSince() {
         const timer = setTimeout(async () => {
             setSince(failed);
             // The stream also ends when the token is revoked. Any request then leads to the sign-in form.
-            await getJson("/v1/channels").catch(() => {});
+            await getJson("/v1/authors/name").catch(() => {});
         }, PROBE_INTERVAL_MS);
         return () => clearTimeout(timer);
     }, [isOpen]);
@@ -62,16 +62,18 @@ function useInterruptedSince() {
  * @param {{showsNotes: boolean}} props
  */
 export function OfflineBanner({ showsNotes }) {
-    const copy = useStored("copy");
-    const since = useOfflineSince();
-    const interrupted = useInterruptedSince();
+    const copy = useStored("sync");
+    const [isOpen, setOpen] = useState(true);
+    useEvent("connection", (connection) => setOpen(connection.isOpen));
+    const since = useOfflineSince(showsNotes && isOpen);
+    const interrupted = useInterruptedSince(isOpen);
     const [nodes, setNodes] = useState(/** @type {ClusterNode[]} */ ([]));
     useEvent("cluster", (cluster) => setNodes(cluster.nodes));
     if (!since && interrupted)
         return html`<p class="offline" role="alert">Live updates are interrupted. The page shows data from ${interrupted.toLocaleTimeString()}.</p>`;
     if (!since) return null;
-    if (showsNotes && copy?.updated)
-        return html`<p class="offline calm" role="status">Offline. ${copy.notes.length < copy.total ? "The newest notes" : "Notes"} as of <${RelativeTime} time=${new Date(copy.updated).toISOString()} />.</p>`;
+    if (showsNotes && copy.updated && isSecureContext)
+        return html`<p class="offline calm" role="status">Offline. Notes as of <${RelativeTime} time=${new Date(copy.updated).toISOString()} />.</p>`;
     const links = nodes
         .filter((node) => node.state === "up" && node.http_address !== location.host)
         .map(

@@ -1,7 +1,7 @@
 // Signing in. The page sends the token once, and the node replies with an HttpOnly session cookie.
 import { UnsentList } from "../links/unsent.js";
-import { rememberSession } from "../offline/copy.js";
-import { storageOpened, stored, update, useStored } from "../offline/storage.js";
+import { stopCopyUpdates } from "../offline/copy.js";
+import { eraseCopy, storageOpened, stored, update, useStored } from "../offline/storage.js";
 import { getJson, onSignedOut, request } from "./api.js";
 import { Form, fieldOf, Pending } from "./components.js";
 import { drafts } from "./drafts.js";
@@ -12,7 +12,7 @@ import { decodeSegment } from "./route.js";
 
 const RETRY_MS = 1000;
 const OFFLINE_RETRY_MS = 5000;
-const SIGNED_OUT = { signed_in: false };
+const TIMEOUT_MS = 20000;
 // Only the node can remove the session cookie. This key is set from signing out until the node has done so.
 const SIGNING_OUT_KEY = "brusio signing out";
 
@@ -33,6 +33,21 @@ function takeUrlToken() {
 // The token is read at load time, because navigating before the first render would replace the URL fragment.
 let urlToken = takeUrlToken();
 
+function forgetNotes() {
+    stopCopyUpdates();
+    return eraseCopy();
+}
+
+/**
+ * Stores the session, so that the page can start without the node. Only a revocation erases the copy: a node that does
+ * not recognize the session may have lost its data, and this device may have the last copy.
+ * @param {Session} session
+ */
+async function rememberSession(session) {
+    if (session.signed_in) await update("session", () => session);
+    else if (session.revoked) await forgetNotes();
+}
+
 /**
  * Signs in with the token from the URL, if there is one. Returns the state of the browser's session.
  * @returns {Promise<Session>}
@@ -52,7 +67,7 @@ async function checkSession() {
         history.replaceState(null, "");
     }
     /** @type {Session} */
-    const session = await getJson("/v1/session");
+    const session = await getJson("/v1/session", undefined, TIMEOUT_MS);
     await storageOpened;
     if (localStorage.getItem(SIGNING_OUT_KEY)) return checkSession(); // The user has signed out in the meantime.
     // The page also works without a copy, for example if the device is full.
@@ -65,14 +80,14 @@ async function clearDevice() {
     drafts.clear();
     for (const key of Object.keys(localStorage)) if (key.startsWith("brusio ")) localStorage.removeItem(key);
     localStorage.setItem(SIGNING_OUT_KEY, "yes");
-    await rememberSession(SIGNED_OUT);
+    await forgetNotes();
     await update("outbox", () => []);
 }
 
 function mayDiscardChanges() {
     const { length } = stored.outbox;
     if (length > 0) return confirm(`Sign out and discard ${count(length, "unsent change")}?`);
-    return drafts.size === 0 || confirm("Sign out and discard your unsaved changes?");
+    return drafts.keys().length === 0 || confirm("Sign out and discard your unsaved changes?");
 }
 
 /** Tracks the session. `session` is the one stored on the device, or null, until the node has responded. */
@@ -86,11 +101,14 @@ export function useSession() {
             (checked) => {
                 setError(null);
                 setSession(checked);
+                clearTimeout(timer.current);
+                // The session becomes valid again when a restore has finished.
+                if (!checked.signed_in && stored.session) timer.current = setTimeout(check, OFFLINE_RETRY_MS);
             },
             (thrown) => {
                 setError(thrown);
                 clearTimeout(timer.current);
-                timer.current = setTimeout(check, stored.copy ? OFFLINE_RETRY_MS : RETRY_MS);
+                timer.current = setTimeout(check, stored.session ? OFFLINE_RETRY_MS : RETRY_MS);
             },
         );
     };
@@ -100,7 +118,7 @@ export function useSession() {
     };
     useEffect(() => {
         onSignedOut(check);
-        if (urlToken === null) storageOpened.then(() => setSession((known) => known ?? stored.copy?.session ?? null));
+        if (urlToken === null) storageOpened.then(() => setSession((known) => known ?? stored.session));
         // Pasting a sign-in URL into an open tab changes only the fragment and does not reload the page.
         const onHashChange = () => {
             const token = takeUrlToken();
@@ -133,8 +151,9 @@ function LeftoverChanges() {
     return html`<h2>Unsent changes</h2><p>These changes are kept on this device, and are sent when you sign in again.</p><${UnsentList} />`;
 }
 
-/** @param {{isRevoked?: boolean, onSignedIn: () => Promise<void>}} props */
-export function SignIn({ isRevoked, onSignedIn }) {
+/** @param {{isRevoked?: boolean, signOut: () => void, onSignedIn: () => Promise<void>}} props */
+export function SignIn({ isRevoked, signOut, onSignedIn }) {
+    const hasCopy = useStored("session") !== null;
     /** @param {FormData} data */
     const submit = async (data) => {
         await signIn(fieldOf(data, "token").trim());
@@ -151,6 +170,7 @@ export function SignIn({ isRevoked, onSignedIn }) {
         <details><summary>If you run this node</summary>
             <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation. The token of a guest peer is in the file <code>token</code> in the peer's directory.</p>
         </details>
+        ${hasCopy && html`<p>This device still has its copy of the notes. <button type="button" class="plain" onClick=${signOut}>Erase it</button></p>`}
         <${LeftoverChanges} />
     </main>`;
 }

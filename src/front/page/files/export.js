@@ -1,5 +1,5 @@
 // Downloads a channel as a file.
-import { getJson, request, withQuery } from "../base/api.js";
+import { FILE_TIMEOUT_MS, getJson, request, withQuery } from "../base/api.js";
 import { Form, fieldOf, Select } from "../base/components.js";
 import { html } from "../base/library.js";
 import { collectionOf, itemsOf } from "./collection.js";
@@ -35,7 +35,9 @@ async function fetchDocument(channel) {
 async function fetchFile(channel, extension) {
     if (extension === "json") return fetchDocument(channel);
     const format = extension === "html" ? "bookmarks" : extension;
-    return (await request("GET", withQuery("/v1/annotation-files", { channel, format }))).blob();
+    return (
+        await request("GET", withQuery("/v1/annotation-files", { channel, format }), { timeoutMs: FILE_TIMEOUT_MS })
+    ).blob();
 }
 
 /** @param {{channel: string}} props */

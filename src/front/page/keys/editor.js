@@ -68,7 +68,7 @@ function ttlOf(data, expires) {
     return choice ? Number(choice) : null;
 }
 
-/** @param {FormData} data */
+/** @param {FormData | URLSearchParams} data */
 const inputOf = (data) => ({ format: fieldOf(data, "format"), text: fieldOf(data, "value") });
 
 /**

@@ -3,19 +3,19 @@ import { getJson, withQuery } from "../base/api.js";
 import { Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
+import { findLink, isInvalidLink } from "./address.js";
 import { useLinksContext } from "./context.js";
 import { NewNoteFields, useNoteWriter } from "./write.js";
 
 const CHECK_TIMEOUT_MS = 3000;
-const SHARED_LINK = /\b(https?:\/\/|ed2k:\/\/|magnet:\?)\S+/i;
 
 /** Turns the query string with which the share menu opens the page (manifest.webmanifest) into the form's route. */
 export function routeSharedLink() {
     const { url, title = "", text = "" } = Object.fromEntries(new URLSearchParams(location.search));
     if (!url && !text) return;
     // Android has no field for a link, so applications put the link into the text.
-    const link = url || (SHARED_LINK.exec(text)?.[0] ?? "");
-    const rest = text.replace(link, "").trim();
+    const link = url || findLink(text);
+    const rest = (link ? text.replace(` (${link})`, "").replace(link, "") : text).trim();
     history.replaceState(null, "", location.pathname + hrefOf("links", "add", link, title, rest === title ? "" : rest));
 }
 
@@ -25,8 +25,8 @@ export function routeSharedLink() {
  */
 async function checkLink(link) {
     if (!/[.:]/.test(link)) throw new Error("Enter a link, such as https://example.org/page.");
-    await getJson(withQuery("/v1/annotations", { link, limit: 1 }), AbortSignal.timeout(CHECK_TIMEOUT_MS)).catch(
-        (error) => [400, 413].includes(error.status) && Promise.reject(error),
+    await getJson(withQuery("/v1/link", { link }), undefined, CHECK_TIMEOUT_MS).catch(
+        (error) => isInvalidLink(error) && Promise.reject(error),
     );
 }
 

@@ -60,7 +60,8 @@ export function ExternalLink({ url, children }) {
 }
 
 // A URL in running text. It may contain balanced parentheses, and it does not end with a punctuation mark.
-const URL_IN_TEXT = /\b(https?:\/\/(?:[^\s<>"()]|\([^\s<>"()]*\))*(?:[^\s<>"().,;:!?'\]”’]|\([^\s<>"()]*\)))/i;
+const URL_REST = /(?:[^\s<>"()]|\([^\s<>"()]*\))*(?:[^\s<>"().,;:!?'\]”’]|\([^\s<>"()]*\))/;
+const URL_IN_TEXT = new RegExp(String.raw`\b(https?://${URL_REST.source})`, "i");
 
 /**
  * Makes the HTTP and HTTPS URLs in a text clickable.
@@ -72,3 +73,22 @@ export function linkify(text) {
         .split(URL_IN_TEXT)
         .map((part, at) => (at % 2 === 1 ? html`<${ExternalLink} url=${part}>${part}<//>` : part));
 }
+
+// The file name in an ed2k link can contain spaces.
+const ED2K_IN_TEXT = /\bed2k:\/\/\|file\|[^|\n]+\|\d+\|\S*\|\/?/i;
+const LINK_IN_TEXT = new RegExp(
+    String.raw`${ED2K_IN_TEXT.source}|\b(?:https?://|ed2k://|magnet:\?)${URL_REST.source}`,
+    "i",
+);
+
+/**
+ * Returns the first web, ed2k or magnet link in a text, or an empty string.
+ * @param {string} text
+ */
+export const findLink = (text) => LINK_IN_TEXT.exec(text)?.[0] ?? "";
+
+/**
+ * Returns whether GET /v1/link has failed because the link is invalid.
+ * @param {{status: number} | null} error
+ */
+export const isInvalidLink = (error) => error?.status === 400 || error?.status === 413;

@@ -1,6 +1,7 @@
 // The content of a note: its title, rating, text and tags.
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
+import { hasTag } from "../offline/query.js";
 import { linkify } from "./address.js";
 import { Stars } from "./rating.js";
 import { partsOf } from "./summary.js";
@@ -12,7 +13,7 @@ const PREVIEW = { characters: 240, lines: 4 };
 const EXCERPT = { characters: 1000, lines: 15 };
 
 /** @param {NoteContent} note */
-export const isWarning = (note) => note.tags.includes(FAKE);
+export const isWarning = (note) => hasTag(note, FAKE);
 
 /**
  * Returns the start of a text. The cut is at a space where possible, and never leaves a part of a URL.
@@ -45,7 +46,7 @@ export function Content({ note, linkTitle, isPreview }) {
     const { title, body } = partsOf(note);
     const tags = note.tags.map(
         (tag) =>
-            html`<li class=${tag === FAKE ? "warning" : ""}><a href=${hrefOf("links", "tag", tag)}>${tag}</a></li>`,
+            html`<li class=${tag.toLowerCase() === FAKE ? "warning" : ""}><a href=${hrefOf("links", "tag", tag)}>${tag}</a></li>`,
     );
     return html`
         ${title && title !== linkTitle && html`<p class="title"><strong>${title}</strong></p>`}

@@ -1,12 +1,11 @@
 // The Links view, for reading and writing notes. The API calls a note an annotation.
-/** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
-import { request, useResource, withQuery } from "../base/api.js";
-import { ActionButton, Pending } from "../base/components.js";
+import { request } from "../base/api.js";
+import { ActionButton } from "../base/components.js";
 import { lazy } from "../base/lazy.js";
 import { html, useLayoutEffect, useRef } from "../base/library.js";
-import { useAnnotationChanges } from "../base/live.js";
 import { hrefOf, navigate } from "../base/route.js";
+import { listLinks } from "../offline/query.js";
 import { Add } from "./add.js";
 import { Author } from "./author.js";
 import { Bookmarklet } from "./bookmarklet.js";
@@ -19,7 +18,6 @@ import { LostChannels } from "./lost.js";
 import { NameForm } from "./name.js";
 import { FrequentTags, Tags } from "./tags.js";
 import { Thread } from "./thread.js";
-import { TRACKED_NOTES } from "./unread.js";
 import { Unsent } from "./unsent.js";
 
 const Import = lazy(async () => (await import("../files/import.js")).Import);
@@ -27,7 +25,7 @@ const Export = lazy(async () => (await import("../files/export.js")).Export);
 const Devices = lazy(async () => (await import("../people/devices.js")).Devices);
 const Moderation = lazy(async () => (await import("../people/moderation.js")).Moderation);
 
-const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
+const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/#]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
 
 /**
  * If the input is a link, opens the notes on that link. Any other input starts a text search. The "/" key focuses the
@@ -56,42 +54,31 @@ function SearchBox({ query, channel }) {
     };
     return html`<form role="search" class="search" onSubmit=${submit}>
         <label for="search" class="hidden">Paste a link to see its notes, or enter text to search for</label>
-        <p class="row"><input id="search" ref=${field} aria-keyshortcuts="/" name="text" key=${query} defaultValue=${query} placeholder="Words or a link" />
+        <p class="row"><input id="search" ref=${field} aria-keyshortcuts="/" name="text" key=${query} defaultValue=${query} placeholder="Words, #tag or link" />
             <button>Search</button>
             ${canPost && html`<a class="button primary" href=${channel ? hrefOf("links", "add-to", channel) : hrefOf("links", "add")}>Add</a>`}</p>
     </form>`;
 }
 
-/** @returns {Resource<{authors: string[]}>} */
-const useMutedAuthors = () => useResource("/v1/authors/muted");
-
 /** @param {{author: string}} props */
 function MuteButton({ author }) {
-    const { value, reload } = useMutedAuthors();
-    if (!value) return null;
-    const isMuted = value.authors.includes(author);
+    const { muted, reload } = useLinksContext();
+    const isMuted = muted.includes(author);
     const toggle = () => request(isMuted ? "DELETE" : "PUT", `/v1/authors/${author}/mute`).then(reload);
     return html`<p class="row"><${ActionButton} action=${toggle}>${isMuted ? "Unmute" : "Mute"}<//>
         <span class="quiet">${isMuted ? "This author's notes are hidden from lists and threads." : ""}</span></p>`;
 }
 
 function MutedAuthors() {
-    const { value, error, reload } = useMutedAuthors();
-    if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
+    const { muted } = useLinksContext();
     return html`<h1>Muted authors</h1>
-        ${value.authors.length === 0 && html`<p>You have not muted anyone.</p>`}
-        <ul>${value.authors.map((author) => html`<li key=${author}><${Author} author=${author} /></li>`)}</ul>`;
+        ${muted.length === 0 && html`<p>You have not muted anyone.</p>`}
+        <ul>${muted.map((author) => html`<li key=${author}><${Author} author=${author} /></li>`)}</ul>`;
 }
 
 function Unread() {
-    const { unread, markRead } = useLinksContext();
-    /** @type {Resource<ListingPage<"links", LinkSummary>>} */
-    const { value, reload } = useResource(withQuery("/v1/links", { limit: TRACKED_NOTES }));
-    useAnnotationChanges(reload);
-    const links = (value?.links ?? []).flatMap((summary) => {
-        const latest = unread.find((note) => note.link.identity === summary.latest.link.identity);
-        return latest ? { ...summary, latest } : [];
-    });
+    const { notes, unread, markRead } = useLinksContext();
+    const links = listLinks(unread, notes, unread.length);
     return html`<h1>Unread notes</h1>
         ${
             unread.length === 0
@@ -109,16 +96,14 @@ function Replies() {
 
 /** @param {{author: string}} props */
 function Profile({ author }) {
-    const { me, myName, canPost } = useLinksContext();
+    const { me, myName, canPost, allNotes } = useLinksContext();
     const { canMute } = useAccess();
-    /** @type {Resource<AnnotationList>} */
-    const { value } = useResource(withQuery("/v1/annotations", { author, muted: "show", limit: 1 }));
-    const name = author === me ? myName : value?.annotations[0]?.author_name;
+    const name = author === me ? myName : allNotes.find((note) => note.author === author)?.author_name;
     return html`<h1><${Author} author=${author} name=${name} isMe=${author === me} /></h1>
         <p class="address">${author}</p>
         <${Feed} filter=${{ author }} />
         ${author === me ? canPost && html`<${NameForm} />` : canMute && html`<${MuteButton} author=${author} />`}
-        <${LinkList} filter=${{ author, muted: "show" }} empty="This node has no notes by this author." />`;
+        <${LinkList} filter=${{ author }} empty="This node has no notes by this author." />`;
 }
 
 /**

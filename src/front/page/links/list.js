@@ -1,27 +1,37 @@
-// Lists of links, each with its latest note. A list can be filtered by channel, author, tag or search text.
-/** @import {Listing} from "../base/api.js" */
-import { useListing, withQuery } from "../base/api.js";
-import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
+// Lists of links, each with its description and its latest note.
+import { ShowMore } from "../base/components.js";
 import { count, RelativeTime } from "../base/format.js";
-import { html, useState } from "../base/library.js";
-import { useAnnotationChanges } from "../base/live.js";
+import { html, useMemo, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
+import { listLinks, select } from "../offline/query.js";
 import { ExternalLink, nameOf, siteOf } from "./address.js";
 import { Author } from "./author.js";
 import { Content } from "./content.js";
 import { useLinksContext } from "./context.js";
 import { AverageRating } from "./rating.js";
+import { descriptionOf, summarize } from "./summary.js";
 import { StateMark } from "./unsent.js";
 
-// The number of notes that one request examines. Notes on the same link make the page shorter.
 const PAGE_SIZE = 30;
-const FIRST_LINKS_MIN = 10;
 
-/** @param {{summary: LinkSummary}} props */
-function Entry({ summary }) {
-    const { me, unread } = useLinksContext();
-    const { latest: note, title } = summary;
-    const { link } = note;
+/** @param {{note: Annotation, linkTitle: string | null}} props */
+function Preview({ note, linkTitle }) {
+    const { me } = useLinksContext();
+    return html`<${Content} note=${note} linkTitle=${linkTitle} isPreview />
+        <p class="row byline"><${Author} author=${note.author} name=${note.author_name} isMe=${note.author === me} />
+            <${RelativeTime} time=${note.modified} />
+            <a class="channel" href=${hrefOf("links", "channel", note.channel)}>${note.channel}</a>
+            ${note.replies_to && html`<span class="quiet">reply</span>`}
+            ${note.change && html`<${StateMark} note=${note} />`}</p>`;
+}
+
+/** @param {ListedLink} props */
+function Entry({ latest, notes }) {
+    const { unread } = useLinksContext();
+    const summary = summarize(notes);
+    const description = descriptionOf(notes) ?? latest;
+    const { title } = summary;
+    const { link } = latest;
     const thread = hrefOf("links", "thread", link.original);
     return html`<li class="note">
         <h2 class="title"><a href=${thread}>${title ?? nameOf(link)}</a></h2>
@@ -29,46 +39,31 @@ function Entry({ summary }) {
             ${summary.rating !== null && html`<${AverageRating} ...${summary} isShort />`}
             <a class="quiet" href=${thread}>${count(summary.annotations, "note")}</a>
             ${unread.some((each) => each.link.identity === link.identity) && html`<span class="state good">new</span>`}</p>
-        <${Content} note=${note} linkTitle=${title} isPreview />
-        <p class="row byline"><${Author} author=${note.author} name=${note.author_name} isMe=${note.author === me} />
-            <${RelativeTime} time=${note.modified} />
-            <a class="channel" href=${hrefOf("links", "channel", note.channel)}>${note.channel}</a>
-            ${note.replies_to && html`<span class="quiet">reply</span>`}
-            ${note.change && html`<${StateMark} note=${note} />`}</p>
+        <${Preview} note=${description} linkTitle=${title} />
+        ${latest !== description && html`<div class="replies"><${Preview} note=${latest} linkTitle=${title} /></div>`}
     </li>`;
 }
 
-/** @param {{links: LinkSummary[]}} props */
+/** @param {{links: ListedLink[]}} props */
 export function LinkEntries({ links }) {
-    return html`<ol class="notes" aria-label="Links">${links.map((summary) => html`<${Entry} key=${summary.latest.link.identity} summary=${summary} />`)}</ol>`;
+    return html`<ol class="notes" aria-label="Links">${links.map((link) => html`<${Entry} key=${link.latest.link.identity} ...${link} />`)}</ol>`;
 }
 
 /**
- * `filter` holds the query parameters for /v1/links. `empty` is the message for an empty list.
- * @param {{filter: Query, empty: string}} props
+ * `empty` is the message for an empty list. The list of an author's notes also shows them if the author is muted.
+ * @param {{filter: NoteFilter, empty: string}} props
  */
 export function LinkList({ filter, empty }) {
-    const path = withQuery("/v1/links", { ...filter, limit: PAGE_SIZE });
-    /** @type {Listing<LinkSummary>} */
-    const { items, error, loadMore, reload } = useListing(path, "links", FIRST_LINKS_MIN);
-    // Reloading returns to the first page. If the user has loaded more pages, a change only shows a reload button.
-    const [extendedPath, setExtendedPath] = useState("");
-    const [isStale, setStale] = useState(false);
-    const refresh = () => {
-        setExtendedPath("");
-        setStale(false);
-        reload();
-    };
-    useAnnotationChanges(() => (extendedPath === path ? setStale(true) : refresh()));
-    if (!items) return html`<${Pending} error=${error} retry=${reload} />`;
-    const showMore = () => {
-        setExtendedPath(path);
-        return loadMore?.();
-    };
+    const { notes, allNotes } = useLinksContext();
+    const name = JSON.stringify(filter);
+    const [extended, setExtended] = useState({ name, limit: PAGE_SIZE });
+    const limit = extended.name === name ? extended.limit : PAGE_SIZE;
+    const links = useMemo(() => {
+        const candidates = select(filter.author ? allNotes : notes, { channel: filter.channel });
+        return listLinks(select(candidates, filter), candidates, limit + 1);
+    }, [notes, name, limit]);
     return html`
-        ${isStale && extendedPath === path && html`<p class="more" role="status"><button type="button" onClick=${refresh}>Show new notes</button></p>`}
-        ${items.length === 0 && !loadMore && html`<p>${empty}</p>`}
-        <${LinkEntries} links=${items} />
-        <${ErrorMessage} error=${error} />
-        <${ShowMore} load=${loadMore && showMore} />`;
+        ${links.length === 0 && html`<p>${empty}</p>`}
+        <${LinkEntries} links=${links.slice(0, limit)} />
+        <${ShowMore} load=${links.length > limit ? () => setExtended({ name, limit: limit + PAGE_SIZE }) : null} />`;
 }

@@ -1,7 +1,6 @@
 // One note in a thread, with its actions.
-import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
-import { ActionButton, ConfirmButton } from "../base/components.js";
+import { ConfirmButton } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
@@ -50,19 +49,12 @@ function ModeratorActions({ note, onChanged }) {
         <//>`;
 }
 
-/** @param {NoteProps} props */
-function MuteAction({ note, onChanged }) {
-    const mute = () => request("PUT", `/v1/authors/${note.author}/mute`).then(onChanged);
-    return html`<${ActionButton} class="plain" action=${mute} title="Hide this author's notes from your view">Mute<//>`;
-}
-
 /**
  * `children` are the replies.
  * @param {NoteProps & {linkTitle: string | null, children: Children}} props
  */
 export function Note({ note, linkTitle, onChanged, children }) {
     const { me, roleIn } = useLinksContext();
-    const { canMute } = useAccess();
     const role = roleIn(note.channel);
     const [openForm, setOpenForm] = useState(() => formWithDraft(note));
     const isMine = note.author === me;
@@ -80,8 +72,7 @@ export function Note({ note, linkTitle, onChanged, children }) {
             <div class="row" hidden=${openForm === "edit"}>
                 ${role !== "read" && html`<button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>`}
                 ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onEdit=${() => setOpenForm("edit")} />`}
-                ${canMute && !isMine && html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
-                ${role === "moderate" && !isMine && html`<${ModeratorActions} note=${note} onChanged=${onChanged} />`}
+                ${role === "moderate" && !isMine && html`<div class="row apart"><${ModeratorActions} note=${note} onChanged=${onChanged} /></div>`}
             </div>
             ${openForm === "reply" && html`<${ReplyForm} ...${{ note, onClose }} />`}
         </article>

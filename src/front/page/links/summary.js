@@ -10,9 +10,20 @@ export function partsOf({ text, has_title: hasTitle }) {
 }
 
 /**
+ * Returns the note that describes a link: the oldest one that is not a reply and has a comment or a tag.
+ * @param {Annotation[]} notes
+ */
+export function descriptionOf(notes) {
+    /** @param {Annotation} note */
+    const hasComment = (note) => !["", note.link.original].includes(partsOf(note).body);
+    const candidates = notes.filter((note) => !note.replies_to && (hasComment(note) || note.tags.length > 0));
+    return candidates.sort((a, b) => a.created.localeCompare(b.created)).at(0);
+}
+
+/**
  * Summarizes the notes on one link. The oldest title counts, and each author's newest rating.
  * @param {Annotation[]} notes
- * @returns {Omit<LinkSummary, "latest">}
+ * @returns {LinkSummary}
  */
 export function summarize(notes) {
     const titled = notes.filter((note) => partsOf(note).title).sort((a, b) => a.created.localeCompare(b.created));

@@ -1,16 +1,13 @@
 // A thread: all notes on one link, followed by the form for a new note.
 /** @import {Resource} from "../base/api.js" */
 import { useResource, withQuery } from "../base/api.js";
-import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
+import { ErrorMessage, ShowMore } from "../base/components.js";
 import { drafts } from "../base/drafts.js";
 import { count } from "../base/format.js";
-import { html, safeText, useEffect, useMemo, useRef, useState } from "../base/library.js";
-import { useEvent } from "../base/live.js";
+import { html, safeText, useEffect, useMemo, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
-import { delivered } from "../offline/outbox.js";
-import { applyChanges, matcherOf } from "../offline/query.js";
-import { useStored } from "../offline/storage.js";
-import { ExternalLink, nameOf } from "./address.js";
+import { provisionalLink, select } from "../offline/query.js";
+import { ExternalLink, isInvalidLink, nameOf } from "./address.js";
 import { isWarning } from "./content.js";
 import { useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
@@ -19,8 +16,6 @@ import { AverageRating } from "./rating.js";
 import { summarize } from "./summary.js";
 import { NewNoteForm, newNoteDraftId } from "./write.js";
 
-// More notes are fetched than displayed, so that the average rating includes notes that are not yet shown.
-const FETCH_LIMIT = 1000;
 const PAGE_SIZE = 50;
 const POLL_MS_MIN = 1000;
 const POLL_MS_MAX = 60000;
@@ -54,17 +49,15 @@ function Subtree({ note, replies, ...shared }) {
 
 /**
  * `link` is the user's input, and `parsed` is the node's parsed and normalized form of that link.
- * @param {{link: string, parsed: Link, heading: string, list: AnnotationList, notes: Annotation[]}} props
+ * @param {{link: string, parsed: Link, heading: string, notes: Annotation[]}} props
  */
-function Header({ link, parsed, heading, list, notes }) {
-    const total = list.total + notes.length - list.annotations.length;
+function Header({ link, parsed, heading, notes }) {
     const warnings = new Set(notes.filter(isWarning).map((note) => note.author)).size;
     return html`<header class="thread">
         <h1><${ExternalLink} url=${parsed.original}>${heading}<//></h1>
         <p class="address" title=${safeText(link)}>${link}</p>
         ${warnings > 0 && html`<p class="warning">${count(warnings, "author")} reported this as fake or corrupt.</p>`}
-        <div class="row actions"><p><${AverageRating} ...${summarize(notes)} /> · ${count(total, "note")}
-            ${list.cursor && html` · showing the newest ${notes.length}`}</p>
+        <div class="row actions"><p><${AverageRating} ...${summarize(notes)} /> · ${count(notes.length, "note")}</p>
             <${Feed} filter=${{ link }} /></div>
     </header>`;
 }
@@ -77,33 +70,25 @@ function MutedNotice({ hidden, onShow }) {
 }
 
 /**
- * Returns whether a change may affect the thread. A change names its link in normalized form, which the page learns
- * only from the thread's notes. For a thread without notes, the result is therefore always true.
- * @param {ServerEvents["annotation"]} change
- * @param {Annotation[]} notes
- */
-function mayAffect(change, notes) {
-    return notes.length === 0 || notes.some((note) => note.id === change.id || note.link.identity === change.link);
-}
-
-/**
  * Polls with exponential backoff while any note is tentative, that is, not yet confirmed by the keyspace's primary. No
  * event reports the confirmation.
  * @param {Annotation[]} notes
  * @param {() => void} reload
  */
 function usePollUntilStable(notes, reload) {
-    const delay = useRef(POLL_MS_MIN);
-    const isTentative = notes.some((note) => note.state === "tentative");
+    const tentative = notes.flatMap((note) => (note.state === "tentative" ? note.version : [])).join();
     useEffect(() => {
-        if (!isTentative) {
-            delay.current = POLL_MS_MIN;
-            return undefined;
-        }
-        const timer = setTimeout(reload, delay.current);
-        delay.current = Math.min(2 * delay.current, POLL_MS_MAX);
+        let timer = 0;
+        /** @param {number} delay */
+        const poll = (delay) => {
+            timer = setTimeout(() => {
+                reload();
+                poll(Math.min(2 * delay, POLL_MS_MAX));
+            }, delay);
+        };
+        if (tentative) poll(POLL_MS_MIN);
         return () => clearTimeout(timer);
-    }, [notes]);
+    }, [tentative]);
 }
 
 // Input such as "raft.pdf" or "example.org" can be a link without a scheme, a file name or a part of other links.
@@ -114,31 +99,23 @@ const MAY_BE_SEARCH = /^[^:]{1,64}$/;
  * @param {{text: string}} props
  */
 function Matches({ text }) {
-    /** @type {Resource<AnnotationList>} */
-    const { value } = useResource(withQuery("/v1/annotations", { q: text, limit: 1 }));
-    if (!value || (value.total === 0 && !value.cursor)) return null;
+    if (select(useLinksContext().notes, { q: text }).length === 0) return null;
     return html`<p><a href=${hrefOf("links", "search", text)}>Show the notes that contain “${text}”</a></p>`;
 }
 
-/** @type {Annotation[]} */
-const NO_NOTES = [];
-
 /**
- * Returns a thread's notes together with the user's changes that the response from `time` does not contain yet.
- * @param {string} link
- * @param {Annotation[]} fetched
- * @param {number} time
+ * Returns the notes on a link. Only the node knows every spelling of a link, so its response can add notes.
+ * @param {string} text
  */
-function useNotesWithChanges(link, fetched, time) {
-    const outbox = useStored("outbox");
-    return useMemo(() => {
-        const matches = matcherOf(link);
-        /** @param {Change} change */
-        const belongs = (change) =>
-            matches(change.link) || fetched.some((note) => note.link.identity === change.link.identity);
-        const sent = delivered.filter((each) => each.time > time).map((each) => each.change);
-        return applyChanges(fetched, [...sent, ...outbox].filter(belongs));
-    }, [link, fetched, time, outbox]);
+function useThread(text) {
+    const { notes, allNotes } = useLinksContext();
+    /** @type {Resource<{link: Link}>} */
+    const { value, error } = useResource(withQuery("/v1/link", { link: text }));
+    const thread = useMemo(() => {
+        const link = value?.link ?? provisionalLink(text);
+        return { unmuted: select(notes, { link }), all: select(allNotes, { link }) };
+    }, [text, value, notes]);
+    return { ...thread, invalid: isInvalidLink(error) ? error : null };
 }
 
 /**
@@ -146,12 +123,11 @@ function useNotesWithChanges(link, fetched, time) {
  * @param {{link: string, suggestedTitle?: string}} props
  */
 export function Thread({ link, suggestedTitle = "" }) {
-    const [muted, setMuted] = useState("");
+    const [showsMuted, setShowsMuted] = useState(false);
     const [limit, setLimit] = useState(PAGE_SIZE);
-    const path = withQuery("/v1/annotations", { link, muted, sort: "created", limit: FETCH_LIMIT });
-    /** @type {Resource<AnnotationList>} */
-    const { value, error, time, reload } = useResource(path);
-    const notes = useNotesWithChanges(link, value?.annotations ?? NO_NOTES, time);
+    const { canPost, markRead, reload } = useLinksContext();
+    const { unmuted, all, invalid } = useThread(link);
+    const notes = showsMuted ? all : unmuted;
     const { roots, replies } = useMemo(
         () => buildTree(notes.toReversed().sort((a, b) => a.created.localeCompare(b.created))),
         [notes],
@@ -159,29 +135,20 @@ export function Thread({ link, suggestedTitle = "" }) {
     const parsed = notes[0]?.link ?? { original: link, identity: link, name: null };
     const { title } = summarize(notes);
     const heading = title ?? nameOf(parsed);
-    useEvent("annotation", (change) => mayAffect(change, value?.annotations ?? NO_NOTES) && reload());
-    useEffect(() => {
-        if (delivered.some((each) => each.time > time)) reload();
-    }, [notes]);
-    useEvent("author", reload);
-    useEvent("moderation", reload);
-    useEvent("lagged", reload);
     usePollUntilStable(notes, reload);
-    const { canPost, markRead } = useLinksContext();
     useEffect(() => markRead(notes), [notes, markRead]);
     useEffect(() => {
         document.title = `${safeText(heading)} · Brusio`;
     }, [heading]);
-    if (!value) return html`<${Pending} error=${error} retry=${error?.status === 400 ? null : reload} />`;
+    if (invalid && all.length === 0) return html`<${ErrorMessage} error=${invalid} />`;
     return html`
-        <${Header} link=${link} parsed=${parsed} heading=${heading} list=${value} notes=${notes} />
-        <${ErrorMessage} error=${error} retry=${reload} />
+        <${Header} link=${link} parsed=${parsed} heading=${heading} notes=${notes} />
         ${notes.length === 0 && html`<p>This link has no notes yet.</p>`}
         <ol class="notes" aria-label="Notes">
             ${roots.slice(0, limit).map((note) => html`<${Subtree} key=${note.id} note=${note} replies=${replies} linkTitle=${title} onChanged=${reload} />`)}
         </ol>
         <${ShowMore} load=${limit < roots.length ? () => setLimit(limit + PAGE_SIZE) : null} />
-        <${MutedNotice} hidden=${value.muted} onShow=${() => setMuted("show")} />
+        <${MutedNotice} hidden=${all.length - notes.length} onShow=${() => setShowsMuted(true)} />
         ${notes.length === 0 && MAY_BE_SEARCH.test(link) && html`<${Matches} text=${link} />`}
         ${(canPost || drafts.has(newNoteDraftId(link))) && html`<h2>Add a note</h2><${NewNoteForm} link=${link} title=${title === null ? suggestedTitle : undefined} channel=${notes[0]?.channel} />`}
         ${!canPost && html`<p class="quiet">You do not have write access to any channel.</p>`}`;

@@ -1,11 +1,8 @@
 // Tracks unread notes in this browser's local storage. A recent note by another author is unread until its current
 // version has been displayed. A "last read" time would not work, because a note written offline can arrive days later.
-/** @import {Resource} from "../base/api.js" */
-import { useResource } from "../base/api.js";
 import { useCallback, useEffect, useMemo, useState } from "../base/library.js";
-import { useAnnotationChanges } from "../base/live.js";
 
-export const TRACKED_NOTES = 200;
+const TRACKED_NOTES = 200;
 const STORAGE_KEY = "brusio read";
 
 /**
@@ -37,26 +34,25 @@ function store(read, newest) {
     return next;
 }
 
-/** @param {string | null} [me] the user's author id */
-export function useUnread(me) {
-    /** @type {Resource<AnnotationList>} */
-    const { value, reload } = useResource(`/v1/annotations?limit=${TRACKED_NOTES}`);
+/**
+ * @param {Annotation[]} all newest first
+ * @param {string | null} [me] the user's author id
+ */
+export function useUnread(all, me) {
     const [read, setRead] = useState(load);
-    const newest = value?.annotations;
+    const newest = useMemo(() => all.slice(0, TRACKED_NOTES), [all]);
     useEffect(() => {
-        if (newest) setRead((old) => store(old, newest));
-    }, [newest]);
+        if (localStorage.getItem(STORAGE_KEY) === null) store(read, []);
+    }, []);
     useEffect(() => {
         const onStorage = () => setRead(load());
         addEventListener("storage", onStorage);
         return () => removeEventListener("storage", onStorage);
     }, []);
 
-    useAnnotationChanges(reload);
-
     const unread = useMemo(
         () =>
-            (newest ?? []).filter(
+            newest.filter(
                 (note) => note.author !== me && note.modified > read.begun && read.versions[note.id] !== note.version,
             ),
         [newest, read, me],
@@ -65,7 +61,7 @@ export function useUnread(me) {
     const markRead = useCallback(
         (/** @type {Annotation[]} */ notes) => {
             const old = load();
-            if (newest && notes.some((note) => old.versions[note.id] !== note.version)) {
+            if (notes.some((note) => old.versions[note.id] !== note.version)) {
                 const versions = Object.fromEntries(notes.map((note) => [note.id, note.version]));
                 setRead(store({ ...old, versions: { ...old.versions, ...versions } }, newest));
             }

@@ -3,7 +3,7 @@ import { ActionButton, ConfirmButton } from "../base/components.js";
 import { count, RelativeTime } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
-import { discard, resend } from "../offline/outbox.js";
+import { discard, postAs, resend } from "../offline/outbox.js";
 import { noteOf } from "../offline/query.js";
 import { useStored } from "../offline/storage.js";
 import { nameOf } from "./address.js";
@@ -47,14 +47,28 @@ function Choice({ change, theirs }) {
     </ul>`;
 }
 
+/** @param {{change: Change, me: string, myName?: string | null}} props */
+function EarlierAuthor({ change, me, myName }) {
+    return html`<div class="card notice">
+        <p>This change was made under an earlier sign-in, as another author. To continue as that author, ask the person who invited you for a link for another device.</p>
+        <div class="row">
+            ${change.content && html`<${ActionButton} action=${() => postAs(change, me)}>Post it as ${myName ?? "me"}<//>`}
+            <${DiscardButton} change=${change} />
+        </div>
+    </div>`;
+}
+
 /**
  * Explains why a change was not applied, and lets the user decide what happens to it.
  * @param {{change?: Change}} props
  */
 export function Problem({ change }) {
-    const lost = useStored("copy")?.channelList?.lost?.find(({ name }) => name === change?.channel);
+    const { channelList } = useStored("sync");
+    const lost = channelList?.lost?.find(({ name }) => name === change?.channel);
     if (!change?.problem) return null;
     const { message, theirs } = change.problem;
+    if (channelList?.author && !change.id.startsWith(channelList.author))
+        return html`<${EarlierAuthor} change=${change} me=${channelList.author} myName=${channelList.author_name} />`;
     if (theirs !== undefined && !lost)
         return html`<p class="error">${message} Choose what to keep.</p><${Choice} ...${{ change, theirs }} />`;
     return html`<div class="card notice">
@@ -81,7 +95,7 @@ function Entry({ change }) {
 
 export function UnsentList() {
     const changes = useStored("outbox");
-    return html`<ol class="notes" aria-label="Unsent changes">${changes.map((change) => html`<${Entry} key=${change.id} change=${change} />`)}</ol>`;
+    return html`<ol class="notes" aria-label="Unsent changes">${changes.map((change) => html`<${Entry} key=${change.revision} change=${change} />`)}</ol>`;
 }
 
 export function Unsent() {

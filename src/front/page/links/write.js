@@ -3,13 +3,15 @@ import { useAccess } from "../base/access.js";
 import { Form, fieldOf, Select } from "../base/components.js";
 import { drafts } from "../base/drafts.js";
 import { html, useId, useState } from "../base/library.js";
-import { isSameContent, randomHex, saveChange } from "../offline/outbox.js";
+import { isSameContent, saveChange } from "../offline/outbox.js";
 import { provisionalLink } from "../offline/query.js";
+import { randomHex } from "../offline/storage.js";
 import { CHANNEL_NAME } from "./channels.js";
 import { useLinksContext } from "./context.js";
 import { NameHint } from "./name.js";
 import { RatingField } from "./rating.js";
 import { partsOf } from "./summary.js";
+import { TagsField } from "./tags.js";
 
 /** @typedef {{note: Annotation, onClose: () => void}} NoteFormProps */
 
@@ -49,8 +51,11 @@ const bytesOf = (text) => new TextEncoder().encode(text).length;
 function readContent(data) {
     const title = fieldOf(data, "title").trim();
     const text = [title, fieldOf(data, "text").replace(/\r\n?/g, "\n")].filter(Boolean).join("\n\n");
-    const entered = fieldOf(data, "tags").split(",");
-    const tags = [...new Set(entered.map((tag) => tag.trim()).filter(Boolean))];
+    const entered = fieldOf(data, "tags")
+        .split(",")
+        .map((tag) => tag.trim())
+        .filter(Boolean);
+    const tags = [...new Map(entered.map((tag) => [tag.toLowerCase(), tag])).values()];
     const excess = bytesOf(text) + (title ? TITLE_MARK_BYTES : 0) - TEXT_BYTES_MAX;
     if (excess > 0) throw new Error(`The note is ${excess} bytes too long. Shorten it.`);
     if (tags.length > TAGS_MAX || tags.some((tag) => bytesOf(tag) > TAG_BYTES_MAX))
@@ -70,7 +75,7 @@ function ContentFields({ title, text = "", rating, tags = [], autofocus }) {
         ${title !== undefined && html`<label>Title <input name="title" placeholder="Optional" autocomplete="off" defaultValue=${title} /></label>`}
         <label>Your note <textarea name="text" rows="3" maxlength=${TEXT_BYTES_MAX} autofocus=${autofocus} defaultValue=${text}></textarea></label>
         <${RatingField} rating=${rating} />
-        <label>Tags <input name="tags" placeholder="Separate tags with commas" autocapitalize="none" defaultValue=${tags.join(", ")} /></label>`;
+        <${TagsField} tags=${tags} />`;
 }
 
 /**

@@ -1,150 +1,115 @@
-// Keeps a copy of the session, the channels and the newest notes on the device.
-//
-// An update fetches the newest notes, and stops as soon as the listing's checksum shows that the older notes in the
-// copy are unchanged. It usually needs one small request, and still finds deletions and notes that arrive late.
-import { getJson, withQuery } from "../base/api.js";
+// Keeps the copy of the notes current, by asking the node what has changed since the copy's cursors.
+import { request } from "../base/api.js";
 import { useEffect } from "../base/library.js";
-import { useAnnotationChanges } from "../base/live.js";
-import { hasStorage, stored, update } from "./storage.js";
+import { announce, useAnnotationChanges } from "../base/live.js";
+import { merge } from "./merge.js";
+import { keyOf, patchCopy, stored, update, userOf } from "./storage.js";
 
-export const COPY_NOTES_MAX = 5000;
-export const COPY_BYTES_MAX = 10_000_000;
-const FIRST_PAGE_SIZE = 30;
-const PAGE_SIZE = 1000;
-const PAUSE_MS = 2000;
-const PAUSE_FACTOR = 4;
-const PAUSE_MS_MAX = 60000;
-const TIMEOUT_MS = 120000;
+const AUTHORS_MAX = 1000;
+const PAUSE_MS = 300;
+const RETRY_MS = 5000;
+const TIMEOUT_MS = 60000;
 
-/** @param {Session} session */
-const userOf = (session) => session.person?.id ?? session.name;
+/** @type {Session | null} */
+let session = null;
+let namesVersion = "";
+// A repair can remove notes from a guest peer without a trace. That peer is local, so each visit lists everything.
+let startsOver = false;
+
+/** Maps each author to a channel in which the node can look up the author's name. */
+function authorsOfCopy() {
+    const authors = new Map([...stored.notes.values()].map((note) => [note.author, note.channel]));
+    return Object.fromEntries([...authors].slice(-AUTHORS_MAX));
+}
 
 /**
- * Stores the session, so that the page can start without the node. Deletes the copy if the session has ended or belongs
- * to another user.
- * @param {Session} session
+ * Offers go first, because an unsent change may build on a lost note.
+ * @param {Change[]} offers
  */
-export function rememberSession(session) {
-    return update("copy", (old) => {
-        if (!session.signed_in) return null;
-        if (old && userOf(old.session) === userOf(session)) return { ...old, session };
-        return { session, channelList: null, notes: [], total: 0, remainder: 0n, updated: 0 };
+function queueOffers(offers) {
+    const byKey = new Map(offers.map((offer) => [keyOf(offer), offer]));
+    return update("outbox", (old) => [
+        ...byKey.values(),
+        ...old.filter((each) => !each.offer || !byKey.has(keyOf(each))),
+    ]);
+}
+
+/** Fetches and applies one response. Returns whether the copy is current. */
+async function fetchChanges() {
+    const { sync, notes } = stored;
+    const user = userOf(session);
+    const needsNames = notes.size === 0 || (namesVersion !== "" && namesVersion !== sync.namesVersion);
+    const cursors = Object.fromEntries(
+        [...sync.channels].map(([name, { cursor }]) => [name, startsOver ? "" : cursor]),
+    );
+    const json = { cursors, authors: needsNames ? authorsOfCopy() : undefined };
+    /** @type {Changes} */
+    const changes = await (await request("POST", "/v1/annotation-changes", { json, timeoutMs: TIMEOUT_MS })).json();
+    if (stored.sync !== sync || userOf(session) !== user) return false;
+    const { offers, ...patch } = merge({ sync, notes }, changes, user);
+    namesVersion = changes.names_version;
+    if (needsNames) patch.sync.namesVersion = namesVersion;
+    // A guest peer gives lost notes back by itself.
+    if (offers.length > 0 && !session?.guest_node) await queueOffers(offers);
+    if (!(await patchCopy(patch))) return false;
+    startsOver = false;
+    return !changes.more && patch.sync.namesVersion === namesVersion;
+}
+
+let running = Promise.resolve();
+/** @type {Promise<void> | null} */
+let queued = null;
+
+/** Resolves when the copy has everything that the node had at the time of the call. Calls are coalesced. */
+export function synchronize() {
+    queued ??= running.then(async () => {
+        queued = null;
+        let isCurrent = false;
+        while (session && !isCurrent) isCurrent = await fetchChanges();
+    });
+    running = queued.catch(() => {});
+    return queued;
+}
+
+let pauseTimer = 0;
+let retryTimer = 0;
+
+/** Updates the copy in the background, and retries until it succeeds. */
+export function refresh() {
+    clearTimeout(pauseTimer);
+    clearTimeout(retryTimer);
+    pauseTimer = 0;
+    return synchronize().catch((error) => {
+        announce("syncError", error);
+        clearTimeout(retryTimer);
+        retryTimer = setTimeout(refresh, RETRY_MS);
     });
 }
 
-/** @param {{id: string, channel: string}} note */
-export const keyOf = (note) => `${note.channel} ${note.id}`;
+function refreshSoon() {
+    if (!document.hidden) pauseTimer ||= setTimeout(refresh, PAUSE_MS);
+}
 
-/**
- * Puts a note that this device has just written into the copy, or removes it if `note` is null.
- * @param {Change} change
- * @param {Annotation | null} note
- */
-export function rememberNote(change, note) {
-    return update("copy", (old) => {
-        if (!old) return old;
-        const others = old.notes.filter((each) => keyOf(each) !== keyOf(change));
-        return { ...old, notes: note ? [note, ...others] : others };
-    });
+export function stopCopyUpdates() {
+    session = null;
 }
 
 /**
- * Returns the part of a listing's checksum that `notes` do not account for. docs/openapi.json defines the checksum.
- * @param {string} checksum
- * @param {Annotation[]} notes
+ * Keeps the copy current while the component is mounted and the tab is visible.
+ * @param {Session} current
  */
-function remainderOf(checksum, notes) {
-    /** @param {string} text */
-    const numbersOf = (text) => text.split("-").map((digits) => BigInt(`0x${digits}`));
-    let remainder = BigInt(`0x${checksum}`);
-    for (const note of notes) {
-        const [counter, origin] = numbersOf(note.version);
-        remainder -= numbersOf(note.id)[1] * (2n * (counter + origin) + 1n);
-    }
-    return BigInt.asUintN(64, remainder);
-}
-
-/**
- * Returns `newest`, followed by the notes of the copy that are older, under their authors' current names.
- * @param {Annotation[]} newest
- * @param {Annotation[]} copied
- */
-function merge(newest, copied) {
-    const versions = new Map(newest.map((note) => [keyOf(note), note.version]));
-    const names = new Map(newest.map((note) => [note.author, note.author_name]));
-    const end = copied.findLastIndex((note) => versions.get(keyOf(note)) === note.version);
-    const older = copied.slice(end + 1).filter((note) => !versions.has(keyOf(note)));
-    return [...newest, ...older.map((note) => ({ ...note, author_name: names.get(note.author) ?? note.author_name }))];
-}
-
-/**
- * Returns the first notes that fit within the limits of the copy.
- * @param {Annotation[]} notes
- */
-function withinLimits(notes) {
-    const encoder = new TextEncoder();
-    let bytes = 0;
-    return notes.slice(0, COPY_NOTES_MAX).filter((note) => {
-        bytes += encoder.encode(JSON.stringify(note)).length;
-        return bytes <= COPY_BYTES_MAX;
-    });
-}
-
-/** @param {NoteCopy} old */
-async function fetchNotes(old) {
-    /**
-     * @param {Query} query
-     * @returns {Promise<AnnotationList>}
-     */
-    const fetchPage = (query) => getJson(withQuery("/v1/annotations", query), AbortSignal.timeout(TIMEOUT_MS));
-    let page = await fetchPage({ limit: FIRST_PAGE_SIZE });
-    const { checksum, total } = page;
-    let notes = page.annotations;
-    while (page.cursor !== null && withinLimits(notes).length === notes.length) {
-        const merged = merge(notes, old.notes);
-        if (remainderOf(checksum, merged) === old.remainder) {
-            notes = merged;
-            break;
-        }
-        page = await fetchPage({ limit: PAGE_SIZE, cursor: page.cursor });
-        notes = [...notes, ...page.annotations];
-    }
-    notes = withinLimits(notes);
-    return { notes, total, remainder: remainderOf(checksum, notes) };
-}
-
-async function updateOnce() {
-    const old = stored.copy;
-    if (!old) return;
-    /** @type {ChannelList} */
-    const channelList = await getJson("/v1/channels", AbortSignal.timeout(TIMEOUT_MS));
-    const fetched = { channelList, ...(await fetchNotes(old)), updated: Date.now() };
-    // The user may have signed out during the requests.
-    await update("copy", (now) => (now && userOf(now.session) === userOf(old.session) ? { ...now, ...fetched } : now));
-}
-
-let isBusy = false;
-let isStale = false;
-
-/** Updates the copy. Calls are coalesced, and a failed update is repeated when the event stream reconnects. */
-async function updateCopy() {
-    isStale = true;
-    if (isBusy || !hasStorage()) return;
-    isBusy = true;
-    while (isStale) {
-        isStale = false;
-        const started = performance.now();
-        await updateOnce().catch(() => {});
-        const pauseMs = Math.min(PAUSE_MS + PAUSE_FACTOR * (performance.now() - started), PAUSE_MS_MAX);
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    }
-    isBusy = false;
-}
-
-/** Keeps the copy current while the component is mounted. */
-export function useCopyUpdates() {
-    useAnnotationChanges(updateCopy);
+export function useCopyUpdates(current) {
+    useAnnotationChanges(refreshSoon);
     useEffect(() => {
-        updateCopy();
+        session = current;
+        startsOver = Boolean(current.guest_node);
+        // The event stream is about to open, which also asks for an update.
+        if (stored.sync.user === userOf(current)) refreshSoon();
+        else refresh();
+        document.addEventListener("visibilitychange", refreshSoon);
+        return () => {
+            stopCopyUpdates();
+            document.removeEventListener("visibilitychange", refreshSoon);
+        };
     }, []);
 }

@@ -1,26 +1,25 @@
 // Saves new, edited and deleted notes on the device, and sends them to the node in order.
 //
-// The outbox holds at most one change for each note. The page chooses the id of a new note, and a change lists the
-// contents that it may replace. Sending a change again after a lost response therefore has no second effect, and a
-// change never overwrites an edit that its author has not seen.
+// The outbox holds at most one change for each note, after any offer of it (merge.js). The page chooses the id of a new
+// note, and a change lists the contents that it may replace. Sending a change again after a lost response therefore has
+// no second effect, and a change never overwrites an edit that its author has not seen.
 import { ApiError, getJson, request } from "../base/api.js";
 import { useEffect } from "../base/library.js";
-import { announce, useEvent } from "../base/live.js";
-import { keyOf, rememberNote } from "./copy.js";
-import { hasStorage, reread, stored, update } from "./storage.js";
+import { useEvent } from "../base/live.js";
+import { refresh, synchronize } from "./copy.js";
+import { keyOf, randomHex, reread, stored, update, useStored, worksOffline } from "./storage.js";
 
 const CHANGES_MAX = 1000;
 const REPLACED_CONTENTS_MAX = 20;
-const DELIVERED_MAX = 100;
+// The node forgets a deletion after the retention period, which is a week by default.
+const SAFE_RETRY_MS = 24 * 3600 * 1000;
+const BATCH_SIZE = 50;
 const RETRY_MS = 5000;
 const TIMEOUT_MS = 30000;
 const NOT_FOUND = 404;
+const GONE = 410;
 const PRECONDITION_FAILED = 412;
 const TEMPORARY_STATUSES = [0, 401, 408, 429];
-
-export function randomHex() {
-    return crypto.getRandomValues(new BigUint64Array(1))[0].toString(16).padStart(16, "0");
-}
 
 /**
  * Returns what an author can change about a note, or null for a note that does not exist.
@@ -52,110 +51,152 @@ const pathOf = ({ id, channel }) => `/v1/annotations/${id}?channel=${channel}`;
  * @returns {Promise<Annotation | null>}
  */
 function fetchNote(change) {
-    return getJson(pathOf(change), AbortSignal.timeout(TIMEOUT_MS)).then(
+    return getJson(pathOf(change), undefined, TIMEOUT_MS).then(
         (/** @type {{annotation: Annotation}} */ { annotation }) => annotation,
         (error) => (error.status === NOT_FOUND ? null : Promise.reject(error)),
     );
 }
 
 /**
- * Applies a change on the condition that the node has `current`. Returns the resulting note.
- * @param {Change} change
- * @param {Annotation | null} current
- * @returns {Promise<Annotation | null>}
- */
-async function write(change, current) {
-    const { id, channel, link, replies_to: parent, content, replaces } = change;
-    if (isSameContent(current, content)) return current;
-    if (!replaces.some((each) => isSameContent(current, each))) throw new ConflictError(current);
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const headers = current ? { "If-Match": `"${current.version}"` } : undefined;
-    if (!content) return request("DELETE", pathOf(change), { headers, signal }).then(() => null);
-    const rating = content.rating ?? undefined;
-    const created = { ...content, rating, id, channel, link: link.original, replies_to: parent ?? undefined };
-    const response = await (current
-        ? request("PATCH", pathOf(change), { json: content, headers, signal })
-        : request("POST", "/v1/annotations", { json: created, signal }));
-    return (await response.json()).annotation;
-}
-
-/** @param {Change} change */
-async function deliver(change) {
-    const isProbablyNew = change.content !== null && change.replaces.includes(null);
-    try {
-        return await write(change, isProbablyNew ? null : await fetchNote(change));
-    } catch (error) {
-        // An earlier attempt may have succeeded. The browser also repeats a request by itself when a connection breaks.
-        if (error.status !== PRECONDITION_FAILED && error.status !== NOT_FOUND) throw error;
-        return write(change, await fetchNote(change));
-    }
-}
-
-/**
- * The changes that this tab has sent most recently. A view applies them to data that it fetched before `time`.
- * @type {{change: Change, time: number}[]}
- */
-export const delivered = [];
-
-/** @param {Change} change */
-const announceChange = ({ id, channel, link }) => announce("annotation", { id, channel, link: link.identity });
-
-/**
  * Replaces a change in the outbox, or removes it if `next` is null. Does nothing if the note was changed again.
  * @param {Change} change
  * @param {Change | null} next
  */
-async function replace(change, next) {
-    await update("outbox", (changes) =>
-        changes.flatMap((each) => (each.revision === change.revision ? (next ?? []) : each)),
-    );
-    announceChange(change);
+const replace = (change, next) =>
+    update("outbox", (changes) => changes.flatMap((each) => (each.revision === change.revision ? (next ?? []) : each)));
+
+/**
+ * Returns the fields that create a change's note, or null for a deletion.
+ * @param {Change} change
+ */
+const fieldsOf = ({ channel, link, replies_to: parent, content }) =>
+    content && {
+        ...content,
+        rating: content.rating ?? undefined,
+        channel,
+        link: link.original,
+        replies_to: parent ?? undefined,
+    };
+
+/**
+ * Creates a note that the node does not have, unless an earlier attempt has arrived and the note was deleted since.
+ * @param {Change} change
+ */
+async function create(change) {
+    const { id, undelete, firstSent = Date.now() } = change;
+    if (Date.now() - firstSent > SAFE_RETRY_MS)
+        throw new ApiError(GONE, "This note either did not arrive, or was deleted on another device.");
+    // A full device must not keep the outbox from shrinking.
+    await replace(change, { ...change, firstSent, undelete: undefined }).catch(() => {});
+    try {
+        await request("POST", "/v1/annotations", {
+            json: { ...fieldsOf(change), id, undelete },
+            timeoutMs: TIMEOUT_MS,
+        });
+    } catch (error) {
+        if (error.status !== GONE) throw error;
+        const hasNewText = change.replaces.length > 1;
+        if (hasNewText) throw new ConflictError(null);
+    }
+}
+
+/** @param {Change} change */
+async function write(change) {
+    const { content, replaces } = change;
+    const current = await fetchNote(change);
+    if (isSameContent(current, content)) return;
+    if (!replaces.some((each) => isSameContent(current, each))) throw new ConflictError(current);
+    if (!current) return create(change);
+    const options = {
+        json: content ?? undefined,
+        headers: { "If-Match": `"${current.version}"` },
+        timeoutMs: TIMEOUT_MS,
+    };
+    await request(content ? "PATCH" : "DELETE", pathOf(change), options);
+}
+
+/** @param {Change} change */
+async function giveBack(change) {
+    const json = { ...change.offer, modified: change.modified, annotation: fieldsOf(change) };
+    await request("POST", `/v1/annotations/${change.id}/recover?channel=${change.channel}`, {
+        json,
+        timeoutMs: TIMEOUT_MS,
+    });
+}
+
+/** @param {Change} change */
+async function deliver(change) {
+    const apply = change.offer ? giveBack : write;
+    try {
+        await apply(change);
+    } catch (error) {
+        // The browser repeats a request by itself when a connection breaks, so the request may have succeeded.
+        if (error.status !== PRECONDITION_FAILED && error.status !== NOT_FOUND) throw error;
+        await apply({ ...change, undelete: undefined });
+    }
 }
 
 /**
- * Sends a change. A conflict or a refusal is recorded in the change. Any other error is thrown.
+ * Sends a change, and returns whether it is done. A conflict or a refusal is recorded in the change. Any other error
+ * is thrown.
  * @param {Change} change
  */
 async function send(change) {
     try {
-        const note = await deliver(change);
-        // A full device must not keep the outbox from shrinking.
-        await rememberNote(change, note).catch(() => {});
-        delivered.push({ change, time: performance.now() });
-        delivered.splice(0, delivered.length - DELIVERED_MAX);
-        await replace(change, null);
+        await deliver(change);
+        return true;
     } catch (error) {
         const isRefusal = error instanceof ApiError && error.status < 500 && !TEMPORARY_STATUSES.includes(error.status);
         if (!isRefusal && !(error instanceof ConflictError)) throw error;
         const theirs = error instanceof ConflictError ? error.theirs : undefined;
         await replace(change, { ...change, problem: { message: error.message, theirs } });
+        return false;
     }
 }
 
 let isSignedIn = false;
 let retryTimer = 0;
+let isSending = false;
+
+const waitingChanges = () => (isSignedIn ? stored.outbox.filter((change) => !change.problem) : []);
+
+/** A change stays in the outbox until the copy has its result, so the device has each note at all times. */
+async function sendBatch() {
+    await reread();
+    // If the node has lost a note, the note must be given back before it is edited or deleted.
+    if (waitingChanges().some((change) => change.replaces[0])) await synchronize();
+    const done = new Set();
+    try {
+        for (const change of waitingChanges().slice(0, BATCH_SIZE)) {
+            const isWanted = waitingChanges().some((each) => each.revision === change.revision);
+            if (isWanted && (await send(change))) done.add(change.revision);
+        }
+    } finally {
+        if (done.size > 0) {
+            await synchronize();
+            await update("outbox", (changes) => changes.filter((change) => !done.has(change.revision)));
+        }
+    }
+}
 
 /** Sends the waiting changes. The lock keeps two tabs from sending at the same time. */
-function flush() {
+async function flush() {
+    if (isSending) return;
+    isSending = true;
     clearTimeout(retryTimer);
-    const next = () => isSignedIn && stored.outbox.find((change) => !change.problem);
-    if (!next()) return;
-    navigator.locks
-        .request("brusio outbox", async () => {
-            await reread("outbox");
-            for (let change = next(); change; change = next()) await send(change);
-        })
-        .catch(() => {
-            // The user may close the browser now, so ask it not to evict the outbox when space is short.
-            navigator.storage?.persist?.();
-            clearTimeout(retryTimer);
-            retryTimer = setTimeout(flush, RETRY_MS);
-        });
+    try {
+        while (waitingChanges().length > 0) await (navigator.locks?.request("brusio outbox", sendBatch) ?? sendBatch());
+    } catch {
+        // The user may close the browser now, so ask it not to evict the outbox when space is short.
+        navigator.storage?.persist?.();
+        retryTimer = setTimeout(flush, RETRY_MS);
+    }
+    isSending = false;
 }
 
 /**
  * Changes a note's content from `before` to `content`. Null stands for a note that does not exist. Resolves when the
- * change is on the device, or, if the page has no storage, when the node has accepted it.
+ * change is on the device, or, if the page does not work offline, when the node has accepted it.
  * @param {Pick<Annotation, "id" | "channel" | "link" | "replies_to">} note
  * @param {NoteContent | null} before
  * @param {NoteContent | null} content
@@ -165,18 +206,18 @@ export async function saveChange({ id, channel, link, replies_to }, before, cont
     /** @type {Change} */
     const change = { id, channel, link, replies_to, modified, content, replaces: [], revision: randomHex() };
     change.replaces.push(contentOf(before));
-    if (!hasStorage()) await deliver(change);
+    if (!worksOffline()) return deliver(change).then(refresh);
     await update("outbox", (changes) => {
-        const earlier = changes.find((each) => keyOf(each) === keyOf(change));
+        const earlier = changes.find((each) => !each.offer && keyOf(each) === keyOf(change));
         if (!earlier && changes.length >= CHANGES_MAX)
             throw new Error(`This device already has ${CHANGES_MAX} unsent changes. Connect it to send them first.`);
         if (!earlier) return [...changes, change];
         // The node may or may not have received the earlier change.
         const [original, ...later] = [...earlier.replaces, earlier.content];
         change.replaces = [original, ...later.slice(-REPLACED_CONTENTS_MAX)];
+        change.firstSent = earlier.firstSent;
         return changes.map((each) => (each === earlier ? change : each));
     });
-    announceChange(change);
     flush();
 }
 
@@ -185,16 +226,33 @@ export async function saveChange({ id, channel, link, replies_to }, before, cont
  * @param {Change} change
  */
 export async function resend({ problem, ...change }) {
-    const replaces = problem?.theirs === undefined ? change.replaces : [problem.theirs];
-    await replace(change, { ...change, replaces });
+    const replaces = problem?.theirs === undefined ? change.replaces : [...change.replaces, problem.theirs];
+    await replace(change, { ...change, replaces, firstSent: undefined, undelete: problem?.theirs === null });
+    flush();
+}
+
+/**
+ * Posts a change as a new note of `author`. A new invitation makes the user another author, who cannot send the changes
+ * of the earlier one.
+ * @param {Change} change
+ * @param {string} author
+ */
+export async function postAs(change, author) {
+    const { channel, link, replies_to, modified, content } = change;
+    const id = `${author}-${randomHex()}`;
+    const adopted = { id, channel, link, replies_to, modified, content, replaces: [null], revision: randomHex() };
+    /** @param {Change} other */
+    const follow = (other) => (other.replies_to === change.id ? { ...other, replies_to: id } : other);
+    await update("outbox", (all) => all.map((each) => (each.revision === change.revision ? adopted : follow(each))));
     flush();
 }
 
 /** @param {Change} change */
 export const discard = (change) => replace(change, null);
 
-/** Sends the waiting changes when the component is mounted, and whenever the connection returns. */
+/** Sends the waiting changes when the component is mounted, when there are more, and when the connection returns. */
 export function useOutboxDelivery() {
+    const { length } = useStored("outbox");
     useEvent("lagged", flush);
     useEffect(() => {
         isSignedIn = true;
@@ -204,5 +262,5 @@ export function useOutboxDelivery() {
             isSignedIn = false;
             removeEventListener("online", flush);
         };
-    }, []);
+    }, [length]);
 }

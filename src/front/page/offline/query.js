@@ -1,8 +1,8 @@
-// Answers the page's requests for channels, notes, links and tags from the copy on the device, in the node's format.
-import { summarize } from "../links/summary.js";
-import { keyOf } from "./copy.js";
-import { stored } from "./storage.js";
+// Selects notes, links and tags from the copy on the device. All views use these functions, online and offline.
+import { searchFor } from "./search.js";
+import { keyOf, stored } from "./storage.js";
 
+const CLOCK_SKEW_MS = 5 * 60 * 1000;
 const TRACKING_PARAMETER = /^(utm_.*|gclid|fbclid)$/;
 
 /**
@@ -20,24 +20,21 @@ function normalize(text) {
 }
 
 /**
- * Returns a test for whether a link names the same resource as `text`.
- * @param {string} text
- * @returns {(link: Link) => boolean}
+ * Two links name the same resource if they share one of these.
+ * @param {Link} link
  */
-export function matcherOf(text) {
-    const wanted = normalize(text);
-    return (link) => normalize(link.original) === wanted || normalize(link.identity) === wanted;
-}
+const keysOf = (link) => [link.identity, ...(link.keys ?? [])];
 
 /**
- * Returns the link of a new note until the node has parsed it.
+ * Returns the link that stands for a text until the node has parsed that text.
  * @param {string} original
  * @returns {Link}
  */
 export function provisionalLink(original) {
-    const matches = matcherOf(original);
-    const known = stored.copy?.notes.find((note) => matches(note.link))?.link;
-    return { original, identity: known?.identity ?? normalize(original), name: known?.name ?? null };
+    const identity = normalize(original);
+    for (const { link } of stored.notes.values())
+        if (link.original === original || link.identity === identity) return { ...link, original };
+    return { original, identity, name: null };
 }
 
 /**
@@ -49,113 +46,111 @@ export function noteOf(change) {
     const { id, channel, link, replies_to, modified, revision: version } = change;
     const content = change.content ?? change.replaces.findLast(Boolean) ?? { text: "", rating: null, tags: [] };
     const [author] = id.split("-");
-    const { author: me, author_name: myName } = stored.copy?.channelList ?? {};
-    const authorship = { author, author_name: author === me ? myName : null };
-    return { id, channel, link, replies_to, created: modified, modified, version, ...authorship, ...content, change };
+    const created = change.offer?.created ?? modified;
+    return { id, channel, link, replies_to, created, modified, version, author, ...content, change };
 }
 
 /**
- * Returns `notes` as they will be after `changes`. New notes come first.
- * @param {Annotation[]} notes
- * @param {Change[]} changes oldest first
+ * Returns the notes as they will be after the unsent changes, newest first. A time in the future sorts last.
+ * @param {typeof stored} copy
  */
-export function applyChanges(notes, changes) {
-    const latest = new Map(changes.map((change) => [keyOf(change), change]));
-    const known = new Set(notes.map(keyOf));
-    const added = [...latest.values()].filter((change) => !known.has(keyOf(change))).reverse();
-    const changed = notes.map((note) => {
-        const change = latest.get(keyOf(note));
-        return change ? { ...note, ...noteOf(change), created: note.created } : note;
-    });
-    return [...added.map(noteOf), ...changed].filter(({ change }) => !change || change.content || change.problem);
+export function currentNotes({ notes, outbox, sync: { channelList, names } }) {
+    const channels = new Set(channelList?.channels.map(({ name }) => name));
+    const all = new Map(notes);
+    for (const change of outbox) {
+        const old = notes.get(keyOf(change));
+        const note = {
+            ...old,
+            has_title: false,
+            ...noteOf(change),
+            ...(old && { created: old.created, link: old.link }),
+        };
+        if (change.content || change.problem) all.set(keyOf(change), note);
+        else all.delete(keyOf(change));
+    }
+    const future = Date.now() + CLOCK_SKEW_MS;
+    return [...all.values()]
+        .filter((note) => note.change || channels.has(note.channel))
+        .map((note) => {
+            const name = note.author in names ? names[note.author] : note.author_name;
+            const time = Date.parse(note.modified);
+            return {
+                note: name === note.author_name ? note : { ...note, author_name: name },
+                time: time > future ? 0 : time,
+            };
+        })
+        .sort((a, b) => b.time - a.time)
+        .map(({ note }) => note);
 }
 
 /**
+ * An imported note is attributed to the author who signed the original.
  * @param {Annotation} note
- * @param {string[]} terms
  */
-function containsAll({ text, tags, link }, terms) {
-    const fields = [text, ...tags, link.original, link.name].join("\n").toLowerCase();
-    return terms.every((term) => fields.includes(term));
-}
+export const writerOf = (note) => note.signed_by ?? note.author;
+
+/**
+ * @param {NoteContent} note
+ * @param {string} tag
+ */
+export const hasTag = (note, tag) => note.tags.some((each) => each.toLowerCase() === tag.toLowerCase());
 
 /**
  * @param {Annotation[]} notes
- * @param {Record<string, string>} query
+ * @param {NoteFilter} filter
  */
-function select(notes, { channel, link, author, answers_to: addressee, tag, q = "" }) {
-    const terms = (q.toLowerCase().match(/"[^"]*"?|[^\s"]+/g) ?? []).map((term) => term.replaceAll('"', ""));
-    const identity = link && provisionalLink(link).identity;
+export function select(notes, { channel, link, author, answers_to: addressee, tag, q = "" }) {
+    const keys = link && keysOf(link);
+    const isFound = searchFor(q);
     return notes.filter(
         (note) =>
             (!channel || note.channel === channel) &&
-            (!identity || note.link.identity === identity) &&
-            (!author || (note.signed_by ?? note.author) === author) &&
+            (!keys || note.link.original === link.original || keysOf(note.link).some((key) => keys.includes(key))) &&
+            (!author || writerOf(note) === author) &&
             (!addressee || (note.replies_to?.startsWith(addressee) && note.author !== addressee)) &&
-            (!tag || note.tags.includes(tag)) &&
-            containsAll(note, terms),
+            (!tag || hasTag(note, tag)) &&
+            isFound(note),
     );
 }
 
 /**
- * @template Item
- * @param {Item[]} items
- * @param {(item: Item) => string} nameOf
- */
-function groupBy(items, nameOf) {
-    /** @type {Map<string, Item[]>} */
-    const groups = new Map(items.map((item) => [nameOf(item), []]));
-    for (const item of items) groups.get(nameOf(item))?.push(item);
-    return groups;
-}
-
-/**
+ * Returns the first links of `selected`, each with its first note there and with its notes among `all`.
+ * @param {Annotation[]} selected
  * @param {Annotation[]} all
- * @param {Record<string, string>} query
- * @returns {LinkSummary[]}
+ * @param {number} limit
  */
-function listLinks(all, query) {
+export function listLinks(selected, all, limit) {
+    /** @type {Map<string, ListedLink>} */
+    const byKey = new Map();
+    /** @type {ListedLink[]} */
+    const links = [];
     /** @param {Annotation} note */
-    const identityOf = (note) => note.link.identity;
-    const threads = groupBy(select(all, { channel: query.channel }), identityOf);
-    return [...groupBy(select(all, query), identityOf)].map(([identity, [latest]]) => ({
-        ...summarize(threads.get(identity) ?? []),
-        latest,
-    }));
-}
-
-/** @param {Annotation[]} notes */
-function listTags(notes) {
-    const tags = notes.flatMap((note) => note.tags).sort();
-    const counted = [...groupBy(tags, String)].map(([name, uses]) => ({ name, annotations: uses.length }));
-    return counted.sort((a, b) => b.annotations - a.annotations);
-}
-
-/**
- * @param {string} name
- * @param {object[]} items
- * @param {Record<string, string>} query
- */
-function pageOf(name, items, { cursor = "0", limit }) {
-    const start = Number(cursor);
-    const end = start + Number(limit);
-    const next = end < items.length ? String(end) : null;
-    return { [name]: items.slice(start, end), cursor: next, total: items.length, muted: 0 };
+    const find = (note) =>
+        keysOf(note.link)
+            .map((key) => byKey.get(key))
+            .find(Boolean);
+    for (const latest of selected) {
+        if (links.length === limit) break;
+        if (find(latest)) continue;
+        const listed = { latest, notes: [] };
+        links.push(listed);
+        for (const key of keysOf(latest.link)) byKey.set(key, listed);
+    }
+    for (const note of all) find(note)?.notes.push(note);
+    return links;
 }
 
 /**
- * Returns the response to a GET request, or null if the copy cannot answer it.
- * @param {string} path
+ * Returns the tags, the most frequent first. Of several spellings, the one in lower case is preferred.
+ * @param {Annotation[]} notes
  */
-export function readCopy(path) {
-    const { pathname, searchParams } = new URL(path, location.href);
-    const query = Object.fromEntries(searchParams);
-    if (!stored.copy?.channelList) return null;
-    if (pathname === "/v1/channels") return stored.copy.channelList;
-    // The copy is not updated when the primary confirms a note, so the stored state may be outdated.
-    const copied = stored.copy.notes.map((note) => ({ ...note, state: undefined }));
-    const notes = applyChanges(copied, stored.outbox);
-    if (pathname === "/v1/links") return pageOf("links", listLinks(notes, query), query);
-    if (pathname === "/v1/tags") return { tags: listTags(select(notes, query)) };
-    return pathname === "/v1/annotations" ? pageOf("annotations", select(notes, query), query) : null;
+export function listTags(notes) {
+    /** @type {Map<string, Tag>} */
+    const tags = new Map();
+    for (const note of notes)
+        for (const [key, name] of new Map(note.tags.map((tag) => [tag.toLowerCase(), tag]))) {
+            const old = tags.get(key) ?? { name, annotations: 0 };
+            tags.set(key, { name: [name, old.name].sort()[1], annotations: old.annotations + 1 });
+        }
+    return [...tags.values()].sort((a, b) => b.annotations - a.annotations);
 }

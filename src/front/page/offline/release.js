@@ -3,18 +3,29 @@ import { drafts } from "../base/drafts.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
 import { urlOf } from "../base/url.js";
+import { storageOpened, stored } from "./storage.js";
 
 const WORKER_URL = urlOf("/service-worker.js");
+const TIMEOUT_MS = 10000;
+const BUSY_ELEMENTS = "dialog, [aria-busy=true], input[readonly], textarea:focus";
 const MISSING_STATUSES = [401, 404];
 
 async function checkForRelease() {
     const registration = await navigator.serviceWorker?.register(WORKER_URL);
+    registration?.active?.postMessage("refill");
     await registration?.update();
 }
 
-/** A release without a service worker, or another program, may have taken over this address. */
+/**
+ * Another program may have taken over this address. A proxy responds in the same way while the node is stopped, so the
+ * page stays installed until its user has signed out.
+ */
 async function uninstallIfGone() {
-    if (!navigator.serviceWorker.controller || !MISSING_STATUSES.includes((await fetch(WORKER_URL)).status)) return;
+    await storageOpened;
+    if (stored.session || stored.outbox.length > 0) return;
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    if (!navigator.serviceWorker.controller || !MISSING_STATUSES.includes((await fetch(WORKER_URL, { signal })).status))
+        return;
     await (await navigator.serviceWorker.getRegistration())?.unregister();
     location.reload();
 }
@@ -35,7 +46,7 @@ export function ReleaseBanner() {
     useEffect(() => {
         let isCached = Boolean(navigator.serviceWorker?.controller);
         navigator.serviceWorker?.addEventListener("controllerchange", () => {
-            const isIdle = drafts.size === 0 && !document.querySelector("dialog, [aria-busy=true], input[readonly]");
+            const isIdle = !drafts.hasUnsaved() && !document.querySelector(BUSY_ELEMENTS);
             if (isCached && isIdle) location.reload();
             else setOutdated(isCached);
             isCached = true;

@@ -2,27 +2,32 @@
 import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
 import { ActionButton } from "../base/components.js";
-import { count, RelativeTime, size } from "../base/format.js";
+import { count, RelativeTime } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { urlOf } from "../base/url.js";
-import { COPY_BYTES_MAX, COPY_NOTES_MAX } from "../offline/copy.js";
-import { hasStorage, useStored } from "../offline/storage.js";
-import { InvitationLink } from "./invitations.js";
+import { useLinksContext } from "../links/context.js";
+import { isDeviceFull, useStored, worksOffline } from "../offline/storage.js";
+import { InvitationLink, invite } from "./invitations.js";
+
+const INVITED_CHANNELS_MAX = 16;
+const CODE_LIFETIME_S = 600;
 
 function OfflineUse() {
-    const copy = useStored("copy");
+    const { updated } = useStored("sync");
+    const { allNotes } = useLinksContext();
     const [isCached, setCached] = useState(false);
     useEffect(() => {
         navigator.serviceWorker?.ready.then(() => setCached(true));
     }, []);
     if (!isSecureContext)
         return html`<p>This page needs a connection, because browsers allow offline use, installation and the share menu only on HTTPS or on localhost. Ask the administrator for an HTTPS address.</p>`;
-    if (!hasStorage())
+    if (!worksOffline())
         return html`<p>This page needs a connection, because the browser does not let it store data. Private windows often have this restriction.</p>`;
-    if (!copy?.updated || !isCached) return html`<p role="status">Preparing this device for offline use…</p>`;
-    const { notes, total, updated } = copy;
-    return html`<p role="status">Brusio works offline on this device. It has ${notes.length < total ? `the newest ${notes.length.toLocaleString("en")} of ${count(total, "note")}` : count(notes.length, "note")}, updated <${RelativeTime} time=${new Date(updated).toISOString()} />.</p>
-        <p class="quiet">The copy is limited to the newest ${count(COPY_NOTES_MAX, "note")} and ${size(COPY_BYTES_MAX)}. Signing out deletes it.</p>
+    if (isDeviceFull())
+        return html`<p class="warning">This device could not save the latest notes for offline use. Free some space and reload the page.</p>`;
+    if (!updated || !isCached) return html`<p role="status">Preparing this device for offline use…</p>`;
+    return html`<p role="status">Brusio works offline on this device. It has ${count(allNotes.length, "note")}, updated <${RelativeTime} time=${new Date(updated).toISOString()} />.</p>
+        <p class="quiet">Signing out deletes this copy.</p>
         <p>To install Brusio, choose “Install app” or “Add to Home Screen” in the browser's menu. On Android, Brusio then appears in the share menu.</p>`;
 }
 
@@ -39,9 +44,27 @@ function AnotherDevice() {
         ${link && html`<${InvitationLink} link=${link} />`}`;
 }
 
+/** Invites the administrator as a person, so that the phone needs no token that controls the cluster. */
+function OwnPhone() {
+    const { channels, myName } = useLinksContext();
+    const [link, setLink] = useState("");
+    const largest = channels.toSorted((a, b) => b.annotations - a.annotations).slice(0, INVITED_CHANNELS_MAX);
+    const names = largest.map(({ name }) => name);
+    const create = () =>
+        invite({ channels: names, role: "moderate", name: myName ?? undefined, expires_s: CODE_LIFETIME_S }).then(
+            setLink,
+        );
+    if (names.length === 0) return null;
+    return html`<h2>Your phone</h2>
+        <p>Keep the administrator's token off your phone. A QR code signs it in as a new person who moderates ${names.join(", ")}. The code is valid for 10 minutes.</p>
+        <p><${ActionButton} action=${create}>Show a QR code<//></p>
+        ${link && html`<${InvitationLink} link=${link} />`}`;
+}
+
 export function Devices() {
-    const { isGuest, isGuestNode } = useAccess();
+    const { isGuest, isGuestNode, canManagePeople } = useAccess();
     return html`<h1>Devices</h1>
         <h2>This device</h2><${OfflineUse} />
+        ${canManagePeople && html`<${OwnPhone} />`}
         ${isGuest && !isGuestNode && html`<${AnotherDevice} />`}`;
 }
