@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "base/utc_time.h"
+#include "core/gossip/history.h"
 #include "core/space/space_change.h"
 #include "json/members.h"
 
@@ -46,6 +47,20 @@ bool annotation_recovery_is_deleted(struct replica *notes, const struct annotati
 {
     return notes != NULL && space_hand_load(&notes->space, key_of(id)) == ERR_OK &&
            notes->space.versions.count > 0 && versions_live_count(&notes->space.versions) == 0;
+}
+
+bool annotation_recovery_is_ready(struct exchange *exchange, struct slice channel)
+{
+    struct history history = {0};
+    history_read(control_find(host_gossip(exchange->front->host), channel), &history);
+    bool is_ready = !history.is_restoring;
+    history_release(&history);
+    if (!is_ready)
+        exchange_fail(
+            exchange, 503, "unavailable",
+            "the channel %.*s is being restored: retry when `brusio restore` has finished",
+            (int)channel.length, (const char *)channel.bytes);
+    return is_ready;
 }
 
 // --- reading an offer
@@ -115,10 +130,10 @@ static bool take_current(void *context, const struct space_version *version)
     return false;
 }
 
-static bool is_needed(const struct offer *offer, struct replica *notes,
+static bool is_needed(const struct gossip *gossip, const struct offer *offer, struct replica *notes,
                       const struct current *current)
 {
-    bool is_known = knowledge_has(&notes->space.known, offer->write);
+    bool is_known = history_knows(gossip, notes, offer->write);
     if (stamp_is_zero(current->stamp))
         return !is_known && !annotation_recovery_is_deleted(notes, current->id);
     if (offer->is_deletion)
@@ -152,17 +167,18 @@ static void apply_offer(struct exchange *exchange)
 {
     struct offer *offer = exchange->work;
     struct current current = {.id = &offer->note.id};
+    const struct gossip *gossip = host_gossip(exchange->front->host);
     uint32_t family;
-    if (!annotation_take_family(exchange, offer->note.channel, &family))
+    if (!annotation_take_family(exchange, offer->note.channel, &family) ||
+        !annotation_recovery_is_ready(exchange, offer->note.channel))
         return;
-    struct replica *notes =
-        replica_find_named(host_gossip(exchange->front->host), family, offer->note.channel);
+    struct replica *notes = replica_find_named(gossip, family, offer->note.channel);
     enum err error = notes == NULL ? ERR_RETRY
                                    : space_read(&notes->space, key_of(current.id), SPACE_LATEST,
                                                 take_current, &current);
     if (error != ERR_OK && error != ERR_NOT_FOUND)
         exchange_fail_reply(exchange, &(struct reply){.error = error});
-    else if (!is_needed(offer, notes, &current))
+    else if (!is_needed(gossip, offer, notes, &current))
         exchange_empty(exchange, 204);
     else if (offer->is_deletion)
         delete_again(exchange, current.stamp);

@@ -14,6 +14,10 @@ json_t *annotation_recovery_write_of(struct replica *notes, const struct annotat
 // Returns whether the note has a tombstone and no live version. `notes` may be NULL.
 bool annotation_recovery_is_deleted(struct replica *notes, const struct annotation_id *id);
 
+// Returns false and responds with 503 while a restore is still writing the channel's notes. Until
+// it has finished, a missing note is not necessarily lost.
+bool annotation_recovery_is_ready(struct exchange *exchange, struct slice channel);
+
 // POST /v1/annotations/<id>/recover
 void handle_annotation_recover(struct exchange *exchange);
 

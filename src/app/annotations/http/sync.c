@@ -202,7 +202,8 @@ static void plan_channel(struct exchange *exchange, const char *name)
                               "reset", work->plan.starts_pass, "behind", work->plan.is_behind,
                               "expired", work->plan.is_expired, "more", work->plan.has_more);
     append_to(work->answer, "channels", work->channel);
-    if (error == ERR_OK)
+    if (error == ERR_OK &&
+        (!work->plan.is_behind || annotation_recovery_is_ready(exchange, channel)))
         error = put_cursor(work->channel, &cursor, given);
     if (error != ERR_OK)
         exchange_fail_reply(exchange, &(struct reply){.error = error});
