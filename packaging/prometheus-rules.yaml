@@ -77,6 +77,19 @@ groups:
         annotations:
           summary: The node at {{ $labels.instance }} lacks replicas and has made no progress for an hour.
           description: Check `brusio nodes` and the node's log.
+      - alert: BrusioStoreDamaged
+        expr: brusio_damage_unrepaired > 0 or increase(brusio_damage_unverified_total[1d]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The store of the node at {{ $labels.instance }} has damage that could not be repaired.
+          description: Start the nodes that are down, run `brusio verify`, and read the node's log.
+      - alert: BrusioStoreRepaired
+        expr: increase(brusio_damage_repairs_total[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The node at {{ $labels.instance }} has repaired damage in its store.
+          description: Check the node's disk and memory.
       - alert: BrusioCommandsStopped
         expr: increase(brusio_redis_stopped_total[10m]) > 0
         labels: {severity: warning}

@@ -42,6 +42,7 @@ struct cluster_sim {
     bool is_accepting; // voters were asked to accept such a proposal
     // A node was admitted as an in-sync replica without writes that it had made durable (rule 53).
     bool has_missed_rollback;
+    bool has_bit_rot; // the run damages records silently; otherwise no node may report damage
     bool allows_two_histories; // an epoch may have two maps
     struct coverage coverage;
     const char *violation; // NULL while all is well

@@ -146,6 +146,9 @@ static bool message_is_spared(unsigned kind)
     // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
+    // damage_run.c causes damage.
+    if (kind == MESSAGE_DAMAGE || kind == MESSAGE_COMPARE_WANT)
+        return true;
     // recovery_run.c causes missed rollbacks.
     if (kind == MESSAGE_HALT || kind == MESSAGE_HALT_CHOICE)
         return true;

@@ -90,6 +90,20 @@ static void note_failure(struct sim_node *node)
     sim_node_crash(node);
 }
 
+// Repairs would hide a bug that makes replicas, digests, counters or indexes disagree.
+static void check_integrity(struct sim_node *node)
+{
+    if (node->cluster->has_bit_rot || host_map(node->host) == NULL ||
+        host_failure(node->host) != ERR_OK || store_sim_has_damage(node->data) ||
+        host_integrity(node->host)->event_count == 0)
+        return;
+    const struct integrity_event *event = &host_integrity(node->host)->events[0];
+    cluster_sim_loss(
+        node->cluster,
+        "node %u reports damage of kind %d in slot %u of keyspace %u on an intact disk",
+        node->index + 1, event->kind, event->slot, event->keyspace);
+}
+
 static void end_turn(void *context, void *argument)
 {
     struct sim_node *node = context;
@@ -98,6 +112,7 @@ static void end_turn(void *context, void *argument)
     if (node->state == SIM_NODE_STOPPED)
         return;
     host_turn_end(node->host);
+    check_integrity(node);
     if (node->cluster->watch != NULL && !node->disk_fails && store_sim_is_even(node->data))
         node->cluster->watch(node->cluster->watch_context, node, true);
     note_failure(node);

@@ -17,9 +17,10 @@ static void take(struct sim_node *node, const struct commit *commit)
 {
     struct watcher_sim *watcher = &node->watcher;
     struct watched_key *known = find(watcher, commit->key);
-    if (known != NULL &&
-        (stamp_compare(commit->stamp, known->stamp) < 0 ||
-         (!stamp_is_zero(commit->former) && stamp_compare(commit->former, known->stamp) < 0)))
+    // A write over a silently reverted record reports the version that the disk returned.
+    bool knows_former = !stamp_is_zero(commit->former) && !node->cluster->has_bit_rot;
+    if (known != NULL && (stamp_compare(commit->stamp, known->stamp) < 0 ||
+                          (knows_former && stamp_compare(commit->former, known->stamp) < 0)))
         cluster_sim_loss(node->cluster,
                          "the change feed of node %u went back to an older version of %.*s",
                          node->index + 1, (int)commit->key.length, (const char *)commit->key.bytes);

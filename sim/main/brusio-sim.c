@@ -159,6 +159,7 @@ static const struct sim_command strong_command = {
         "       brusio-sim check FILE    (see brusio-sim check --help)\n"
         "       brusio-sim liveness      (see brusio-sim liveness --help)\n"
         "       brusio-sim recovery      (see brusio-sim recovery --help)\n"
+        "       brusio-sim damage        (see brusio-sim damage --help)\n"
         "       brusio-sim jobs          (see brusio-sim jobs --help)\n"
         "       brusio-sim busy          (see brusio-sim busy --help)\n"
         "       brusio-sim clocks        (see brusio-sim clocks --help)\n"
@@ -418,7 +419,7 @@ int main(int count, char **arguments)
         {"check", sim_check},       {"sync", sim_sync},          {"epidemic", sim_epidemic},
         {"guests", sim_guests},     {"liveness", sim_liveness},  {"commands", run_cluster},
         {"recovery", sim_recovery}, {"jobs", sim_jobs},          {"busy", sim_busy},
-        {"clocks", sim_clocks}};
+        {"clocks", sim_clocks},     {"damage", sim_damage}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

@@ -4,6 +4,7 @@
 #include "sim/main/sim_progress.h"
 #include "sim/runs/busy_run.h"
 #include "sim/runs/clock_run.h"
+#include "sim/runs/damage_run.h"
 #include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
 #include "sim/runs/recovery_run.h"
@@ -55,6 +56,18 @@ static const struct sim_command recovery = {
              "back and boots them in any order. An acknowledged write may be lost only if no\n"
              "complete copy has it or the operator has chosen the other side, and the loss must\n"
              "be reported.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command damage = {
+    .name = "damage",
+    .usage = "Usage: brusio-sim damage --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Disks silently drop, revert and corrupt records while clients write and nodes\n"
+             "restart. Every key of which an intact copy exists must be repaired.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,
@@ -137,6 +150,13 @@ static bool report(uint64_t seed, const struct scripted_result *result, bool is_
     return passed;
 }
 
+static bool run_damage(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    damage_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_jobs(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -185,6 +205,11 @@ int sim_liveness(int count, char **arguments)
 int sim_recovery(int count, char **arguments)
 {
     return run_seeds(&recovery, run_recovery, count, arguments);
+}
+
+int sim_damage(int count, char **arguments)
+{
+    return run_seeds(&damage, run_damage, count, arguments);
 }
 
 int sim_jobs(int count, char **arguments)

@@ -5,6 +5,7 @@
 // Each returns the exit status. `arguments` starts with the command's name.
 int sim_liveness(int count, char **arguments);
 int sim_recovery(int count, char **arguments);
+int sim_damage(int count, char **arguments);
 int sim_jobs(int count, char **arguments);
 int sim_busy(int count, char **arguments);
 int sim_clocks(int count, char **arguments);

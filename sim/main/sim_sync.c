@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { OPTION_RECORDS, OPTION_CHANGED, OPTION_SEED, OPTION_COUNT };
+enum { OPTION_RECORDS, OPTION_CHANGED, OPTION_SEED, OPTION_NO_JOURNAL, OPTION_COUNT };
 
 static const struct option_spec options[OPTION_COUNT] = {
     [OPTION_RECORDS] = SPEC_NUMBER("records", "N", 1, SYNC_RUN_RECORDS_MAX,
@@ -14,11 +14,12 @@ static const struct option_spec options[OPTION_COUNT] = {
     [OPTION_CHANGED] = SPEC_NUMBER("changed", "D", 1, SYNC_RUN_RECORDS_MAX,
                                    "records changed during the outage (default 1000)"),
     [OPTION_SEED] = SPEC_NUMBER("seed", "S", 1, SYNC_RUN_RECORDS_MAX, "random seed (default 1)"),
+    [OPTION_NO_JOURNAL] = SPEC_FLAG("no-journal", "restart the other node before the catch-up"),
 };
 
 static const struct sim_command command = {
     .name = "sync",
-    .usage = "Usage: brusio-sim sync [--records N] [--changed D] [--seed S]\n"
+    .usage = "Usage: brusio-sim sync [--records N] [--changed D] [--seed S] [--no-journal]\n"
              "\n"
              "Two nodes hold N records of 100 bytes. One node is down while D records change, and\n"
              "then catches up. Prints the cost as one line of JSON: control bytes per changed\n"
@@ -39,7 +40,8 @@ int sim_sync(int count, char **arguments)
         return sim_command_status(reading);
     struct sync_run_setting setting = {.seed = numbers[OPTION_SEED],
                                        .records = (uint32_t)numbers[OPTION_RECORDS],
-                                       .changed = (uint32_t)numbers[OPTION_CHANGED]};
+                                       .changed = (uint32_t)numbers[OPTION_CHANGED],
+                                       .lacks_journal = numbers[OPTION_NO_JOURNAL] != 0};
     struct sync_run_result result;
     sync_run(&setting, &result);
     double changed = setting.changed;
@@ -47,9 +49,9 @@ int sim_sync(int count, char **arguments)
     printf("{\"whole\":%s,\"records\":%" PRIu32 ",\"changed\":%" PRIu32 ",\"sent\":%" PRIu64
            ",\"control_bytes\":%" PRIu64 ",\"record_bytes\":%" PRIu64
            ",\"control_bytes_per_change\":%.1f,\"batches\":%" PRIu64
-           ",\"round_trips_per_batch\":%.2f}\n",
+           ",\"round_trips_per_batch\":%.2f,\"requests\":%" PRIu64 "}\n",
            result.whole ? "true" : "false", setting.records, setting.changed, result.records_sent,
            result.control_bytes, result.record_bytes, (double)result.control_bytes / changed,
-           result.sessions, (double)result.round_trips / sessions);
+           result.sessions, (double)result.round_trips / sessions, result.round_trips);
     return result.whole ? 0 : 1;
 }

@@ -67,6 +67,8 @@ struct store_sim {
     // a key of STORE_RECORDS whose page is; empty for none. Outlives processes
     struct buf damaged;
     bool hides_damage;
+    bool has_met_page; // this process has read that page, so the store has failed
+    store_visit_damaged *visit_damaged;
     bool scanning;
     uint8_t *lent; // to the caller of get
     store_value_limit *value_limit;
@@ -280,10 +282,15 @@ static uint64_t store_commit(void *self)
     return store->committed;
 }
 
-static bool is_damaged(const struct store_sim *store, enum store_table table, struct slice key)
+// The value of a pair that fails its checksum.
+#define CORRUPT_VALUE slice_of_text("this pair fails its checksum")
+
+static bool meets_damaged_page(struct store_sim *store, enum store_table table, struct slice key)
 {
-    return (table == STORE_RECORDS || table == STORE_OPERATIONS) && !store->hides_damage &&
-           store->damaged.length > 0 && slice_equal(buf_slice(&store->damaged), key);
+    bool meets = (table == STORE_RECORDS || table == STORE_OPERATIONS) && !store->hides_damage &&
+                 store->damaged.length > 0 && slice_equal(buf_slice(&store->damaged), key);
+    store->has_met_page |= meets;
+    return meets;
 }
 
 static uint8_t *copy_value(const struct store_sim *store, const struct pair *pair)
@@ -306,7 +313,7 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
     const struct pair *pair = pairs_find(&store->seen[table], key);
     if (pair == NULL)
         return ERR_NOT_FOUND;
-    if (is_damaged(store, table, key))
+    if (meets_damaged_page(store, table, key) || slice_equal(pair->value, CORRUPT_VALUE))
         return ERR_CORRUPT;
     store->lent = copy_value(store, pair);
     *out = slice_of(store->lent, pair->value.length);
@@ -341,9 +348,13 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
     for (size_t i = pairs_from(pairs, first); i < pairs->count; i++) {
         if (end.length > 0 && slice_compare(pairs->items[i]->key, end) >= 0)
             break;
-        if (is_damaged(store, table, pairs->items[i]->key))
+        const struct pair *pair = pairs->items[i];
+        bool is_corrupt = slice_equal(pair->value, CORRUPT_VALUE);
+        if (meets_damaged_page(store, table, pair->key) ||
+            (is_corrupt && store->visit_damaged == NULL))
             error = ERR_CORRUPT;
-        if (error != ERR_OK || !visit_copy(store, pairs->items[i], visit, context))
+        if (error != ERR_OK || !(is_corrupt ? store->visit_damaged(context, pair->key)
+                                            : visit_copy(store, pair, visit, context)))
             break;
     }
     store->scanning = false;
@@ -354,6 +365,12 @@ static void limit_values(void *self, store_value_limit *limit)
 {
     struct store_sim *store = self;
     store->value_limit = limit;
+}
+
+static void visit_damaged(void *self, store_visit_damaged *visit)
+{
+    struct store_sim *store = self;
+    store->visit_damaged = visit;
 }
 
 static bool is_cached(void *self, const struct store_span *span)
@@ -417,6 +434,8 @@ static enum store_room store_room(void *self)
 {
     const struct store_sim *store = self;
     CHECK(store->open && !store->scanning);
+    if (store->has_met_page || store->read_error == ERR_CORRUPT)
+        return STORE_ROOM_NONE;
     bool is_low = store->has_limit && used_bytes(store) > store->low_bytes;
     return is_low && store->room == STORE_ROOM_PLENTY ? STORE_ROOM_LOW : store->room;
 }
@@ -437,6 +456,7 @@ static const struct store_ops store_sim_ops = {
     .get = store_get,
     .scan = store_scan,
     .limit_values = limit_values,
+    .visit_damaged = visit_damaged,
     .is_cached = is_cached,
     .fetch = start_fetch,
     .room = store_room,
@@ -467,6 +487,7 @@ struct store store_sim_open(struct store_sim *store, store_done *done, void *con
 {
     CHECK(!store->open && done != NULL);
     store->open = true;
+    store->has_met_page = false;
     store->opening++;
     store->done = done;
     store->context = context;
@@ -612,6 +633,30 @@ bool store_sim_damage_page(struct store_sim *store, uint64_t index)
         return false;
     buf_append_slice(&store->damaged, records->items[index % records->count]->key);
     return true;
+}
+
+void store_sim_alter(struct store_sim *store, enum store_table table, struct slice key,
+                     const struct slice *value)
+{
+    struct pairs *copies[] = {&store->durable[table], &store->seen[table]};
+    const struct pair *durable = pairs_find(copies[0], key);
+    const struct pair *seen = pairs_find(copies[1], key);
+    bool is_rewritten = durable == NULL || seen == NULL ? durable != seen
+                                                        : !slice_equal(durable->value, seen->value);
+    CHECK(!store->steady);
+    for (size_t i = 0; i < (is_rewritten ? 1u : 2u); i++) {
+        if (value != NULL)
+            pairs_put(copies[i], key, *value);
+        else
+            pairs_remove(copies[i], key);
+    }
+}
+
+void store_sim_corrupt(struct store_sim *store, enum store_table table, struct slice key)
+{
+    const struct slice value = CORRUPT_VALUE;
+    if (pairs_find(&store->durable[table], key) != NULL)
+        store_sim_alter(store, table, key, &value);
 }
 
 void store_sim_mend_page(struct store_sim *store)

@@ -128,4 +128,12 @@ void store_sim_lift_limit(struct store_sim *store);
 // How many pairs of a table are durable.
 size_t store_sim_pairs(const struct store_sim *store, enum store_table table);
 
+// Silently replaces a durable value, or removes the pair if `value` is NULL, as a lost page write
+// does. The store must not be steady.
+void store_sim_alter(struct store_sim *store, enum store_table table, struct slice key,
+                     const struct slice *value);
+
+// Makes a pair, if it exists, fail its checksum until it is written again.
+void store_sim_corrupt(struct store_sim *store, enum store_table table, struct slice key);
+
 #endif

@@ -5,6 +5,7 @@
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
 #include "core/strong/strong_state.h"
+#include "sim/runs/replica_checks.h"
 
 enum { LOOK_US = 20000, READ_LOOKS = 1000, CLEANING_LOOKS = 2000 };
 
@@ -259,14 +260,14 @@ static void check_counters(struct cluster_sim *cluster)
     }
 }
 
-struct index_check {
+struct index_comparison {
     struct buf names; // the length-prefixed store keys that the index names
     uint64_t count;
 };
 
 static bool collect_indexed(void *context, struct slice key, struct slice value)
 {
-    struct index_check *check = context;
+    struct index_comparison *check = context;
     struct indexed_key entry;
     struct store_key name;
     if (!key_index_parse(key, value, &entry))
@@ -280,7 +281,7 @@ static bool collect_indexed(void *context, struct slice key, struct slice value)
 // Returns whether the key index of the keyspace `default` names exactly the node's stored keys.
 static bool has_exact_index(const struct strong *strong)
 {
-    struct index_check check = {.count = 0};
+    struct index_comparison check = {.count = 0};
     struct key_count counted;
     struct index_key first;
     struct index_key end;
@@ -333,4 +334,6 @@ void end_checks(struct workload_sim *workload)
         check_counters(workload->cluster);
     if (cluster->violation == NULL)
         check_key_indexes(workload);
+    if (cluster->violation == NULL)
+        replica_checks_scrub(workload->cluster);
 }

@@ -134,3 +134,31 @@ void replica_checks(struct cluster_sim *cluster)
     }
     cluster_sim_violation(cluster, "the replica on node %u is invalid: %s", index + 1, violation);
 }
+
+static const struct sim_node *find_scrubbing(const struct cluster_sim *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct host *host = cluster->nodes[i].host;
+        const struct integrity *integrity =
+            host != NULL && host_is_serving(host) ? host_integrity(host) : NULL;
+        if (integrity != NULL && (integrity->scrubs_finished < integrity->scrubs_started ||
+                                  integrity->damaged_slots > 0))
+            return &cluster->nodes[i];
+    }
+    return NULL;
+}
+
+void replica_checks_scrub(struct cluster_sim *cluster)
+{
+    const struct sim_node *node = NULL;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
+            node = &cluster->nodes[i];
+    for (unsigned attempt = 0; node != NULL && attempt < 3 * ATTEMPTS_MAX; attempt++) {
+        timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
+        node = find_scrubbing(cluster);
+    }
+    if (node != NULL)
+        cluster_sim_violation(cluster, "the scrub or a repair of node %u does not end",
+                              node->index + 1);
+}

@@ -9,4 +9,7 @@
 // cluster gets some time to reach that state. Reports a failure with cluster_sim_violation.
 void replica_checks(struct cluster_sim *cluster);
 
+// Scrubs the stores of all members that are up, and returns when that and the repairs have ended.
+void replica_checks_scrub(struct cluster_sim *cluster);
+
 #endif

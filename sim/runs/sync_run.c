@@ -6,6 +6,8 @@
 #include "core/strong/storage/tail.h"
 #include "sim/cluster/cluster_sim.h"
 #include "sim/runs/end_checks.h"
+#include "core/strong/storage/key_index.h"
+#include "sim/runs/replica_checks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -99,9 +101,36 @@ static void on_loaded(void *context, uint64_t batch, enum err error)
     bench->loading = 0;
 }
 
+static int compare_keys(const void *left, const void *right)
+{
+    return strcmp(((const struct loaded *)left)->key, ((const struct loaded *)right)->key);
+}
+
+// Adds the key index, and removes the digests and counters, which the node then computes.
+static void put_metadata(const struct sync_bench *bench, const struct sim_node *node,
+                         const struct store *store)
+{
+    const struct pairs *notes = store_sim_durable(node->data, STORE_META);
+    struct loaded *sorted = memory_copy(bench->records, bench->count * sizeof *sorted);
+    struct index_key key;
+    for (size_t i = 0; i < notes->count; i++)
+        if (slice_begins(notes->items[i]->key, slice_of_text(NOTE_DIGESTS)) ||
+            slice_begins(notes->items[i]->key, slice_of_text(NOTE_COUNTS)))
+            store->ops->remove(store->self, STORE_META, notes->items[i]->key);
+    qsort(sorted, bench->count, sizeof *sorted, compare_keys);
+    for (uint32_t i = 0; i < bench->count; i++) {
+        store->ops->put(store->self, STORE_KEY_INDEX,
+                        index_key_make(&key, 0, slice_of_text(sorted[i].key)), slice_of(NULL, 0));
+        if ((i + 1) % BATCH_RECORDS == 0)
+            (void)store->ops->commit(store->self);
+    }
+    free(sorted);
+}
+
 static void load(struct sync_bench *bench, struct sim_node *node)
 {
     struct store store = store_sim_open(node->data, on_loaded, bench);
+    put_metadata(bench, node, &store);
     for (uint32_t i = 0; i < bench->count; i++) {
         put_record(&store, &bench->records[i], i);
         if ((i + 1) % BATCH_RECORDS == 0)
@@ -172,8 +201,11 @@ static void count_message(struct sync_run_result *result, const struct message *
                           size_t length)
 {
     bool asks = message->kind == MESSAGE_RANGE_OPEN || message->kind == MESSAGE_RANGE_MORE ||
-                message->kind == MESSAGE_RANGE_FETCH;
-    bool answers = message->kind == MESSAGE_RANGE_SYMBOLS || message->kind == MESSAGE_RANGE_RECORDS;
+                message->kind == MESSAGE_RANGE_FETCH || message->kind == MESSAGE_JOURNAL_WANT ||
+                message->kind == MESSAGE_DIGESTS_WANT || message->kind == MESSAGE_CHECK_WANT;
+    bool answers = message->kind == MESSAGE_RANGE_SYMBOLS ||
+                   message->kind == MESSAGE_RANGE_RECORDS || message->kind == MESSAGE_JOURNAL ||
+                   message->kind == MESSAGE_DIGESTS || message->kind == MESSAGE_CHECK;
     if (!asks && !answers)
         return;
     result->control_bytes += length;
@@ -224,7 +256,18 @@ static bool form(struct sync_bench *bench)
     for (unsigned i = 0; i < NODES; i++)
         if (!sim_node_start(&bench->cluster.nodes[i]))
             return false;
-    return wait_until_whole(bench);
+    bool is_whole = wait_until_whole(bench);
+    replica_checks_scrub(&bench->cluster);
+    return is_whole;
+}
+
+static void lose_journal(struct sync_bench *bench)
+{
+    sim_node_crash(&bench->cluster.nodes[0]);
+    CHECK(sim_node_start(&bench->cluster.nodes[0]));
+    for (unsigned looks = 0;
+         looks < WAIT_LOOKS_MAX && !sim_node_status(&bench->cluster.nodes[0]).serving; looks++)
+        look(bench);
 }
 
 void sync_run(const struct sync_run_setting *setting, struct sync_run_result *out)
@@ -239,6 +282,8 @@ void sync_run(const struct sync_run_setting *setting, struct sync_run_result *ou
         parcel_stream_init(&bench.streams[way]);
     if (form(&bench) && change(&bench, CHANGE_FAIL)) {
         write_some(&bench, setting->changed);
+        if (setting->lacks_journal)
+            lose_journal(&bench);
         net_sim_set_watch(bench.cluster.net, watch, &bench);
         out->whole = change(&bench, CHANGE_RECOVER) && wait_until_whole(&bench) &&
                      bench.written == setting->changed && out->records_sent >= setting->changed &&

@@ -11,8 +11,9 @@
 
 struct sync_run_setting {
     uint64_t seed;
-    uint32_t records; // 1 to SYNC_RUN_RECORDS_MAX
-    uint32_t changed; // at most `records`
+    uint32_t records;   // 1 to SYNC_RUN_RECORDS_MAX
+    uint32_t changed;   // at most `records`
+    bool lacks_journal; // the other node restarts before the catch-up
 };
 
 struct sync_run_result {

@@ -42,12 +42,18 @@
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
     X(READ_SNAPSHOT, "read-snapshot") /* a suspended read continues on a snapshot */               \
     X(EXCLUSION, "exclusion")         /* broken links and slow disks keep a member down */         \
-    X(FRESH_ORIGIN, "fresh-origin")   /* a run writes under an origin of its own */                \
-    X(LIVE_FIRST, "live-first")       /* a write names what is live before all else */             \
-    X(TIDY_CONTEXT, "tidy-context")   /* a header goes only if others cover all it covers */       \
-    X(HORIZON, "horizon")             /* garbage is dropped under the horizon only */              \
-    X(CLOSE_LAST, "close-last")       /* knowledge is taken over when a session ends well */       \
-    X(BEHIND, "behind")               /* who missed what was dropped since compares everything */  \
+    X(CHECK_DIGEST, "check-digest")   /* a slot that does not match its digest is damaged */       \
+    X(HOLD_DAMAGED, "hold-damaged")   /* requests wait for the repair of a damaged slot */         \
+    X(CHECK_SOURCE, "check-source")   /* only a checked source deletes or downgrades records */    \
+    X(COMPARE_LEARNER, "compare-learner") /* a learner's digests must equal the primary's */       \
+    X(JOURNAL_VERSION, "journal-version") /* a journal's record must have the listed version */    \
+    X(REPAIR_IN_STEP, "repair-in-step")   /* a repair never undoes a later commit */               \
+    X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
+    X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
+    X(TIDY_CONTEXT, "tidy-context")       /* a header goes only if others cover all it covers */   \
+    X(HORIZON, "horizon")                 /* garbage is dropped under the horizon only */          \
+    X(CLOSE_LAST, "close-last")           /* knowledge is taken over when a session ends well */   \
+    X(BEHIND, "behind") /* who missed what was dropped since compares everything */                \
     X(DROP_UNDER_HORIZON, "drop-under-horizon") /* what is dead elsewhere is dropped */            \
     X(BUNDLE_SINCE, "bundle-since") /* a bundle's close counts for who knows its beginning */      \
     X(LIST_AGAIN, "list-again")     /* what became live behind the list is listed again */         \

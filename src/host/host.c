@@ -4,6 +4,7 @@
 #include "core/map/busy_members.h"
 #include "host/identity.h"
 #include "host/watched_store.h"
+#include "core/strong/strong.h"
 
 #include <stdlib.h>
 
@@ -236,6 +237,7 @@ static void step(struct host *host, struct node_event *event)
     event->now_us = host->stepped_us = host->timer.reported_us;
     event->busy_us = turn_timer_take_busy_us(&host->timer);
     event->utc_ms = host->ports.clock.ops->wall_ms(host->ports.clock.self);
+    host->data.repairs = host->effects.level >= LEVEL_0_3;
     node_step(host->node, event, &host->effects);
     if (host->data.error == ERR_OK || host->failure != ERR_OK)
         return;
@@ -456,7 +458,7 @@ enum err host_new(const struct node_config *config, const struct host_ports *por
     host->config.progress = host_progress(host);
     host->timer.progress.report = on_progress;
     host->ports = *ports;
-    host->data.inner = ports->data;
+    host->data = (struct watched_store){.inner = ports->data, .repairs = true};
     host->data_port = watched_store_port(&host->data);
     host->wake_us = UINT64_MAX;
     effects_init(&host->effects);
@@ -684,6 +686,22 @@ static bool is_wanted(void *context, uint32_t keyspace, uint16_t slot)
            (map_keyspace_slot(held, slot)->in_sync & wanted->without) == 0;
 }
 
+static void request_checks(void *snapshot, const struct node_parts *parts)
+{
+    uint32_t keyspace;
+    for (size_t i = 0; snapshot_keyspace(snapshot, i, &keyspace); i++)
+        strong_check(parts->strong, parts->effects, keyspace);
+}
+
+static bool is_checked(const struct host *host, const struct snapshot *snapshot)
+{
+    uint32_t keyspace;
+    for (size_t i = 0; snapshot_keyspace(snapshot, i, &keyspace); i++)
+        if (strong_is_checking(host_strong(host), keyspace))
+            return false;
+    return true;
+}
+
 enum err host_snapshot_begin(struct host *host, const uint32_t *keyspaces, size_t count,
                              node_set without, uint64_t *id)
 {
@@ -693,13 +711,20 @@ enum err host_snapshot_begin(struct host *host, const uint32_t *keyspaces, size_
     run(host, &event); // so that it is known whether the lease is held now
     if (host->failure != ERR_OK || !host_is_serving(host))
         return ERR_UNAVAILABLE;
+    snapshots_on_damage(&host->snapshots, host_integrity(host)->counts[INTEGRITY_DAMAGED]);
+    if (host_integrity(host)->damaged_slots > 0)
+        return ERR_CORRUPT;
     // A snapshot is of what is committed.
     host->commit_all = true;
     commit_open(host, EFFECT_DATA);
     struct snapshot *snapshot =
         snapshot_new(keyspaces, count, is_wanted, &wanted, SNAPSHOT_BYTES_MAX);
-    return snapshots_add(&host->snapshots, snapshot,
-                         host->identity.store_id ^ host->identity.incarnation, now_us(host), id);
+    enum err error =
+        snapshots_add(&host->snapshots, snapshot,
+                      host->identity.store_id ^ host->identity.incarnation, now_us(host), id);
+    if (error == ERR_OK)
+        (void)host_call(host, request_checks, snapshot);
+    return error;
 }
 
 const struct snapshot *host_snapshot(struct host *host, uint64_t id)
@@ -707,12 +732,16 @@ const struct snapshot *host_snapshot(struct host *host, uint64_t id)
     return snapshots_find(&host->snapshots, id, now_us(host));
 }
 
-enum err host_snapshot_read(struct host *host, uint64_t id, uint64_t page, struct buf *out,
-                            bool *over)
+enum err host_snapshot_read(struct host *host, uint64_t id, uint64_t page, bool may_wait,
+                            struct buf *out, bool *over)
 {
     struct snapshot *snapshot = snapshots_find(&host->snapshots, id, now_us(host));
-    return snapshot == NULL ? ERR_NOT_FOUND
-                            : snapshot_read(snapshot, &host->ports.data, page, out, over);
+    if (snapshot == NULL)
+        return ERR_NOT_FOUND;
+    snapshots_on_damage(&host->snapshots, host_integrity(host)->counts[INTEGRITY_DAMAGED]);
+    const struct snapshot_source source = {node_background(host->node), host_progress(host),
+                                           is_checked(host, snapshot), may_wait};
+    return snapshot_read(snapshot, &source, page, out, over);
 }
 
 void host_snapshot_end(struct host *host, uint64_t id)
@@ -801,6 +830,23 @@ void host_follow(struct host *host)
 const struct strong *host_strong(const struct host *host)
 {
     return host->node != NULL ? node_strong(host->node) : NULL;
+}
+
+const struct integrity *host_integrity(const struct host *host)
+{
+    return strong_integrity(host_strong(host));
+}
+
+static void start_scrub(void *result, const struct node_parts *parts)
+{
+    *(enum err *)result = strong_scrub(parts->strong, parts->effects);
+}
+
+enum err host_scrub(struct host *host)
+{
+    enum err result = ERR_UNAVAILABLE;
+    (void)host_call(host, start_scrub, &result);
+    return result;
 }
 
 void host_follow_strong(struct host *host)

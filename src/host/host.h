@@ -7,6 +7,7 @@
 #define BRUSIO_HOST_HOST_H
 
 #include "core/node/node.h"
+#include "core/strong/storage/integrity.h"
 #include "host/snapshots.h"
 #include "host/request_stats.h"
 #include "host/turn_timer.h"
@@ -108,7 +109,7 @@ bool host_was_long_busy(struct host *host);
 
 // Begins a snapshot of strong keyspaces, by their ids: of the slots of which this node has every
 // acknowledged write, but for those that a node of `without` has, too. ERR_UNAVAILABLE while the
-// node serves nothing, ERR_BUSY when too many are read.
+// node serves nothing, ERR_BUSY when too many are read, ERR_CORRUPT while a slot is damaged.
 //
 // It has all writes that were acknowledged before, and none that was asked for later. A write that
 // was under way may be there or not; if one is, all that were acknowledged before it began are.
@@ -118,7 +119,7 @@ WARN_UNUSED enum err host_snapshot_begin(struct host *host, const uint32_t *keys
 const struct snapshot *host_snapshot(struct host *host, uint64_t id);
 // As snapshot_read; ERR_NOT_FOUND when there is none.
 WARN_UNUSED enum err host_snapshot_read(struct host *host, uint64_t id, uint64_t page,
-                                        struct buf *out, bool *over);
+                                        bool may_wait, struct buf *out, bool *over);
 void host_snapshot_end(struct host *host, uint64_t id);
 
 // For so long, at most HOST_HOLD_MS_MAX, writes of this node's clients in strong keyspaces wait
@@ -156,6 +157,12 @@ void host_follow(struct host *host);
 // The strong keyspaces of this node, to be looked at only; NULL before it begins. Borrowed until
 // control returns to the event loop.
 const struct strong *host_strong(const struct host *host);
+
+// Returns what the node knows about damage to its store. Call it only if host_map is not NULL.
+const struct integrity *host_integrity(const struct host *host);
+
+// Starts a scrub at full speed, as strong_scrub does.
+WARN_UNUSED enum err host_scrub(struct host *host);
 
 // From now on their commits are kept, for readers who follow. Does nothing before the node begins.
 void host_follow_strong(struct host *host);

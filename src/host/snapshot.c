@@ -10,8 +10,6 @@
 #include <stdlib.h>
 
 enum {
-    // Limits the records examined per snapshot page, so that one page cannot stall the event loop.
-    VISITS_MAX = 8192,
     SLOT_BYTES = SLOTS / 8,
     // Once a collection has been read, its pages need no copy-on-write any longer. The snapshot
     // remembers this with a marker if the collection's page numbers reach NOTED_EXTENT_END. Markers
@@ -43,6 +41,7 @@ struct snapshot {
     struct store_key next; // the first key that has not been read
     struct open_collection collection;
     bool over;        // everything has been read
+    bool has_ended;   // the last page has been returned
     uint64_t page;    // the number of the last page read
     struct buf bytes; // the entries of the last page read, kept so that it can be resent
 };
@@ -57,6 +56,7 @@ static void start_keyspace(struct snapshot *snapshot, uint64_t least)
             found = snapshot->covered[i].keyspace;
     snapshot->over = found == UINT64_MAX;
     store_key_make(&snapshot->next, (uint32_t)found, 0, slice_of(NULL, 0));
+    table_scan_begin(&snapshot->view.scan, STORE_RECORDS, store_key_slice(&snapshot->next));
 }
 
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
@@ -95,6 +95,12 @@ bool snapshot_covers(const struct snapshot *snapshot, size_t index, uint16_t slo
 {
     CHECK(index < snapshot->covered_count);
     return (snapshot->covered[index].slots[slot / 8] >> slot % 8 & 1) != 0;
+}
+
+bool snapshot_keyspace(const struct snapshot *snapshot, size_t index, uint32_t *out)
+{
+    *out = index < snapshot->covered_count ? snapshot->covered[index].keyspace : 0;
+    return index < snapshot->covered_count;
 }
 
 static bool covers(const struct snapshot *snapshot, struct slice name)
@@ -159,28 +165,31 @@ static void forget_pages(struct snapshot *snapshot, uint32_t keyspace)
 // The state of one call of snapshot_read.
 struct reading {
     struct snapshot *snapshot;
-    const struct store *store;
+    struct background *background;
     uint32_t keyspace;
     struct stamp flushed; // version of the last FLUSHDB; keys with a lower version are skipped
-    unsigned visits;
+    struct budget budget;
     bool is_damaged;
-    bool has_stopped; // the scan ended before the end of the keyspace
 };
 
 static bool is_full(const struct reading *reading)
 {
-    return reading->visits >= VISITS_MAX || reading->snapshot->bytes.length >= SNAPSHOT_PAGE_BYTES;
+    return budget_is_spent(&reading->budget) ||
+           reading->snapshot->bytes.length >= SNAPSHOT_PAGE_BYTES;
 }
 
 static enum err get_record(void *context, struct slice name, struct record *out)
 {
     struct reading *reading = context;
     struct slice value;
-    enum err error = snapshot_view_get(&reading->snapshot->view, reading->store, name, &value);
-    reading->visits++;
+    enum err error =
+        snapshot_view_get(&reading->snapshot->view, reading->background->store, name, &value);
+    budget_charge(&reading->budget, 0);
     if (error != ERR_OK)
         return error;
-    return record_decode(value, out) != ERR_OK ? ERR_CORRUPT : out->dead ? ERR_NOT_FOUND : ERR_OK;
+    if (record_decode(value, out) != ERR_OK || out->type == VALUE_LOST)
+        return ERR_CORRUPT;
+    return out->dead ? ERR_NOT_FOUND : ERR_OK;
 }
 
 static enum err read_flush(struct reading *reading)
@@ -260,7 +269,7 @@ static void take_library(struct reading *reading, struct slice name, const struc
 }
 
 // Adds a string key or a library to the snapshot page, or starts reading a collection. Skips keys
-// that are deleted, flushed or not included. Returns false if the record is malformed.
+// that are deleted, flushed or not included. Returns false if the record is malformed or lost.
 static bool take_key(struct reading *reading, struct slice name, struct slice value)
 {
     struct snapshot *snapshot = reading->snapshot;
@@ -275,7 +284,7 @@ static bool take_key(struct reading *reading, struct slice name, struct slice va
         return true;
     struct snapshot_entry entry = {
         .keyspace = reading->keyspace, .type = record.type, .expiry_ms = record.expiry_ms};
-    if (!store_key_unpack(name, &record, &entry.key, &entry.value))
+    if (record.type == VALUE_LOST || !store_key_unpack(name, &record, &entry.key, &entry.value))
         return false;
     if (value_type_has_pages(record.type))
         open_collection(&snapshot->collection, &entry);
@@ -289,14 +298,13 @@ static bool take_key(struct reading *reading, struct slice name, struct slice va
 static bool visit_key(void *context, struct slice name, const struct slice *value)
 {
     struct reading *reading = context;
-    reading->visits++;
+    if (value == NULL)
+        budget_charge(&reading->budget, 0);
     reading->is_damaged =
         !store_key_is_valid(name) || (value != NULL && !take_key(reading, name, *value));
     if (!reading->is_damaged)
         store_key_after(&reading->snapshot->next, name);
-    reading->has_stopped =
-        reading->is_damaged || reading->snapshot->collection.is_open || is_full(reading);
-    return !reading->has_stopped;
+    return !reading->is_damaged && !reading->snapshot->collection.is_open && !is_full(reading);
 }
 
 static void library_bound(struct store_key *out, uint32_t keyspace, uint8_t tag)
@@ -315,24 +323,29 @@ static enum err read_keys(struct reading *reading)
         library_bound(&end, reading->keyspace, SYSTEM_LIBRARY + 1);
     else
         store_key_make(&end, reading->keyspace, SLOTS, slice_of(NULL, 0));
-    reading->has_stopped = false;
-    enum err error = snapshot_view_scan(&snapshot->view, reading->store, store_key_slice(&first),
-                                        store_key_slice(&end), visit_key, reading);
-    if (!reading->has_stopped && reads_libraries)
+    enum scan_result result =
+        snapshot_view_scan(&snapshot->view, reading->background, store_key_slice(&first),
+                           store_key_slice(&end), &reading->budget, visit_key, reading);
+    if (result == SCAN_FINISHED && reads_libraries) {
         start_keyspace(snapshot, (uint64_t)reading->keyspace + 1);
-    else if (!reading->has_stopped)
+    } else if (result == SCAN_FINISHED) {
         library_bound(&snapshot->next, reading->keyspace, SYSTEM_LIBRARY);
-    return error == ERR_OK && reading->is_damaged ? ERR_CORRUPT : error;
+        table_scan_seek(&snapshot->view.scan, store_key_slice(&snapshot->next));
+    }
+    return result == SCAN_FAILED || reading->is_damaged ? ERR_CORRUPT : ERR_OK;
 }
 
-static enum err read_page(struct snapshot *snapshot, const struct store *store)
+static enum err read_page(struct snapshot *snapshot, const struct snapshot_source *source)
 {
-    struct reading reading = {.snapshot = snapshot, .store = store};
+    struct reading reading = {.snapshot = snapshot,
+                              .background = source->background,
+                              .budget = budget_begin(source->progress)};
     enum err error = ERR_OK;
     buf_clear(&snapshot->bytes);
-    while (error == ERR_OK && !snapshot->over && !is_full(&reading)) {
+    while (error == ERR_OK && !snapshot->over && !is_full(&reading) &&
+           background_is_ready(source->background, snapshot->view.scan.ticket)) {
         uint32_t keyspace = store_key_keyspace(store_key_slice(&snapshot->next));
-        bool is_first = reading.visits == 0 || keyspace != reading.keyspace;
+        bool is_first = reading.budget.items == 0 || keyspace != reading.keyspace;
         reading.keyspace = keyspace;
         if (is_first)
             error = read_flush(&reading);
@@ -343,20 +356,35 @@ static enum err read_page(struct snapshot *snapshot, const struct store *store)
     return error == ERR_OK && snapshot->bytes.overflown ? ERR_CORRUPT : error;
 }
 
-enum err snapshot_read(struct snapshot *snapshot, const struct store *store, uint64_t number,
-                       struct buf *out, bool *over)
+static bool must_wait(const struct snapshot *snapshot, const struct snapshot_source *source)
+{
+    return snapshot->over ? !source->is_checked
+                          : !background_is_ready(source->background, snapshot->view.scan.ticket);
+}
+
+enum err snapshot_read(struct snapshot *snapshot, const struct snapshot_source *source,
+                       uint64_t number, struct buf *out, bool *over)
 {
     if (snapshot->view.error != ERR_OK)
         return snapshot->view.error;
-    if (number == snapshot->page + 1 && (!snapshot->over || number == 1)) {
-        enum err error = read_page(snapshot, store);
+    if (number == snapshot->page + 1 && !snapshot->has_ended) {
+        if (source->may_wait && must_wait(snapshot, source))
+            return ERR_BUSY;
+        enum err error = read_page(snapshot, source);
         if (error != ERR_OK)
             snapshot_view_fail(&snapshot->view, error);
         snapshot->page = number;
+        snapshot->has_ended = snapshot->over && source->is_checked;
     } else if (number != snapshot->page || number == 0) {
         return ERR_INVALID;
     }
     buf_append_slice(out, buf_slice(&snapshot->bytes));
-    *over = snapshot->over;
+    *over = snapshot->has_ended;
     return snapshot->view.error;
+}
+
+void snapshot_fail(struct snapshot *snapshot, enum err error)
+{
+    if (!snapshot->has_ended)
+        snapshot_view_fail(&snapshot->view, error);
 }

@@ -15,8 +15,8 @@
 #define BRUSIO_HOST_SNAPSHOT_H
 
 #include "base/buf.h"
+#include "core/strong/storage/background.h"
 #include "model/slot.h"
-#include "port/store.h"
 
 #define SNAPSHOT_BYTES_MAX ((size_t)256 << 20)
 #define SNAPSHOT_PAGE_BYTES ((size_t)1 << 20)
@@ -45,11 +45,24 @@ bool snapshot_covers(const struct snapshot *snapshot, size_t index, uint16_t slo
 void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name,
                    bool is_removal);
 
+struct snapshot_source {
+    struct background *background;
+    struct progress_hook *progress; // may be NULL
+    bool is_checked; // the records have matched their digests; no page is the last before that
+    bool may_wait;   // ERR_BUSY is preferred to an empty page
+};
+
 // Appends page `number` (1, 2, ...) as snapshot entries, and sets `over` on the last page. Returns
-// ERR_INVALID unless `number` is the current or the next page, ERR_FULL if too many records were
-// modified meanwhile, and ERR_CORRUPT or ERR_IO for store errors. After any error except
-// ERR_INVALID, all later reads fail too.
-WARN_UNUSED enum err snapshot_read(struct snapshot *snapshot, const struct store *store,
+// ERR_INVALID unless `number` is the current or the next page, and ERR_BUSY if it should be asked
+// for again later. Returns ERR_FULL if too many records were modified meanwhile, and ERR_CORRUPT if
+// a record is damaged or lost. After those two, all later reads fail too.
+WARN_UNUSED enum err snapshot_read(struct snapshot *snapshot, const struct snapshot_source *source,
                                    uint64_t number, struct buf *out, bool *over);
+
+// Returns the ID of the keyspace at `index` in snapshot_new's list, or false at the end.
+bool snapshot_keyspace(const struct snapshot *snapshot, size_t index, uint32_t *out);
+
+// Makes all further reads fail, unless the last page has been read.
+void snapshot_fail(struct snapshot *snapshot, enum err error);
 
 #endif

@@ -139,16 +139,17 @@ static bool visit_stored(void *context, struct slice name, struct slice value)
         visit_former(scan);
     else
         scan->goes_on = scan->visit(scan->context, name, &value);
-    return scan->goes_on;
+    return true;
 }
 
-enum err snapshot_view_scan(const struct snapshot_view *view, const struct store *store,
-                            struct slice first, struct slice end, snapshot_view_visit *visit,
-                            void *context)
+enum scan_result snapshot_view_scan(struct snapshot_view *view, struct background *background,
+                                    struct slice first, struct slice end, struct budget *budget,
+                                    snapshot_view_visit *visit, void *context)
 {
     struct scan scan = {former_of(ordered_seek(&view->formers, first)), visit, context, true};
-    enum err error = store->ops->scan(store->self, STORE_RECORDS, first, end, visit_stored, &scan);
-    if (error == ERR_OK)
+    const struct scan_visitor visitor = {.pair = visit_stored, .context = &scan};
+    enum scan_result result = table_scan_step(&view->scan, background, end, &visitor, budget);
+    if (result == SCAN_FINISHED)
         visit_formers_before(&scan, end);
-    return error;
+    return scan.goes_on || result == SCAN_FAILED ? result : SCAN_STOPPED;
 }

@@ -7,13 +7,14 @@
 #define BRUSIO_HOST_SNAPSHOT_VIEW_H
 
 #include "base/ordered.h"
-#include "port/store.h"
+#include "core/strong/storage/background.h"
 
 struct snapshot_view {
     struct ordered formers; // the old versions of modified records, by store key
     size_t bytes;           // the memory that `formers` uses
     size_t bytes_max;
     enum err error;
+    struct table_scan scan; // the caller seeks it to the start of each range
 };
 
 void snapshot_view_init(struct snapshot_view *view, size_t bytes_max);
@@ -42,8 +43,11 @@ WARN_UNUSED enum err snapshot_view_get(const struct snapshot_view *view, const s
 // The callback of snapshot_view_scan. It also receives the records that were created after the
 // view, with a NULL `value`, so that it can count them towards its limit on work.
 typedef bool snapshot_view_visit(void *context, struct slice name, const struct slice *value);
-WARN_UNUSED enum err snapshot_view_scan(const struct snapshot_view *view, const struct store *store,
-                                        struct slice first, struct slice end,
-                                        snapshot_view_visit *visit, void *context);
+
+// Continues a scan (core/strong/storage/background.h). `first` is the key behind the last visited
+// one. The scan stops behind a record for which `visit` returns false.
+enum scan_result snapshot_view_scan(struct snapshot_view *view, struct background *background,
+                                    struct slice first, struct slice end, struct budget *budget,
+                                    snapshot_view_visit *visit, void *context);
 
 #endif

@@ -73,3 +73,11 @@ void snapshots_keep(struct snapshots *snapshots, const struct store *store, stru
             snapshot_keep(snapshots->items[i].snapshot, store, name, is_removal);
     end_idle(snapshots, now_us);
 }
+
+void snapshots_on_damage(struct snapshots *snapshots, uint64_t damage_count)
+{
+    for (size_t i = 0; i < SNAPSHOTS_MAX && damage_count != snapshots->damage_count; i++)
+        if (snapshots->items[i].snapshot != NULL)
+            snapshot_fail(snapshots->items[i].snapshot, ERR_CORRUPT);
+    snapshots->damage_count = damage_count;
+}

@@ -17,6 +17,7 @@ struct snapshots {
         uint64_t asked_us;
     } items[SNAPSHOTS_MAX];
     uint64_t begun;
+    uint64_t damage_count; // as last passed to snapshots_on_damage
 };
 
 // Takes ownership of the snapshot and assigns its id. If the table is full, frees the snapshot and
@@ -35,5 +36,9 @@ void snapshots_end_all(struct snapshots *snapshots);
 // Calls snapshot_keep on every open snapshot. Call it before each put or remove of a record.
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
                     bool is_removal, uint64_t now_us);
+
+// Fails the open snapshots if the number of damaged slots that were ever found has grown, because
+// they may have read such a slot.
+void snapshots_on_damage(struct snapshots *snapshots, uint64_t damage_count);
 
 #endif

@@ -1,6 +1,7 @@
 #include "host/warnings.h"
 
 #include "core/map/tolerance.h"
+#include "model/store_key.h"
 
 #include <stdio.h>
 
@@ -53,4 +54,56 @@ bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTE
                  "keyspaces change %s --min-in-sync 2` to refuse such writes",
                  name, others, name);
     return count > 0;
+}
+
+bool warning_of_damage(const struct damage_report *damage, char out[WARNING_BYTES_MAX])
+{
+    const struct {
+        uint64_t count;
+        const char *format;
+    } kinds[] = {
+        {damage->metadata, "its store has %llu damaged item%s that cannot be repaired in place; "
+                           "restart it once with --rebuild"},
+        {damage->slots,
+         "its store has %llu damaged slot%s; if that persists, start the nodes that are down"},
+        {damage->lost_records,
+         "its store has %llu damaged record%s without an intact copy; overwrite or"
+         " delete what `brusio verify` lists"},
+        {damage->unverified_slots,
+         "its store had %llu damaged slot%s without an intact copy, so keys may be"
+         " missing or outdated; see its log"},
+        {damage->repairs, "its store has needed %llu repair%s since it started; check its disk"}};
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (kinds[i].count == 0)
+            continue;
+        snprintf(out, WARNING_BYTES_MAX, kinds[i].format, (unsigned long long)kinds[i].count,
+                 kinds[i].count == 1 ? "" : "s");
+        return true;
+    }
+    return false;
+}
+
+void warning_of_lost_record(const struct cluster_map *map, struct slice name,
+                            char out[WARNING_BYTES_MAX])
+{
+    enum { SHOWN_BYTES_MAX = WARNING_BYTES_MAX - 256 };
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, store_key_keyspace(name));
+    struct slice key = store_key_name(name);
+    char shown[SHOWN_BYTES_MAX + 8] = "";
+    size_t length = 0;
+    // The key is escaped as redis-cli reads it.
+    for (size_t i = 0; i < key.length && length < SHOWN_BYTES_MAX; i++) {
+        uint8_t byte = key.bytes[i];
+        bool is_plain = byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\';
+        length += (size_t)snprintf(shown + length, sizeof shown - length,
+                                   is_plain ? "%c" : "\\x%02x", byte);
+    }
+    const char *place = keyspace != NULL ? keyspace->keyspace.name : "";
+    if (store_key_kind(name) == RECORD_KEY)
+        snprintf(out, WARNING_BYTES_MAX, "the key \"%s\" in keyspace '%s' is unreadable", shown,
+                 place);
+    else
+        snprintf(out, WARNING_BYTES_MAX,
+                 "a part of a collection in keyspace '%s', slot %u, is unreadable", place,
+                 store_key_slot(name));
 }

@@ -16,4 +16,11 @@ bool warning_of_halt(const struct node_status *status, char out[WARNING_BYTES_MA
 // A strong keyspace acknowledges writes with one complete copy in a larger cluster.
 bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
 
+// A node has found damage in its store. The description calls the node "it".
+bool warning_of_damage(const struct damage_report *damage, char out[WARNING_BYTES_MAX]);
+
+// Describes the record with the store key `name`, of which only a placeholder is left.
+void warning_of_lost_record(const struct cluster_map *map, struct slice name,
+                            char out[WARNING_BYTES_MAX]);
+
 #endif

@@ -1,8 +1,16 @@
 #include "host/watched_store.h"
 
-static enum err note(struct watched_store *watched, enum err error)
+static bool is_repairable(const struct watched_store *watched, enum store_table table)
 {
-    if (watched->error == ERR_OK && error != ERR_NOT_FOUND)
+    return watched->repairs &&
+           (table == STORE_RECORDS || table == STORE_KEY_INDEX || table == STORE_EXPIRIES) &&
+           watched->inner.ops->room(watched->inner.self) != STORE_ROOM_NONE;
+}
+
+static enum err note(struct watched_store *watched, enum store_table table, enum err error)
+{
+    if (watched->error == ERR_OK && error != ERR_NOT_FOUND &&
+        !(error == ERR_CORRUPT && is_repairable(watched, table)))
         watched->error = error;
     return error;
 }
@@ -28,7 +36,7 @@ static uint64_t commit(void *self)
 static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
 {
     struct watched_store *watched = self;
-    return note(watched, watched->inner.ops->get(watched->inner.self, table, key, out));
+    return note(watched, table, watched->inner.ops->get(watched->inner.self, table, key, out));
 }
 
 static void expect(void *self, enum store_table table, const struct slice *keys, size_t count)
@@ -42,7 +50,7 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
                      store_visit *visit, void *context)
 {
     struct watched_store *watched = self;
-    return note(watched,
+    return note(watched, table,
                 watched->inner.ops->scan(watched->inner.self, table, first, end, visit, context));
 }
 
@@ -50,6 +58,18 @@ static void limit_values(void *self, store_value_limit *limit)
 {
     struct watched_store *watched = self;
     store_limit_values(&watched->inner, limit);
+}
+
+static void visit_damaged(void *self, store_visit_damaged *visit)
+{
+    struct watched_store *watched = self;
+    store_on_damaged(&watched->inner, watched->repairs ? visit : NULL);
+}
+
+static void visit_skipped(void *self, store_visit_skipped *visit)
+{
+    struct watched_store *watched = self;
+    store_on_skipped(&watched->inner, visit);
 }
 
 static bool is_cached(void *self, const struct store_span *span)
@@ -85,6 +105,8 @@ struct store watched_store_port(struct watched_store *watched)
                                          .expect = expect,
                                          .scan = scan,
                                          .limit_values = limit_values,
+                                         .visit_damaged = visit_damaged,
+                                         .visit_skipped = visit_skipped,
                                          .is_cached = is_cached,
                                          .fetch = fetch,
                                          .room = room,

@@ -11,6 +11,7 @@
 struct watched_store {
     struct store inner;
     enum err error; // ERR_OK while every read went well
+    bool repairs;   // the core repairs damaged records and index entries, so they are no error here
 };
 
 // The port borrows `watched`, and what that watches.

@@ -18,6 +18,9 @@ enum value_type {
 // The record of a string that is stored in pages (core/txn/paged_string.h).
 #define VALUE_PAGED_STRING 64
 
+// The placeholder of a record that damage has destroyed (core/strong/storage/lost_record.h).
+#define VALUE_LOST 65
+
 // Returns the type that clients see for a record's type.
 static inline uint8_t value_type_visible(uint8_t type)
 {

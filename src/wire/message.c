@@ -35,8 +35,9 @@ bool message_is_optimistic(enum message_kind kind)
 bool message_keeps_order(enum message_kind kind)
 {
     return kind == MESSAGE_BATCH || kind == MESSAGE_RANGE_SYMBOLS ||
-           kind == MESSAGE_RANGE_RECORDS || kind == MESSAGE_REQUESTS_OPEN ||
-           kind == MESSAGE_FORWARD_CANCEL || kinds[kind].owner == OWNER_SESSION;
+           kind == MESSAGE_RANGE_RECORDS || kind == MESSAGE_DIGESTS || kind == MESSAGE_COMPARE ||
+           kind == MESSAGE_REQUESTS_OPEN || kind == MESSAGE_FORWARD_CANCEL ||
+           kinds[kind].owner == OWNER_SESSION;
 }
 
 enum level message_level(enum message_kind kind)

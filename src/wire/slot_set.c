@@ -25,6 +25,43 @@ unsigned slot_set_next(const struct slot_set *set, unsigned from)
     return SLOTS;
 }
 
+void slot_set_fill(struct slot_set *set)
+{
+    memset(set, UINT8_MAX, sizeof *set);
+}
+
+bool slot_set_is_empty(const struct slot_set *set)
+{
+    static const struct slot_set empty;
+    return memcmp(set, &empty, sizeof empty) == 0;
+}
+
+bool slot_set_overlaps(const struct slot_set *set, const struct slot_set *other)
+{
+    uint64_t common = 0;
+    for (unsigned i = 0; i < SLOTS / 64; i++)
+        common |= set->words[i] & other->words[i];
+    return common != 0;
+}
+
+void slot_set_unite(struct slot_set *set, const struct slot_set *other)
+{
+    for (unsigned i = 0; i < SLOTS / 64; i++)
+        set->words[i] |= other->words[i];
+}
+
+void slot_set_intersect(struct slot_set *set, const struct slot_set *other)
+{
+    for (unsigned i = 0; i < SLOTS / 64; i++)
+        set->words[i] &= other->words[i];
+}
+
+void slot_set_subtract(struct slot_set *set, const struct slot_set *other)
+{
+    for (unsigned i = 0; i < SLOTS / 64; i++)
+        set->words[i] &= ~other->words[i];
+}
+
 static unsigned run_end(const struct slot_set *set, unsigned slot)
 {
     while (slot < SLOTS && slot_set_has(set, slot))

@@ -30,6 +30,28 @@ unsigned slot_set_count(const struct slot_set *set);
 // The lowest slot of the set that is at least `from`; SLOTS when there is none.
 unsigned slot_set_next(const struct slot_set *set, unsigned from);
 
+// Advances `*slot` to slot_set_next, and returns whether there is such a slot.
+static inline bool slot_set_find(const struct slot_set *set, unsigned *slot)
+{
+    *slot = slot_set_next(set, *slot);
+    return *slot < SLOTS;
+}
+
+static inline void slot_set_put(struct slot_set *set, unsigned slot, bool is_member)
+{
+    if (is_member)
+        slot_set_add(set, slot);
+    else
+        slot_set_remove(set, slot);
+}
+
+void slot_set_fill(struct slot_set *set);
+bool slot_set_is_empty(const struct slot_set *set);
+bool slot_set_overlaps(const struct slot_set *set, const struct slot_set *other);
+void slot_set_unite(struct slot_set *set, const struct slot_set *other);
+void slot_set_intersect(struct slot_set *set, const struct slot_set *other);
+void slot_set_subtract(struct slot_set *set, const struct slot_set *other);
+
 void slot_set_encode(struct buf *out, const struct slot_set *set);
 // A bad encoding fails the cursor and leaves some set.
 void slot_set_decode(struct cursor *in, struct slot_set *out);

@@ -73,7 +73,7 @@ static enum err get(void *self, enum store_table table, struct slice key, struct
     *out = slice_of(NULL, 0);
     if (pair == NULL)
         return ERR_NOT_FOUND;
-    if (pair == disk->damaged)
+    if (pair == disk->damaged || pair->is_corrupt)
         return ERR_CORRUPT;
     *out = disk_pair_value(pair);
     if (out->length > 0)
@@ -95,13 +95,24 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
         struct slice key = disk_pair_key(pair);
         if (pair->table != table || (end.length > 0 && slice_compare(key, end) >= 0))
             break;
-        if (pair == disk->damaged)
+        if (pair->is_corrupt && disk->visit_damaged != NULL) {
+            if (disk->visit_damaged(context, key))
+                continue;
+            break;
+        }
+        disk->visits++;
+        if (pair == disk->damaged || pair->is_corrupt)
             error = ERR_CORRUPT;
         if (error != ERR_OK || !visit(context, key, disk_pair_value(pair)))
             break;
     }
     disk->visiting = false;
     return error;
+}
+
+static void visit_damaged(void *self, store_visit_damaged *visit)
+{
+    ((struct memory_disk *)self)->visit_damaged = visit;
 }
 
 static enum store_room room(void *self)
@@ -117,8 +128,11 @@ static uint64_t headroom(void *self)
 
 struct store memory_disk_reader(struct memory_disk *disk)
 {
-    static const struct store_ops ops = {
-        .get = get, .scan = scan, .room = room, .headroom = headroom};
+    static const struct store_ops ops = {.get = get,
+                                         .scan = scan,
+                                         .visit_damaged = visit_damaged,
+                                         .room = room,
+                                         .headroom = headroom};
     return (struct store){.ops = &ops, .self = disk};
 }
 

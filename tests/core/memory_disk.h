@@ -10,6 +10,7 @@
 #include "port/store.h"
 
 struct disk_pair {
+    bool is_corrupt; // it fails its checksum until it is written again
     enum store_table table;
     uint32_t batch; // of a queued write; a removal has no value
     bool remove;
@@ -19,6 +20,8 @@ struct disk_pair {
 };
 
 struct memory_disk {
+    store_visit_damaged *visit_damaged;
+    size_t visits;           // of scans
     struct disk_pair *pairs; // ascending by (table, key)
     size_t pair_count, pair_capacity;
     struct disk_pair *queue;

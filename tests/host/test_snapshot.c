@@ -3,6 +3,7 @@
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"
 #include "testing.h"
+#include "snapshot_source.h"
 
 #include <stdio.h>
 
@@ -56,7 +57,7 @@ static unsigned read_page(struct snapshot *snapshot, const struct store *store, 
     struct buf out;
     unsigned count = 0;
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
-    assert_int_equal(snapshot_read(snapshot, store, number, &out, over), ERR_OK);
+    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(store), number, &out, over), ERR_OK);
     struct cursor in = cursor_of(buf_slice(&out));
     for (; snapshot_entry_next(&in, &entry); count++) {
         assert_int_equal(entry.keyspace, KEYSPACE);
@@ -134,11 +135,11 @@ TEST(test_snapshot__reads_pages_in_turn)
     struct store store = memory_disk_reader(&disk);
     struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX);
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
-    assert_int_equal(snapshot_read(snapshot, &store, 0, &out, &over), ERR_INVALID);
-    assert_int_equal(snapshot_read(snapshot, &store, 2, &out, &over), ERR_INVALID);
+    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 0, &out, &over), ERR_INVALID);
+    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 2, &out, &over), ERR_INVALID);
     read_page(snapshot, &store, 1, &over);
     read_page(snapshot, &store, 2, &over);
-    assert_int_equal(snapshot_read(snapshot, &store, 1, &out, &over), ERR_INVALID);
+    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 1, &out, &over), ERR_INVALID);
     buf_release(&out);
     snapshot_free(snapshot);
     memory_disk_release(&disk);
@@ -156,7 +157,7 @@ TEST(test_snapshot__ends_when_it_would_keep_too_much)
     for (unsigned i = 0; i < KEYS; i++)
         change(snapshot, &store, &disk, i);
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
-    assert_int_equal(snapshot_read(snapshot, &store, 1, &out, &over), ERR_FULL);
+    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 1, &out, &over), ERR_FULL);
     buf_release(&out);
     snapshot_free(snapshot);
     memory_disk_release(&disk);

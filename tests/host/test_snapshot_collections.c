@@ -5,6 +5,7 @@
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"
 #include "testing.h"
+#include "snapshot_source.h"
 
 enum { KEYSPACE = 7, ELEMENT_BYTES = 250, ELEMENTS = 10000, BATCH = 100 };
 
@@ -119,7 +120,8 @@ static bool read_page(struct tally *tally)
     struct buf out;
     bool over;
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
-    assert_int_equal(snapshot_read(snapshot, &store, ++tally->pages, &out, &over), ERR_OK);
+    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), ++tally->pages, &out, &over),
+                     ERR_OK);
     struct cursor in = cursor_of(buf_slice(&out));
     while (snapshot_entry_next(&in, &entry)) {
         struct cursor chunk = cursor_of(entry.value);

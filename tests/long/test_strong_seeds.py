@@ -53,6 +53,20 @@ class Liveness(seeds.SeedsTest):
         self.assertIn("failed with one slow disk", run.stdout)
 
 
+class Damage(seeds.SeedsTest):
+    command = ["damage"]
+
+    def test_every_key_with_an_intact_copy_is_repaired(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..100")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_each_missing_check_is_found(self):
+        for rule in ("check-digest", "hold-damaged", "check-source", "compare-learner", "journal-version"):
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 101))
+            self.assertTrue(any(run.returncode == 1 for run in runs), rule)
+
+
 class Jobs(seeds.SeedsTest):
     command = ["jobs"]
 

@@ -8,23 +8,30 @@ import unittest
 BUILD = os.environ.get("BRUSIO_MUTANTS_DIR") or os.environ.get("BRUSIO_BUILD_DIR") or "build"
 SECONDS_MAX = 600
 CONTROL_BYTES_MAX = 80  # for each record that changed
-ROUND_TRIPS_MAX = 3     # for each batch
+DIGEST_BYTES_MAX = 30   # more for each of them if the digests must find its slot
+REQUESTS_MAX = 15       # for a thousand changes; up to eight are in flight together
 
 
 class SyncCost(unittest.TestCase):
-    def run_sync(self, records, changed):
+    def run_sync(self, records, changed, *options):
         ran = subprocess.run([os.path.join(BUILD, "brusio-sim"), "sync", "--records", str(records), "--changed",
-                              str(changed)], capture_output=True, timeout=SECONDS_MAX, check=False)
+                              str(changed), *options], capture_output=True, timeout=SECONDS_MAX, check=False)
         self.assertEqual(ran.returncode, 0, ran)
         result = json.loads(ran.stdout)
         print(f"{changed} of {records} records changed: {result['control_bytes_per_change']} bytes of control for each, "
-              f"{result['round_trips_per_batch']} round trips for each of {result['batches']} batches")
+              f"{result['requests']} requests and {result['batches']} reconciled ranges")
         return result
 
     def test_a_thousand_of_a_million(self):
         result = self.run_sync(1000000, 1000)
         self.assertLess(result["control_bytes_per_change"], CONTROL_BYTES_MAX)
-        self.assertLessEqual(result["round_trips_per_batch"], ROUND_TRIPS_MAX)
+        self.assertLessEqual(result["requests"], REQUESTS_MAX)
+        self.assertEqual((result["sent"], result["batches"]), (1000, 0))
+
+    def test_without_a_journal(self):
+        result = self.run_sync(100000, 1000, "--no-journal")
+        self.assertLess(result["control_bytes_per_change"], CONTROL_BYTES_MAX + DIGEST_BYTES_MAX)
+        self.assertLessEqual(result["requests"], 2 * REQUESTS_MAX)
         self.assertEqual(result["sent"], 1000)
 
     def test_nothing_changed_costs_next_to_nothing(self):

@@ -31,6 +31,8 @@ ASKED: tuple[Ask, ...] = (
     ("DELETE", "/v1/kv/default/{role}", None, ("write", "admin")),
     ("POST", "/recover/1", None, ("drill", "admin")),
     ("GET", "/v1/tokens", None, ("admin",)),
+    ("GET", "/v1/scrub", None, ("admin",)),
+    ("POST", "/v1/scrub", None, ("admin",)),
     ("POST", "/v1/compaction", None, ("admin",)),
     ("PUT", "/v1/time-limit", b'{"time_limit_ms":10000}', ("admin",)),
     ("PUT", "/v1/lease", b'{"lease_ms":1000}', ("admin",)),

@@ -60,6 +60,8 @@ static bool decode_entry(struct node_entry *entry, const json_t *object)
     entry->slots_primary = members_number(object, "slots_primary");
     members_copy(entry->zone, sizeof entry->zone, object, "zone");
     members_copy(entry->version, sizeof entry->version, object, "version");
+    members_copy(entry->damage, sizeof entry->damage, json_object_get(object, "damage"),
+                 "description");
     entry->has_slow_disk = json_is_true(json_object_get(object, "slow_disk"));
     entry->disk_latency_s = json_number_value(json_object_get(object, "disk_latency_seconds"));
     const json_t *links = json_object_get(object, "broken_links");

@@ -34,6 +34,7 @@ struct node_entry {
     bool not_heard;                // for a while, by the node that answered
     char zone[NODE_NAME_BYTES];    // "" if it has none
     char version[NODE_NAME_BYTES]; // of its program; "" if unknown
+    char damage[160]; // a description of the damage in its store; empty if there is none
     bool has_slow_disk;
     double disk_latency_s;
     uint64_t broken_links; // bit i - 1 is set if it cannot exchange messages with node i

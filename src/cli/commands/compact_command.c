@@ -69,17 +69,8 @@ static enum err compact_node(struct session *session, const struct node_list *li
                              const struct node_entry *entry, struct sizes *out,
                              struct errmsg *detail)
 {
-    const char *asked = session->client.target.endpoints[session->client.current];
-    char endpoint[ENDPOINT_BYTES_MAX];
     struct client client;
-    // In a single-node cluster, keep the address that the user gave. The node may not be reachable
-    // at the address that it advertises.
-    if (list->count == 1 && entry->id == list->answered_by)
-        snprintf(endpoint, sizeof endpoint, "%s", asked);
-    else
-        snprintf(endpoint, sizeof endpoint, "%s://%s",
-                 strncmp(asked, "https://", 8) == 0 ? "https" : "http", entry->address);
-    enum err error = node_client_open(session, endpoint, &client, detail);
+    enum err error = node_client_open_listed(session, list, entry, &client, detail);
     if (error != ERR_OK)
         return error;
     error = compact_through(session, &client, out, detail);

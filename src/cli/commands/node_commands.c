@@ -99,6 +99,8 @@ static void print_faults(const struct node_list *list)
         const struct node_entry *entry = &list->entries[i];
         unsigned long long id = entry->id;
         bool is_down = strcmp(entry->state, "down") == 0;
+        if (entry->damage[0] != '\0')
+            printf("node %llu: %s\n", id, entry->damage);
         if (entry->has_slow_disk)
             printf("node %llu has a slow disk: a write takes %.0f ms to become durable\n", id,
                    entry->disk_latency_s * 1000);

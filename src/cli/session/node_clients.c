@@ -54,3 +54,19 @@ void node_clients_close(struct node_clients *nodes)
         client_release(&nodes->clients[i]);
     free(nodes);
 }
+
+enum err node_client_open_listed(struct session *session, const struct node_list *list,
+                                 const struct node_entry *entry, struct client *client,
+                                 struct errmsg *detail)
+{
+    const char *asked = session->client.target.endpoints[session->client.current];
+    char endpoint[ENDPOINT_BYTES_MAX];
+    // In a single-node cluster, keep the address that the user gave. The node may not be reachable
+    // at the address that it advertises.
+    if (list->count == 1 && entry->id == list->answered_by)
+        snprintf(endpoint, sizeof endpoint, "%s", asked);
+    else
+        snprintf(endpoint, sizeof endpoint, "%s://%s",
+                 strncmp(asked, "https://", 8) == 0 ? "https" : "http", entry->address);
+    return node_client_open(session, endpoint, client, detail);
+}

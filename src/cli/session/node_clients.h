@@ -2,6 +2,7 @@
 #ifndef BRUSIO_CLI_SESSION_NODE_CLIENTS_H
 #define BRUSIO_CLI_SESSION_NODE_CLIENTS_H
 
+#include "cli/client/node_list.h"
 #include "cli/session/session.h"
 #include "model/node_set.h"
 
@@ -14,6 +15,11 @@ struct node_clients {
 // Opens a client that talks only to `endpoint`. The caller calls client_release.
 WARN_UNUSED enum err node_client_open(struct session *session, const char *endpoint,
                                       struct client *client, struct errmsg *detail);
+
+// The same for one entry of `list`.
+WARN_UNUSED enum err node_client_open_listed(struct session *session, const struct node_list *list,
+                                             const struct node_entry *entry, struct client *client,
+                                             struct errmsg *detail);
 
 // Opens a client for each node that is not down. Free `*out` with node_clients_close.
 WARN_UNUSED enum err node_clients_open(struct session *session, struct node_clients **out,

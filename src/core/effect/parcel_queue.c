@@ -215,10 +215,21 @@ bool parcel_queue_has(const struct parcel_queue *queue, uint64_t sequence)
     return !list_empty(&queue->parcels) && parcel_of(queue->parcels.next)->sequence <= sequence;
 }
 
-bool parcel_queue_has_kind(const struct parcel_queue *queue, enum message_kind kind)
+static bool has_kind_from(const struct parcel_queue *queue, struct list *link,
+                          enum message_kind kind)
 {
-    for (struct list *link = queue->parcels.next; link != &queue->parcels; link = link->next)
+    for (; link != &queue->parcels; link = link->next)
         if (parcel_of(link)->kind == kind)
             return true;
     return false;
+}
+
+bool parcel_queue_has_kind(const struct parcel_queue *queue, enum message_kind kind)
+{
+    return has_kind_from(queue, queue->parcels.next, kind);
+}
+
+bool parcel_queue_has_unsent(const struct parcel_queue *queue, enum message_kind kind)
+{
+    return has_kind_from(queue, queue->next, kind);
 }

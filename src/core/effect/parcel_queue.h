@@ -73,6 +73,8 @@ void parcel_queue_excuse(struct parcel_queue *queue, uint64_t now_us);
 // second for a message of type `kind`.
 bool parcel_queue_has(const struct parcel_queue *queue, uint64_t sequence);
 bool parcel_queue_has_kind(const struct parcel_queue *queue, enum message_kind kind);
+// Like parcel_queue_has_kind, for the messages that have not been sent to their end.
+bool parcel_queue_has_unsent(const struct parcel_queue *queue, enum message_kind kind);
 
 // Returns whether the send queue has space for a message of `bytes` (invariant 3).
 bool parcel_queue_has_room(const struct parcel_queue *queue, size_t bytes);

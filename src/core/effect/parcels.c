@@ -152,6 +152,12 @@ bool parcels_has_kind(const struct parcels *parcels, uint64_t store_id, enum mes
     return peer != NULL && parcel_queue_has_kind(&peer->queue, kind);
 }
 
+bool parcels_has_unsent(const struct parcels *parcels, uint64_t store_id, enum message_kind kind)
+{
+    const struct parcel_peer *peer = find(parcels, store_id);
+    return peer != NULL && parcel_queue_has_unsent(&peer->queue, kind);
+}
+
 uint64_t parcels_sent_us(const struct parcels *parcels, uint64_t store_id)
 {
     const struct parcel_peer *peer = find(parcels, store_id);

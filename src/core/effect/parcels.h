@@ -61,6 +61,8 @@ void parcels_excuse(struct parcels *parcels, uint64_t peer, uint64_t now_us);
 // peer.
 bool parcels_has(const struct parcels *parcels, uint64_t peer, uint64_t sequence);
 bool parcels_has_kind(const struct parcels *parcels, uint64_t peer, enum message_kind kind);
+// Returns whether a part of a message of this kind still waits for the congestion window.
+bool parcels_has_unsent(const struct parcels *parcels, uint64_t peer, enum message_kind kind);
 
 // These return the last time that a large transfer to (sent) or from (heard) the peer advanced.
 // Both return 0 if there has been no recent transfer.

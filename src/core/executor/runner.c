@@ -157,6 +157,17 @@ static void write_stopped(struct runner *runner)
                      subject, context->time_limit_ms);
 }
 
+static void write_lost(struct runner *runner)
+{
+    enum { SHOWN_BYTES_MAX = 128 };
+    struct slice key = store_key_name(store_key_slice(&runner->call.txn->lost));
+    writer_error(
+        &runner->out,
+        "ERR the value of the key '%.*s' is damaged, and no replica that is up has a copy; "
+        "start the nodes that are down, or overwrite or delete the key",
+        (int)(key.length < SHOWN_BYTES_MAX ? key.length : SHOWN_BYTES_MAX), key.bytes);
+}
+
 static void append_failure(struct runner *runner, enum err error)
 {
     struct buf *out = &runner->out.bytes;
@@ -169,6 +180,9 @@ static void append_failure(struct runner *runner, enum err error)
     } else if (runner->effects.stop != STOP_NONE) {
         result.kind = RESULT_STOPPED;
         write_stopped(runner);
+    } else if (runner->call.txn->lost.length > 0) {
+        result.kind = RESULT_STOPPED;
+        write_lost(runner);
     } else {
         buf_append_u8(out, (uint8_t)error);
     }

@@ -22,11 +22,21 @@ struct health_report {
     char version[PROGRAM_VERSION_BYTES_MAX + 1]; // the node's program version; empty if unknown
 };
 
+// The damage in a member's data store (core/strong/storage/integrity.h).
+struct damage_report {
+    uint64_t slots;            // that are damaged now
+    uint64_t lost_records;     // that have been replaced by placeholders
+    uint64_t metadata;         // damaged entries that only a rebuild replaces
+    uint64_t repairs;          // since the process started
+    uint64_t unverified_slots; // that had no intact copy, since the process started
+};
+
 struct member_health {
     uint64_t store_id;
     uint64_t incarnation;
     uint64_t heard_us; // when the member's last message arrived, or when it was admitted
     struct health_report report;
+    struct damage_report damage;
 };
 
 struct health {

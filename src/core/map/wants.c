@@ -93,7 +93,7 @@ void wants_add_change(struct wants *wants, const struct change *change)
 }
 
 // True when `to` grows.
-static bool slot_set_unite(struct slot_set *to, const struct slot_set *from)
+static bool add_new_slots(struct slot_set *to, const struct slot_set *from)
 {
     uint64_t added = 0;
     for (unsigned i = 0; i < SLOTS / 64; i++) {
@@ -115,7 +115,7 @@ bool wants_add_shrink(struct wants *wants, uint32_t keyspace, const struct slot_
         slot_set_clear(&wants->shrinks[at].slots);
         wants->shrink_count++;
     }
-    return slot_set_unite(&wants->shrinks[at].slots, slots);
+    return add_new_slots(&wants->shrinks[at].slots, slots);
 }
 
 void wants_add_promote(struct wants *wants, const struct want_promote *promote)
@@ -126,7 +126,7 @@ void wants_add_promote(struct wants *wants, const struct want_promote *promote)
         if (there->keyspace == promote->keyspace && there->node == promote->node &&
             there->incarnation == promote->incarnation &&
             there->join_epoch == promote->join_epoch) {
-            slot_set_unite(&there->slots, &promote->slots);
+            add_new_slots(&there->slots, &promote->slots);
             return;
         }
     }

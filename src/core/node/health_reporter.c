@@ -34,6 +34,24 @@ void health_reporter_on_message(struct health_reporter *reporter, node_id from,
     health_on_report(reporter->health, from, &report, now_us);
 }
 
+void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
+                               const struct message_damage *message)
+{
+    reporter->health->members[from].damage =
+        (struct damage_report){message->slots, message->lost_records, message->metadata,
+                               message->repairs, message->unverified_slots};
+}
+
+static void send_damage(const struct health_reporter *reporter, struct effects *effects)
+{
+    const struct damage_report *own = &reporter->damage;
+    struct message message = {.kind = MESSAGE_DAMAGE,
+                              .damage = {own->slots, own->lost_records, own->metadata, own->repairs,
+                                         own->unverified_slots}};
+    agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
+                       &message);
+}
+
 static void send_report(struct health_reporter *reporter, struct effects *effects)
 {
     const struct health_report *own = &reporter->own;
@@ -44,6 +62,8 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
                                          .version = slice_of_text(own->version)}};
     agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
                        &message);
+    if (reporter->has_had_damage)
+        send_damage(reporter, effects);
     reporter->sent_us = effects->now_us;
 }
 
@@ -57,7 +77,11 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     node_id self = agreement_self(reporter->agreement);
     node_set unheard = health_unheard(reporter->health, map, self, now_us);
     disk_monitor_tick(&reporter->disk, effects);
-    bool has_changed = reporter->changed_us == 0 || unheard != own->unheard ||
+    struct damage_report *damage = &reporter->health->members[self].damage;
+    bool has_new_damage = memcmp(damage, &reporter->damage, sizeof *damage) != 0;
+    *damage = reporter->damage;
+    reporter->has_had_damage |= has_new_damage;
+    bool has_changed = has_new_damage || reporter->changed_us == 0 || unheard != own->unheard ||
                        reporter->disk.is_slow != own->has_slow_disk;
     if (has_changed)
         reporter->changed_us = now_us;

@@ -17,6 +17,8 @@ struct health_reporter {
     // When `own` last reported a change in reachability or disk state; 0: never.
     uint64_t changed_us;
     uint64_t sent_us;
+    struct damage_report damage; // set by the node
+    bool has_had_damage;
 };
 
 // Initializes the reporter. `version` is the program's version; it is copied and may be NULL.
@@ -27,6 +29,10 @@ void health_reporter_init(struct health_reporter *reporter, const struct agreeme
 // `from`, as listed in the cluster map.
 void health_reporter_on_message(struct health_reporter *reporter, node_id from,
                                 const struct message_health *message, uint64_t now_us);
+
+// The same for a DAMAGE message.
+void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
+                               const struct message_damage *message);
 
 // Updates this node's health report and sends it when due. Call this at least once per heartbeat.
 void health_reporter_tick(struct health_reporter *reporter, struct effects *effects);

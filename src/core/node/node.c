@@ -311,6 +311,10 @@ static void on_liveness(struct node *node, struct effects *effects, uint64_t pee
     const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
     if (from == NULL || message->from_incarnation != from->incarnation)
         return;
+    if (message->kind == MESSAGE_DAMAGE) {
+        health_reporter_on_damage(&node->health_reporter, from->id, &message->damage);
+        return;
+    }
     if (message->kind == MESSAGE_HEALTH) {
         health_reporter_on_message(&node->health_reporter, from->id, &message->health,
                                    effects->now_us);
@@ -637,6 +641,7 @@ static void tick_member(struct node *node, struct effects *effects)
     hear_of_map(node, effects);
     cluster_clock_tick(&node->clock, effects);
     node->strong.execution.time = node_time(node, effects->now_us);
+    node->health_reporter.damage = integrity_summary(strong_integrity(&node->strong));
     health_reporter_tick(&node->health_reporter, effects);
     node->agreement.busy.hung_disks = health_hung_disks(&node->coordinator.health);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
@@ -789,7 +794,8 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         peering_on_beacon(&node->peering, effects, event->peer, event->address);
         break;
     case NODE_EVENT_CALL:
-        peering_call(&(struct node_parts){&node->peering, &node->agreement, &node->halt, effects},
+        peering_call(&(struct node_parts){&node->peering, &node->agreement, &node->halt, effects,
+                                          &node->strong},
                      event);
         break;
     case NODE_EVENT_SURVEY:
@@ -970,4 +976,9 @@ const char *node_entrance(const struct node *node, node_id of)
 void node_follow_posts(struct node *node)
 {
     posts_follow(&node->posts);
+}
+
+struct background *node_background(struct node *node)
+{
+    return strong_background(&node->strong);
 }

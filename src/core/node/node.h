@@ -121,6 +121,7 @@ struct node_parts {
     struct agreement *agreement;
     struct rollback_halt *halt;
     struct effects *effects;
+    struct strong *strong;
 };
 
 typedef void node_call(void *context, const struct node_parts *parts);
@@ -269,5 +270,8 @@ void node_follow_posts(struct node *node);
 // Where a member takes Redis clients that find each key's node themselves, "host:port"; NULL when
 // none is known. Borrowed until the next step.
 const char *node_entrance(const struct node *node, node_id of);
+
+// Returns the state through which scans of the data store read ahead. Borrowed.
+struct background *node_background(struct node *node);
 
 #endif

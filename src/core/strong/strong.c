@@ -17,6 +17,10 @@
 #include "core/strong/storage/key_index.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/record_store.h"
+#include "core/strong/catch_up/sync_session.h"
+#include "core/strong/storage/damage.h"
+#include "core/strong/storage/digest_notes.h"
+#include "core/strong/storage/slot_check.h"
 
 // --- start
 
@@ -28,6 +32,9 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     enum err stored = storage_init(&strong->storage, &strong->local, data);
     enum err replicated = replication_init(&strong->replication, &strong->storage);
     catch_up_init(&strong->catch_up, &strong->replication, seed);
+    repair_init(&strong->repair, &strong->catch_up);
+    comparison_init(&strong->comparison, &strong->catch_up);
+    scrub_init(&strong->scrub, &strong->catch_up);
     listings_reset(&strong->listings, &strong->replication);
     execution_init(&strong->execution, &strong->listings, ~seed);
     enum err error = cleanup_init(&strong->cleanup, &strong->execution);
@@ -39,6 +46,8 @@ void strong_release(struct strong *strong)
     reads_release(&strong->execution);
     cleanup_release(&strong->cleanup);
     execution_release(&strong->execution);
+    scrub_release(&strong->scrub);
+    repair_release(&strong->repair);
     catch_up_release(&strong->catch_up);
     replication_release(&strong->replication);
     storage_release(&strong->storage);
@@ -48,10 +57,13 @@ void strong_release(struct strong *strong)
 
 static void begin_epoch(struct strong *strong, struct effects *effects)
 {
-    strong->cleanup.sweep_next.length = 0;
+    strong->cleanup.is_sweeping = false;
     housekeeping_on_map(&strong->cleanup);
-    sync_source_on_map(&strong->catch_up);
-    learner_on_map(&strong->catch_up, effects);
+    sync_sessions_on_map(&strong->catch_up);
+    learner_on_map(strong->catch_up.learner, effects);
+    repair_on_map(&strong->repair);
+    comparison_on_map(&strong->comparison);
+    scrub_on_map(&strong->scrub, effects);
     failover_begin(&strong->replication, effects);
     execute_unblock_all(&strong->execution);
     execute_waiting(&strong->execution, effects);
@@ -72,7 +84,12 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     slot_pasts_on_map(&strong->storage.pasts, map,
                       strong->local.live ? strong->local.self : NODE_NONE);
     promotion_on_map(&strong->catch_up);
+    if (named && !strong->failed)
+        digests_on_map(&strong->storage);
+    damage_count(&strong->storage);
+    integrity_on_map(&strong->storage.integrity, map);
     shards_place(&strong->replication, effects);
+    journal_on_map(&strong->replication.journal, map);
     if (named)
         sweep_on_map(&strong->cleanup);
     if (named && !strong->failed) {
@@ -100,12 +117,72 @@ void strong_on_data_failed(struct strong *strong, struct effects *effects)
     strong_on_map(strong, effects);
 }
 
+// --- background work
+
+// Damage can be found by code that has no effects to set the timer with.
+static void wake_if_needed(struct strong *strong, struct effects *effects)
+{
+    if (strong->storage.needs_tick)
+        effects_wake(effects, effects->now_us);
+    strong->storage.needs_tick = false;
+}
+
+// Performs one step of each job that reads the store for a catch-up, a check or a repair.
+static void continue_jobs(struct strong *strong, struct effects *effects)
+{
+    if (strong->failed)
+        return;
+    slot_checks_run(&strong->storage, effects);
+    learner_continue(strong->catch_up.learner, effects);
+    repair_continue(&strong->repair, effects);
+    scrub_continue(&strong->scrub, effects);
+    comparison_continue(&strong->comparison, effects);
+    sync_source_continue(&strong->catch_up, effects);
+}
+
+enum err strong_scrub(struct strong *strong, struct effects *effects)
+{
+    if (!strong->local.live)
+        return ERR_UNAVAILABLE;
+    if (!digests_are_kept(&strong->local))
+        return ERR_NOT_YET;
+    scrub_start(&strong->scrub, effects);
+    return ERR_OK;
+}
+
+void strong_check(struct strong *strong, struct effects *effects, uint32_t keyspace)
+{
+    struct digests *digests = digests_find(&strong->storage, keyspace);
+    if (digests != NULL)
+        slot_set_fill(&digests->to_check);
+    effects_wake(effects, effects->now_us);
+}
+
+bool strong_is_checking(const struct strong *strong, uint32_t keyspace)
+{
+    const struct digests *digests = digests_find(&strong->storage, keyspace);
+    struct slot_set all;
+    slot_set_fill(&all);
+    return digests != NULL && damage_awaits_check(&strong->storage, digests, &all);
+}
+
+const struct integrity *strong_integrity(const struct strong *strong)
+{
+    return &strong->storage.integrity;
+}
+
+struct background *strong_background(struct strong *strong)
+{
+    return &strong->storage.background;
+}
+
 // --- requests
 
 void strong_request(struct strong *strong, struct effects *effects, uint64_t handle,
                     const struct request *request)
 {
     execute_request(&strong->execution, effects, handle, request);
+    wake_if_needed(strong, effects);
 }
 
 void strong_expect_reads(const struct strong *strong, uint32_t keyspace, const struct slice *keys,
@@ -127,7 +204,12 @@ bool strong_withdraw(struct strong *strong, uint64_t handle)
 
 void strong_on_fetched(struct strong *strong, struct effects *effects, uint64_t tag)
 {
-    execute_on_fetched(&strong->execution, effects, tag);
+    struct background *background = &strong->storage.background;
+    if (tag != BACKGROUND_TAG)
+        execute_on_fetched(&strong->execution, effects, tag);
+    else if (++background->fetches_finished == background->fetches_started)
+        continue_jobs(strong, effects);
+    wake_if_needed(strong, effects);
 }
 
 uint64_t strong_delayed_since_us(const struct strong *strong)
@@ -173,20 +255,26 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_TAIL:
         failover_on_tail(&strong->replication, effects, from, &message->tail);
         break;
+    case MESSAGE_JOURNAL_WANT:
+    case MESSAGE_DIGESTS_WANT:
+    case MESSAGE_CHECK_WANT:
     case MESSAGE_RANGE_OPEN:
-        sync_source_on_open(&strong->catch_up, effects, from, &message->range_open);
-        break;
-    case MESSAGE_RANGE_SYMBOLS:
-        learner_on_symbols(&strong->catch_up, effects, from, &message->range_symbols);
-        break;
     case MESSAGE_RANGE_MORE:
-        sync_source_on_more(&strong->catch_up, effects, from, &message->range_more);
-        break;
     case MESSAGE_RANGE_FETCH:
-        sync_source_on_fetch(&strong->catch_up, effects, from, &message->range_fetch);
+        sync_source_on_message(&strong->catch_up, effects, from, message);
         break;
+    case MESSAGE_JOURNAL:
+    case MESSAGE_DIGESTS:
+    case MESSAGE_CHECK:
+    case MESSAGE_RANGE_SYMBOLS:
     case MESSAGE_RANGE_RECORDS:
-        learner_on_records(&strong->catch_up, effects, from, &message->range_records);
+        learner_on_message(strong->catch_up.learner, effects, from, message);
+        repair_on_message(&strong->repair, effects, from, message);
+        break;
+    case MESSAGE_COMPARE_WANT:
+    case MESSAGE_COMPARE:
+    case MESSAGE_COMPARED:
+        comparison_on_message(&strong->comparison, effects, from, message);
         break;
     default:
         break;
@@ -198,6 +286,7 @@ void strong_on_message(struct strong *strong, struct effects *effects, node_id f
 {
     route(strong, effects, from, message);
     execute_waiting(&strong->execution, effects);
+    wake_if_needed(strong, effects);
 }
 
 void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t token)
@@ -205,8 +294,10 @@ void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t 
     strong->storage.durable_token = token;
     tail_on_durable(&strong->storage.tail, token, strong->storage.local->progress);
     replication_on_durable(&strong->replication, effects);
-    learner_on_durable(&strong->catch_up, effects);
+    learner_continue(strong->catch_up.learner, effects);
+    repair_continue(&strong->repair, effects);
     execute_waiting(&strong->execution, effects);
+    wake_if_needed(strong, effects);
 }
 
 void strong_end_loop_turn(struct strong *strong, struct effects *effects)
@@ -223,21 +314,15 @@ bool strong_has_turn_work(const struct strong *strong)
 void strong_end_store_batch(struct strong *strong, struct effects *effects)
 {
     key_counts_save(&strong->storage, effects);
+    digest_notes_save(&strong->storage, effects);
 }
 
 void strong_tick(struct strong *strong, struct effects *effects)
 {
-    uint32_t keyspace;
     replication_tick(&strong->replication, effects);
-    learner_tick(&strong->catch_up, effects);
-    if (key_counts_find_scan(&strong->storage, &keyspace)) {
-        primary_send_open_batches(&strong->replication, effects, keyspace);
-        key_counts_scan(&strong->storage, effects, keyspace);
-    }
-    if (key_index_find_scan(&strong->storage, &keyspace)) {
-        primary_send_open_batches(&strong->replication, effects, keyspace);
-        key_index_scan(&strong->storage, effects, keyspace);
-    }
+    continue_jobs(strong, effects);
+    key_counts_tick(&strong->storage, effects);
+    key_index_tick(&strong->storage, effects);
     housekeeping_tick(&strong->cleanup, effects);
     execute_tick(&strong->execution, effects);
     execute_waiting(&strong->execution, effects);
@@ -246,6 +331,7 @@ void strong_tick(struct strong *strong, struct effects *effects)
     prefix_tick(&strong->storage, effects);
     sweep_tick(&strong->cleanup, effects);
     clear_tick(&strong->cleanup, effects);
+    wake_if_needed(strong, effects);
     strong_invariants(strong);
 }
 

@@ -18,7 +18,8 @@
 //  4. An expired record is removed by a delete that its primary orders.
 //
 // Each subfolder owns one struct, and uses only the folders before it: storage, replication,
-// catch_up, listing, execution and cleanup. This file's functions pass each event to those parts.
+// catch_up, repair, listing, execution and cleanup. This file's functions pass each event to those
+// parts.
 //
 // This module does not route requests. One that this node cannot answer gets ERR_RETRY and had no
 // effect.
@@ -28,6 +29,8 @@
 #include "base/recent.h"
 #include "core/map/agreement.h"
 #include "core/map/wants.h"
+#include "core/strong/storage/background.h"
+#include "core/strong/storage/integrity.h"
 #include "model/request.h"
 
 // Defined in strong_state.h, which only the node and the tests include.
@@ -142,6 +145,20 @@ uint64_t strong_expired_keys(const struct strong *strong);
 bool strong_count_keys(const struct strong *strong, uint32_t keyspace, uint64_t *out);
 // Returns the reader of the data store. Borrowed.
 const struct store *strong_data(const struct strong *strong);
+
+// Returns what the node knows about damage to its data store. Borrowed.
+const struct integrity *strong_integrity(const struct strong *strong);
+
+// Starts a scrub at full speed. Returns ERR_UNAVAILABLE if the node is not live, and ERR_NOT_YET
+// below LEVEL_0_3.
+WARN_UNUSED enum err strong_scrub(struct strong *strong, struct effects *effects);
+
+// Requests a check of all slots of a keyspace against their digests, at full speed.
+void strong_check(struct strong *strong, struct effects *effects, uint32_t keyspace);
+bool strong_is_checking(const struct strong *strong, uint32_t keyspace);
+
+// Returns the state through which background scans read ahead. Borrowed.
+struct background *strong_background(struct strong *strong);
 
 void strong_invariants(const struct strong *strong);
 

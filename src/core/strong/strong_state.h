@@ -5,6 +5,9 @@
 
 #include "core/strong/catch_up/catch_up.h"
 #include "core/strong/cleanup/cleanup.h"
+#include "core/strong/repair/comparison.h"
+#include "core/strong/repair/repair.h"
+#include "core/strong/repair/scrub.h"
 #include "core/strong/strong.h"
 
 struct strong {
@@ -12,6 +15,9 @@ struct strong {
     struct storage storage;
     struct replication replication;
     struct catch_up catch_up;
+    struct repair repair;
+    struct comparison comparison;
+    struct scrub scrub;
     struct listings listings;
     struct execution execution;
     struct cleanup cleanup;

@@ -88,6 +88,8 @@ bool collection_open(struct txn *txn, struct slice text, enum value_type type,
                      struct collection *out)
 {
     bool exists = key_stat(txn, text, &out->key);
+    if (out->key.type == VALUE_LOST)
+        txn_fail_lost(txn, store_key_slice(&out->key.name));
     if (exists && out->key.type == type)
         collection_open_head(txn, type, out->key.value, out);
     else

@@ -49,7 +49,7 @@ static void detach_record(struct txn *txn, struct slice name, struct slice text,
 static void remove_record(struct txn *txn, struct slice name, struct slice text,
                           const struct record *old)
 {
-    if (old->type != 0)
+    if (value_type_has_pages(old->type))
         free_pages(txn, name, &(struct record){.dead = true});
     detach_record(txn, name, text, old);
 }
@@ -93,7 +93,9 @@ static bool read_key(struct txn *txn, struct key *key, bool wants_value)
         txn_add_event(txn, name, KEY_EVENT_EXPIRED);
         return false;
     }
-    if ((record.type != 0 || store_key_is_long(name)) && !txn_get(txn, name, &record))
+    // A lost key can still be overwritten and deleted.
+    if (record.type != VALUE_LOST && (record.type != 0 || store_key_is_long(name)) &&
+        !txn_get(txn, name, &record))
         return false;
     struct slice value = record.value;
     if (store_key_is_long(name) && !store_key_unpack(name, &record, &text, &value))
@@ -144,7 +146,7 @@ static void put_record(struct txn *txn, struct key *key, struct record record)
     buf_init(&packed, VALUE_BYTES_MAX);
     if (txn_stat(txn, name, &old) && (old.repeatable || old.done.length > 0))
         record.done = idempotency_list(txn, name, &done);
-    if (!old.dead && old.type != 0)
+    if (!old.dead && value_type_has_pages(old.type))
         free_pages(txn, name, &record);
     record.replaced = key->exists;
     if (store_key_is_long(name)) {
@@ -217,8 +219,8 @@ void key_discard(struct txn *txn, struct slice name, uint8_t event)
     struct slice text = store_key_name(name);
     struct slice value;
     struct buf kept; // a copy of the key, because a long key points into the record being removed
-    if (store_key_is_long(name) && txn_get(txn, name, &record) &&
-        !store_key_unpack(name, &record, &text, &value))
+    if (store_key_is_long(name) && txn_stat(txn, name, &record) && record.type != VALUE_LOST &&
+        txn_get(txn, name, &record) && !store_key_unpack(name, &record, &text, &value))
         txn_fail(txn, ERR_CORRUPT);
     buf_init(&kept, VALUE_BYTES_MAX);
     buf_append_slice(&kept, text);

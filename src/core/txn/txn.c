@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "model/value_type.h"
 
 #include <sanitizer/asan_interface.h>
 #include <stdlib.h>
@@ -173,7 +174,7 @@ void txn_begin(struct txn *txn, const struct txn_setting *setting)
     txn_abort(txn);
     txn->setting = *setting;
     txn->scope = slice_of(NULL, 0);
-    txn->request_bytes = 0;
+    txn->request_bytes = txn->lost.length = 0;
     txn->has_written = txn->has_spanned = false;
     if (txn->output.capacity > OUTPUT_KEPT_BYTES)
         buf_release(&txn->output);
@@ -218,6 +219,13 @@ void txn_fail(struct txn *txn, enum err error)
 {
     if (txn->error == ERR_OK)
         txn->error = error;
+}
+
+void txn_fail_lost(struct txn *txn, struct slice name)
+{
+    if (txn->error == ERR_OK && store_key_kind(name) == RECORD_KEY)
+        store_key_copy(&txn->lost, name);
+    txn_fail(txn, ERR_CORRUPT);
 }
 
 bool txn_work(struct txn *txn)
@@ -328,7 +336,11 @@ static bool copy_record(const struct entry *entry, struct record *out)
 
 bool txn_get(struct txn *txn, struct slice name, struct record *out)
 {
-    return copy_record(look_up(txn, name, true), out);
+    const struct entry *entry = look_up(txn, name, true);
+    if (entry == NULL || entry->write.record.type != VALUE_LOST)
+        return copy_record(entry, out);
+    txn_fail_lost(txn, name);
+    return copy_record(NULL, out);
 }
 
 bool txn_stat(struct txn *txn, struct slice name, struct record *out)

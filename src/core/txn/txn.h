@@ -130,6 +130,7 @@ struct txn {
     // ERR_RETRY: it cannot run at this time or on this node. ERR_TOO_LARGE: it exceeded a limit.
     // ERR_FORBIDDEN: it used a key outside `scope`. ERR_TIMEOUT: it ran past `deadline_us`.
     enum err error;
+    struct store_key lost;  // the key whose loss has failed the request; may be empty
     uint64_t deadline_us;   // by progress_work_us; 0 for none. The executor sets it (rule 57).
     struct slice scope;     // every user key must start with this prefix; the executor sets it
     struct lookups lookups; // hits and misses of all key lookups since txn_init
@@ -185,6 +186,9 @@ void txn_abort(struct txn *txn);
 
 // Records an error, unless the transaction already has one.
 void txn_fail(struct txn *txn, enum err error);
+
+// Fails the transaction with ERR_CORRUPT, because it needs a record of the type VALUE_LOST.
+void txn_fail_lost(struct txn *txn, struct slice name);
 
 // Counts a unit of work (progress_count), and fails the transaction once its deadline has passed.
 // Reads and writes do this themselves. Returns whether the transaction can continue.

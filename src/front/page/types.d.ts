@@ -72,6 +72,7 @@ interface ClusterNode {
     version: string | null;
     down_reason: string | null;
     slow_disk: boolean;
+    damage: { description: string } | null;
     slots_in_sync: number;
     slots_target: number;
     slots_awaited: number;

@@ -17,6 +17,7 @@
 #include "cli/commands/space_commands.h"
 #include "cli/commands/token_commands.h"
 #include "cli/commands/txn_command.h"
+#include "cli/commands/verify_command.h"
 #include "cli/session/completion.h"
 #include "prog/brusio/help.h"
 #include "prog/brusio/join_command.h"
@@ -416,6 +417,19 @@ static const struct command nodes[] = {
      .words_max = 1,
      .connects = true,
      .run = compact_command},
+    {.name = "verify",
+     .operands = "[NODE]",
+     .summary = "check the stores for damage, and repair it",
+     .detail = "Reads the whole store of each node, one node at a time, compares the replicas,\n"
+               "and repairs damage from an intact copy. The nodes keep serving. With NODE,\n"
+               "checks only that node. The exit code is 1 if damage could not be repaired, and\n"
+               "5 if a node could not be checked.",
+     .examples = "brusio verify\n"
+                 "brusio verify 2",
+     .options = OPTIONS_OF_CLIENT,
+     .words_max = 1,
+     .connects = true,
+     .run = verify_command},
     {.name = "recover-voters",
      .operands = "--destroyed NODE,... DATA_DIRECTORY...",
      .summary = "recover from a permanent loss of quorum",

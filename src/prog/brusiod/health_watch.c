@@ -70,6 +70,8 @@ static void log_risks(struct health_watch *watch, const struct host *host)
 void health_watch_poll(struct health_watch *watch, const struct host *host, uint64_t now_ms)
 {
     const struct cluster_map *map = host_map(host);
+    if (map != NULL)
+        damage_watch_poll(&watch->damage, host);
     if (map == NULL || now_ms < watch->check_ms)
         return;
     watch->check_ms = now_ms + CHECK_INTERVAL_MS;

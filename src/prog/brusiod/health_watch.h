@@ -5,6 +5,7 @@
 #define BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 
 #include "host/host.h"
+#include "prog/brusiod/damage_watch.h"
 
 struct health_watch {
     uint64_t check_ms;   // time of the next check
@@ -15,6 +16,7 @@ struct health_watch {
     node_set logged_links[NODES_MAX + 1];
     bool is_halted; // as last logged
     bool has_single_copy;
+    struct damage_watch damage;
 };
 
 // Checks the health reports, at most twice per second. Call it in every iteration of the event

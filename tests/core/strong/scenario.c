@@ -338,7 +338,7 @@ void scenario_follow(struct strong_bench *bench, node_id id)
     strong_follow(strong_of(bench, id));
 }
 
-void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
+void scenario_alter_record(struct strong_bench *bench, node_id id, const char *key,
                            const struct record *record)
 {
     struct store_key name;
@@ -349,6 +349,20 @@ void scenario_store_record(struct strong_bench *bench, node_id id, const char *k
     memory_disk_put(&bench->nodes[id]->memory, STORE_RECORDS, store_key_slice(&name),
                     buf_slice(&bytes));
     buf_release(&bytes);
+}
+
+void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
+                           const struct record *record)
+{
+    struct digests *digests = digests_find(&bench->nodes[id]->strong.storage, BENCH_KEYSPACE);
+    struct store_key name;
+    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
+    scenario_alter_record(bench, id, key, record);
+    if (digests == NULL || record->dead)
+        return;
+    uint16_t slot = store_key_slot(store_key_slice(&name));
+    digests->sums[slot] += digest_term(hash64(store_key_slice(&name), 0), record->stamp);
+    digests_touch(digests, slot);
 }
 
 void scenario_store_old_intent(struct strong_bench *bench, node_id id, const char *key)

@@ -106,7 +106,10 @@ void scenario_report_open_request(struct strong_bench *bench, node_id id, uint64
 // Starts the node's change feed.
 void scenario_follow(struct strong_bench *bench, node_id id);
 
-// Puts a record into a node's durable store, past the protocol.
+// Changes a record in a node's durable store, as a faulty disk would.
+void scenario_alter_record(struct strong_bench *bench, node_id id, const char *key,
+                           const struct record *record);
+// Adds a record to a node's durable store and to its digest, past the protocol.
 void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
                            const struct record *record);
 // Marks a stored record as uncommitted, in the way of the releases up to 27053bd.

@@ -40,6 +40,8 @@ TEST(test_catch_up__fetches_what_differs_and_asks_for_promotion_once_that_is_dur
         bench_deliver_kind(bench, P, J, MESSAGE_RANGE_RECORDS);
     }
     assert_int_equal(bench_count(bench, J, P, MESSAGE_RANGE_FETCH), 0);
+    bench_deliver_kind(bench, J, P, MESSAGE_DIGESTS_WANT);
+    bench_deliver_kind(bench, P, J, MESSAGE_DIGESTS);
     bench_repeat_durable(bench, J);
     assert_false(bench_wants_promotion(bench, J));
     bench_durable(bench, J);
@@ -48,7 +50,8 @@ TEST(test_catch_up__fetches_what_differs_and_asks_for_promotion_once_that_is_dur
 
 TEST(test_catch_up__a_lost_answer_is_requested_again)
 {
-    const enum message_kind answers[] = {MESSAGE_RANGE_SYMBOLS, MESSAGE_RANGE_RECORDS};
+    const enum message_kind answers[] = {MESSAGE_JOURNAL, MESSAGE_DIGESTS, MESSAGE_CHECK,
+                                         MESSAGE_RANGE_SYMBOLS, MESSAGE_RANGE_RECORDS};
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         struct strong_bench *bench = new_bench();
         bench_run_until(bench, P, J, answers[i]);
@@ -65,7 +68,7 @@ TEST(test_catch_up__an_answer_leaves_out_a_key_that_a_batch_brings)
     struct strong_bench *bench = new_bench();
     bench_run_until(bench, J, P, MESSAGE_RANGE_FETCH);
     uint64_t put = bench_put(bench, P, KEY, "new");
-    scenario_deliver(bench, J, P, MESSAGE_RANGE_FETCH);
+    bench_deliver_kind(bench, J, P, MESSAGE_RANGE_FETCH);
     scenario_deliver(bench, P, J, MESSAGE_BATCH);
     assert_int_equal(scenario_result(bench, put), ERR_OK);
     expect_caught_up(bench, "new");

@@ -86,7 +86,7 @@ TEST(test_cleanup__a_sweep_removes_a_record_that_was_still_queued)
 
 TEST(test_cleanup__a_large_slot_is_swept_in_steps)
 {
-    enum { KEYS = 4200 };
+    enum { KEYS = 3000 };
     struct strong_bench *bench = scenario_new_spread();
     finish_sweeps(bench);
     (void)scenario_store_many(bench, B, KEYS);
@@ -154,7 +154,7 @@ TEST_WITH(test_cleanup__a_deleted_keyspace_leaves_nothing, NULL, broken_rule_men
 TEST(test_cleanup__a_large_keyspace_is_removed_in_steps_across_a_restart)
 {
     struct strong_bench *bench = shard_bench_new();
-    scenario_put_many(bench, 1100, 0);
+    scenario_put_many(bench, 3500, 0);
     size_t before = count_entries(bench, B);
     scenario_delete_keyspace(bench, EVERYONE);
     bench_run(bench);

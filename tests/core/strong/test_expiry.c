@@ -121,7 +121,7 @@ TEST(test_expiry__waits_until_a_down_replica_is_dropped)
 {
     struct strong_bench *bench = new_bench();
     group_next_map(bench, WITHOUT(Q), ALL, P);
-    bench_run(bench);
+    bench_live(bench, 2, 0); // the absence starts a scrub
     tick_at(bench, TTL_MS);
     assert_true(scenario_is_silent(bench, P, B) && scenario_wants_shrink(bench, P));
     group_next_map(bench, WITHOUT(Q), WITHOUT(Q), P);

@@ -67,9 +67,10 @@ static bool late_answer_revives_a_key(void)
     (void)bench_delete(bench, P, ONE);
     bench_run(bench);
     bench_hand(bench, P, J, answer);
-    bench_live(bench, 3, PROBE_US);
-    assert_true(bench_wants_promotion(bench, J));
+    bench_durable(bench, J);
     bool revives = !has_equal_records(bench);
+    bench_live(bench, 3, PROBE_US);
+    assert_true(bench_wants_promotion(bench, J) && has_equal_records(bench));
     bench_free(bench);
     return revives;
 }

@@ -148,7 +148,7 @@ TEST(test_listing__a_count_includes_the_open_batch)
 
 TEST(test_listing__a_count_needs_one_scan_and_none_after_a_restart)
 {
-    enum { BATCHES = 300 }; // more than the counter updates that a store keeps
+    enum { BATCHES = 1100 }; // more than the updates of counters and digests that a store keeps
     struct strong_bench *bench = shard_bench_new();
     char key[16];
     (void)scenario_put(bench, KEY, "value");
@@ -158,7 +158,7 @@ TEST(test_listing__a_count_needs_one_scan_and_none_after_a_restart)
         snprintf(key, sizeof key, "%u", i);
         (void)scenario_put(bench, key, "value");
     }
-    assert_in_range(scenario_stored(bench, B, STORE_META), 1, BATCHES / 2);
+    assert_in_range(scenario_stored(bench, B, STORE_META), 1, DIGEST_NOTES + 150);
     bench_restart(bench, B);
     group_next_map(bench, EVERYONE, ALL, P);
     assert_int_equal(count_at(bench, B).keys, BATCHES + 1);

@@ -108,7 +108,7 @@ TEST(test_prefix__is_withdrawn_before_a_catch_up_writes_anything)
     (void)scenario_put(bench, OTHER, "missed");
     scenario_map_slot(bench, EVERYONE, WITHOUT(B), node_bit(B));
     scenario_deliver(bench, P, B, MESSAGE_TAIL_WANT);
-    scenario_deliver(bench, B, P, MESSAGE_TAIL);
+    bench_deliver_kind(bench, B, P, MESSAGE_TAIL);
     scenario_deliver(bench, P, Q, MESSAGE_TAIL_WANT);
     scenario_deliver(bench, Q, P, MESSAGE_TAIL);
     (void)bench_put(bench, P, KEY, "newest");
@@ -177,7 +177,7 @@ TEST(test_prefix__a_large_slot_is_scanned_in_steps)
 {
     struct strong_bench *bench = scenario_new_spread();
     unsigned slot = slot_of_key(slice_of_text(KEY));
-    struct stamp last = scenario_store_many(bench, B, 33000);
+    struct stamp last = scenario_store_many(bench, B, 5000);
     ask(bench, B, slot);
     assert_true(scenario_is_silent(bench, B, J));
     bench_pass(bench, 0);
@@ -193,14 +193,15 @@ TEST(test_prefix__a_damaged_mark_gives_none)
     bench_free(bench);
 }
 
-TEST(test_prefix__a_damaged_record_gives_none_for_its_slot)
+TEST(test_prefix__a_damaged_record_is_left_to_the_repair)
 {
     struct strong_bench *bench = scenario_new_spread();
     struct store_key name;
     store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(KEY));
     memory_disk_put(&bench->nodes[P]->memory, STORE_RECORDS, store_key_slice(&name),
                     slice_of_text("no record"));
-    assert_int_equal(prefix_end(bench, P, KEY), NO_PREFIX);
+    assert_int_equal(prefix_end(bench, P, KEY), 0);
+    assert_int_equal(strong_integrity(&bench->nodes[P]->strong)->damaged_slots, 1);
     assert_int_equal(prefix_end(bench, P, ONE), 0);
     bench_free(bench);
 }

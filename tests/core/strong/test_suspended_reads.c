@@ -289,6 +289,7 @@ TEST(test_suspended_reads__can_be_withdrawn_or_outlived_by_the_node)
 TEST(test_suspended_reads__writes_and_listings_wait_for_the_disk_before_they_run)
 {
     struct strong_bench *bench = new_bench();
+    bench_live(bench, 1, PROBE_US); // ends the background scans
     evict(bench, P, NULL);
     uint64_t put = bench_put(bench, P, ONE, "2");
     uint64_t list = scenario_list(bench, P, "", 10, (struct list_cursor){0});

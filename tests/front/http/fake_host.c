@@ -454,10 +454,25 @@ const struct snapshot *host_snapshot(struct host *host, uint64_t id)
     return snapshots_find(&host->snapshots, id, 0);
 }
 
-enum err host_snapshot_read(struct host *host, uint64_t id, uint64_t page, struct buf *out,
-                            bool *over)
+enum err host_snapshot_read(struct host *host, uint64_t id, uint64_t page, bool may_wait,
+                            struct buf *out, bool *over)
 {
-    return snapshot_read(snapshots_find(&host->snapshots, id, 0), &host->store, page, out, over);
+    struct background background = {.store = &host->store};
+    const struct snapshot_source source = {&background, NULL, true, may_wait};
+    return snapshot_read(snapshots_find(&host->snapshots, id, 0), &source, page, out, over);
+}
+
+const struct integrity *host_integrity(const struct host *host)
+{
+    static const struct integrity intact;
+    (void)host;
+    return &intact;
+}
+
+enum err host_scrub(struct host *host)
+{
+    (void)host;
+    return ERR_OK;
 }
 
 void host_snapshot_end(struct host *host, uint64_t id)

@@ -1,5 +1,5 @@
 // The transfer of existing data to a new or returning replica: the learner's side (learner.h) and
-// the primary's side (sync_source.h).
+// the primary's side (sync_source.h). Repairs use the same transfers (transfer.h).
 #ifndef BRUSIO_CORE_STRONG_CATCH_UP_CATCH_UP_H
 #define BRUSIO_CORE_STRONG_CATCH_UP_CATCH_UP_H
 
@@ -14,7 +14,7 @@ struct catch_up {
     struct rng rng;
     struct learner *learner;
     struct promotions promotions;
-    struct sync_session *sync_sessions[NODES_MAX + 1]; // by learner
+    struct list sessions; // sync_session.h
 
     size_t sync_range_items;   // SYNC_RANGE_ITEMS, or fewer in tests
     uint64_t sync_bytes_per_s; // the rate limit of fetches; 0 if there is none

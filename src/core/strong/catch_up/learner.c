@@ -2,109 +2,115 @@
 
 #include "base/check.h"
 #include "base/rule.h"
-#include "core/map/next_slots.h"
-#include "core/strong/storage/local_write.h"
+#include "core/strong/catch_up/transfer.h"
+#include "core/strong/storage/damage.h"
 #include "core/strong/storage/prefix.h"
-#include "core/strong/catch_up/sync_range.h"
+#include "core/strong/storage/slot_check.h"
 
 #include <stdlib.h>
 
-enum {
-    RESEND_FIRST_US = 20 * 1000, // the first retry timeout; it doubles with each retry
-    RESENDS_MAX = 5,
-    FETCH_ITEMS_MAX = 2048,
-    SYMBOLS_FEW = 512,
-    // Fetching pauses while this many bytes of records wait for the disk or for a commit.
-    UNFLUSHED_BYTES_MAX = 32 << 20,
-    // It also pauses while the store has less headroom than this. The rest of the store's reserve
-    // takes a last large value.
-    HEADROOM_BYTES_MIN = 2 << 20
-};
+// After this many copies that have not ended the catch-up, each further one follows a pause.
+enum { QUICK_COPIES_MAX = 5, PAUSE_US = 1000 * 1000 };
 
-enum phase { IDLE, SETTLING, OPENING, DECODING, FETCHING, PACING, PERSISTING };
+enum phase { IDLE, COPYING, SETTLING, COMPARING, CHECKING, PERSISTING };
+
+// What the learner does next with the slots that are damaged on the primary. Its own copy may be
+// the only good one, and it is proven if it matches the primary's digest after one of these steps.
+enum salvage { TAKE_NEWER, TAKE_READABLE, GIVE_UP };
 
 struct learner {
+    struct catch_up *catch_up;
     enum phase phase;
-    uint32_t keyspace;
-    struct slot_set slots; // the slots being copied; they all have the same replica set
-    uint64_t join_epoch;
-    node_id source;
+    struct sync_peer peer; // the primary, and the slots of the current step
     uint64_t source_incarnation;
-    struct store_key next; // the first store key of the range that is being copied
-    struct stamp newest;   // the primary's newest version when it last answered
-
-    size_t expected; // an estimate of the number of differences in the range
-
-    uint64_t session;
-    uint64_t salt;
-    struct sync_range range;
-    struct riblt_decoder decoder;
-    bool wants_all;      // this node has no records in the range, so it fetches all of them
-    size_t remote_count; // the number of records that only the primary has
-    // Progress through the differences: first the primary's records, then the local ones.
-    size_t fetched;
-    size_t asked;          // the number of records that the current fetch request asks for
-    uint64_t fetch_number; // identifies the current fetch
-
+    struct transfer transfer;
+    struct slot_set slots;     // all slots of this catch-up; they have the same replica set
+    struct slot_set remaining; // those that are not complete
+    struct slot_set copied;    // those that have been reconciled with the primary
+    unsigned copies;
+    enum salvage salvage;
+    uint64_t width; // of the current comparison's groups
+    uint64_t resume_us;
     uint64_t token;
-    uint64_t sent_us;
-    unsigned resends;
 };
 
-struct learner *learner_new(void)
+struct learner *learner_new(struct catch_up *catch_up)
 {
     struct learner *learner = memory_zeroed(1, sizeof *learner);
-    sync_range_init(&learner->range);
-    riblt_decoder_init(&learner->decoder, 0);
+    learner->catch_up = learner->peer.catch_up = catch_up;
+    transfer_init(&learner->transfer, &learner->peer);
     return learner;
-}
-
-static void forget_range(struct learner *learner)
-{
-    sync_range_release(&learner->range);
-    riblt_decoder_release(&learner->decoder);
 }
 
 void learner_free(struct learner *learner)
 {
-    if (learner != NULL)
-        forget_range(learner);
+    transfer_release(&learner->transfer);
     free(learner);
 }
 
-static const struct shard *shard_of_session(struct catch_up *catch_up)
+// Returns NULL below LEVEL_0_3.
+static struct digests *digests_of(const struct learner *learner)
 {
-    return shard_of(catch_up->replication, catch_up->learner->keyspace,
-                    slot_set_next(&catch_up->learner->slots, 0));
+    const struct catch_up *catch_up = learner->catch_up;
+    return digests_are_kept(catch_up->local)
+               ? digests_find(catch_up->storage, learner->peer.keyspace)
+               : NULL;
 }
 
-// Waits until all earlier writes are durable, and then continues in learner_on_durable.
-static void wait_for_store(struct learner *learner, struct effects *effects, enum phase phase)
+// Sets the peer's slots to the remaining ones in which this node may have records. Returns whether
+// there are any.
+static bool select_occupied(struct learner *learner)
 {
-    forget_range(learner);
-    learner->phase = phase;
+    const struct digests *digests = digests_of(learner);
+    learner->peer.slots = learner->remaining;
+    for (unsigned slot = 0; slot_set_find(&learner->remaining, &slot); slot++)
+        if (slot < digests->built && digests->sums[slot] == 0)
+            slot_set_remove(&learner->peer.slots, slot);
+    return !slot_set_is_empty(&learner->peer.slots);
+}
+
+static void copy(struct learner *learner, struct effects *effects, const struct slot_set *slots,
+                 enum fetch_mode mode)
+{
+    learner->phase = COPYING;
+    learner->peer.slots = *slots;
+    learner->copies += fetch_mode_reconciles(mode);
+    transfer_begin(&learner->transfer, effects, mode);
+}
+
+// Stores the primary's newest version for each slot that has caught up. This node now has all
+// writes up to that version, including deletes, which leave no record. After a power loss, the
+// stored version is used to find the most complete replica (rule 28).
+static void persist(struct learner *learner, struct effects *effects, struct stamp newest)
+{
+    struct digests *digests = digests_of(learner);
+    for (unsigned slot = 0; slot_set_find(&learner->slots, &slot); slot++)
+        prefix_on_swept(learner->catch_up->storage, effects, learner->peer.keyspace, (uint16_t)slot,
+                        newest);
+    if (digests != NULL)
+        digests_confirm(digests, &learner->slots);
+    learner->phase = PERSISTING;
     learner->token = effects_token(effects, EFFECT_DATA);
 }
 
 // --- choosing the slots
 
-static uint64_t incarnation_of(const struct catch_up *catch_up, node_id id)
+static uint64_t incarnation_of(const struct learner *learner, node_id id)
 {
-    return cluster_map_node(&catch_up->local->agreement->map, id)->incarnation;
+    return cluster_map_node(&learner->catch_up->local->agreement->map, id)->incarnation;
 }
 
 // Reduces the learner's slots to those that still need catch-up and have the same replica set as
 // the first such slot. Returns that replica set, or NULL if no slot remains.
-static const struct replica_set *narrow_slots(struct catch_up *catch_up)
+static const struct replica_set *narrow_slots(struct learner *learner)
 {
-    struct learner *learner = catch_up->learner;
+    const struct catch_up *catch_up = learner->catch_up;
     const struct replica_set *chosen = NULL;
-    for (unsigned slot = slot_set_next(&learner->slots, 0); slot < SLOTS;
-         slot = slot_set_next(&learner->slots, slot + 1)) {
-        const struct replica_set *set =
-            local_slot(catch_up->local, learner->keyspace, (uint16_t)slot);
+    uint32_t keyspace = learner->peer.keyspace;
+    for (unsigned slot = 0; slot_set_find(&learner->slots, &slot); slot++) {
+        const struct replica_set *set = local_slot(catch_up->local, keyspace, (uint16_t)slot);
         if ((chosen == NULL || set == chosen) &&
-            promotion_is_pending(catch_up, learner->keyspace, (uint16_t)slot))
+            promotion_is_pending(catch_up, keyspace, (uint16_t)slot))
             chosen = set;
         else
             slot_set_remove(&learner->slots, slot);
@@ -112,360 +118,206 @@ static const struct replica_set *narrow_slots(struct catch_up *catch_up)
     return chosen;
 }
 
-static void begin_slots(struct catch_up *catch_up, struct effects *effects)
+static void begin_slots(struct learner *learner, struct effects *effects)
 {
+    const struct catch_up *catch_up = learner->catch_up;
     const struct cluster_map *map = &catch_up->local->agreement->map;
-    struct learner *learner = catch_up->learner;
     const struct replica_set *set = NULL;
-    forget_range(learner);
+    transfer_release(&learner->transfer);
     learner->phase = IDLE;
     for (unsigned i = 0; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
          i++) {
-        learner->keyspace = map->keyspaces[i].keyspace.id;
-        memset(&learner->slots, 0xff, sizeof learner->slots);
-        set = narrow_slots(catch_up);
+        learner->peer.keyspace = map->keyspaces[i].keyspace.id;
+        slot_set_fill(&learner->slots);
+        set = narrow_slots(learner);
     }
     if (set == NULL)
         return;
-    learner->join_epoch = set->join_epoch;
-    learner->expected = 0;
-    learner->source = set->primary;
-    learner->source_incarnation = incarnation_of(catch_up, set->primary);
-    store_key_make(&learner->next, learner->keyspace, 0, slice_of(NULL, 0));
-    wait_for_store(learner, effects, SETTLING);
+    learner->peer.join_epoch = set->join_epoch;
+    learner->peer.id = set->primary;
+    learner->source_incarnation = incarnation_of(learner, set->primary);
+    learner->remaining = learner->slots;
+    slot_set_clear(&learner->copied);
+    learner->copies = 0;
+    learner->salvage = TAKE_NEWER;
+    learner->resume_us = 0;
+    bool has_data = digests_of(learner) != NULL && select_occupied(learner);
+    copy(learner, effects, &learner->slots, has_data ? FETCH_JOURNALED : FETCH_EXACT);
 }
 
-void learner_on_map(struct catch_up *catch_up, struct effects *effects)
+void learner_on_map(struct learner *learner, struct effects *effects)
 {
-    struct learner *learner = catch_up->learner;
-    unsigned slot_count = slot_set_count(&learner->slots);
-    const struct replica_set *set = learner->phase != IDLE ? narrow_slots(catch_up) : NULL;
-    if (set == NULL || set->join_epoch != learner->join_epoch || set->primary != learner->source ||
-        incarnation_of(catch_up, set->primary) != learner->source_incarnation)
-        begin_slots(catch_up, effects);
-    else if (learner->phase != PERSISTING && slot_set_count(&learner->slots) != slot_count)
-        wait_for_store(learner, effects, SETTLING);
-    learner->resends = 0;
-    effects_wake(effects, effects->now_us + RESEND_FIRST_US);
+    struct sync_peer *peer = &learner->peer;
+    unsigned slot_count = slot_set_count(&peer->slots);
+    const struct replica_set *set = learner->phase != IDLE ? narrow_slots(learner) : NULL;
+    slot_set_intersect(&learner->remaining, &learner->slots);
+    slot_set_intersect(&peer->slots, &learner->slots);
+    peer->resends = 0;
+    if (set == NULL || set->join_epoch != peer->join_epoch || set->primary != peer->id ||
+        incarnation_of(learner, set->primary) != learner->source_incarnation ||
+        (learner->phase != PERSISTING && slot_set_is_empty(&peer->slots)))
+        begin_slots(learner, effects);
+    else if (learner->phase == COPYING && slot_set_count(&peer->slots) != slot_count)
+        transfer_restart(&learner->transfer, effects);
+    else if (learner->phase != PERSISTING && slot_set_count(&peer->slots) != slot_count)
+        learner->phase = SETTLING;
+    learner_continue(learner, effects);
 }
 
-// --- asking the primary
+// --- the primary's check
 
-static void send_open(struct catch_up *catch_up, struct effects *effects)
+// An empty slot has nothing to lose, so the primary checks it only if a copy has not completed it.
+// This node's own records are then in doubt too.
+static void begin_check(struct learner *learner, struct effects *effects)
 {
-    const struct learner *learner = catch_up->learner;
-    struct buf *slots = replication_scratch(catch_up->replication);
-    slot_set_encode(slots, &learner->slots);
-    struct message message = {.kind = MESSAGE_RANGE_OPEN,
-                              .range_open = {.session = learner->session,
-                                             .salt = learner->salt,
-                                             .keyspace = learner->keyspace,
-                                             .join_epoch = learner->join_epoch,
-                                             .count = learner->range.count,
-                                             .expected = learner->expected,
-                                             .first = store_key_slice(&learner->next),
-                                             .end = store_key_slice(&learner->range.end),
-                                             .slots = buf_slice(slots)}};
-    agreement_send(catch_up->local->agreement, effects, learner->source, &message);
-}
-
-static void send_more(struct catch_up *catch_up, struct effects *effects)
-{
-    const struct learner *learner = catch_up->learner;
-    uint32_t received = learner->decoder.received;
-    // Choose how many more coded symbols of the set reconciliation to request. If the estimate of
-    // the differences was missing or far too low, the total doubles at first. Otherwise it grows by
-    // a third, because symbols beyond those needed for decoding are wasted.
-    uint32_t count =
-        received < SYMBOLS_FEW && received >= 3 * learner->expected ? received : received / 3;
-    struct message message = {
-        .kind = MESSAGE_RANGE_MORE,
-        .range_more = {.session = learner->session,
-                       .first = received,
-                       .count = count < RIBLT_BATCH_SYMBOLS_MAX ? count : RIBLT_BATCH_SYMBOLS_MAX}};
-    agreement_send(catch_up->local->agreement, effects, learner->source, &message);
-}
-
-static const struct range_item *own_item(const struct learner *learner, size_t position)
-{
-    return sync_range_find(&learner->range,
-                           learner->decoder.local_only.items[position - learner->remote_count]);
-}
-
-// Returns whether the local record still has the version that it had when the range was listed. If
-// not, replication or an earlier fetch has replaced it, and the primary need not be asked about it.
-static bool is_unchanged(const struct catch_up *catch_up, const struct range_item *item)
-{
-    if (item == NULL)
-        return false;
-    struct slice name = sync_range_name(&catch_up->learner->range, item);
-    struct txn_former now =
-        tail_former(&catch_up->storage->tail, tail_find(&catch_up->storage->tail, name), name);
-    return stamp_compare(now.stamp, item->stamp) == 0;
-}
-
-static size_t difference_count(const struct learner *learner)
-{
-    return learner->remote_count + learner->decoder.local_only.count;
-}
-
-static void send_fetch(struct catch_up *catch_up, struct effects *effects)
-{
-    const struct learner *learner = catch_up->learner;
-    struct buf *bytes = replication_scratch(catch_up->replication);
-    bool is_remote = learner->fetched < learner->remote_count;
-    for (size_t i = learner->fetched; !learner->wants_all && i < learner->fetched + learner->asked;
-         i++) {
-        const struct range_item *item = is_remote ? NULL : own_item(learner, i);
-        if (is_remote)
-            riblt_item_encode(bytes, learner->decoder.remote_only.items[i]);
-        else
-            buf_append_counted(bytes, is_unchanged(catch_up, item)
-                                          ? sync_range_name(&learner->range, item)
-                                          : slice_of(NULL, 0));
-    }
-    struct message message = {.kind = MESSAGE_RANGE_FETCH,
-                              .range_fetch = {.session = learner->session,
-                                              .number = learner->fetch_number,
-                                              .wants_all = learner->wants_all,
-                                              .first = learner->fetched}};
-    *(is_remote ? &message.range_fetch.hashes : &message.range_fetch.names) = buf_slice(bytes);
-    agreement_send(catch_up->local->agreement, effects, learner->source, &message);
-}
-
-// Returns when to resend the current request to the primary. The timeout restarts while a large
-// message to or from the primary is in transit, up to a limit.
-static uint64_t resend_at_us(const struct catch_up *catch_up, const struct effects *effects)
-{
-    const struct learner *learner = catch_up->learner;
-    uint64_t peer = local_peer_store(catch_up->local, learner->source);
-    uint64_t timeout_us = (uint64_t)RESEND_FIRST_US << learner->resends;
-    uint64_t latest = learner->sent_us + ((uint64_t)RESEND_FIRST_US << RESENDS_MAX);
-    uint64_t moved_us = latest_us(learner->sent_us, parcels_sent_us(effects->parcels, peer),
-                                  parcels_heard_us(effects->parcels, peer));
-    return moved_us + timeout_us < latest ? moved_us + timeout_us : latest;
-}
-
-static void ask(struct catch_up *catch_up, struct effects *effects, enum phase phase)
-{
-    struct learner *learner = catch_up->learner;
-    learner->phase = phase;
-    learner->sent_us = effects->now_us;
-    effects_wake(effects, resend_at_us(catch_up, effects));
-    if (phase == OPENING)
-        send_open(catch_up, effects);
-    else if (phase == DECODING)
-        send_more(catch_up, effects);
-    else
-        send_fetch(catch_up, effects);
-}
-
-static void keyspace_end(const struct learner *learner, struct store_key *out)
-{
-    store_key_of(out, learner->keyspace, RECORD_KIND_COUNT - 1, SLOTS, slice_of(NULL, 0));
-}
-
-static void open_range(struct catch_up *catch_up, struct effects *effects)
-{
-    struct learner *learner = catch_up->learner;
-    struct store_key end;
-    keyspace_end(learner, &end);
-    learner->session = rng_u64(&catch_up->rng) >> 1;
-    learner->salt = rng_u64(&catch_up->rng) >> 1;
-    learner->resends = 0;
-    riblt_decoder_init(&learner->decoder, learner->salt);
-    const struct range_bounds bounds = {
-        .slots = &learner->slots,
-        .first = store_key_slice(&learner->next),
-        .end = store_key_slice(&end),
-        .items_max = catch_up->sync_range_items,
-        .salt = learner->salt,
-        .hashes_values = sync_range_needs_values(&catch_up->local->agreement->map)};
-    if (sync_range_list(&learner->range, catch_up->storage->data, &bounds) != ERR_OK) {
-        learner->phase = IDLE; // the read error stops the node
+    if (learner->copies == 0 && !select_occupied(learner)) {
+        copy(learner, effects, &learner->remaining, FETCH_EXACT);
         return;
     }
-    // Estimate the number of differences. Up to SHRINK_ONE_BY_ONE slots, a node that is down is
-    // removed only from slots that are written (rule 17), so each slot has a changed record. A
-    // changed record counts as two differences: the old version and the new one.
-    if (slot_set_count(&learner->slots) <= SHRINK_ONE_BY_ONE)
-        learner->expected = 2 * sync_range_slot_count(&learner->range);
-    ask(catch_up, effects, OPENING);
+    if (learner->copies > 0) {
+        learner->peer.slots = learner->remaining;
+        slot_check_request_reset(learner->catch_up->storage, digests_of(learner),
+                                 &learner->remaining);
+    }
+    learner->phase = CHECKING;
+    sync_peer_begin(&learner->peer);
+    sync_peer_ask_check(&learner->peer, effects, learner->salvage == GIVE_UP);
 }
 
-// Stores the primary's newest version for each slot that has caught up. This node now has all
-// writes up to that version, including deletes, which leave no record. After a power loss, the
-// stored version is used to find the most complete replica (rule 28).
-static void note_progress(struct catch_up *catch_up, struct effects *effects)
+static void on_checked(struct learner *learner, struct effects *effects,
+                       const struct check_result *result)
 {
-    const struct learner *learner = catch_up->learner;
-    for (unsigned slot = slot_set_next(&learner->slots, 0); slot < SLOTS;
-         slot = slot_set_next(&learner->slots, slot + 1))
-        prefix_on_swept(catch_up->storage, effects, learner->keyspace, (uint16_t)slot,
-                        learner->newest);
-}
-
-static void finish_range(struct catch_up *catch_up, struct effects *effects)
-{
-    struct learner *learner = catch_up->learner;
-    struct store_key end;
-    keyspace_end(learner, &end);
-    learner->next = learner->range.end;
-    learner->expected = learner->wants_all ? 0 : difference_count(learner);
-    bool is_last = slice_equal(store_key_slice(&learner->next), store_key_slice(&end));
-    if (is_last)
-        note_progress(catch_up, effects);
-    wait_for_store(learner, effects, is_last ? PERSISTING : SETTLING);
-}
-
-static void fetch_next(struct catch_up *catch_up, struct effects *effects)
-{
-    struct learner *learner = catch_up->learner;
-    size_t total = difference_count(learner);
-    while (learner->fetched >= learner->remote_count && learner->fetched < total &&
-           !is_unchanged(catch_up, own_item(learner, learner->fetched)))
-        learner->fetched++;
-    if (learner->fetched == total) {
-        finish_range(catch_up, effects);
-    } else if (storage_headroom(catch_up->storage) < HEADROOM_BYTES_MIN) {
-        learner->phase = PACING;
-        effects_wake(effects, effects->now_us + STORE_ROOM_STALE_MS * UINT64_C(1000));
-    } else if (effects->now_us < catch_up->promotions.paced_us ||
-               (catch_up->storage->tail.bytes >= UNFLUSHED_BYTES_MAX &&
-                !list_empty(&catch_up->storage->tail.flushing))) {
-        learner->phase = PACING;
-        effects_wake(effects, latest_us(catch_up->promotions.paced_us, effects->now_us, 0));
+    struct slot_set usable = learner->remaining;
+    slot_set_subtract(&usable, &learner->peer.slots);
+    slot_set_unite(&usable, &result->intact);
+    if (!slot_set_is_empty(&usable)) {
+        copy(learner, effects, &usable, FETCH_EXACT);
+    } else if (learner->salvage == TAKE_NEWER || result->awaits_replica) {
+        copy(learner, effects, &learner->remaining, FETCH_NEWER);
+        learner->salvage = TAKE_READABLE;
     } else {
-        size_t end = learner->fetched < learner->remote_count ? learner->remote_count : total;
-        learner->asked = end - learner->fetched;
-        if (!learner->wants_all && learner->asked > FETCH_ITEMS_MAX)
-            learner->asked = FETCH_ITEMS_MAX;
-        learner->fetch_number++;
-        ask(catch_up, effects, FETCHING);
+        copy(learner, effects, &learner->remaining, FETCH_READABLE);
+        learner->salvage = GIVE_UP;
     }
 }
 
-// --- the primary's answers
+// --- comparing the digests
 
-// Handles the primary's first answer for a range of keys: cuts the local range at the primary's end
-// key, and adds the local records to the decoder. Returns false if the answer is malformed.
-static bool begin_decoding(struct learner *learner, const struct message_range_symbols *symbols)
+static void ask_digests(struct learner *learner, struct effects *effects)
 {
-    struct sync_range *range = &learner->range;
-    if (slice_compare(symbols->end, store_key_slice(&learner->next)) <= 0 ||
-        slice_compare(symbols->end, store_key_slice(&range->end)) > 0 ||
-        symbols->end.length > STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES ||
-        symbols->end.length < STORE_KEY_PREFIX_BYTES || symbols->count > SYNC_RANGE_ITEMS)
-        return false;
-    sync_range_cut(range, symbols->end);
-    learner->newest = symbols->newest;
-    learner->wants_all = range->count == 0;
-    learner->remote_count = symbols->count;
-    for (size_t i = 0; i < range->count; i++)
-        if (riblt_decoder_add(&learner->decoder, range->items[i].hash) != ERR_OK)
-            return false;
-    sync_range_sort(range);
-    return true;
+    struct sync_peer *peer = &learner->peer;
+    struct message message = {.kind = MESSAGE_DIGESTS_WANT,
+                              .digests_want = {.session = peer->session,
+                                               .keyspace = peer->keyspace,
+                                               .join_epoch = peer->join_epoch,
+                                               .width = learner->width,
+                                               .slots = sync_peer_encode_slots(peer)}};
+    sync_peer_send(peer, effects, &message);
 }
 
-static enum err decode(struct learner *learner, struct slice bytes)
+static void compare(struct learner *learner, struct effects *effects, uint64_t width)
 {
-    struct riblt_symbols batch = {0};
-    enum err error = riblt_symbols_decode(bytes, &batch);
-    if (error == ERR_OK)
-        error = riblt_decoder_take(&learner->decoder, &batch);
-    riblt_symbols_release(&batch);
-    learner->remote_count = learner->decoder.remote_only.count;
-    return error == ERR_MISMATCH && learner->decoder.received > 0 ? ERR_OK : error;
+    learner->phase = COMPARING;
+    learner->width = width;
+    learner->peer.slots = learner->remaining;
+    sync_peer_begin(&learner->peer);
+    ask_digests(learner, effects);
 }
 
-void learner_on_symbols(struct catch_up *catch_up, struct effects *effects, node_id from,
-                        const struct message_range_symbols *symbols)
+// Makes the digests of the slots that are damaged here describe what is left of them.
+static void settle(struct learner *learner, struct effects *effects)
 {
-    struct learner *learner = catch_up->learner;
-    bool is_first = learner->phase == OPENING;
-    if ((!is_first && learner->phase != DECODING) || from != learner->source ||
-        symbols->session != learner->session)
+    struct storage *storage = learner->catch_up->storage;
+    struct digests *digests = digests_of(learner);
+    struct slot_set damaged = digests->damaged;
+    slot_set_intersect(&damaged, &learner->remaining);
+    slot_set_subtract(&damaged, &digests->to_reset);
+    if (!slot_set_is_empty(&damaged))
+        slot_check_request_reset(storage, digests, &damaged);
+    slot_checks_run(storage, effects);
+    if (effects->now_us < learner->resume_us)
+        effects_wake(effects, learner->resume_us);
+    else if (!damage_awaits_check(storage, digests, &learner->remaining))
+        compare(learner, effects, digests_coarse_width(&learner->remaining));
+}
+
+// Adds the slots in which equal digests do not prove equal records: damaged slots, and those that
+// may hold values of another generation (rule 53).
+static void add_unproven(const struct learner *learner, struct slot_set *slots)
+{
+    const struct digests *digests = digests_of(learner);
+    struct slot_set unproven = digests->unconfirmed;
+    if (digests->generation == 0)
+        slot_set_clear(&unproven);
+    slot_set_subtract(&unproven, &learner->copied);
+    slot_set_unite(&unproven, &digests->damaged);
+    slot_set_intersect(&unproven, &learner->peer.slots);
+    slot_set_unite(slots, &unproven);
+}
+
+static void on_digests(struct learner *learner, struct effects *effects,
+                       const struct message_digests *answer)
+{
+    if (sync_peer_shard(&learner->peer)->applied != answer->batch && RULE(SYNC_IN_STEP))
         return;
-    // Ignore the answer until this node has applied the primary's newest batch. A record that is
-    // equal on both nodes is not fetched, but it may be uncommitted, which only its batch shows.
-    if (is_first && shard_of_session(catch_up)->applied < symbols->batch && RULE(SYNC_IN_STEP))
-        return;
-    learner->resends = 0;
-    learner->fetched = 0;
-    if ((is_first && !begin_decoding(learner, symbols)) ||
-        (!learner->wants_all && decode(learner, symbols->symbols) != ERR_OK))
-        wait_for_store(learner, effects, SETTLING);
-    else if (learner->wants_all || riblt_decoder_done(&learner->decoder))
-        fetch_next(catch_up, effects);
+    digests_find_differing(digests_of(learner), &learner->peer.slots, learner->width, answer->sums,
+                           &learner->remaining);
+    add_unproven(learner, &learner->remaining);
+    if (slot_set_is_empty(&learner->remaining) || !RULE(COMPARE_LEARNER))
+        persist(learner, effects, answer->newest);
+    else if (learner->width > 1)
+        compare(learner, effects, 1);
+    else if (learner->transfer.mode == FETCH_JOURNALED &&
+             journal_at(&learner->catch_up->replication->journal, 0) != NULL)
+        copy(learner, effects, &learner->remaining, FETCH_UNCOMMITTED);
     else
-        ask(catch_up, effects, DECODING);
+        begin_check(learner, effects);
 }
 
-static bool apply_records(struct catch_up *catch_up, struct effects *effects, struct slice writes)
-{
-    const struct learner *learner = catch_up->learner;
-    struct cursor in = cursor_of(writes);
-    struct txn_write write;
-    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
-        const struct tail_entry *entry = tail_find(&catch_up->storage->tail, write.name);
-        if (store_key_keyspace(write.name) != learner->keyspace ||
-            !slot_set_has(&learner->slots, store_key_slot(write.name)) ||
-            (entry != NULL && !entry->is_committed))
-            continue;
-        local_write_committed(catch_up->storage, effects, write.name, &write.record);
-        catch_up->sync_records += !write.record.dead;
-        catch_up->sync_bytes += write.name.length + write.record.value.length;
-    }
-    (void)effects_token(effects, EFFECT_DATA);
-    return !in.failed;
-}
+// --- events
 
-void learner_on_records(struct catch_up *catch_up, struct effects *effects, node_id from,
-                        const struct message_range_records *records)
+static void finish_copy(struct learner *learner, struct effects *effects)
 {
-    struct learner *learner = catch_up->learner;
-    if (learner->phase != FETCHING || from != learner->source ||
-        records->session != learner->session || records->number != learner->fetch_number ||
-        (records->fetched > 0 && shard_of_session(catch_up)->applied != records->batch &&
-         RULE(SYNC_IN_STEP)))
-        return;
-    if (records->fetched == 0 || records->fetched > learner->asked ||
-        !apply_records(catch_up, effects, records->writes)) {
-        wait_for_store(learner, effects, SETTLING);
+    if (digests_of(learner) == NULL) {
+        persist(learner, effects, learner->transfer.newest);
         return;
     }
-    promotion_pace(catch_up, effects->now_us, records->writes.length);
-    learner->resends = 0;
-    learner->fetched += records->fetched;
-    fetch_next(catch_up, effects);
+    if (learner->transfer.mode >= FETCH_READABLE)
+        slot_set_unite(&learner->copied, &learner->peer.slots);
+    if (learner->copies > QUICK_COPIES_MAX)
+        learner->resume_us = effects->now_us + PAUSE_US;
+    learner->phase = SETTLING;
 }
 
-void learner_on_durable(struct catch_up *catch_up, struct effects *effects)
+void learner_continue(struct learner *learner, struct effects *effects)
 {
-    struct learner *learner = catch_up->learner;
-    if (learner->phase == PACING) {
-        fetch_next(catch_up, effects);
-    } else if (learner->phase == SETTLING && catch_up->storage->durable_token >= learner->token) {
-        open_range(catch_up, effects);
-    } else if (learner->phase == PERSISTING && catch_up->storage->durable_token >= learner->token) {
-        promotion_on_synced(catch_up, learner->keyspace, &learner->slots, learner->join_epoch);
-        begin_slots(catch_up, effects);
+    struct sync_peer *peer = &learner->peer;
+    if (learner->phase == COPYING && transfer_continue(&learner->transfer, effects))
+        finish_copy(learner, effects);
+    if (learner->phase == SETTLING) {
+        settle(learner, effects);
+    } else if (learner->phase == COMPARING && sync_peer_is_overdue(peer, effects)) {
+        ask_digests(learner, effects);
+    } else if (learner->phase == CHECKING && sync_peer_is_overdue(peer, effects)) {
+        sync_peer_ask_check(peer, effects, learner->salvage == GIVE_UP);
+    } else if (learner->phase == PERSISTING &&
+               learner->catch_up->storage->durable_token >= learner->token) {
+        promotion_on_synced(learner->catch_up, peer->keyspace, &learner->slots, peer->join_epoch);
+        begin_slots(learner, effects);
     }
 }
 
-void learner_tick(struct catch_up *catch_up, struct effects *effects)
+void learner_on_message(struct learner *learner, struct effects *effects, node_id from,
+                        const struct message *message)
 {
-    struct learner *learner = catch_up->learner;
-    if (learner->phase == PACING) {
-        fetch_next(catch_up, effects);
-    } else if (learner->phase == OPENING || learner->phase == DECODING ||
-               learner->phase == FETCHING) {
-        if (effects->now_us < resend_at_us(catch_up, effects)) {
-            effects_wake(effects, resend_at_us(catch_up, effects));
-            return;
-        }
-        learner->resends += learner->resends < RESENDS_MAX;
-        ask(catch_up, effects, learner->phase);
-    }
+    struct check_result result;
+    if (learner->phase == COPYING)
+        transfer_on_message(&learner->transfer, effects, from, message);
+    else if (learner->phase == COMPARING && message->kind == MESSAGE_DIGESTS &&
+             sync_peer_is_answer(&learner->peer, from, message->digests.session))
+        on_digests(learner, effects, &message->digests);
+    else if (learner->phase == CHECKING &&
+             sync_peer_take_check(&learner->peer, from, message, &result))
+        on_checked(learner, effects, &result);
+    learner_continue(learner, effects);
 }

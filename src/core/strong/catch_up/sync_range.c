@@ -4,7 +4,13 @@
 
 #include <stdlib.h>
 
-enum { CAPACITY_FIRST = 64, LISTED_BYTES_MAX = 64 << 20, SEEKS_MAX = 8192 };
+enum {
+    CAPACITY_FIRST = 64,
+    LISTED_BYTES_MAX = 64 << 20,
+    JOURNAL_VISITS_MAX = 65536,
+    // Requests wait behind these in the store's queue.
+    PREFETCHES_MAX = 32
+};
 
 void sync_range_init(struct sync_range *range)
 {
@@ -19,15 +25,6 @@ void sync_range_release(struct sync_range *range)
     sync_range_init(range);
 }
 
-struct listing {
-    struct sync_range *range;
-    const struct range_bounds *bounds;
-    size_t bytes;
-    // The key at which the scan resumes after skipping unwanted slots, or empty.
-    struct store_key resume;
-    bool is_damaged;
-};
-
 static struct hash128 hash_of(uint64_t salt, struct slice name, struct stamp stamp)
 {
     uint8_t bytes[16];
@@ -38,68 +35,81 @@ static struct hash128 hash_of(uint64_t salt, struct slice name, struct stamp sta
     return riblt_item(hash128(name, hash64(slice_of(bytes, sizeof bytes), salt)));
 }
 
-static void add_item(struct listing *listing, struct slice name, struct stamp stamp,
-                     struct slice value)
+struct range_item *sync_range_add(struct sync_range *range, struct slice name, struct stamp stamp)
 {
-    struct sync_range *range = listing->range;
-    const struct range_bounds *bounds = listing->bounds;
-    uint64_t salt = bounds->hashes_values ? hash64(value, bounds->salt) : bounds->salt;
     if (range->count == range->capacity) {
         range->capacity = range->capacity > 0 ? range->capacity * 2 : CAPACITY_FIRST;
         range->items = memory_resize(range->items, range->capacity * sizeof *range->items);
     }
-    range->items[range->count++] = (struct range_item){.hash = hash_of(salt, name, stamp),
-                                                       .stamp = stamp,
-                                                       .name_offset = (uint32_t)range->names.length,
-                                                       .name_length = (uint32_t)name.length};
+    range->items[range->count] = (struct range_item){.stamp = stamp,
+                                                     .name_offset = (uint32_t)range->names.length,
+                                                     .name_length = (uint32_t)name.length};
     buf_append_slice(&range->names, name);
+    return &range->items[range->count++];
 }
 
-static bool visit(void *context, struct slice name, struct slice value)
+struct step {
+    struct sync_range *range;
+    struct range_listing *listing;
+    bool hashes_values;
+};
+
+static bool visit(void *context, struct slice name, const struct record *record, struct slice bytes)
 {
-    struct listing *listing = context;
-    struct record record;
-    listing->is_damaged = !store_key_is_valid(name) || record_decode(value, &record) != ERR_OK;
-    if (listing->is_damaged)
+    const struct step *step = context;
+    struct range_listing *listing = step->listing;
+    if (step->range->count >= listing->items_max || listing->bytes >= LISTED_BYTES_MAX)
         return false;
-    if (listing->range->count >= listing->bounds->items_max || listing->bytes >= LISTED_BYTES_MAX) {
-        store_key_copy(&listing->range->end, name);
-        return false;
-    }
-    unsigned slot = slot_set_next(listing->bounds->slots, store_key_slot(name));
-    if (slot != store_key_slot(name)) {
-        store_key_of(&listing->resume, store_key_keyspace(name), store_key_kind(name), slot,
-                     slice_of(NULL, 0));
-        return false;
-    }
-    listing->bytes += name.length + value.length;
-    if (!record.dead)
-        add_item(listing, name, record.stamp, value);
+    listing->bytes += name.length + bytes.length;
+    uint64_t salt = step->hashes_values ? hash64(bytes, listing->salt) : listing->salt;
+    if (!record->dead)
+        sync_range_add(step->range, name, record->stamp)->hash = hash_of(salt, name, record->stamp);
     return true;
 }
 
-enum err sync_range_list(struct sync_range *range, const struct store *store,
-                         const struct range_bounds *bounds)
+bool sync_range_list(struct sync_range *range, struct range_listing *listing,
+                     struct storage *storage, const struct slot_set *slots)
 {
-    struct listing listing = {.range = range, .bounds = bounds};
-    struct store_key first;
-    enum err error = ERR_OK;
-    sync_range_release(range);
-    store_key_copy(&range->end, bounds->end);
-    store_key_copy(&first, bounds->first);
-    for (unsigned seeks = 0; error == ERR_OK && first.length > 0 &&
-                             slice_compare(store_key_slice(&first), bounds->end) < 0;
-         seeks++) {
-        if (seeks == SEEKS_MAX) {
-            range->end = first;
-            break;
-        }
-        listing.resume.length = 0;
-        error = store->ops->scan(store->self, STORE_RECORDS, store_key_slice(&first), bounds->end,
-                                 visit, &listing);
-        store_key_copy(&first, store_key_slice(&listing.resume));
+    // After a resolved rollback, two replicas can have different values with the same version
+    // (rule 53).
+    struct step step = {range, listing, storage->local->agreement->map.generation > 0};
+    const struct record_visitor visitor = {.slots = slots, .stored = visit, .context = &step};
+    struct budget budget = budget_begin(storage->local->progress);
+    enum scan_result result = record_scan_step(&listing->scan, storage, &visitor, &budget);
+    if (result != SCAN_FINISHED && result != SCAN_STOPPED)
+        return false;
+    store_key_copy(&range->end, record_scan_position(&listing->scan));
+    return true;
+}
+
+uint64_t sync_range_list_journal(struct sync_range *range, const struct journal *journal,
+                                 uint64_t position, node_id node, uint32_t keyspace,
+                                 const struct slot_set *slots)
+{
+    for (unsigned visits = 0; visits < JOURNAL_VISITS_MAX && range->count < SYNC_COMPARED_ITEMS;
+         visits++) {
+        const struct journal_entry *entry = journal_at(journal, position++);
+        if (entry == NULL)
+            return 0;
+        if (node_set_has(entry->missed_by, node) && store_key_keyspace(entry->name) == keyspace &&
+            slot_set_has(slots, store_key_slot(entry->name)))
+            (void)sync_range_add(range, entry->name, entry->version);
     }
-    return error == ERR_OK && listing.is_damaged ? ERR_CORRUPT : error;
+    return position;
+}
+
+bool sync_range_prefetch(struct sync_range *range, struct background *background)
+{
+    uint64_t limit = background->fetches_started + PREFETCHES_MAX;
+    if (!background_is_ready(background, range->ticket))
+        return false;
+    while (range->prefetched < range->count && background->fetches_started < limit) {
+        const struct store_span span = {
+            .table = STORE_RECORDS,
+            .first = sync_range_name(range, &range->items[range->prefetched++])};
+        background_fetch(background, &span, &range->ticket);
+    }
+    return background_is_ready(background, range->ticket);
 }
 
 size_t sync_range_slot_count(const struct sync_range *range)

@@ -1,17 +1,16 @@
-// The records of some slots within a range of store keys, as items for set reconciliation.
-//
-// A range ends after a bounded number of records, so the work of one catch-up step does not depend
-// on the size of a slot.
+// A bounded list of record names and versions: a range of the store for set reconciliation, a part
+// of the journal, or the records that one fetch asks for.
 #ifndef BRUSIO_CORE_STRONG_CATCH_UP_SYNC_RANGE_H
 #define BRUSIO_CORE_STRONG_CATCH_UP_SYNC_RANGE_H
 
 #include "core/reconcile/riblt.h"
-#include "model/cluster_map.h"
-#include "model/store_key.h"
-#include "port/store.h"
-#include "wire/slot_set.h"
+#include "core/strong/replication/journal.h"
+#include "core/strong/storage/storage.h"
 
+// The first limit applies if one side has no records. The second keeps the computation of a set
+// reconciliation within a few milliseconds.
 #define SYNC_RANGE_ITEMS 32768u
+#define SYNC_COMPARED_ITEMS 8192u
 
 struct range_item {
     struct hash128 hash; // hash of the record's store key and version
@@ -21,38 +20,44 @@ struct range_item {
 };
 
 struct sync_range {
-    struct range_item *items; // in the order of store keys, until sync_range_sort
+    struct range_item *items; // in the order in which they were added, until sync_range_sort
     size_t count;
     size_t capacity;
     struct buf names;
     struct store_key end; // the first store key after the range
+    size_t prefetched;    // the progress of sync_range_prefetch
+    uint64_t ticket;
 };
 
-// Selects the records that sync_range_list lists for a comparison between two replicas.
-struct range_bounds {
-    const struct slot_set *slots;
-    struct slice first;
-    struct slice end;
+// A listing of the store that is in progress.
+struct range_listing {
+    struct record_scan scan;
     size_t items_max;
     uint64_t salt;
-    bool hashes_values;
+    size_t bytes;
 };
 
-// Returns whether a comparison must include the records' values. After a resolved rollback, two
-// replicas can have different values with the same version (rule 53).
-static inline bool sync_range_needs_values(const struct cluster_map *map)
-{
-    return map->generation > 0;
-}
-
 void sync_range_init(struct sync_range *range);
+
 // Frees the items, and leaves the range empty and usable.
 void sync_range_release(struct sync_range *range);
 
-// Lists the records within `bounds`. If a size limit stops the listing early, `range->end` is lower
-// than `bounds->end`.
-WARN_UNUSED enum err sync_range_list(struct sync_range *range, const struct store *store,
-                                     const struct range_bounds *bounds);
+// Returns the new item, which is valid until the next one is added.
+struct range_item *sync_range_add(struct sync_range *range, struct slice name, struct stamp stamp);
+
+// Performs one step of a listing of the records in `slots`, and returns whether it is finished. If
+// a size limit has ended it, `range->end` is lower than the scan's end.
+bool sync_range_list(struct sync_range *range, struct range_listing *listing,
+                     struct storage *storage, const struct slot_set *slots);
+
+// Adds the journal's entries of `slots` that `node` has missed, from `position` on, up to a limit.
+// Returns the position at which to continue, or 0 at the end.
+uint64_t sync_range_list_journal(struct sync_range *range, const struct journal *journal,
+                                 uint64_t position, node_id node, uint32_t keyspace,
+                                 const struct slot_set *slots);
+
+// Continues to bring the items' records into the cache, and returns whether that is finished.
+bool sync_range_prefetch(struct sync_range *range, struct background *background);
 
 // Returns the number of slots in which the range has user keys. The range must not be sorted yet.
 size_t sync_range_slot_count(const struct sync_range *range);

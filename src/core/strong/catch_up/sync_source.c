@@ -1,71 +1,40 @@
 #include "core/strong/catch_up/sync_source.h"
 
-#include "base/check.h"
-#include "core/strong/replication/primary.h"
-#include "core/strong/catch_up/sync_range.h"
-
-#include <stdlib.h>
+#include "core/strong/catch_up/source_check.h"
+#include "core/strong/catch_up/source_fetch.h"
 
 // Set reconciliation needs about 1.4 coded symbols for each record that differs between two nodes.
-enum { SYMBOLS_SPARE = 8, SYMBOLS_PER_TEN_ITEMS = 14, RECORDS_BYTES = 1 << 20 };
+enum { SYMBOLS_SPARE = 8, SYMBOLS_PER_TEN_ITEMS = 14 };
 
-struct sync_session {
-    uint64_t id;
-    uint32_t keyspace;
-    uint64_t join_epoch;
-    struct slot_set slots;
-    struct shard *shard; // the shard of `slots`; looked up again for each new cluster map
-    struct sync_range range;
-    struct riblt_encoder encoder;
-    uint32_t first_count; // the number of coded symbols in the first answer to the replica
-    uint32_t symbols_sent;
-};
-
-static void end_session(struct catch_up *catch_up, node_id learner)
+static void on_journal_want(struct catch_up *catch_up, struct effects *effects, node_id from,
+                            const struct message_journal_want *want)
 {
-    struct sync_session *session = catch_up->sync_sessions[learner];
+    const struct session_request request = {want->session, want->keyspace, want->join_epoch,
+                                            want->slots};
+    struct sync_session *session = sync_session_find(catch_up, from, want->session);
+    struct sync_range part;
+    if (session == NULL)
+        session = sync_session_begin(catch_up, from, &request);
     if (session == NULL)
         return;
-    sync_range_release(&session->range);
-    riblt_encoder_release(&session->encoder);
-    free(session);
-    catch_up->sync_sessions[learner] = NULL;
+    struct buf *entries = replication_scratch(catch_up->replication);
+    struct message message = {.kind = MESSAGE_JOURNAL, .journal.session = session->id};
+    sync_range_init(&part);
+    message.journal.next =
+        sync_range_list_journal(&part, &catch_up->replication->journal, want->position, from,
+                                session->keyspace, &session->slots);
+    for (size_t i = 0; i < part.count; i++) {
+        buf_append_counted(entries, sync_range_name(&part, &part.items[i]));
+        stamp_encode(entries, part.items[i].stamp);
+    }
+    sync_range_release(&part);
+    message.journal.entries = buf_slice(entries);
+    sync_send_once(catch_up, effects, from, &message);
 }
 
-void sync_source_release(struct catch_up *catch_up)
-{
-    for (unsigned id = 0; id <= NODES_MAX; id++)
-        end_session(catch_up, (node_id)id);
-}
+// --- set reconciliation
 
-static struct sync_session *session_of(const struct catch_up *catch_up, node_id learner,
-                                       uint64_t id)
-{
-    struct sync_session *session = catch_up->sync_sessions[learner];
-    return session != NULL && session->id == id ? session : NULL;
-}
-
-// Sends a replica that is catching up (the learner) all replication batches that must precede the
-// next catch-up answer. Returns false if no answer may be sent now, because failover is not
-// finished or an earlier answer is still in transit.
-static bool prepare_answer(struct catch_up *catch_up, struct effects *effects, node_id learner,
-                           struct shard *shard)
-{
-    uint64_t peer = local_peer_store(catch_up->local, learner);
-    if (!catch_up->replication->ready ||
-        parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_SYMBOLS) ||
-        parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_RECORDS))
-        return false;
-    // The learner has not confirmed any batch, so ask for its progress. An empty batch 1 is
-    // committed without acknowledgments, so its loss would otherwise go unnoticed.
-    if (shard->progress[learner].applied == 0 && shard->progress[learner].sent > 0)
-        primary_probe(catch_up->replication, effects, shard, node_bit(learner));
-    else
-        primary_send(catch_up->replication, effects, shard, node_bit(learner));
-    return true;
-}
-
-static void send_symbols(struct catch_up *catch_up, struct effects *effects, node_id to,
+static void send_symbols(struct catch_up *catch_up, struct effects *effects,
                          struct sync_session *session, uint32_t first, uint32_t count)
 {
     struct buf *symbols = replication_scratch(catch_up->replication);
@@ -73,184 +42,154 @@ static void send_symbols(struct catch_up *catch_up, struct effects *effects, nod
         return;
     if (first + count > session->symbols_sent)
         session->symbols_sent = first + count;
-    struct message message = {
-        .kind = MESSAGE_RANGE_SYMBOLS,
-        .range_symbols = {.session = session->id,
-                          .batch = session->shard->applied,
-                          .count = session->range.count,
-                          .newest =
-                              stamp_make(local_epoch(catch_up->local),
-                                         catch_up->replication->sequence, catch_up->local->self),
-                          .end = store_key_slice(&session->range.end),
-                          .symbols = buf_slice(symbols)}};
-    agreement_send(catch_up->local->agreement, effects, to, &message);
+    struct message message = {.kind = MESSAGE_RANGE_SYMBOLS,
+                              .range_symbols = {.session = session->id,
+                                                .batch = session->shard->applied,
+                                                .count = session->range.count,
+                                                .newest = sync_newest_version(catch_up),
+                                                .end = store_key_slice(&session->range.end),
+                                                .symbols = buf_slice(symbols)}};
+    sync_send_once(catch_up, effects, session->client, &message);
 }
 
-// Returns the shard that a catch-up session copies, or NULL if the session is invalid. All of its
-// slots must be in one shard, this node must be the primary, and `learner` must still be in the
-// catch-up that began in the session's join epoch.
-static struct shard *shard_to_sync(struct catch_up *catch_up, node_id learner,
-                                   const struct sync_session *session)
+static uint32_t first_symbol_count(const struct sync_session *session)
 {
-    const struct slot_set *slots = &session->slots;
-    struct shard *shard =
-        shard_of_message(catch_up->replication, session->keyspace, slot_set_next(slots, 0));
-    if (shard == NULL || !shard->is_primary ||
-        !node_set_has(shard->set->joining & shard->followers, learner) ||
-        shard->set->join_epoch != session->join_epoch)
-        return NULL;
-    for (unsigned slot = slot_set_next(slots, 0); slot < SLOTS;
-         slot = slot_set_next(slots, slot + 1))
-        if (map_keyspace_slot(shard->placement, (uint16_t)slot) != shard->set)
-            return NULL;
-    return shard;
+    uint64_t own = session->range.count;
+    uint64_t other = session->client_count;
+    uint64_t differing = own > other ? own - other : other - own;
+    bool is_cut = !slice_equal(store_key_slice(&session->range.end),
+                               store_key_slice(&session->listing.scan.end));
+    if (other == 0)
+        differing = 0;
+    else if (differing < session->expected || is_cut)
+        differing = session->expected;
+    if (differing >= RIBLT_BATCH_SYMBOLS_MAX / 2)
+        return RIBLT_BATCH_SYMBOLS_MAX;
+    return (uint32_t)differing * SYMBOLS_PER_TEN_ITEMS / 10 + SYMBOLS_SPARE;
 }
 
-void sync_source_on_map(struct catch_up *catch_up)
-{
-    for (node_id id = 1; id <= NODES_MAX; id++) {
-        struct sync_session *session = catch_up->sync_sessions[id];
-        if (session != NULL && (session->shard = shard_to_sync(catch_up, id, session)) == NULL)
-            end_session(catch_up, id);
-    }
-}
-
-static bool is_bound(struct slice key, uint32_t keyspace)
+static bool is_bound(struct slice key, uint64_t keyspace)
 {
     return key.length >= STORE_KEY_PREFIX_BYTES &&
            key.length <= STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES &&
            store_key_keyspace(key) == keyspace;
 }
 
-static uint32_t first_symbol_count(const struct sync_range *range,
-                                   const struct message_range_open *open)
+static void on_open(struct catch_up *catch_up, node_id from, const struct message_range_open *open)
 {
-    uint64_t own = range->count;
-    uint64_t differing = own > open->count ? own - open->count : open->count - own;
-    if (open->count == 0)
-        differing = 0;
-    else if (differing < open->expected || !slice_equal(store_key_slice(&range->end), open->end))
-        differing = open->expected;
-    if (differing >= RIBLT_BATCH_SYMBOLS_MAX / 2)
-        return RIBLT_BATCH_SYMBOLS_MAX;
-    return (uint32_t)differing * SYMBOLS_PER_TEN_ITEMS / 10 + SYMBOLS_SPARE;
-}
-
-static void begin_session(struct catch_up *catch_up, node_id learner,
-                          const struct message_range_open *open)
-{
-    struct cursor in = cursor_of(open->slots);
-    struct sync_session *session = memory_zeroed(1, sizeof *session);
-    const struct range_bounds bounds = {
-        .slots = &session->slots,
-        .first = open->first,
-        .end = open->end,
-        .items_max = catch_up->sync_range_items,
-        .salt = open->salt,
-        .hashes_values = sync_range_needs_values(&catch_up->local->agreement->map)};
-    end_session(catch_up, learner);
-    catch_up->sync_sessions[learner] = session;
-    session->id = open->session;
-    session->keyspace = (uint32_t)open->keyspace;
-    session->join_epoch = open->join_epoch;
-    slot_set_decode(&in, &session->slots);
-    sync_range_init(&session->range);
+    const struct session_request request = {open->session, open->keyspace, open->join_epoch,
+                                            open->slots};
+    struct sync_session *session = sync_session_find(catch_up, from, open->session);
+    if (session != NULL && session->task == SESSION_IDLE)
+        session->task = SESSION_OPENING;
+    if (session != NULL || !is_bound(open->first, open->keyspace) ||
+        !is_bound(open->end, open->keyspace))
+        return;
+    session = sync_session_begin(catch_up, from, &request);
+    if (session == NULL)
+        return;
+    session->task = SESSION_LISTING;
+    session->client_count = open->count;
+    session->expected = open->expected;
+    session->listing.items_max = sync_items_max(catch_up, open->count > 0);
+    session->listing.salt = open->salt;
+    record_scan_begin_range(&session->listing.scan, open->first, open->end);
     riblt_encoder_init(&session->encoder, open->salt);
-    session->shard = in.failed ? NULL : shard_to_sync(catch_up, learner, session);
-    bool is_valid = session->shard != NULL && is_bound(open->first, session->keyspace) &&
-                    is_bound(open->end, session->keyspace);
-    enum err error =
-        is_valid ? sync_range_list(&session->range, catch_up->storage->data, &bounds) : ERR_INVALID;
-    for (size_t i = 0; i < session->range.count && error == ERR_OK; i++)
-        error = riblt_encoder_add(&session->encoder, session->range.items[i].hash);
+}
+
+// A client without records decodes nothing, and fetches the range in the order of its keys.
+static bool finish_listing(struct sync_session *session)
+{
+    session->task = SESSION_OPENING;
+    if (session->client_count == 0)
+        return true;
+    for (size_t i = 0; i < session->range.count; i++)
+        if (riblt_encoder_add(&session->encoder, session->range.items[i].hash) != ERR_OK)
+            return false;
     sync_range_sort(&session->range);
-    session->first_count = first_symbol_count(&session->range, open);
-    if (error != ERR_OK)
-        end_session(catch_up, learner);
+    return true;
 }
 
-void sync_source_on_open(struct catch_up *catch_up, struct effects *effects, node_id from,
-                         const struct message_range_open *open)
+static void on_more(struct catch_up *catch_up, struct effects *effects, node_id from,
+                    const struct message_range_more *more)
 {
-    if (catch_up->replication->ready && session_of(catch_up, from, open->session) == NULL)
-        begin_session(catch_up, from, open);
-    struct sync_session *session = session_of(catch_up, from, open->session);
-    if (session != NULL && prepare_answer(catch_up, effects, from, session->shard))
-        send_symbols(catch_up, effects, from, session, 0, session->first_count);
-}
-
-void sync_source_on_more(struct catch_up *catch_up, struct effects *effects, node_id from,
-                         const struct message_range_more *more)
-{
-    struct sync_session *session = session_of(catch_up, from, more->session);
+    struct sync_session *session = sync_session_find(catch_up, from, more->session);
     struct message unknown = {.kind = MESSAGE_RANGE_SYMBOLS,
                               .range_symbols.session = more->session};
     if (session == NULL)
         agreement_send(catch_up->local->agreement, effects, from, &unknown);
     // Coded symbols must be requested without gaps, because the encoder's memory grows with the
     // highest index requested.
-    else if (more->first <= session->symbols_sent && more->count <= RIBLT_BATCH_SYMBOLS_MAX &&
-             prepare_answer(catch_up, effects, from, session->shard))
-        send_symbols(catch_up, effects, from, session, (uint32_t)more->first,
-                     (uint32_t)more->count);
+    else if (session->task == SESSION_IDLE && more->first <= session->symbols_sent &&
+             more->count <= RIBLT_BATCH_SYMBOLS_MAX &&
+             sync_session_prepare_answer(catch_up, effects, session))
+        send_symbols(catch_up, effects, session, (uint32_t)more->first, (uint32_t)more->count);
 }
 
-// Appends the committed record of the store key `name` to a catch-up answer, or a tombstone if
-// there is none. A key with an uncommitted write is skipped, because normal replication delivers
-// it.
-static void append_record(const struct catch_up *catch_up, struct slice name, struct buf *out)
+static void on_fetch(struct catch_up *catch_up, struct effects *effects, node_id from,
+                     const struct message_range_fetch *fetch)
 {
-    static const uint8_t absent[] = {1, 0, 0}; // an encoded tombstone with the version zero
-    const struct tail_entry *entry = tail_find(&catch_up->storage->tail, name);
-    struct slice record = entry != NULL ? entry->encoded.slice : slice_of(NULL, 0);
-    if (entry != NULL && !entry->is_committed)
-        return;
-    if (entry == NULL && catch_up->storage->data->ops->get(catch_up->storage->data->self,
-                                                           STORE_RECORDS, name, &record) != ERR_OK)
-        record = slice_of(absent, sizeof absent);
-    tail_encode_write(out, &(struct txn_write){.name = name}, record);
-}
-
-// Appends the records that the fetch asks for, up to the size limit, and returns their number.
-static uint64_t append_records(const struct catch_up *catch_up, const struct sync_session *session,
-                               const struct message_range_fetch *fetch, struct buf *out)
-{
-    const struct sync_range *range = &session->range;
-    struct cursor hashes = cursor_of(fetch->hashes);
-    struct cursor names = cursor_of(fetch->names);
-    uint64_t count = 0;
-    for (; out->length < RECORDS_BYTES; count++) {
-        const struct range_item *item = NULL;
-        struct slice name = slice_of(NULL, 0);
-        if (fetch->wants_all && fetch->first < range->count && count < range->count - fetch->first)
-            item = &range->items[fetch->first + count];
-        else if (cursor_left(&hashes) >= RIBLT_ITEM_BYTES)
-            item = sync_range_find(range, riblt_item_decode(&hashes));
-        else if (cursor_left(&names) > 0)
-            name = cursor_counted(&names);
-        else
-            break;
-        name = item != NULL ? sync_range_name(range, item) : name;
-        if (store_key_is_valid(name) && shard_has(session->shard, name))
-            append_record(catch_up, name, out);
-    }
-    return count;
-}
-
-void sync_source_on_fetch(struct catch_up *catch_up, struct effects *effects, node_id from,
-                          const struct message_range_fetch *fetch)
-{
-    struct sync_session *session = session_of(catch_up, from, fetch->session);
-    struct message message = {
+    struct sync_session *session = sync_session_find(catch_up, from, fetch->session);
+    struct message unknown = {
         .kind = MESSAGE_RANGE_RECORDS,
         .range_records = {.session = fetch->session, .number = fetch->number}};
-    if (session != NULL) {
-        if (!prepare_answer(catch_up, effects, from, session->shard))
+    if (session == NULL)
+        agreement_send(catch_up->local->agreement, effects, from, &unknown);
+    else
+        source_fetch_add(catch_up, effects, session, fetch);
+}
+
+// --- events
+
+static void continue_session(struct catch_up *catch_up, struct effects *effects,
+                             struct sync_session *session)
+{
+    if (session->task == SESSION_LISTING && catch_up->replication->ready) {
+        if (!sync_range_list(&session->range, &session->listing, catch_up->storage,
+                             &session->slots)) {
+            effects_wake(effects, effects->now_us);
+        } else if (!finish_listing(session)) {
+            sync_session_end(session);
             return;
-        struct buf *writes = replication_scratch(catch_up->replication);
-        message.range_records.batch = session->shard->applied;
-        message.range_records.fetched = append_records(catch_up, session, fetch, writes);
-        message.range_records.writes = buf_slice(writes);
+        }
     }
-    agreement_send(catch_up->local->agreement, effects, from, &message);
+    if (session->task == SESSION_OPENING &&
+        sync_session_prepare_answer(catch_up, effects, session)) {
+        send_symbols(catch_up, effects, session, 0, first_symbol_count(session));
+        session->task = SESSION_IDLE;
+    }
+    source_check_continue(catch_up, effects, session);
+    source_fetch_continue(catch_up, effects, session);
+}
+
+void sync_source_continue(struct catch_up *catch_up, struct effects *effects)
+{
+    struct sync_session *next;
+    for (struct sync_session *session = sync_session_next(catch_up, NULL); session != NULL;
+         session = next) {
+        next = sync_session_next(catch_up, session);
+        continue_session(catch_up, effects, session);
+    }
+}
+
+// Several requests can arrive in one turn of the event loop, so they share its time.
+void sync_source_on_message(struct catch_up *catch_up, struct effects *effects, node_id from,
+                            const struct message *message)
+{
+    if (message->kind == MESSAGE_JOURNAL_WANT)
+        on_journal_want(catch_up, effects, from, &message->journal_want);
+    else if (message->kind == MESSAGE_RANGE_OPEN)
+        on_open(catch_up, from, &message->range_open);
+    else if (message->kind == MESSAGE_RANGE_MORE)
+        on_more(catch_up, effects, from, &message->range_more);
+    else if (message->kind == MESSAGE_RANGE_FETCH)
+        on_fetch(catch_up, effects, from, &message->range_fetch);
+    else if (message->kind == MESSAGE_CHECK_WANT)
+        source_check_on_want(catch_up, effects, from, &message->check_want);
+    else if (message->kind == MESSAGE_DIGESTS_WANT)
+        source_check_on_digests_want(catch_up, from, &message->digests_want);
+    if (progress_has_used_share(catch_up->local->progress))
+        effects_wake(effects, effects->now_us);
+    else
+        sync_source_continue(catch_up, effects);
 }

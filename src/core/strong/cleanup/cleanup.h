@@ -22,11 +22,17 @@ struct cleanup {
     unsigned holding_count;
     struct sweep sweeps[KEYSPACES_MAX];
     unsigned sweep_count;
-    uint64_t sweep_token;        // all writes before the newest map are durable from this token on
-    struct store_key sweep_next; // where the removal of a slot's records continues
+    uint64_t sweep_token; // all writes before the newest map are durable from this token on
+    bool is_sweeping;     // `sweep_scan` is in the slots `swept`
+    struct sweep swept;
+    struct record_scan sweep_scan;
 
     bool clears;          // there may be data of deleted keyspaces
     uint64_t clear_token; // the last removal of such data is durable from this token on
+    bool is_clearing;     // `clear_scan` is in this keyspace and this place (clear.c)
+    uint32_t cleared_keyspace;
+    unsigned cleared_place;
+    struct table_scan clear_scan;
 };
 
 // `execution` is borrowed until cleanup_release, which must be called after an error too.

@@ -4,79 +4,81 @@
 #include "base/rule.h"
 #include "core/strong/storage/prefix.h"
 
-enum {
-    PAIRS_MAX = 1024,    // entries removed per batch
-    BYTES_MAX = 1 << 20, // approximate limit of the bytes scanned per batch
-    AGAIN_US = 20 * 1000
-};
+enum { AGAIN_US = 20 * 1000, BOUND_BYTES_MAX = 16 };
 
 struct place {
     enum store_table table;
     const char *before; // the prefix that precedes the keyspace id in this table's keys
 };
 
-static const struct place places[] = {
-    {STORE_RECORDS, ""},       {STORE_MARKS, ""},          {STORE_EXPIRIES, ""},
-    {STORE_META, NOTE_DONE},   {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_UNSWEPT},
-    {STORE_META, NOTE_COUNTS}, {STORE_META, NOTE_INDEXED}, {STORE_KEY_INDEX, ""}};
+static const struct place places[] = {{STORE_RECORDS, ""},        {STORE_MARKS, ""},
+                                      {STORE_EXPIRIES, ""},       {STORE_META, NOTE_DONE},
+                                      {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_UNSWEPT},
+                                      {STORE_META, NOTE_COUNTS},  {STORE_META, NOTE_INDEXED},
+                                      {STORE_META, NOTE_DIGESTS}, {STORE_KEY_INDEX, ""}};
 
-struct bit {
-    struct buf names; // length-prefixed store keys
-    unsigned count;
-    size_t bytes;
+struct bound {
+    uint8_t bytes[BOUND_BYTES_MAX];
 };
 
-static bool gather(void *context, struct slice name, struct slice value)
+static struct slice bound_of(struct bound *out, const struct place *place, uint32_t keyspace)
 {
-    struct bit *bit = context;
-    if (bit->count == PAIRS_MAX || bit->bytes >= BYTES_MAX)
-        return false;
-    buf_append_counted(&bit->names, name);
-    bit->bytes += name.length + value.length;
-    bit->count++;
+    uint8_t *at = out->bytes;
+    CHECK(strlen(place->before) + 4 <= BOUND_BYTES_MAX);
+    size_t length = slice_copy_to(&at, slice_of_text(place->before)).length;
+    put_be(at, 4, keyspace);
+    return slice_of(out->bytes, length + 4);
+}
+
+static void begin_place(struct cleanup *cleanup, unsigned index)
+{
+    struct bound first;
+    cleanup->cleared_place = index;
+    cleanup->is_clearing = index < sizeof places / sizeof places[0];
+    if (cleanup->is_clearing)
+        table_scan_begin(&cleanup->clear_scan, places[index].table,
+                         bound_of(&first, &places[index], cleanup->cleared_keyspace));
+}
+
+struct removal {
+    struct effects *effects;
+    enum store_table table;
+    struct slice prefix;
+};
+
+// A damaged pair can be reported although it lies outside the range.
+static bool remove_key(void *context, struct slice key)
+{
+    const struct removal *removal = context;
+    if (slice_begins(key, removal->prefix))
+        effects_remove(removal->effects, EFFECT_DATA, removal->table, key);
     return true;
 }
 
-static void append_bound(struct buf *out, const char *before, uint32_t keyspace)
+static bool remove_pair(void *context, struct slice key, struct slice value)
 {
-    buf_append_slice(out, slice_of_text(before));
-    buf_append_u32_be(out, keyspace);
+    (void)value;
+    return remove_key(context, key);
 }
 
-// Removes a deleted keyspace's entries from one key range, until the write batch is full.
-static enum err clear_place(const struct cleanup *cleanup, struct effects *effects,
-                            const struct place *place, uint32_t keyspace, struct bit *bit)
+// Removes one batch of a deleted keyspace's entries.
+static void clear_step(struct cleanup *cleanup, struct effects *effects)
 {
-    struct buf first;
-    struct buf end;
-    buf_init(&first, STORE_KEY_BYTES_MAX);
-    buf_init(&end, STORE_KEY_BYTES_MAX);
-    append_bound(&first, place->before, keyspace);
-    append_bound(&end, place->before, keyspace + 1);
-    buf_clear(&bit->names);
-    enum err error =
-        cleanup->storage->data->ops->scan(cleanup->storage->data->self, place->table,
-                                          buf_slice(&first), buf_slice(&end), gather, bit);
-    struct cursor in = cursor_of(buf_slice(&bit->names));
-    while (error == ERR_OK && cursor_left(&in) > 0)
-        effects_remove(effects, EFFECT_DATA, place->table, cursor_counted(&in));
-    buf_release(&first);
-    buf_release(&end);
-    return error;
-}
-
-// Removes one batch of a deleted keyspace's entries. A read error needs no handling here: a store
-// error stops the node.
-static void clear_bit(const struct cleanup *cleanup, struct effects *effects, uint32_t keyspace)
-{
-    struct bit bit = {.count = 0};
-    enum err error = ERR_OK;
-    buf_init(&bit.names, (size_t)PAIRS_MAX * (STORE_KEY_BYTES_MAX + 2));
-    for (unsigned i = 0; i < sizeof places / sizeof places[0] && error == ERR_OK; i++)
-        error = clear_place(cleanup, effects, &places[i], keyspace, &bit);
-    if (error == ERR_OK && bit.count == 0)
-        prefix_forget_keyspace(effects, keyspace);
-    buf_release(&bit.names);
+    struct budget budget = budget_begin(cleanup->local->progress);
+    uint32_t keyspace = cleanup->cleared_keyspace;
+    while (cleanup->is_clearing) {
+        const struct place *place = &places[cleanup->cleared_place];
+        struct bound first;
+        struct bound end;
+        struct removal removal = {effects, place->table, bound_of(&first, place, keyspace)};
+        const struct scan_visitor visitor = {remove_pair, remove_key, .context = &removal};
+        if (table_scan_step(&cleanup->clear_scan, &cleanup->storage->background,
+                            bound_of(&end, place, keyspace + 1), &visitor,
+                            &budget) != SCAN_FINISHED)
+            return;
+        begin_place(cleanup, cleanup->cleared_place + 1);
+    }
+    prefix_forget_keyspace(effects, keyspace);
 }
 
 void clear_on_map(struct cleanup *cleanup, struct effects *effects)
@@ -87,14 +89,16 @@ void clear_on_map(struct cleanup *cleanup, struct effects *effects)
 
 void clear_tick(struct cleanup *cleanup, struct effects *effects)
 {
-    uint32_t keyspace;
     if (!cleanup->clears || cleanup->local->self == NODE_NONE || !RULE(CLEAR_DELETED))
         return;
     if (cleanup->storage->durable_token >= cleanup->clear_token) {
-        cleanup->clears = prefix_find_deleted(cleanup->storage, &keyspace);
-        if (!cleanup->clears)
-            return;
-        clear_bit(cleanup, effects, keyspace);
+        if (!cleanup->is_clearing) {
+            cleanup->clears = prefix_find_deleted(cleanup->storage, &cleanup->cleared_keyspace);
+            if (!cleanup->clears)
+                return;
+            begin_place(cleanup, 0);
+        }
+        clear_step(cleanup, effects);
         cleanup->clear_token = effects_token(effects, EFFECT_DATA);
     }
     effects_wake(effects, effects->now_us + AGAIN_US);

@@ -3,20 +3,24 @@
 #include "base/check.h"
 #include "core/strong/execution/shard_view.h"
 #include "core/txn/keys.h"
+#include "core/strong/storage/damage.h"
 
 #include <stdlib.h>
 
 enum {
-    VISITS_PER_STEP = 1024,
+    DUE_MAX = 1024,
+    DUE_UNCACHED_MAX = 64, // requests wait behind the fetches of these records
     // Housekeeping pauses while a shard has this many bytes of uncommitted records.
     STEP_BYTES_MAX = 1 << 20,
     BUSY_AGAIN_MS = 2,
     IDLE_AGAIN_MS = 20,
     // Each pass over the expiry index starts OVERLAP_MS before the time at which the previous pass
     // ended, to find entries whose write was still queued then. Once per FULL_PASS_MS, a pass
-    // starts at the beginning of the index.
+    // starts at the oldest entry that may remain, and once per REWIND_MS at the beginning of the
+    // index. The store may still have to step over all entries that were removed before that.
     OVERLAP_MS = 50,
     FULL_PASS_MS = 1000,
+    REWIND_MS = 10 * 60 * 1000,
     // A node that is not the primary waits this long after a key's expiry time before it checks
     // whether the entry in the expiry index is obsolete.
     STALE_MS = 5000
@@ -24,15 +28,23 @@ enum {
 
 // The progress of the scan through one keyspace's expiry index.
 struct pass {
-    uint8_t next[STORE_KEY_BYTES_MAX];
-    size_t next_length; // length of `next`, the index key to continue at; 0 between scans
+    bool is_scanning;
+    struct table_scan scan;
+    struct buf due;   // the length-prefixed index keys that the last step of the scan has found
+    size_t taken;     // the bytes of `due` that are dealt with
+    uint64_t ticket;  // for the fetches of their records
+    uint64_t next_ms; // the earliest expiry time in the future that the scan has met
     uint64_t from_ms;
-    uint64_t full_ms; // when the last scan from the beginning of the index started
+    uint64_t full_ms;   // when the last full pass started
+    uint64_t rewind_ms; // when the last pass from the beginning of the index started
+    uint64_t oldest_ms; // no entry that was seen or added since the last full pass is older
 };
 
 struct housekeeping {
     struct pass passes[KEYSPACES_MAX]; // indexed like the keyspaces in the cluster map
     uint64_t earliest_ms;              // expired keys are not scanned for before this time
+    uint64_t added_ms; // the lowest time of entries that the store shows from `added_token` on
+    uint64_t added_token;
 };
 
 struct housekeeping *housekeeping_new(void)
@@ -40,15 +52,23 @@ struct housekeeping *housekeeping_new(void)
     return memory_zeroed(1, sizeof(struct housekeeping));
 }
 
+static void release_passes(struct housekeeping *housekeeping)
+{
+    for (unsigned i = 0; i < KEYSPACES_MAX; i++)
+        buf_release(&housekeeping->passes[i].due);
+}
+
 void housekeeping_free(struct housekeeping *housekeeping)
 {
+    release_passes(housekeeping);
     free(housekeeping);
 }
 
 void housekeeping_on_map(struct cleanup *cleanup)
 {
+    release_passes(cleanup->housekeeping);
     memset(cleanup->housekeeping, 0, sizeof *cleanup->housekeeping);
-    cleanup->storage->expiries.next_ms = 0;
+    cleanup->storage->expiries.next_ms = cleanup->storage->expiries.lowest_added_ms = 0;
 }
 
 enum progress { SKIPPED, DONE, THROTTLED };
@@ -77,6 +97,13 @@ static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struc
     return error == ERR_OK ? DONE : SKIPPED;
 }
 
+static bool is_in_charge(const struct cleanup *cleanup, const struct expiry *expiry)
+{
+    return local_slot(cleanup->local, expiry->keyspace, expiry->slot)->primary ==
+               cleanup->local->self ||
+           expiry->at_ms + STALE_MS < cleanup->execution->time.now_ms;
+}
+
 static enum progress take_entry(struct cleanup *cleanup, struct effects *effects,
                                 const struct expiry *expiry)
 {
@@ -84,78 +111,144 @@ static enum progress take_entry(struct cleanup *cleanup, struct effects *effects
     store_key_of(&store_key, expiry->keyspace, expiry->kind, expiry->slot, expiry->key);
     struct slice name = store_key_slice(&store_key);
     struct shard *shard = shard_of(cleanup->replication, expiry->keyspace, expiry->slot);
-    if (!shard->is_primary && expiry->at_ms + STALE_MS >= cleanup->execution->time.now_ms)
+    if (!is_in_charge(cleanup, expiry))
         return SKIPPED;
     const struct tail_entry *entry = tail_find(&cleanup->storage->tail, name);
     if (tail_former(&cleanup->storage->tail, entry, name).expiry_ms == expiry->at_ms)
         return run_job(cleanup, shard, name);
     // The record no longer has this expiry time. If a write to the record is pending, that write
     // has already updated the expiry index. Otherwise the index entry is obsolete, so remove it.
-    if (entry == NULL)
+    if (entry == NULL && damage_admit(cleanup->storage, name) == ERR_OK)
         expiries_move_record(&cleanup->storage->expiries, effects, name, expiry->at_ms, 0);
     return SKIPPED;
 }
 
 struct step {
     const struct cleanup *cleanup;
-    struct buf due; // length-prefixed keys of the expiry index
-    unsigned visits;
-    uint64_t next_ms; // the earliest expiry time in the future, if the scan has reached one
+    struct pass *pass;
+    unsigned left;
 };
 
 static bool visit(void *context, struct slice name, struct slice value)
 {
     struct step *step = context;
+    struct pass *pass = step->pass;
     struct expiry expiry;
     (void)value;
     if (!expiry_parse(name, &expiry))
         return true;
     if (!execution_is_due(step->cleanup->execution, expiry.at_ms)) {
-        step->next_ms = expiry.at_ms;
-        return false;
+        pass->next_ms = expiry.at_ms;
+        pass->is_scanning = false;
     }
-    buf_append_counted(&step->due, name);
-    return ++step->visits <= VISITS_PER_STEP;
+    if (!pass->is_scanning || step->left-- == 0)
+        return false;
+    pass->oldest_ms = expiry.at_ms < pass->oldest_ms ? expiry.at_ms : pass->oldest_ms;
+    buf_append_counted(&pass->due, name);
+    return true;
 }
 
-static void scan_due(const struct cleanup *cleanup, uint32_t keyspace, struct pass *pass,
-                     struct step *step)
+static bool visit_damaged(void *context, struct slice name)
 {
-    if (pass->next_length == 0 && cleanup->execution->time.now_ms - pass->full_ms >= FULL_PASS_MS) {
-        pass->full_ms = cleanup->execution->time.now_ms;
-        pass->from_ms = 0;
+    const struct step *step = context;
+    (void)name;
+    step->cleanup->storage->needs_scrub = true;
+    return true;
+}
+
+static void begin_pass(struct pass *pass, uint32_t keyspace, uint64_t now_ms)
+{
+    struct expiry_key first;
+    if (now_ms - pass->rewind_ms >= REWIND_MS) {
+        pass->rewind_ms = now_ms;
+        pass->oldest_ms = 0;
     }
-    if (expiries_scan_from(cleanup->storage->data, keyspace, pass->from_ms,
-                           slice_of(pass->next, pass->next_length), visit, step) != ERR_OK)
-        buf_clear(&step->due);
+    if (now_ms - pass->full_ms >= FULL_PASS_MS) {
+        pass->full_ms = now_ms;
+        pass->from_ms = pass->oldest_ms;
+        pass->oldest_ms = now_ms;
+    }
+    table_scan_begin(&pass->scan, STORE_EXPIRIES,
+                     expiry_key_make(&first, keyspace, pass->from_ms, 0, slice_of(NULL, 0)));
+    pass->is_scanning = true;
+    pass->next_ms = UINT64_MAX;
+}
+
+static void fetch_records(const struct cleanup *cleanup, struct pass *pass)
+{
+    struct expiry expiry;
+    struct store_key name;
+    for (struct cursor in = cursor_of(buf_slice(&pass->due));
+         cursor_left(&in) > 0 && expiry_parse(cursor_counted(&in), &expiry);) {
+        store_key_of(&name, expiry.keyspace, expiry.kind, expiry.slot, expiry.key);
+        const struct store_span span = {.table = STORE_RECORDS, .first = store_key_slice(&name)};
+        if (is_in_charge(cleanup, &expiry))
+            background_fetch(&cleanup->storage->background, &span, &pass->ticket);
+    }
+}
+
+// Entries that expire after the next step cannot matter yet, so the scan ends there.
+static void find_due(const struct cleanup *cleanup, uint32_t keyspace, struct pass *pass)
+{
+    bool may_miss = store_may_miss(cleanup->storage->data);
+    struct step step = {cleanup, pass, may_miss ? DUE_UNCACHED_MAX : DUE_MAX};
+    const struct scan_visitor visitor = {visit, visit_damaged, .context = &step};
+    struct budget budget = budget_begin(cleanup->local->progress);
+    uint64_t now_ms = cleanup->execution->time.now_ms;
+    struct expiry_key end;
+    if (!pass->is_scanning)
+        begin_pass(pass, keyspace, now_ms);
+    buf_release(&pass->due);
+    buf_init(&pass->due, (size_t)DUE_MAX * (STORE_KEY_BYTES_MAX + 2));
+    pass->taken = 0;
+    if (table_scan_step(
+            &pass->scan, &cleanup->storage->background,
+            expiry_key_make(&end, keyspace, now_ms + FULL_PASS_MS, 0, slice_of(NULL, 0)), &visitor,
+            &budget) == SCAN_FINISHED)
+        pass->is_scanning = false;
+    pass->from_ms = now_ms - OVERLAP_MS;
+    if (may_miss)
+        fetch_records(cleanup, pass);
 }
 
 // Deletes the next expired keys of a keyspace and runs its due background tasks. Returns the time
-// at which to call it again, and sets `has_worked` if it has written anything.
+// at which to call it again, and sets `is_busy` if that should not be delayed.
 static uint64_t step_keyspace(struct cleanup *cleanup, struct effects *effects, uint32_t keyspace,
-                              struct pass *pass, bool *has_worked)
+                              struct pass *pass, bool *is_busy)
 {
-    struct step step = {.cleanup = cleanup, .next_ms = UINT64_MAX};
+    if (pass->taken == pass->due.length)
+        find_due(cleanup, keyspace, pass);
+    bool is_ready = background_is_ready(&cleanup->storage->background, pass->ticket);
+    struct budget budget = budget_begin(cleanup->local->progress);
+    struct cursor in = cursor_of(buf_slice(&pass->due));
     struct expiry expiry;
-    buf_init(&step.due, (size_t)(VISITS_PER_STEP + 1) * (STORE_KEY_BYTES_MAX + 2));
-    scan_due(cleanup, keyspace, pass, &step);
-    pass->next_length = 0;
-    struct cursor in = cursor_of(buf_slice(&step.due));
-    for (unsigned i = 0; cursor_left(&in) > 0 && pass->next_length == 0; i++) {
-        struct slice name = cursor_counted(&in);
-        enum progress progress = i < VISITS_PER_STEP && expiry_parse(name, &expiry)
-                                     ? take_entry(cleanup, effects, &expiry)
-                                     : THROTTLED;
-        *has_worked |= progress == DONE;
-        if (progress == THROTTLED) {
-            memcpy(pass->next, name.bytes, name.length);
-            pass->next_length = name.length;
-        }
+    *is_busy |= !is_ready || (pass->is_scanning && pass->due.length == 0);
+    (void)cursor_bytes(&in, pass->taken);
+    while (is_ready && !budget_is_spent(&budget) && expiry_parse(cursor_counted(&in), &expiry)) {
+        enum progress progress = take_entry(cleanup, effects, &expiry);
+        if (progress == THROTTLED)
+            break;
+        *is_busy |= progress == DONE;
+        pass->taken = pass->due.length - cursor_left(&in);
+        budget_charge(&budget, 0);
     }
-    buf_release(&step.due);
-    if (pass->next_length == 0)
-        pass->from_ms = cleanup->execution->time.now_ms - OVERLAP_MS;
-    return step.visits > 0 ? cleanup->execution->time.now_ms : step.next_ms;
+    return pass->is_scanning || pass->due.length > 0 ? cleanup->execution->time.now_ms
+                                                     : pass->next_ms;
+}
+
+// Catch-up and repairs add entries that are already due. The next full pass must reach them once
+// the store shows them.
+static void note_added(struct cleanup *cleanup, const struct effects *effects)
+{
+    struct housekeeping *housekeeping = cleanup->housekeeping;
+    if (cleanup->storage->durable_token < housekeeping->added_token)
+        return;
+    for (unsigned i = 0; i < cleanup->local->agreement->map.keyspace_count; i++)
+        if (housekeeping->added_ms < housekeeping->passes[i].oldest_ms)
+            housekeeping->passes[i].oldest_ms = housekeeping->added_ms;
+    housekeeping->added_ms = cleanup->storage->expiries.lowest_added_ms;
+    housekeeping->added_token = effects->tokens[EFFECT_DATA];
+    cleanup->storage->expiries.lowest_added_ms = UINT64_MAX;
 }
 
 // --- giving the slots of a single-primary keyspace separate primaries
@@ -222,18 +315,19 @@ static void step_all(struct cleanup *cleanup, struct effects *effects)
     const struct cluster_map *map = &cleanup->local->agreement->map;
     struct housekeeping *housekeeping = cleanup->housekeeping;
     uint64_t next_ms = cleanup->execution->time.now_ms + FULL_PASS_MS;
-    bool has_worked = false;
+    bool is_busy = false;
+    note_added(cleanup, effects);
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         uint32_t keyspace = map->keyspaces[i].keyspace.id;
         if (!expiries_has(&cleanup->storage->expiries, keyspace))
             continue;
         uint64_t due_ms =
-            step_keyspace(cleanup, effects, keyspace, &housekeeping->passes[i], &has_worked);
+            step_keyspace(cleanup, effects, keyspace, &housekeeping->passes[i], &is_busy);
         next_ms = due_ms < next_ms ? due_ms : next_ms;
     }
     cleanup->storage->expiries.next_ms = next_ms;
     housekeeping->earliest_ms =
-        cleanup->execution->time.now_ms + (has_worked ? BUSY_AGAIN_MS : IDLE_AGAIN_MS);
+        cleanup->execution->time.now_ms + (is_busy ? BUSY_AGAIN_MS : IDLE_AGAIN_MS);
 }
 
 // Returns the time of the next scan for expired keys. If the clock was set back, the scan is

@@ -5,10 +5,11 @@
 
 #include "core/strong/cleanup/cleanup.h"
 
-// Removes some of a slot's records: all kinds if `removes_all`, and otherwise only the tombstones
-// of older releases. Subtracts the records that it visits from `budget`. Returns true when the slot
-// is finished; otherwise the next call for the same slot continues.
-bool leftovers_remove(struct cleanup *cleanup, struct effects *effects, uint32_t keyspace,
-                      uint16_t slot, bool removes_all, unsigned *budget);
+// Returns whether the map assigns the slot to this node, now or in the future.
+bool leftovers_is_held(const struct cleanup *cleanup, uint32_t keyspace, unsigned slot);
+
+// Continues `cleanup->sweep_scan`, and returns whether it is finished. It removes all records of a
+// slot that this node does not hold, and otherwise only the tombstones.
+bool leftovers_remove(struct cleanup *cleanup, struct effects *effects);
 
 #endif

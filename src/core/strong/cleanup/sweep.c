@@ -9,8 +9,9 @@
 #include "base/check.h"
 #include "core/strong/cleanup/leftovers.h"
 #include "core/strong/storage/prefix.h"
+#include "core/strong/storage/slot_check.h"
 
-enum { SLOTS_PER_TICK = 64, RECORDS_PER_TICK = 4096, SWEEP_INTERVAL_US = 20 * 1000 };
+enum { SLOTS_PER_TICK = 64, STEP_INTERVAL_US = 5 * 1000, SWEEP_INTERVAL_US = 20 * 1000 };
 
 static void sweep_add(struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
 {
@@ -117,53 +118,70 @@ enum err sweep_load(struct cleanup *cleanup)
 
 // --- sweeping
 
-// True when the slot is done with, false when its time has not come.
-static bool sweep_slot(struct cleanup *cleanup, struct effects *effects, uint32_t keyspace,
-                       uint16_t slot, unsigned *budget)
+static bool is_due(const struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
 {
-    const struct replica_set *set = local_slot(cleanup->local, keyspace, slot);
-    node_set holders = set != NULL ? set->in_sync | set->joining | set->target : 0;
-    bool held = node_set_has(holders, cleanup->local->self);
-    if (held && (set->joining != 0 || !node_set_has(set->in_sync, cleanup->local->self)))
-        return false;
-    if (!leftovers_remove(cleanup, effects, keyspace, slot, !held, budget))
-        return false;
-    struct note_key note;
-    effects_remove(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot));
-    if (!held)
-        prefix_forget(effects, keyspace, slot);
-    return true;
+    return !leftovers_is_held(cleanup, keyspace, slot) ||
+           (local_is_in_sync(cleanup->local, keyspace, slot) &&
+            local_slot(cleanup->local, keyspace, (uint16_t)slot)->joining == 0);
 }
 
-static unsigned sweep_some(struct cleanup *cleanup, struct effects *effects, struct sweep *sweep,
-                           unsigned most, unsigned *budget)
+static void begin_slots(struct cleanup *cleanup, const struct sweep *sweep)
 {
-    unsigned done = 0;
-    for (unsigned slot = slot_set_next(&sweep->slots, 0);
-         *budget > 0 && slot < SLOTS && done < most;
-         slot = slot_set_next(&sweep->slots, slot + 1)) {
-        if (sweep_slot(cleanup, effects, sweep->keyspace, (uint16_t)slot, budget)) {
-            slot_set_remove(&sweep->slots, slot);
-            done++;
+    unsigned count = 0;
+    cleanup->swept = (struct sweep){.keyspace = sweep->keyspace};
+    for (unsigned slot = 0; count < SLOTS_PER_TICK && slot_set_find(&sweep->slots, &slot); slot++) {
+        if (is_due(cleanup, sweep->keyspace, slot)) {
+            slot_set_add(&cleanup->swept.slots, slot);
+            count++;
         }
     }
-    return done;
+    cleanup->is_sweeping = count > 0;
+    record_scan_begin(&cleanup->sweep_scan, sweep->keyspace, RECORD_KIND_COUNT - 1);
+}
+
+// The digest of an emptied slot is zero, unless the slot was damaged.
+static void forget_slots(struct cleanup *cleanup, struct effects *effects)
+{
+    uint32_t keyspace = cleanup->swept.keyspace;
+    struct digests *digests = digests_find(cleanup->storage, keyspace);
+    struct slot_set damaged = {0};
+    for (unsigned slot = 0; slot_set_find(&cleanup->swept.slots, &slot); slot++) {
+        struct note_key note;
+        effects_remove(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot));
+        if (leftovers_is_held(cleanup, keyspace, slot))
+            continue;
+        prefix_forget(effects, keyspace, (uint16_t)slot);
+        slot_set_put(&damaged, slot, digests != NULL && digests->sums[slot] != 0);
+    }
+    if (!slot_set_is_empty(&damaged))
+        slot_check_request_reset(cleanup->storage, digests, &damaged);
+}
+
+static void finish_slots(struct cleanup *cleanup, struct effects *effects)
+{
+    unsigned kept = 0;
+    forget_slots(cleanup, effects);
+    for (unsigned i = 0; i < cleanup->sweep_count; i++) {
+        if (cleanup->sweeps[i].keyspace == cleanup->swept.keyspace)
+            slot_set_subtract(&cleanup->sweeps[i].slots, &cleanup->swept.slots);
+        if (!slot_set_is_empty(&cleanup->sweeps[i].slots))
+            cleanup->sweeps[kept++] = cleanup->sweeps[i];
+    }
+    cleanup->sweep_count = kept;
+    cleanup->is_sweeping = false;
 }
 
 void sweep_tick(struct cleanup *cleanup, struct effects *effects)
 {
-    if (!cleanup->local->live || cleanup->sweep_count == 0 ||
-        cleanup->storage->durable_token < cleanup->sweep_token)
+    if (!cleanup->local->live || cleanup->storage->durable_token < cleanup->sweep_token)
         return;
-    unsigned done = 0;
-    unsigned kept = 0;
-    unsigned budget = RECORDS_PER_TICK;
-    for (unsigned i = 0; i < cleanup->sweep_count; i++) {
-        done += sweep_some(cleanup, effects, &cleanup->sweeps[i], SLOTS_PER_TICK - done, &budget);
-        if (slot_set_count(&cleanup->sweeps[i].slots) > 0)
-            cleanup->sweeps[kept++] = cleanup->sweeps[i];
-    }
-    cleanup->sweep_count = kept;
-    if ((done > 0 || budget == 0) && kept > 0)
-        effects_wake(effects, effects->now_us + SWEEP_INTERVAL_US);
+    for (unsigned i = 0; i < cleanup->sweep_count && !cleanup->is_sweeping; i++)
+        begin_slots(cleanup, &cleanup->sweeps[i]);
+    if (!cleanup->is_sweeping)
+        return;
+    if (leftovers_remove(cleanup, effects))
+        finish_slots(cleanup, effects);
+    if (cleanup->sweep_count > 0)
+        effects_wake(effects, effects->now_us +
+                                  (cleanup->is_sweeping ? STEP_INTERVAL_US : SWEEP_INTERVAL_US));
 }

@@ -2,6 +2,7 @@
 
 #include "base/rule.h"
 #include "model/value_type.h"
+#include "core/strong/storage/damage.h"
 
 static struct reply reply_of(const struct record *record)
 {
@@ -56,13 +57,16 @@ bool fast_read(const struct execution *execution, const struct request *request,
         (!local_serves(execution->local, request->keyspace, slot) || !is_settled(shard, entry)))
         return false;
     const struct store_span span = {.table = STORE_RECORDS, .first = store_key_slice(&name)};
-    if (entry == NULL && !store_is_cached(execution->storage->data, &span))
+    if (damage_admit(execution->storage, span.first) != ERR_OK ||
+        (entry == NULL && !store_is_cached(execution->storage->data, &span)))
         return false;
     *reply = (struct reply){
         .error = tail_read(&execution->storage->tail, entry, store_key_slice(&name), &record)};
     if (reply->error == ERR_OK && shard != NULL && record.stamp.counter < shard->flushed.counter)
         return false;
-    if (reply->error == ERR_OK && record.type == VALUE_PAGED_STRING)
+    if (reply->error == ERR_CORRUPT ||
+        (reply->error == ERR_OK &&
+         (record.type == VALUE_PAGED_STRING || record.type == VALUE_LOST)))
         return false;
     if (reply->error == ERR_OK)
         *reply = reply_of(&record);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/storage/record_header.h"
+#include "core/strong/storage/damage.h"
 
 #include <stdlib.h>
 
@@ -102,7 +103,7 @@ static enum err get(void *source, struct slice name, struct record *out)
     if (!is_valid(read))
         return ERR_BUSY;
     read->has_read = read->has_lent = true;
-    if (version == NULL)
+    if (version == NULL || damage_admit(read->view.execution->storage, name) != ERR_OK)
         return read->view_ops->get(source, name, out);
     depend_on(read, version->batch);
     *out = version->record;
@@ -120,7 +121,7 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
                                     .limit = record_header_bytes};
     if (is_valid(read) && prefetch_span(&read->prefetch, &span))
         suspend(read);
-    if (!is_valid(read))
+    if (!is_valid(read) || shard_view_awaits_repair(&read->view))
         return ERR_BUSY;
     depend_on(read, shard_newest_batch(read->view.shard));
     read->has_read = read->is_scanning = true;
@@ -128,7 +129,7 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
     enum err error = read_snapshot_scan(&read->snapshot, tail, next, end, count, visit, context);
     store_limit_values(tail->store, NULL);
     read->is_scanning = false;
-    return is_valid(read) ? error : ERR_BUSY;
+    return is_valid(read) && !shard_view_awaits_repair(&read->view) ? error : ERR_BUSY;
 }
 
 // The store cannot be used during one of its scans, so the read is suspended only between parts.

@@ -6,6 +6,7 @@
 #include "core/strong/storage/repeats.h"
 #include "core/strong/execution/fast_read.h"
 #include "core/txn/flush.h"
+#include "core/strong/storage/damage.h"
 
 // Each epoch has a limited range of version numbers. A primary stops accepting writes when only
 // this many are left, so that a request that is already running cannot exhaust them.
@@ -23,14 +24,19 @@ static enum err read_record(struct shard_view *view, struct slice name, store_va
 {
     const struct tail *tail = &view->execution->storage->tail;
     const struct tail_entry *entry = tail_find(tail, name);
+    enum err error = damage_admit(view->execution->storage, name);
+    if (error != ERR_OK)
+        return error;
     if (entry != NULL && !entry->is_committed && RULE(HOLD_READS))
         depend_on(view, entry->batch);
     bool is_limited = limit != NULL && entry == NULL;
     if (is_limited)
         store_limit_values(tail->store, limit);
-    enum err error = tail_read(tail, entry, name, out);
+    error = tail_read(tail, entry, name, out);
     if (is_limited)
         store_limit_values(tail->store, NULL);
+    if (error == ERR_CORRUPT && damage_admit(view->execution->storage, name) == ERR_BUSY)
+        return ERR_BUSY;
     if (error == ERR_NOT_FOUND && entry == NULL && store_key_kind(name) == RECORD_SYSTEM)
         return repeats_read(view->execution->storage->data, name, out);
     return error;
@@ -52,16 +58,23 @@ static enum err stat_record(void *source, struct slice name, struct record *out)
     return read_record(source, name, stat_bytes, out);
 }
 
+bool shard_view_awaits_repair(const struct shard_view *view)
+{
+    return damage_blocks_scans(view->execution->storage, view->shard->keyspace);
+}
+
 static enum err scan(void *source, struct slice first, struct slice end, txn_visit *visit,
                      void *context)
 {
     struct shard_view *view = source;
     const struct tail *tail = &view->execution->storage->tail;
+    if (shard_view_awaits_repair(view))
+        return ERR_BUSY;
     depend_on(view, shard_newest_batch(view->shard));
     store_limit_values(tail->store, record_header_bytes);
     enum err error = tail_scan(tail, first, end, visit, context);
     store_limit_values(tail->store, NULL);
-    return error;
+    return shard_view_awaits_repair(view) ? ERR_BUSY : error;
 }
 
 static void expect(void *source, const struct slice *keys, size_t count)

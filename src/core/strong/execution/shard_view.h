@@ -27,4 +27,7 @@ enum err shard_view_check_primary(const struct execution *execution, const struc
 // Returns whether this primary has nearly used up the versions of the epoch.
 bool shard_view_needs_new_epoch(const struct execution *execution);
 
+// Returns whether a scan must wait, because it might pass a damaged slot (rule 61).
+bool shard_view_awaits_repair(const struct shard_view *view);
+
 #endif

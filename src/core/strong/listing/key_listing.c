@@ -11,6 +11,7 @@
 #include "core/strong/replication/held.h"
 #include "core/txn/keys.h"
 #include "model/listed_size.h"
+#include "core/strong/storage/damage.h"
 
 #include <stdlib.h>
 
@@ -171,6 +172,12 @@ static struct reply read_reply(struct listings *listings, struct effects *effect
     }
 }
 
+static bool awaits_repair(const struct listings *listings, const struct request *request)
+{
+    return request->kind != REQUEST_FEED &&
+           damage_blocks_scans(listings->storage, request->keyspace);
+}
+
 bool key_listing_run(struct listings *listings, struct effects *effects, uint64_t handle,
                      const struct request *request, struct prefetch *prefetch)
 {
@@ -183,6 +190,8 @@ bool key_listing_run(struct listings *listings, struct effects *effects, uint64_
     if (request->kind == REQUEST_RANGE &&
         key_index_state(listings->storage, request->keyspace) == KEY_INDEX_STARTING)
         return false;
+    if (awaits_repair(listings, request))
+        return false;
     struct dependency *dependencies = find_dependencies(listings, request->keyspace, &count);
     if (dependencies == NULL)
         return false;
@@ -191,7 +200,7 @@ bool key_listing_run(struct listings *listings, struct effects *effects, uint64_
                         .flushed = shards_last_flush(listings->replication, request->keyspace)};
     buf_init(&page.entries, RANGE_PAGE_BYTES_MAX);
     struct reply reply = read_reply(listings, effects, &page);
-    bool has_run = prefetch->pending == 0;
+    bool has_run = prefetch->pending == 0 && !awaits_repair(listings, request);
     if (has_run)
         held_add(listings->replication, effects, handle, &reply, dependencies, count);
     buf_release(&page.entries);

@@ -25,7 +25,8 @@ void follow_append(struct buf *commits, const struct txn_write *write)
     struct commit commit = {.kind = COMMIT_MISSED,
                             .keyspace = store_key_keyspace(write->name),
                             .stamp = write->record.stamp,
-                            .former = write->former.stamp,
+                            .former = version_is_lost(write->former.stamp) ? (struct stamp){0}
+                                                                           : write->former.stamp,
                             .events = write->events};
     bool is_new_flush = flush_is_name(write->name) &&
                         stamp_compare(flush_decode(&write->record), write->former.stamp) > 0;

@@ -143,6 +143,17 @@ void primary_probe(struct replication *replication, struct effects *effects, str
     }
 }
 
+// A follower that has not confirmed any batch is asked for its progress. An empty batch 1 is
+// committed without acknowledgments, so its loss would otherwise go unnoticed.
+void primary_update(struct replication *replication, struct effects *effects, struct shard *shard,
+                    node_id to)
+{
+    if (shard->progress[to].applied == 0 && shard->progress[to].sent > 0)
+        primary_probe(replication, effects, shard, node_bit(to));
+    else
+        primary_send(replication, effects, shard, node_bit(to));
+}
+
 void primary_announce(struct replication *replication, struct effects *effects, struct shard *shard,
                       node_set to)
 {

@@ -19,6 +19,10 @@ void primary_send(struct replication *replication, struct effects *effects, stru
 // writes.
 void primary_send_open_batches(struct replication *replication, struct effects *effects,
                                uint32_t keyspace);
+// Sends a follower all batches, so that a message about the newest batch can follow them.
+void primary_update(struct replication *replication, struct effects *effects, struct shard *shard,
+                    node_id to);
+
 // Asks followers for their progress. A follower that lacks a batch reports the gap.
 void primary_probe(struct replication *replication, struct effects *effects, struct shard *shard,
                    node_set to);

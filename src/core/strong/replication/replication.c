@@ -27,6 +27,7 @@ void replication_release(struct replication *replication)
     held_abandon(replication, NULL);
     shards_discard(replication);
     receipts_release(&replication->receipts);
+    journal_release(&replication->journal);
     intents_release(&replication->intents);
     buf_release(&replication->scratch);
     recent_release(&replication->commits);

@@ -7,6 +7,7 @@
 
 #include "base/recent.h"
 #include "core/map/wants.h"
+#include "core/strong/replication/journal.h"
 #include "core/strong/replication/shard.h"
 #include "core/strong/storage/storage.h"
 
@@ -24,6 +25,7 @@ struct replication {
     struct shards shards;
     struct intents intents;
     struct receipts receipts;
+    struct journal journal;
     uint64_t sequence; // of the last version that this primary has assigned in this epoch
     size_t held_bytes; // of the replies that wait for a commit (held.h)
     bool has_advanced; // a commit or a takeover has ended, so postponed requests may be able to run

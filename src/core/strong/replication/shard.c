@@ -58,7 +58,7 @@ void shards_discard(struct replication *replication)
     }
 }
 
-static void read_flush(struct replication *replication, struct shard *shard)
+void shard_read_flush(struct replication *replication, struct shard *shard)
 {
     struct store_key name;
     struct record record;
@@ -85,6 +85,7 @@ static struct shard *new_shard(struct replication *replication,
     shard->set = set;
     shard->is_primary = local_is_primary(replication->local, set);
     shard->followers = members & live & ~node_bit(replication->local->self);
+    shard->absent = journal_absent(set, live);
     shard->has_down_member = (members & ~live) != 0 && RULE(WHOLE_LIST);
     shard->has_min_in_sync = node_set_count(set->in_sync & live) >= placement->keyspace.min_in_sync;
     shard->awaited = next_slots_retained(&replication->local->agreement->map, &placement->keyspace,
@@ -106,7 +107,7 @@ static struct shard *new_shard(struct replication *replication,
     buf_init(&shard->commits, MEMBER_MESSAGE_BYTES_MAX);
     list_append(&replication->shards.all, &shard->link);
     if (placement->keyspace.together)
-        read_flush(replication, shard);
+        shard_read_flush(replication, shard);
     return shard;
 }
 
@@ -149,6 +150,38 @@ struct shard *shard_of_message(struct replication *replication, uint64_t keyspac
                : NULL;
 }
 
+struct shard *shard_of_slots(struct replication *replication, uint64_t keyspace,
+                             const struct slot_set *slots)
+{
+    struct shard *shard = shard_of_message(replication, keyspace, slot_set_next(slots, 0));
+    if (shard == NULL || shard->placement->set_count == 1)
+        return shard;
+    for (unsigned slot = 0; slot_set_find(slots, &slot); slot++)
+        if (map_keyspace_slot(shard->placement, (uint16_t)slot) != shard->set)
+            return NULL;
+    return shard;
+}
+
+struct shard *shard_take_slots(struct replication *replication, uint32_t keyspace,
+                               struct slot_set *slots, struct slot_set *out)
+{
+    const struct local_node *local = replication->local;
+    const struct map_keyspace *placement = cluster_map_keyspace(&local->agreement->map, keyspace);
+    struct shard *shard = NULL;
+    slot_set_clear(out);
+    for (unsigned slot = 0; slot_set_find(slots, &slot); slot++) {
+        const struct replica_set *set = map_keyspace_slot(placement, (uint16_t)slot);
+        if (!node_set_has(set->in_sync, local->self))
+            slot_set_remove(slots, slot);
+        else if (shard == NULL)
+            shard = shard_of(replication, keyspace, slot);
+        if (shard != NULL && shard->set == set)
+            slot_set_add(out, slot);
+    }
+    slot_set_subtract(slots, out);
+    return shard;
+}
+
 bool shard_has(const struct shard *shard, struct slice name)
 {
     return store_key_keyspace(name) == shard->keyspace &&
@@ -184,7 +217,7 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
     entry->token = UINT64_MAX;
     tail_place(&replication->storage->tail, entry, &shard->queue, number);
     if (flush_is_name(name))
-        read_flush(replication, shard);
+        shard_read_flush(replication, shard);
     if (entry->write.record.dead)
         local_write_note_delete(replication->storage, &entry->write);
     return entry;
@@ -195,6 +228,7 @@ static void add_to_batch(struct replication *replication, struct shard *shard,
 {
     progress_count(replication->local->progress);
     intents_append(&shard->intent, &entry->write);
+    journal_add(&replication->journal, entry->write.name, &entry->write.record, shard->absent);
     for (uint64_t events = entry->write.events; events != 0; events >>= 8)
         replication->expired_keys += (uint8_t)events == KEY_EVENT_EXPIRED;
     if (recent_is_followed(&replication->commits))
@@ -273,6 +307,8 @@ static void place_entry(struct replication *replication, struct effects *effects
     entry->is_stored_tombstone = false;
     struct shard *shard = keeper_of(replication, keyspace, store_key_slot(name), entry->epoch);
     if (shard == NULL) {
+        journal_add(&replication->journal, name, &entry->write.record,
+                    node_bit(replication->local->self));
         tail_retire(&replication->storage->tail, entry, replication->storage->durable_token);
         return;
     }

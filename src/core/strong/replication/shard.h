@@ -16,6 +16,7 @@
 #define BRUSIO_CORE_STRONG_REPLICATION_SHARD_H
 
 #include "core/strong/replication/receipts.h"
+#include "wire/slot_set.h"
 
 struct replication;
 
@@ -52,6 +53,7 @@ struct shard {
     const struct replica_set *set;
     bool is_primary;
     node_set followers;   // the other live replicas, both in sync and catching up
+    node_set absent;      // the replicas that do not receive its writes (journal.h)
     bool has_down_member; // a replica is down, so writes wait for its removal (rule 42)
     bool has_min_in_sync;
     node_set awaited; // down replicas that cannot be removed, so nothing commits (rule 27)
@@ -104,6 +106,18 @@ const struct shard *shard_find(const struct replication *replication, uint32_t k
 
 // Returns the shard that a message names, or NULL if there is none or this node is not live.
 struct shard *shard_of_message(struct replication *replication, uint64_t keyspace, uint64_t slot);
+// Like shard_of_message, but returns NULL unless all `slots` are in the shard.
+struct shard *shard_of_slots(struct replication *replication, uint64_t keyspace,
+                             const struct slot_set *slots);
+
+// Moves the slots of one shard in which this node is in sync from `slots` to `out`, and returns
+// that shard. Returns NULL, and leaves `slots` empty, if there is none.
+struct shard *shard_take_slots(struct replication *replication, uint32_t keyspace,
+                               struct slot_set *slots, struct slot_set *out);
+
+// Reads the record of the keyspace's last flush again.
+void shard_read_flush(struct replication *replication, struct shard *shard);
+
 // Returns the version of the keyspace's last flush, or zero.
 struct stamp shards_last_flush(const struct replication *replication, uint32_t keyspace);
 

@@ -1,14 +1,10 @@
 #include "core/strong/storage/expiry.h"
 
 #include "base/check.h"
+#include "core/strong/storage/background.h"
 
-struct entry_key {
-    uint8_t bytes[EXPIRY_PREFIX_BYTES + LONG_NAME_BYTES];
-    size_t length;
-};
-
-static struct slice entry_key_make(struct entry_key *out, uint32_t keyspace, uint64_t at_ms,
-                                   uint16_t slot, struct slice key)
+struct slice expiry_key_make(struct expiry_key *out, uint32_t keyspace, uint64_t at_ms,
+                             uint16_t slot, struct slice key)
 {
     CHECK(key.length <= LONG_NAME_BYTES);
     put_be(out->bytes, 4, keyspace);
@@ -51,13 +47,14 @@ static void add_keyspace(struct expiries *expiries, uint32_t keyspace)
 enum err expiries_scan_from(const struct store *store, uint32_t keyspace, uint64_t from_ms,
                             struct slice first, store_visit *visit, void *context)
 {
-    struct entry_key from;
-    struct entry_key end;
+    struct expiry_key from;
+    struct expiry_key end;
     struct slice nothing = slice_of(NULL, 0);
     if (first.length == 0)
-        first = entry_key_make(&from, keyspace, from_ms, 0, nothing);
+        first = expiry_key_make(&from, keyspace, from_ms, 0, nothing);
     return store->ops->scan(store->self, STORE_EXPIRIES, first,
-                            entry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit, context);
+                            expiry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit,
+                            context);
 }
 
 // Removes deleted keyspaces from the list of keyspaces that may have TTLs. A full list may have
@@ -94,11 +91,13 @@ enum err expiries_init(struct expiries *expiries, const struct store *store)
     uint32_t from = 0;
     *expiries = (struct expiries){.count = 0};
     while (first.found && expiries->count < KEYSPACES_MAX) {
-        struct entry_key name;
+        struct expiry_key name;
         first.found = false;
+        store_on_damaged(store, scan_skip_damaged);
         enum err error = store->ops->scan(store->self, STORE_EXPIRIES,
-                                          entry_key_make(&name, from, 0, 0, slice_of(NULL, 0)),
+                                          expiry_key_make(&name, from, 0, 0, slice_of(NULL, 0)),
                                           slice_of(NULL, 0), see_first, &first);
+        store_on_damaged(store, NULL);
         if (error != ERR_OK || first.damaged)
             return error != ERR_OK ? error : ERR_CORRUPT;
         if (first.found)
@@ -112,17 +111,30 @@ enum err expiries_init(struct expiries *expiries, const struct store *store)
 void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
                    uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms)
 {
-    struct entry_key name;
+    struct expiry_key name;
     if (former_ms != 0 && former_ms != next_ms)
         effects_remove(effects, EFFECT_DATA, STORE_EXPIRIES,
-                       entry_key_make(&name, keyspace, former_ms, slot, key));
+                       expiry_key_make(&name, keyspace, former_ms, slot, key));
     if (next_ms == 0)
         return;
     effects_put(effects, EFFECT_DATA, STORE_EXPIRIES,
-                entry_key_make(&name, keyspace, next_ms, slot, key), slice_of(NULL, 0));
+                expiry_key_make(&name, keyspace, next_ms, slot, key), slice_of(NULL, 0));
     add_keyspace(expiries, keyspace);
     if (next_ms < expiries->next_ms)
         expiries->next_ms = next_ms;
+    if (next_ms < expiries->lowest_added_ms)
+        expiries->lowest_added_ms = next_ms;
+}
+
+static uint16_t position_of(struct slice name)
+{
+    return (uint16_t)((unsigned)store_key_kind(name) * SLOTS + store_key_slot(name));
+}
+
+struct slice expiry_key_of_record(struct expiry_key *out, struct slice name, uint64_t at_ms)
+{
+    return expiry_key_make(out, store_key_keyspace(name), at_ms, position_of(name),
+                           store_key_name(name));
 }
 
 void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
@@ -130,7 +142,6 @@ void expiries_move_record(struct expiries *expiries, struct effects *effects, st
 {
     if (former_ms == 0 && next_ms == 0)
         return;
-    unsigned position = (unsigned)store_key_kind(name) * SLOTS + store_key_slot(name);
-    expiries_move(expiries, effects, store_key_keyspace(name), (uint16_t)position,
+    expiries_move(expiries, effects, store_key_keyspace(name), position_of(name),
                   store_key_name(name), former_ms, next_ms);
 }

@@ -19,7 +19,13 @@ struct expiries {
     // IDs of the keyspaces that may have keys with a TTL. A full array stands for all keyspaces.
     uint32_t keyspaces[KEYSPACES_MAX];
     unsigned count;
-    uint64_t next_ms; // time of the next scan for expired keys
+    uint64_t next_ms;         // time of the next scan for expired keys
+    uint64_t lowest_added_ms; // of the entries that were added since housekeeping.c last reset it
+};
+
+struct expiry_key {
+    uint8_t bytes[EXPIRY_PREFIX_BYTES + LONG_NAME_BYTES];
+    size_t length;
 };
 
 // One entry of the expiry index.
@@ -56,5 +62,10 @@ WARN_UNUSED enum err expiries_scan_from(const struct store *store, uint32_t keys
 
 // Parses the store key of an expiry index entry. Returns false if it is malformed.
 bool expiry_parse(struct slice bytes, struct expiry *out);
+
+// These functions build the key of an entry. The result borrows from `out`.
+struct slice expiry_key_make(struct expiry_key *out, uint32_t keyspace, uint64_t at_ms,
+                             uint16_t slot, struct slice key);
+struct slice expiry_key_of_record(struct expiry_key *out, struct slice name, uint64_t at_ms);
 
 #endif

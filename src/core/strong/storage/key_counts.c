@@ -7,10 +7,7 @@
 
 enum {
     NOTES_MAX = 256, // limit of stored counter updates per keyspace; the first has all slots
-    NOTE_PREFIX_BYTES = sizeof NOTE_COUNTS - 1,
-    STEP_RECORDS = 8192,
-    STEP_BYTES = 16 << 20,
-    STEP_INTERVAL_US = 2000
+    NOTE_PREFIX_BYTES = sizeof NOTE_COUNTS - 1
 };
 
 struct slot_count {
@@ -21,9 +18,9 @@ struct slot_count {
 struct keyspace_counts {
     struct list link;
     uint32_t keyspace;
-    struct stamp flushed;  // version of the last FLUSHDB; older keys are not counted
-    struct store_key next; // where the counting scan continues; empty when it is finished
-    uint64_t scan_token;   // the scan starts once the write with this sequence number is durable
+    struct stamp flushed; // version of the last FLUSHDB; older keys are not counted
+    bool is_counting;
+    struct record_scan scan;
     // A replica that is catching up receives records and FLUSHDB markers in any order, so it must
     // count its keys again afterwards.
     bool needs_recount;
@@ -76,7 +73,7 @@ static void count(struct keyspace_counts *counts, struct slice name, struct stam
 static bool is_covered(const struct keyspace_counts *counts, struct slice name)
 {
     return store_key_keyspace(name) == counts->keyspace && store_key_kind(name) == RECORD_KEY &&
-           (counts->next.length == 0 || slice_compare(name, store_key_slice(&counts->next)) < 0);
+           (!counts->is_counting || record_scan_has_passed(&counts->scan, name));
 }
 
 static void reset(struct keyspace_counts *counts, struct stamp flushed)
@@ -140,7 +137,7 @@ bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const stru
 {
     const struct keyspace_counts *counts = find(storage, keyspace);
     *out = (struct key_count){0};
-    if (counts == NULL || counts->next.length > 0 || counts->needs_recount)
+    if (counts == NULL || counts->is_counting || counts->needs_recount)
         return false;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         if (slots != NULL && !slot_set_has(slots, slot))
@@ -149,6 +146,30 @@ bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const stru
         out->expiring += counts->slots[slot].expiring;
     }
     return true;
+}
+
+struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace)
+{
+    const struct keyspace_counts *counts = find(storage, keyspace);
+    return counts != NULL ? counts->flushed : (struct stamp){0};
+}
+
+void key_counts_correct(struct storage *storage, const struct tally *tally)
+{
+    struct keyspace_counts *counts = find(storage, tally->keyspace);
+    if (counts == NULL || counts->is_counting || counts->needs_recount ||
+        stamp_compare(counts->flushed, tally->flushed) != 0)
+        return;
+    for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
+        const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];
+        if (counts->slots[slot].keys == found->keys &&
+            counts->slots[slot].expiring == found->expiring)
+            continue;
+        counts->slots[slot] = (struct slot_count){found->keys, found->expiring};
+        slot_set_add(&counts->changed, slot);
+        counts->is_changed = true;
+        integrity_report(&storage->integrity, INTEGRITY_REWRITTEN, tally->keyspace, slot);
+    }
 }
 
 // --- the background scan
@@ -163,10 +184,10 @@ static void begin_scan(const struct storage *storage, struct effects *effects,
     bool exists = may_have_flush && tail_read(&storage->tail, tail_find(&storage->tail, flush),
                                               flush, &record) == ERR_OK;
     reset(counts, exists ? flush_decode(&record) : (struct stamp){0});
-    store_key_make(&counts->next, counts->keyspace, 0, slice_of(NULL, 0));
+    record_scan_begin(&counts->scan, counts->keyspace, RECORD_KEY);
+    counts->is_counting = true;
     counts->needs_recount = false;
-    counts->scan_token = effects_token(effects, EFFECT_DATA);
-    effects_wake(effects, effects->now_us + STEP_INTERVAL_US);
+    effects_wake(effects, effects->now_us);
 }
 
 void key_counts_on_map(struct storage *storage, struct effects *effects)
@@ -193,52 +214,29 @@ void key_counts_on_map(struct storage *storage, struct effects *effects)
             begin_scan(storage, effects, add(storage, map->keyspaces[i].keyspace.id), true);
 }
 
-struct step {
-    struct keyspace_counts *counts;
-    unsigned records;
-    size_t bytes;
-    struct store_key next;
-};
-
-static bool visit(void *context, struct slice name, const struct record *record)
+static void visit(void *context, struct slice name, const struct txn_former *version)
 {
-    struct step *step = context;
-    if (step->records++ == STEP_RECORDS || step->bytes >= STEP_BYTES) {
-        store_key_copy(&step->next, name);
-        return false;
-    }
-    step->bytes += record->value.length;
-    count(step->counts, name, record->stamp, record->expiry_ms, 1);
-    return true;
+    count(context, name, version->stamp, version->expiry_ms, 1);
 }
 
-bool key_counts_find_scan(const struct storage *storage, uint32_t *keyspace)
+void key_counts_tick(struct storage *storage, struct effects *effects)
 {
-    const struct list *all = &storage->key_counts;
+    struct list *all = &storage->key_counts;
     for (struct list *link = all->next; storage->local->live && link != all; link = link->next) {
-        const struct keyspace_counts *counts = LIST_ITEM(link, struct keyspace_counts, link);
-        *keyspace = counts->keyspace;
-        if (counts->next.length > 0)
-            return true;
-    }
-    return false;
-}
-
-void key_counts_scan(struct storage *storage, struct effects *effects, uint32_t keyspace)
-{
-    struct keyspace_counts *counts = find(storage, keyspace);
-    struct step step = {.counts = counts};
-    struct store_key end;
-    CHECK(counts != NULL);
-    effects_wake(effects, effects->now_us + STEP_INTERVAL_US);
-    if (storage->durable_token < counts->scan_token)
+        struct keyspace_counts *counts = LIST_ITEM(link, struct keyspace_counts, link);
+        if (!counts->is_counting)
+            continue;
+        const struct record_visitor visitor = {
+            .queued = visit, .skips_values = true, .context = counts};
+        struct budget budget = budget_begin(storage->local->progress);
+        counts->is_counting =
+            record_scan_step(&counts->scan, storage, &visitor, &budget) != SCAN_FINISHED;
+        counts->is_changed = true;
+        if (budget.items > 0)
+            (void)effects_token(effects, EFFECT_DATA);
+        effects_wake(effects, effects->now_us);
         return;
-    store_key_make(&end, keyspace, SLOTS, slice_of(NULL, 0));
-    if (tail_scan(&storage->tail, store_key_slice(&counts->next), store_key_slice(&end), visit,
-                  &step) == ERR_OK)
-        counts->next = step.next;
-    counts->is_changed = true;
-    (void)effects_token(effects, EFFECT_DATA);
+    }
 }
 
 // --- storing and loading the counters
@@ -270,7 +268,8 @@ static void save(struct storage *storage, struct effects *effects, struct keyspa
     buf_clear(note);
     stamp_encode(note, counts->flushed);
     buf_append_u8(note, counts->needs_recount);
-    buf_append_counted(note, store_key_slice(&counts->next));
+    buf_append_counted(note, counts->is_counting ? record_scan_position(&counts->scan)
+                                                 : slice_of(NULL, 0));
     for (unsigned slot = 0; is_full && slot < SLOTS; slot++)
         if (counts->slots[slot].keys != 0)
             append_slot(note, counts, slot);
@@ -294,43 +293,55 @@ void key_counts_save(struct storage *storage, struct effects *effects)
             save(storage, effects, LIST_ITEM(link, struct keyspace_counts, link));
 }
 
-struct loader {
-    struct storage *storage;
-    bool is_damaged;
-};
+void key_counts_rewrite(struct storage *storage)
+{
+    struct list *all = &storage->key_counts;
+    for (struct list *link = all->next; link != all; link = link->next) {
+        struct keyspace_counts *counts = LIST_ITEM(link, struct keyspace_counts, link);
+        counts->is_changed = counts->needs_full_note = true;
+    }
+}
 
+// If a note is missing or malformed, the keyspace is counted again. The scrub corrects the counters
+// if only the last notes are missing.
 static bool load_note(void *context, struct slice name, struct slice value)
 {
-    struct loader *loader = context;
+    struct storage *storage = context;
     struct cursor key = cursor_of(name);
     struct cursor in = cursor_of(value);
     (void)cursor_bytes(&key, NOTE_PREFIX_BYTES);
     uint32_t keyspace = cursor_u32_be(&key);
-    struct keyspace_counts *counts = find(loader->storage, keyspace);
-    counts = counts != NULL ? counts : add(loader->storage, keyspace);
+    struct keyspace_counts *counts = find(storage, keyspace);
+    counts = counts != NULL ? counts : add(storage, keyspace);
     counts->flushed = stamp_decode(&in);
     counts->needs_recount = cursor_u8(&in) != 0;
     struct slice next = cursor_counted(&in);
-    in.failed |=
-        cursor_u8(&key) != counts->note_count++ || next.length >= sizeof counts->next.bytes;
-    if (!in.failed)
-        store_key_copy(&counts->next, next);
+    in.failed |= cursor_u8(&key) != counts->note_count++;
+    record_scan_begin(&counts->scan, keyspace, RECORD_KEY);
+    counts->is_counting =
+        next.length >= STORE_KEY_PREFIX_BYTES && next.length <= STORE_KEY_BYTES_MAX;
+    if (counts->is_counting)
+        table_scan_seek(&counts->scan.scan, next);
     while (cursor_left(&in) > 0) {
         struct slot_count *slot = &counts->slots[cursor_varint_max(&in, SLOTS - 1)];
         slot->keys = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
         slot->expiring = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
     }
-    loader->is_damaged = in.failed;
-    return !in.failed;
+    if (in.failed) {
+        counts->needs_recount = true;
+        counts->note_count = NOTES_MAX;
+    }
+    return true;
 }
 
 enum err key_counts_load(struct storage *storage)
 {
-    struct loader loader = {.storage = storage};
     struct note_name first;
     struct note_name end;
+    store_on_damaged(storage->data, scan_skip_damaged);
     enum err error =
         storage->data->ops->scan(storage->data->self, STORE_META, note_name_make(&first, 0, 0),
-                                 note_name_make(&end, UINT32_MAX, 0), load_note, &loader);
-    return error == ERR_OK && loader.is_damaged ? ERR_CORRUPT : error;
+                                 note_name_make(&end, UINT32_MAX, 0), load_note, storage);
+    store_on_damaged(storage->data, NULL);
+    return error;
 }

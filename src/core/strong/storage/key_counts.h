@@ -21,13 +21,17 @@ WARN_UNUSED enum err key_counts_load(struct storage *storage);
 void key_counts_release(struct storage *storage);
 void key_counts_on_map(struct storage *storage, struct effects *effects);
 
-// Returns whether the background scan that counts a keyspace's keys is unfinished, and if so sets
-// `keyspace`.
-bool key_counts_find_scan(const struct storage *storage, uint32_t *keyspace);
-// Performs one step of the background scan that counts the keyspace's keys. The caller must first
-// write the keyspace's open replication batches to the store (primary_seal). Otherwise their keys
-// would be counted twice: by the scan, and again when the batches are written.
-void key_counts_scan(struct storage *storage, struct effects *effects, uint32_t keyspace);
+// Performs one step of the background scan, if a keyspace needs it.
+void key_counts_tick(struct storage *storage, struct effects *effects);
+
+// Returns the version below which the keyspace's keys are not counted.
+struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace);
+
+// Replaces the counters of a finished tally's slots, which must match their digests.
+void key_counts_correct(struct storage *storage, const struct tally *tally);
+
+// Makes the next key_counts_save replace all notes.
+void key_counts_rewrite(struct storage *storage);
 
 // Updates the key counters for a write. Must be called for every record that is queued for the
 // store, before the `token` of its tail entry is set.

@@ -4,22 +4,17 @@
 
 #include <stdlib.h>
 
-enum {
-    NOTE_PREFIX_BYTES = sizeof NOTE_INDEXED - 1,
-    STEP_RECORDS = 4096,
-    STEP_BYTES = 16 << 20,
-    STEP_INTERVAL_US = 2000,
-    STARTING_STEPS = 8
-};
+enum { NOTE_PREFIX_BYTES = sizeof NOTE_INDEXED - 1, STEP_INTERVAL_US = 2000, STARTING_STEPS = 32 };
 
-// The progress of the background scan that builds a keyspace's sorted key index. `next` is also
-// saved in the store, so that the scan resumes after a restart.
+// The progress of the background scan that builds a keyspace's sorted key index. Its position is
+// also saved in the store, so that the scan resumes after a restart.
 struct index_scan {
     struct list link;
     uint32_t keyspace;
-    struct store_key next; // where the scan continues; empty when it is finished
-    uint64_t token;        // the next step waits until this write sequence number is durable
-    unsigned steps;        // scan steps performed since this process started
+    bool is_finished;
+    struct record_scan records;
+    uint64_t token; // the next step waits until this write sequence number is durable
+    unsigned steps; // scan steps performed since this process started
 };
 
 // --- entries
@@ -33,17 +28,17 @@ struct slice index_key_make(struct index_key *out, uint32_t keyspace, struct sli
     return slice_of(out->bytes, KEY_INDEX_PREFIX_BYTES + position.length);
 }
 
-static struct slice entry_of(struct index_key *out, struct slice name)
+struct slice index_key_of_record(struct index_key *out, struct slice name)
 {
     return index_key_make(out, store_key_keyspace(name), key_position_of_record(name));
 }
 
-static void add_entry(struct effects *effects, struct slice name)
+void key_index_add(struct effects *effects, struct slice name)
 {
     struct index_key key;
     uint8_t slot[2];
     put_be(slot, sizeof slot, store_key_slot(name));
-    effects_put(effects, EFFECT_DATA, STORE_KEY_INDEX, entry_of(&key, name),
+    effects_put(effects, EFFECT_DATA, STORE_KEY_INDEX, index_key_of_record(&key, name),
                 slice_of(slot, store_key_is_long(name) ? sizeof slot : 0));
 }
 
@@ -64,9 +59,10 @@ void key_index_on_write(struct effects *effects, const struct txn_write *write)
     if (exists == write->former.exists || store_key_kind(write->name) != RECORD_KEY)
         return;
     if (exists)
-        add_entry(effects, write->name);
+        key_index_add(effects, write->name);
     else
-        effects_remove(effects, EFFECT_DATA, STORE_KEY_INDEX, entry_of(&key, write->name));
+        effects_remove(effects, EFFECT_DATA, STORE_KEY_INDEX,
+                       index_key_of_record(&key, write->name));
 }
 
 // --- the background scan
@@ -102,12 +98,13 @@ static void add_scan(struct storage *storage, struct effects *effects, uint32_t 
     list_append(&storage->index_scans, &scan->link);
     enum err error = storage->data->ops->get(storage->data->self, STORE_META,
                                              note_name_make(&name, keyspace), &note);
-    if (error == ERR_OK && note.length <= sizeof scan->next.bytes)
-        store_key_copy(&scan->next, note);
-    else
-        store_key_make(&scan->next, keyspace, 0, slice_of(NULL, 0));
-    if (scan->next.length == 0)
+    scan->is_finished = error == ERR_OK && note.length == 0;
+    if (scan->is_finished)
         return;
+    record_scan_begin(&scan->records, keyspace, RECORD_KEY);
+    if (error == ERR_OK && note.length >= STORE_KEY_PREFIX_BYTES &&
+        note.length <= STORE_KEY_BYTES_MAX)
+        table_scan_seek(&scan->records.scan, note);
     scan->token = effects_token(effects, EFFECT_DATA);
     effects_wake(effects, effects->now_us + STEP_INTERVAL_US);
 }
@@ -139,7 +136,7 @@ void key_index_release(struct storage *storage)
 
 static enum key_index_state state_of(const struct storage *storage, const struct index_scan *scan)
 {
-    if (scan->next.length == 0)
+    if (scan->is_finished)
         return storage->durable_token >= scan->token ? KEY_INDEX_READY : KEY_INDEX_STARTING;
     return scan->steps < STARTING_STEPS && !storage_is_full(storage) ? KEY_INDEX_STARTING
                                                                      : KEY_INDEX_BUILDING;
@@ -152,58 +149,44 @@ enum key_index_state key_index_state(const struct storage *storage, uint32_t key
 }
 
 // Indexing pauses while the store is low on space, so that it does not use up the reserved space.
-bool key_index_find_scan(const struct storage *storage, uint32_t *keyspace)
+static struct index_scan *choose_scan(const struct storage *storage)
 {
     const struct list *all = &storage->index_scans;
-    const struct index_scan *chosen = NULL;
+    struct index_scan *chosen = NULL;
     for (struct list *link = all->next; storage->local->live && link != all; link = link->next) {
-        const struct index_scan *scan = LIST_ITEM(link, struct index_scan, link);
+        struct index_scan *scan = LIST_ITEM(link, struct index_scan, link);
         // The scans take turns, so that a large keyspace does not delay the small ones.
         if (state_of(storage, scan) != KEY_INDEX_READY &&
             (chosen == NULL || scan->steps < chosen->steps))
             chosen = scan;
     }
-    if (chosen == NULL || storage_is_full(storage))
-        return false;
-    *keyspace = chosen->keyspace;
-    return true;
+    return chosen != NULL && !storage_is_full(storage) ? chosen : NULL;
 }
 
-struct step {
-    struct effects *effects;
-    unsigned records;
-    size_t bytes;
-    struct store_key next;
-};
-
-static bool visit(void *context, struct slice name, const struct record *record)
+static void visit(void *effects, struct slice name, const struct txn_former *version)
 {
-    struct step *step = context;
-    if (step->records++ == STEP_RECORDS || step->bytes >= STEP_BYTES) {
-        store_key_copy(&step->next, name);
-        return false;
-    }
-    step->bytes += record->value.length;
-    add_entry(step->effects, name);
-    return true;
+    (void)version;
+    key_index_add(effects, name);
 }
 
-void key_index_scan(struct storage *storage, struct effects *effects, uint32_t keyspace)
+void key_index_tick(struct storage *storage, struct effects *effects)
 {
-    struct index_scan *scan = find(storage, keyspace);
-    struct step step = {.effects = effects};
-    struct store_key end;
+    const struct record_visitor visitor = {
+        .queued = visit, .skips_values = true, .context = effects};
+    struct index_scan *scan = choose_scan(storage);
     struct note_name name;
-    CHECK(scan != NULL);
+    if (scan == NULL)
+        return;
     effects_wake(effects, effects->now_us + STEP_INTERVAL_US);
     if (storage->durable_token < scan->token)
         return;
-    store_key_make(&end, keyspace, SLOTS, slice_of(NULL, 0));
-    if (tail_scan(&storage->tail, store_key_slice(&scan->next), store_key_slice(&end), visit,
-                  &step) == ERR_OK)
-        scan->next = step.next;
-    effects_put(effects, EFFECT_DATA, STORE_META, note_name_make(&name, keyspace),
-                store_key_slice(&scan->next));
+    struct budget budget = budget_begin(storage->local->progress);
+    scan->is_finished =
+        record_scan_step(&scan->records, storage, &visitor, &budget) == SCAN_FINISHED;
+    if (!scan->is_finished && budget.items == 0)
+        return;
+    effects_put(effects, EFFECT_DATA, STORE_META, note_name_make(&name, scan->keyspace),
+                scan->is_finished ? slice_of(NULL, 0) : record_scan_position(&scan->records));
     scan->token = effects_token(effects, EFFECT_DATA);
     scan->steps++;
 }

@@ -47,11 +47,11 @@ void key_index_on_write(struct effects *effects, const struct txn_write *write);
 
 enum key_index_state key_index_state(const struct storage *storage, uint32_t keyspace);
 
-// Returns whether the key index of some keyspace is still being built, and if so sets `keyspace`.
-bool key_index_find_scan(const struct storage *storage, uint32_t *keyspace);
-// Performs one step of the scan that builds the keyspace's key index. The caller must first write
-// the keyspace's open replication batches to the store (primary_seal). Otherwise the scan would
-// skip a key whose delete a crash can still undo.
-void key_index_scan(struct storage *storage, struct effects *effects, uint32_t keyspace);
+// Performs one step of the background scan, if a keyspace needs it.
+void key_index_tick(struct storage *storage, struct effects *effects);
+
+// These functions take the store key of a user's key.
+struct slice index_key_of_record(struct index_key *out, struct slice name);
+void key_index_add(struct effects *effects, struct slice name);
 
 #endif

@@ -23,11 +23,16 @@ bool local_is_primary(const struct local_node *local, const struct replica_set *
     return local->live && set->primary == local->self;
 }
 
+bool local_is_in_sync(const struct local_node *local, uint32_t keyspace, unsigned slot)
+{
+    const struct replica_set *set = local_slot(local, keyspace, (uint16_t)slot);
+    return set != NULL && node_set_has(set->in_sync, local->self);
+}
+
 bool local_serves(const struct local_node *local, uint32_t keyspace, uint16_t slot)
 {
-    const struct replica_set *set = local_slot(local, keyspace, slot);
-    return local->live && agreement_serves(local->agreement) && set != NULL &&
-           node_set_has(set->in_sync, local->self);
+    return local->live && agreement_serves(local->agreement) &&
+           local_is_in_sync(local, keyspace, slot);
 }
 
 node_set local_peers(const struct local_node *local)

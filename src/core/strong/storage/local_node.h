@@ -22,6 +22,9 @@ uint64_t local_peer_store(const struct local_node *local, node_id id);
 uint64_t local_epoch(const struct local_node *local);
 bool local_is_primary(const struct local_node *local, const struct replica_set *set);
 
+// Returns whether the map lists this node in the slot's in-sync set, even if as down.
+bool local_is_in_sync(const struct local_node *local, uint32_t keyspace, unsigned slot);
+
 // The live replicas of the slots that this node is the primary of.
 node_set local_peers(const struct local_node *local);
 

@@ -1,15 +1,39 @@
 #include "core/strong/storage/local_write.h"
 
+#include "core/strong/storage/damage.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/repeats.h"
 #include "core/txn/keys.h"
 
+// Updates what the store should contain: the key counters and the digest.
+static void account_for(struct storage *storage, const struct tail_entry *entry)
+{
+    const struct txn_write *write = &entry->write;
+    struct digests *digests = digests_find(storage, store_key_keyspace(write->name));
+    uint16_t slot = store_key_slot(write->name);
+    key_counts_on_write(storage, write);
+    if (digests == NULL)
+        return;
+    if (write->former.exists)
+        digests->sums[slot] -= digest_term(entry->node.hash, write->former.stamp);
+    if (!write->record.dead)
+        digests->sums[slot] += digest_term(entry->node.hash, write->record.stamp);
+    digests_touch(digests, slot);
+    // A repair may have waited only for a copy of this record.
+    if (version_is_lost(write->former.stamp) && slot_set_has(&digests->stalled, slot))
+        damage_mark(storage, digests, slot);
+}
+
 static void write_entry(struct storage *storage, struct effects *effects, struct tail_entry *entry)
 {
     const struct txn_write *write = &entry->write;
-    key_counts_on_write(storage, write);
+    bool is_lost = version_is_lost(write->record.stamp);
+    if (is_lost || storage->integrity.lost_count > 0)
+        integrity_set_lost(&storage->integrity, write->name, is_lost);
+    tally_on_write(&storage->check, write);
+    tally_on_write(&storage->scrub, write);
     key_index_on_write(effects, write);
     if (write->record.dead)
         effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
@@ -24,6 +48,7 @@ void local_write_replicated(struct storage *storage, struct effects *effects,
                             struct tail_entry *entry)
 {
     const struct txn_write *write = &entry->write;
+    account_for(storage, entry);
     write_entry(storage, effects, entry);
     if (!write->record.dead)
         return;
@@ -38,13 +63,28 @@ void local_write_replicated(struct storage *storage, struct effects *effects,
     storage->swept_stamp = write->record.stamp;
 }
 
+static struct tail_entry *add_entry(struct tail *tail, struct slice name,
+                                    const struct record *record)
+{
+    struct tail_entry *old = tail_find(tail, name);
+    const struct txn_write write = {
+        .name = name, .record = *record, .former = tail_former(tail, old, name)};
+    return tail_put(tail, old, &write);
+}
+
 void local_write_committed(struct storage *storage, struct effects *effects, struct slice name,
                            const struct record *record)
 {
-    struct tail_entry *old = tail_find(&storage->tail, name);
-    struct txn_write write = {
-        .name = name, .record = *record, .former = tail_former(&storage->tail, old, name)};
-    struct tail_entry *entry = tail_put(&storage->tail, old, &write);
+    struct tail_entry *entry = add_entry(&storage->tail, name, record);
+    account_for(storage, entry);
+    write_entry(storage, effects, entry);
+    tail_retire(&storage->tail, entry, storage->durable_token);
+}
+
+void local_write_repair(struct storage *storage, struct effects *effects, struct slice name,
+                        const struct record *record)
+{
+    struct tail_entry *entry = add_entry(&storage->tail, name, record);
     write_entry(storage, effects, entry);
     tail_retire(&storage->tail, entry, storage->durable_token);
 }

@@ -1,4 +1,4 @@
-// Writes records to this node's store, and updates the expiry index and the key counters with them.
+// Writes records to this node's store, and updates the indexes, key counters and digests with them.
 // Every change to a strong keyspace's records passes through this file.
 #ifndef BRUSIO_CORE_STRONG_STORAGE_LOCAL_WRITE_H
 #define BRUSIO_CORE_STRONG_STORAGE_LOCAL_WRITE_H
@@ -15,6 +15,11 @@ void local_write_replicated(struct storage *storage, struct effects *effects,
 // call effects_token before it returns to the event loop.
 void local_write_committed(struct storage *storage, struct effects *effects, struct slice name,
                            const struct record *record);
+
+// Like local_write_committed, for a damaged slot. The digest and the key counters stay as they are,
+// because they describe the slot without the damage.
+void local_write_repair(struct storage *storage, struct effects *effects, struct slice name,
+                        const struct record *record);
 
 // Removes a tombstone that an older release has written to the store.
 void local_write_remove_tombstone(struct storage *storage, struct effects *effects,

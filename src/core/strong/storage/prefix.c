@@ -21,7 +21,7 @@
 
 #include <stdlib.h>
 
-enum { NAME_BYTES_MAX = 16, STEP_RECORDS = 32768, STEP_BYTES = 64 << 20 };
+enum { NAME_BYTES_MAX = 16 };
 
 struct name {
     uint8_t bytes[NAME_BYTES_MAX];
@@ -67,11 +67,6 @@ static struct stamp swept_at(const struct store *store, uint32_t keyspace, uint1
     struct cursor in = cursor_of(bytes);
     struct stamp stamp = stamp_decode(&in);
     return cursor_finish(&in) == ERR_OK ? stamp : (struct stamp){0};
-}
-
-uint64_t prefix_swept(const struct store *store, uint32_t keyspace, uint16_t slot)
-{
-    return swept_at(store, keyspace, slot).counter;
 }
 
 void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
@@ -216,61 +211,24 @@ struct prefix_job {
     uint64_t peer;
     uint32_t keyspace;
     unsigned first_slot;
-    struct store_key next;
-    bool is_damaged;         // a scan failed, so no slot has a prefix
-    struct slot_set damaged; // slots with a record that cannot be decoded
-    unsigned records;        // visited in this step
-    size_t bytes;
-    bool is_interrupted;
+    struct slot_set slots;
+    struct record_scan scan;
     struct stamp greatest[PREFIX_SLOTS];
 };
 
-static bool see_record(void *context, struct slice name, struct slice value)
+static bool see_record(void *context, struct slice name, const struct record *record,
+                       struct slice bytes)
 {
     struct prefix_job *job = context;
-    struct record record;
-    job->is_damaged |= !store_key_is_valid(name);
-    if (job->is_damaged)
-        return false;
-    if (record_decode(value, &record) != ERR_OK) {
-        slot_set_add(&job->damaged, store_key_slot(name));
-        record = (struct record){0};
-    }
-    job->is_interrupted = job->records++ == STEP_RECORDS || job->bytes >= STEP_BYTES;
-    job->bytes += value.length;
     struct stamp *greatest = &job->greatest[store_key_slot(name) - job->first_slot];
-    if (stamp_compare(record.stamp, *greatest) > 0)
-        *greatest = record.stamp;
-    if (job->is_interrupted)
-        store_key_after(&job->next, name);
-    return !job->is_interrupted;
-}
-
-// Returns true when the records of all kinds have been seen.
-static bool scan_step(const struct storage *storage, struct prefix_job *job)
-{
-    job->records = 0;
-    job->bytes = 0;
-    job->is_interrupted = false;
-    for (unsigned kind = store_key_kind(store_key_slice(&job->next)); kind < RECORD_KIND_COUNT;) {
-        struct store_key first = job->next;
-        struct store_key end;
-        store_key_of(&end, job->keyspace, (enum store_kind)kind, job->first_slot + PREFIX_SLOTS,
-                     slice_of(NULL, 0));
-        job->is_damaged |=
-            storage->data->ops->scan(storage->data->self, STORE_RECORDS, store_key_slice(&first),
-                                     store_key_slice(&end), see_record, job) != ERR_OK;
-        if (job->is_interrupted)
-            return false;
-        if (++kind < RECORD_KIND_COUNT)
-            store_key_of(&job->next, job->keyspace, (enum store_kind)kind, job->first_slot,
-                         slice_of(NULL, 0));
-    }
+    (void)bytes;
+    if (stamp_compare(record->stamp, *greatest) > 0)
+        *greatest = record->stamp;
     return true;
 }
 
 static void send_prefix(const struct storage *storage, struct effects *effects,
-                        const struct prefix_job *job)
+                        const struct prefix_job *job, bool is_readable)
 {
     struct slot_set marked;
     struct slot_set default_marked;
@@ -285,9 +243,8 @@ static void send_prefix(const struct storage *storage, struct effects *effects,
         struct stamp stamp = swept_at(storage->data, job->keyspace, slot);
         if (stamp_compare(job->greatest[i], stamp) > 0)
             stamp = job->greatest[i];
-        bool is_intact = !job->is_damaged && !slot_set_has(&job->damaged, slot);
         bool is_prefix = slot_set_has(&marked, slot) || (is_older && stamp_is_zero(stamp));
-        prefix_put(&greatest, is_prefix && is_intact ? &stamp : NULL);
+        prefix_put(&greatest, is_prefix && is_readable ? &stamp : NULL);
     }
     struct message message = {.kind = MESSAGE_PREFIX,
                               .prefix = {.keyspace = job->keyspace,
@@ -299,13 +256,18 @@ static void send_prefix(const struct storage *storage, struct effects *effects,
 
 void prefix_tick(struct storage *storage, struct effects *effects)
 {
-    if (storage->prefix_job == NULL)
+    struct prefix_job *job = storage->prefix_job;
+    if (job == NULL)
         return;
-    if (!scan_step(storage, storage->prefix_job)) {
+    const struct record_visitor visitor = {
+        .slots = &job->slots, .stored = see_record, .skips_values = true, .context = job};
+    struct budget budget = budget_begin(storage->local->progress);
+    enum scan_result result = record_scan_step(&job->scan, storage, &visitor, &budget);
+    if (result == SCAN_PAUSED) {
         effects_wake(effects, effects->now_us);
         return;
     }
-    send_prefix(storage, effects, storage->prefix_job);
+    send_prefix(storage, effects, job, result == SCAN_FINISHED);
     free(storage->prefix_job);
     storage->prefix_job = NULL;
 }
@@ -321,7 +283,9 @@ void prefix_tell(struct storage *storage, struct effects *effects, uint64_t peer
     job->peer = peer;
     job->keyspace = (uint32_t)want->keyspace;
     job->first_slot = (unsigned)want->slot;
-    store_key_make(&job->next, job->keyspace, job->first_slot, slice_of(NULL, 0));
+    for (unsigned i = 0; i < PREFIX_SLOTS; i++)
+        slot_set_add(&job->slots, job->first_slot + i);
+    record_scan_begin(&job->scan, job->keyspace, RECORD_KIND_COUNT - 1);
     storage->prefix_job = job;
     prefix_tick(storage, effects);
 }

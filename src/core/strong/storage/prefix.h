@@ -11,8 +11,6 @@ bool prefix_on_map(struct storage *storage, struct effects *effects, node_id sel
 // Certificates of up to this stamp were swept from a slot.
 void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
                      uint16_t slot, struct stamp greatest);
-// The counter of the greatest stamp that the store has noted of a slot; 0: none.
-uint64_t prefix_swept(const struct store *store, uint32_t keyspace, uint16_t slot);
 // Continues an answer of prefix_tell that did not fit into one step.
 void prefix_tick(struct storage *storage, struct effects *effects);
 // Everything was swept from a slot.

@@ -104,11 +104,3 @@ uint64_t slot_pasts_deleted(const struct slot_pasts *pasts, uint32_t keyspace, u
     const struct slot_past *past = find(pasts, keyspace);
     return past != NULL ? past->deleted[slot] : 0;
 }
-
-bool slot_pasts_is_quiet(const struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot,
-                         uint64_t epoch)
-{
-    const struct slot_past *past = find(pasts, keyspace);
-    return past != NULL && past->since[slot] != 0 && past->since[slot] <= epoch &&
-           stamp_epoch((struct stamp){.counter = past->deleted[slot]}) < epoch;
-}

@@ -1,7 +1,7 @@
 // What a node knows of the past of its slots: since which epoch it has seen everything that
 // committed there, and of which epoch the last delete was.
 //
-// Promise: when slot_pasts_is_quiet says so of a key that is absent, no write of that epoch or a
+// Promise: when slot_pasts_key_is_quiet says so of an absent key, no write of that epoch or a
 // later one has committed to it: a deleted key leaves no record, but the delete is remembered
 // here.
 //
@@ -53,10 +53,5 @@ uint64_t slot_pasts_key_deleted(const struct slot_pasts *pasts, uint32_t keyspac
 // Returns true only if no delete of the key with a stamp above `watermark` has committed.
 bool slot_pasts_key_is_quiet(const struct slot_pasts *pasts, uint32_t keyspace, struct slice key,
                              struct stamp watermark);
-
-// Whether nothing can have been deleted in the slot in `epoch` or later without this node's
-// knowing, and nothing was.
-bool slot_pasts_is_quiet(const struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot,
-                         uint64_t epoch);
 
 #endif

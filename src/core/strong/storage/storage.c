@@ -1,20 +1,33 @@
 #include "core/strong/storage/storage.h"
 
+#include "core/strong/storage/damage.h"
+#include "core/strong/storage/digest_notes.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
 
 #include <stdlib.h>
 
+static void on_damage(void *storage, struct slice name, bool is_pair)
+{
+    (is_pair ? damage_note_pair : damage_note)(storage, name);
+}
+
 enum err storage_init(struct storage *storage, const struct local_node *local,
                       const struct store *data)
 {
-    *storage = (struct storage){.local = local, .data = data};
+    *storage = (struct storage){.local = local, .data = data, .background.store = data};
     tail_init(&storage->tail, data);
+    storage->tail.on_damage = on_damage;
+    storage->tail.damage_context = storage;
     read_snapshots_init(&storage->snapshots, &storage->tail);
     list_init(&storage->key_counts);
     list_init(&storage->index_scans);
+    list_init(&storage->digests);
+    buf_init(&storage->damaged_pairs, (size_t)2 * DAMAGED_PAIRS_BYTES);
     buf_init(&storage->note, STORE_VALUE_BYTES_MAX);
     enum err error = expiries_init(&storage->expiries, data);
+    if (error == ERR_OK)
+        error = digest_notes_load(storage);
     return error == ERR_OK ? key_counts_load(storage) : error;
 }
 
@@ -22,6 +35,8 @@ void storage_release(struct storage *storage)
 {
     key_counts_release(storage);
     key_index_release(storage);
+    digests_release(storage);
+    buf_release(&storage->damaged_pairs);
     free(storage->prefix_job);
     tail_release(&storage->tail);
     slot_pasts_release(&storage->pasts);

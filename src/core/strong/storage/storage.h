@@ -6,10 +6,12 @@
 #define BRUSIO_CORE_STRONG_STORAGE_STORAGE_H
 
 #include "core/strong/storage/expiry.h"
+#include "core/strong/storage/integrity.h"
 #include "core/strong/storage/local_node.h"
 #include "core/strong/storage/read_snapshot.h"
 #include "core/strong/storage/slot_past.h"
 #include "core/strong/storage/tail.h"
+#include "core/strong/storage/tally.h"
 #include "wire/slot_set.h"
 
 // Notes beside the records: the number of their keyspace follows.
@@ -18,7 +20,11 @@
 #define NOTE_UNSWEPT "unswept:" // the slot holds tombstones that wait for a sweep
 #define NOTE_COUNTS "counts:"   // the number of keys in each slot
 #define NOTE_INDEXED "indexed:" // how far the key index has been built
+#define NOTE_DIGESTS "digests:" // the digest of each slot
 #define NOTE_DONE "done:"       // operations that may be repeated
+
+// No further name is added to `damaged_pairs` once it has this length.
+#define DAMAGED_PAIRS_BYTES 4096u
 
 // Slots of a keyspace that this node may have data of, or has marked.
 struct holding {
@@ -36,7 +42,17 @@ struct storage {
     struct slot_pasts pasts;
     struct list key_counts;  // key_counts.h
     struct list index_scans; // key_index.h
-    struct buf note;         // memory for encoding the key counters
+    struct buf note;         // memory for encoding the key counters and the digests
+    struct background background;
+
+    struct list digests; // digests.h
+    struct tally check;  // of the requested checks (slot_check.h)
+    struct tally scrub;
+    struct buf damaged_pairs; // the length-prefixed names that wait for lost_records_replace
+    struct integrity integrity;
+    bool needs_tick;       // a check, a repair or a waiting request can proceed
+    bool needs_comparison; // a digest is newly unconfirmed
+    bool needs_scrub;      // a request has met damage in an index
 
     struct holding marks[KEYSPACES_MAX]; // as they were last written (prefix.h)
     unsigned mark_count;

@@ -144,10 +144,12 @@ enum err tail_read(const struct tail *tail, const struct tail_entry *entry, stru
         *out = entry->write.record;
     } else {
         enum err error = tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes);
+        if (error == ERR_OK && record_decode(bytes, out) != ERR_OK)
+            error = ERR_CORRUPT;
+        if (error == ERR_CORRUPT)
+            tail->on_damage(tail->damage_context, name, false);
         if (error != ERR_OK)
             return error;
-        if (record_decode(bytes, out) != ERR_OK)
-            return ERR_CORRUPT;
     }
     return out->dead ? ERR_NOT_FOUND : ERR_OK;
 }
@@ -158,32 +160,47 @@ struct txn_former tail_former(const struct tail *tail, const struct tail_entry *
     struct record record;
     if (tail_read(tail, entry, name, &record) != ERR_OK)
         return (struct txn_former){.exists = false};
-    return (struct txn_former){true, record.stamp, record.expiry_ms};
+    return tail_version_of(&record);
 }
 
 struct store_scan {
+    const struct tail *tail;
     struct merged_scan merged;
     bool is_damaged;
 };
+
+// A damaged pair does no harm if the tail has a newer record.
+static bool visit_damaged(void *context, struct slice name)
+{
+    struct store_scan *scan = context;
+    if (tail_find(scan->tail, name) != NULL)
+        return true;
+    scan->is_damaged = true;
+    scan->tail->on_damage(scan->tail->damage_context, name, true);
+    return false;
+}
 
 static bool visit_stored(void *context, struct slice name, struct slice value)
 {
     struct store_scan *scan = context;
     struct record record;
-    scan->is_damaged = !store_key_is_valid(name) || record_decode(value, &record) != ERR_OK;
-    return !scan->is_damaged && merged_scan_visit(&scan->merged, name, &record);
+    return store_key_is_valid(name) && record_decode(value, &record) == ERR_OK
+               ? merged_scan_visit(&scan->merged, name, &record)
+               : visit_damaged(scan, name);
 }
 
 enum err tail_scan(const struct tail *tail, struct slice first, struct slice end, txn_visit *visit,
                    void *context)
 {
-    struct store_scan scan = {.is_damaged = false};
+    struct store_scan scan = {.tail = tail};
     merged_scan_init(&scan.merged, first, end, visit, context);
     for (const struct table_node *node = table_first(&tail->entries); node != NULL;
          node = table_next(&tail->entries, node))
         merged_scan_add(&scan.merged, entry_of(node)->write.name, &entry_of(node)->write.record);
+    store_on_damaged(tail->store, visit_damaged);
     enum err error =
         tail->store->ops->scan(tail->store->self, STORE_RECORDS, first, end, visit_stored, &scan);
+    store_on_damaged(tail->store, NULL);
     merged_scan_finish(&scan.merged);
     return error == ERR_OK && scan.is_damaged ? ERR_CORRUPT : error;
 }

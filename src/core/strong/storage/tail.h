@@ -43,6 +43,10 @@ struct tail_entry {
 
 struct tail {
     const struct store *store;
+    // Is called when a read meets damage. `is_pair` says that `name` is the stored name of a
+    // damaged pair, and not the name that was looked up.
+    void (*on_damage)(void *context, struct slice name, bool is_pair);
+    void *damage_context;
     struct table entries;
     struct list unplaced; // uncommitted entries that belong to no shard, as while this node is down
     struct list flushing; // committed entries whose store write is not durable yet
@@ -75,6 +79,18 @@ void tail_on_durable(struct tail *tail, uint64_t token, struct progress_hook *pr
 // is NULL. Returns ERR_NOT_FOUND if the key is absent or deleted.
 WARN_UNUSED enum err tail_read(const struct tail *tail, const struct tail_entry *entry,
                                struct slice name, struct record *out);
+static inline struct txn_former tail_version_of(const struct record *record)
+{
+    return (struct txn_former){!record->dead, record->stamp, record->expiry_ms};
+}
+
+// Returns the version that the store has once it has applied all queued writes. A write in a batch
+// that is still open has not been queued.
+static inline struct txn_former tail_queued_version(const struct tail_entry *entry)
+{
+    return entry->token == UINT64_MAX ? entry->write.former : tail_version_of(&entry->write.record);
+}
+
 // Like tail_read, but returns only whether the record exists, its version and its expiry time.
 struct txn_former tail_former(const struct tail *tail, const struct tail_entry *entry,
                               struct slice name);

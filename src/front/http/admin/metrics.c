@@ -90,6 +90,25 @@ static void add_health(struct buf *out, const struct health *health, const struc
                    "The newest protocol version that all members support.", map->level);
 }
 
+static void add_integrity(struct buf *out, const struct integrity *integrity)
+{
+    const struct damage_report damage = integrity_summary(integrity);
+    exposition_add(out, "brusio_damage_unrepaired", EXPOSITION_GAUGE,
+                   "Slots, records and metadata in this node's store that are damaged now.",
+                   (double)(damage.slots + damage.lost_records + damage.metadata));
+    exposition_add(out, "brusio_damage_repairs_total", EXPOSITION_COUNTER,
+                   "Damaged slots, index entries and counters that this node has repaired.",
+                   (double)damage.repairs);
+    exposition_add(out, "brusio_damage_unverified_total", EXPOSITION_COUNTER,
+                   "Damaged slots that had no intact copy on any replica.",
+                   (double)damage.unverified_slots);
+    exposition_add(out, "brusio_scrubs_total", EXPOSITION_COUNTER,
+                   "Scrubs of this node's store that have ended.",
+                   (double)integrity->scrubs_finished);
+    exposition_add(out, "brusio_scrub_bytes_total", EXPOSITION_COUNTER,
+                   "Bytes that scrubs have read.", (double)integrity->scrubbed_bytes);
+}
+
 static void add_keyspaces(struct buf *out, const struct cluster_map *map)
 {
     struct exposition family;
@@ -207,6 +226,7 @@ void handle_metrics(struct exchange *exchange)
     add_connections(&out, front);
     if (map != NULL) {
         add_health(&out, host_health(front->host), map, status.self);
+        add_integrity(&out, host_integrity(front->host));
         add_keyspaces(&out, map);
         add_key_counts(&out, host_strong(exchange->front->host), map);
     }

@@ -2,10 +2,26 @@
 
 #include "front/http/server/node_json.h"
 #include "json/members.h"
+#include "host/warnings.h"
 
 static json_t *string_or_null(const char *text)
 {
     return text[0] != '\0' ? json_string(text) : json_null();
+}
+
+json_t *node_damage_json(const struct damage_report *damage)
+{
+    char description[WARNING_BYTES_MAX];
+    if (!warning_of_damage(damage, description))
+        return json_null();
+    json_t *object = json_object();
+    members_put_number(object, "slots", damage->slots);
+    members_put_number(object, "lost_records", damage->lost_records);
+    members_put_number(object, "metadata", damage->metadata);
+    members_put_number(object, "repairs", damage->repairs);
+    members_put_number(object, "unverified_slots", damage->unverified_slots);
+    members_put(object, "description", json_string(description));
+    return object;
 }
 
 void node_health_put(json_t *object, const struct health *health, const struct cluster_map *map,
@@ -25,5 +41,6 @@ void node_health_put(json_t *object, const struct health *health, const struct c
     // report, and each change would be sent to all clients of the event stream.
     members_put(object, "disk_latency_seconds",
                 is_slow ? json_real((double)report->disk_latency_us / 1e6) : json_null());
+    members_put(object, "damage", node_damage_json(&health->members[node->id].damage));
     members_put(object, "broken_links", nodes_to_json(health_broken_links(health, map, node->id)));
 }

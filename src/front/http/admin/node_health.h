@@ -10,4 +10,7 @@
 void node_health_put(json_t *object, const struct health *health, const struct cluster_map *map,
                      const struct map_node *node);
 
+// Returns a new object, or null if no damage has been found.
+json_t *node_damage_json(const struct damage_report *damage);
+
 #endif

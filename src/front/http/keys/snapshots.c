@@ -9,7 +9,18 @@
 
 #include <inttypes.h>
 
-enum { SLOT_BYTES = SLOTS / 8 };
+enum {
+    SLOT_BYTES = SLOTS / 8,
+    // A page waits this long for the disk or for the check of the digests. It is then sent empty.
+    WAIT_US = 1000 * 1000
+};
+
+static void fail_damaged(struct exchange *exchange)
+{
+    exchange_fail(exchange, 500, "corrupt",
+                  "cannot read a snapshot: this node's store is damaged; run 'brusio "
+                  "verify', which repairs it or names the lost keys, and try again");
+}
 
 // --- starting a snapshot
 
@@ -134,6 +145,8 @@ void handle_snapshot_begin(struct exchange *exchange)
             host_snapshot_begin(host, selection.keyspaces, selection.count, selection.without, &id);
         if (error == ERR_OK)
             answer_snapshot(exchange, id, &selection);
+        else if (error == ERR_CORRUPT)
+            fail_damaged(exchange);
         else
             exchange_fail_reply(exchange, &(struct reply){.error = error});
     }
@@ -167,7 +180,7 @@ static bool take_page(struct exchange *exchange, uint64_t *page)
     return false;
 }
 
-void handle_snapshot_read(struct exchange *exchange)
+static void read_page(struct exchange *exchange)
 {
     uint64_t id;
     uint64_t page;
@@ -177,8 +190,13 @@ void handle_snapshot_read(struct exchange *exchange)
         return;
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
     buf_append_u8(&out, 0);
-    enum err error = host_snapshot_read(exchange->front->host, id, page, &out, &is_last);
-    if (error == ERR_INVALID) {
+    bool may_wait = front_now_us(exchange->front) < exchange->deadline_us;
+    enum err error = host_snapshot_read(exchange->front->host, id, page, may_wait, &out, &is_last);
+    if (error == ERR_BUSY) {
+        exchange_poll(exchange, read_page);
+    } else if (error == ERR_CORRUPT) {
+        fail_damaged(exchange);
+    } else if (error == ERR_INVALID) {
         exchange_fail(exchange, 409, "mismatch",
                       "pages must be read in order; only the latest page can be read again");
     } else if (error == ERR_FULL) {
@@ -193,6 +211,12 @@ void handle_snapshot_read(struct exchange *exchange)
         exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&out));
     }
     buf_release(&out);
+}
+
+void handle_snapshot_read(struct exchange *exchange)
+{
+    exchange->deadline_us = front_now_us(exchange->front) + WAIT_US;
+    read_page(exchange);
 }
 
 void handle_snapshot_end(struct exchange *exchange)

@@ -59,6 +59,10 @@ void handle_time_limit_change(struct exchange *exchange);
 void handle_compaction(struct exchange *exchange);
 void handle_compaction_start(struct exchange *exchange);
 
+// scrub.c: checking this node's store for damage.
+void handle_scrub(struct exchange *exchange);
+void handle_scrub_start(struct exchange *exchange);
+
 // counters.c: the epoch and the next keyspace id, which a restore raises.
 void handle_counters(struct exchange *exchange);
 void handle_counters_raise(struct exchange *exchange);

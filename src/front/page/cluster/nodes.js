@@ -59,6 +59,7 @@ function NodeCard({ node, keyspaces, servesPage, onSelect }) {
     return html`<li class="card">
         <h3>Node ${id} <span class=${`state ${severity}`}>${label}</span>${node.slow_disk && html` <span class="state caution">slow disk</span>`}</h3>
         <p class="sentence">${node.reason}.</p>
+        ${node.damage && html`<p><span class="state caution">damage</span> ${node.damage.description}.</p>`}
         ${isStopped && html`<${RestartHint} id=${id} />`}
         ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`Slots in sync on node ${id}`} />`}
         <${Facts} node=${node} keyspaces=${keyspaces} />

@@ -1,0 +1,155 @@
+#include "cli/commands/verify_command.h"
+
+#include "base/number.h"
+#include "cli/session/node_clients.h"
+#include "cli/util/interrupt.h"
+#include "cli/util/progress.h"
+#include "json/members.h"
+
+#define SCRUB_PATH "/v1/scrub"
+
+enum { POLL_MS = 100 };
+
+// What the command has found on all nodes.
+struct findings {
+    json_t *nodes;
+    bool has_damage;
+    bool is_incomplete;
+};
+
+// Polls until the scrub that `start` describes has ended. The caller owns `*status`.
+static enum err await_end(struct session *session, struct client *client, const json_t *start,
+                          json_t **status, struct errmsg *detail)
+{
+    struct progress progress;
+    progress_init(&progress, &session->output, "percent");
+    enum err error = ERR_OK;
+    while (error == ERR_OK &&
+           members_number(*status, "finished") < members_number(start, "started")) {
+        progress_step(&progress, 100 - members_number(*status, "percent"));
+        json_decref(*status);
+        *status = NULL;
+        interrupt_sleep(POLL_MS);
+        error = client_ask_json(client, METHOD_GET, SCRUB_PATH, NULL, status, detail);
+        if (error == ERR_OK &&
+            members_number(*status, "incarnation") != members_number(start, "incarnation"))
+            error = errmsg_set(detail, ERR_UNAVAILABLE, "it was restarted; run the command again");
+    }
+    progress_end(&progress);
+    return error;
+}
+
+static uint64_t damage_number(const json_t *status, const char *name)
+{
+    return members_number(json_object_get(status, "damage"), name);
+}
+
+static void print_result(uint64_t id, const json_t *status, bool is_intact, uint64_t repairs)
+{
+    const char *description =
+        json_string_value(json_object_get(json_object_get(status, "damage"), "description"));
+    const json_t *lost;
+    size_t i;
+    printf("node %llu: ", (unsigned long long)id);
+    if (!is_intact)
+        printf("%s\n", description != NULL ? description : "its store is damaged");
+    else if (repairs > 0)
+        printf("intact after %llu repair%s; check its disk\n", (unsigned long long)repairs,
+               repairs == 1 ? "" : "s");
+    else
+        printf("intact\n");
+    json_array_foreach(json_object_get(status, "lost"), i, lost)
+    {
+        printf("  %s\n", json_is_string(lost) ? json_string_value(lost) : "");
+    }
+    fflush(stdout);
+}
+
+static void report(const struct session *session, uint64_t id, const json_t *start,
+                   const json_t *status, struct findings *findings)
+{
+    uint64_t repairs = damage_number(status, "repairs") - damage_number(start, "repairs");
+    bool is_intact =
+        damage_number(status, "slots") == 0 && damage_number(status, "lost_records") == 0 &&
+        damage_number(status, "metadata") == 0 &&
+        damage_number(status, "unverified_slots") == damage_number(start, "unverified_slots");
+    findings->has_damage |= !is_intact;
+    members_append(findings->nodes, json_pack("{sI sb sI sO? sO?}", "node_id", (json_int_t)id,
+                                              "intact", is_intact, "repairs", (json_int_t)repairs,
+                                              "damage", json_object_get(status, "damage"), "lost",
+                                              json_object_get(status, "lost")));
+    if (!session->output.json)
+        print_result(id, status, is_intact, repairs);
+}
+
+static enum err verify_node(struct session *session, const struct node_list *list,
+                            const struct node_entry *entry, struct findings *findings,
+                            struct errmsg *detail)
+{
+    struct client client;
+    json_t *start = NULL;
+    json_t *status = NULL;
+    if (strcmp(entry->state, "down") == 0)
+        return errmsg_set(detail, ERR_UNAVAILABLE, "it is down");
+    enum err error = node_client_open_listed(session, list, entry, &client, detail);
+    if (error != ERR_OK)
+        return error;
+    error = client_ask_json(&client, METHOD_POST, SCRUB_PATH, NULL, &start, detail);
+    if (error == ERR_NOT_FOUND)
+        error = errmsg_set(detail, ERR_NOT_YET, "it runs an older release; upgrade it first");
+    if (error == ERR_OK)
+        error = await_end(session, &client, start, &status, detail);
+    if (error == ERR_OK)
+        report(session, entry->id, start, status, findings);
+    json_decref(start);
+    json_decref(status);
+    client_release(&client);
+    return error;
+}
+
+// Verifies node `only`, or all nodes if `only` is 0. A node that fails does not stop the others.
+static enum err verify_nodes(struct session *session, const struct node_list *list, uint64_t only,
+                             struct findings *findings, struct errmsg *detail)
+{
+    if (only != 0 && node_list_find(list, only) == NULL)
+        return errmsg_set(detail, ERR_NOT_FOUND, "there is no node %llu; see 'brusio nodes'",
+                          (unsigned long long)only);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct node_entry *entry = &list->entries[i];
+        enum err error = only == 0 || entry->id == only
+                             ? verify_node(session, list, entry, findings, detail)
+                             : ERR_OK;
+        if (error == ERR_DENIED || error == ERR_FORBIDDEN)
+            return error;
+        findings->is_incomplete |= error != ERR_OK;
+        if (error != ERR_OK)
+            fprintf(stderr, "cannot verify node %llu: %s\n", (unsigned long long)entry->id,
+                    detail->text);
+    }
+    return ERR_OK;
+}
+
+enum exit_code verify_command(struct session *session)
+{
+    uint64_t only = 0;
+    if (session->word_count > 0 && !number_parse(session->words[0], 1, INT64_MAX, &only))
+        return session_usage(session, "'%s' is not a node id", session->words[0]);
+    struct errmsg detail = {0};
+    struct node_list list;
+    struct findings findings = {.nodes = json_array()};
+    node_list_init(&list);
+    enum err error = node_list_fetch(&list, &session->client, &detail);
+    if (error == ERR_OK)
+        error = verify_nodes(session, &list, only, &findings, &detail);
+    if (error == ERR_OK && session->output.json)
+        output_json(json_pack("{ss sb sO}", "status", "success", "complete",
+                              !findings.is_incomplete, "nodes", findings.nodes));
+    json_decref(findings.nodes);
+    node_list_release(&list);
+    if (error != ERR_OK)
+        return session_fail(session, error, &detail);
+    enum exit_code code = session_finish(session);
+    return findings.has_damage      ? EXIT_CODE_FAILED
+           : findings.is_incomplete ? EXIT_CODE_UNAVAILABLE
+                                    : code;
+}

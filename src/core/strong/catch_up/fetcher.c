@@ -1,0 +1,247 @@
+#include "core/strong/catch_up/fetcher.h"
+
+#include "base/rule.h"
+#include "core/strong/replication/replica.h"
+#include "core/strong/storage/local_write.h"
+#include "core/txn/flush.h"
+
+enum {
+    ITEMS_FIRST = 128,
+    // A rate limit allows one request in flight for each multiple of this, which bounds its bursts.
+    BYTES_PER_S_PER_FETCH = 4 << 20,
+    // Fetching pauses while this many bytes of records wait for the disk or for a commit.
+    UNFLUSHED_BYTES_MAX = 32 << 20,
+    // It also pauses while the store has less headroom than this. The rest of the store's reserve
+    // takes a last large value.
+    HEADROOM_BYTES_MIN = 2 << 20
+};
+
+void fetcher_begin(struct fetcher *fetcher, struct sync_peer *peer, const struct fetch_list *list)
+{
+    size_t items = fetcher->items_per_fetch;
+    *fetcher = (struct fetcher){.peer = peer,
+                                .list = *list,
+                                .last_number = fetcher->last_number,
+                                .items_per_fetch = items > 0 ? items : ITEMS_FIRST};
+    peer->resends = 0;
+}
+
+static bool is_repair(const struct fetcher *fetcher)
+{
+    return fetcher->peer->join_epoch == 0;
+}
+
+// --- asking
+
+static void send_fetch(struct fetcher *fetcher, struct effects *effects, struct fetch *fetch)
+{
+    const struct fetch_list *list = &fetcher->list;
+    struct replication *replication = fetcher->peer->catch_up->replication;
+    const struct shard *shard = sync_peer_shard(fetcher->peer);
+    struct buf *bytes = replication_scratch(replication);
+    if (fetch->number == 0) {
+        fetch->number = ++fetcher->last_number;
+        fetch->committed = shard->committed;
+    }
+    // A follower of an idle shard must ask to learn that the takeover is complete.
+    if (is_repair(fetcher) && !shard->is_primary && shard->committed == 0)
+        replica_acknowledge(replication, effects, shard);
+    for (size_t i = fetch->first; i < fetch->first + fetch->count; i++) {
+        if (list->hashes != NULL)
+            riblt_item_encode(bytes, list->hashes[i]);
+        else if (list->names != NULL)
+            buf_append_counted(bytes, sync_range_name(list->names, &list->names->items[i]));
+    }
+    struct message message = {.kind = MESSAGE_RANGE_FETCH,
+                              .range_fetch = {.session = fetcher->peer->session,
+                                              .number = fetch->number,
+                                              .wants_all = bytes->length == 0,
+                                              .first = fetch->first}};
+    if (message.range_fetch.wants_all && digests_are_kept(replication->local))
+        buf_append_varint(bytes, fetch->count);
+    *(list->names != NULL ? &message.range_fetch.names : &message.range_fetch.hashes) =
+        buf_slice(bytes);
+    sync_peer_send(fetcher->peer, effects, &message);
+}
+
+// A primary of release 0.2.0 answers one request at a time.
+static size_t window_size(const struct catch_up *catch_up)
+{
+    uint64_t by_space = storage_headroom(catch_up->storage) / STORE_VALUE_BYTES_MAX;
+    uint64_t by_rate = catch_up->sync_bytes_per_s != 0
+                           ? catch_up->sync_bytes_per_s / BYTES_PER_S_PER_FETCH
+                           : FETCH_WINDOW_MAX;
+    uint64_t size = by_space < by_rate ? by_space : by_rate;
+    return size > 0 && digests_are_kept(catch_up->local) ? size : 1;
+}
+
+// Requests wait for a repair, so the rate limit does not apply to it.
+static bool may_fetch(const struct fetcher *fetcher, struct effects *effects)
+{
+    const struct catch_up *catch_up = fetcher->peer->catch_up;
+    const struct tail *tail = &catch_up->storage->tail;
+    if (storage_headroom(catch_up->storage) < HEADROOM_BYTES_MIN)
+        effects_wake(effects, effects->now_us + STORE_ROOM_STALE_MS * UINT64_C(1000));
+    else if (!is_repair(fetcher) && effects->now_us < catch_up->promotions.paced_us)
+        effects_wake(effects, catch_up->promotions.paced_us);
+    else
+        return tail->bytes < UNFLUSHED_BYTES_MAX || list_empty(&tail->flushing);
+    return false;
+}
+
+static void assign_items(struct fetcher *fetcher, struct fetch *fetch)
+{
+    const struct fetch_list *list = &fetcher->list;
+    size_t left = list->count - fetcher->next;
+    bool is_unbounded = list->hashes == NULL && list->names == NULL &&
+                        !digests_are_kept(fetcher->peer->catch_up->local);
+    fetch->first = fetcher->next;
+    fetch->count =
+        is_unbounded || left < fetcher->items_per_fetch ? left : fetcher->items_per_fetch;
+    fetcher->next += fetch->count;
+}
+
+bool fetcher_continue(struct fetcher *fetcher, struct effects *effects)
+{
+    struct fetch *oldest = NULL;
+    size_t in_flight = 0;
+    bool is_finished = true;
+    for (struct fetch *fetch = fetcher->window; fetch < fetcher->window + FETCH_WINDOW_MAX;
+         fetch++) {
+        in_flight += fetch->number != 0;
+        if (fetch->number != 0 && (oldest == NULL || fetch->number < oldest->number))
+            oldest = fetch;
+    }
+    if (oldest != NULL && sync_peer_is_overdue(fetcher->peer, effects))
+        send_fetch(fetcher, effects, oldest);
+    for (struct fetch *fetch = fetcher->window; fetch < fetcher->window + FETCH_WINDOW_MAX;
+         fetch++) {
+        if (fetch->count == 0)
+            assign_items(fetcher, fetch);
+        is_finished &= fetch->count == 0;
+        if (fetch->count > 0 && fetch->number == 0 &&
+            in_flight++ < window_size(fetcher->peer->catch_up) && may_fetch(fetcher, effects))
+            send_fetch(fetcher, effects, fetch);
+    }
+    return is_finished;
+}
+
+// --- the answers
+
+// Returns whether the journal lists this version. An answer keeps the order of the request.
+static bool is_journaled(const struct fetch_list *list, const struct txn_write *write, size_t *at)
+{
+    const struct sync_range *names = list->names;
+    while (*at < names->count &&
+           !slice_equal(sync_range_name(names, &names->items[*at]), write->name))
+        ++*at;
+    struct stamp version = write->record.dead ? (struct stamp){0} : write->record.stamp;
+    return !RULE(JOURNAL_VERSION) ||
+           (*at < names->count && stamp_compare(names->items[*at].stamp, version) == 0);
+}
+
+static bool is_allowed(const struct fetcher *fetcher, const struct txn_write *write, size_t *at)
+{
+    const struct tail *tail = &fetcher->peer->catch_up->storage->tail;
+    const struct tail_entry *entry = tail_find(tail, write->name);
+    const struct record *record = &write->record;
+    enum fetch_mode mode = fetcher->list.mode;
+    if (store_key_keyspace(write->name) != fetcher->peer->keyspace ||
+        !slot_set_has(&fetcher->peer->slots, store_key_slot(write->name)) ||
+        (entry != NULL && !entry->is_committed))
+        return false;
+    if (mode == FETCH_JOURNALED)
+        return is_journaled(&fetcher->list, write, at);
+    if (mode == FETCH_EXACT || (mode != FETCH_NEWER && !version_is_lost(record->stamp)))
+        return true;
+    return !record->dead &&
+           stamp_compare(record->stamp, tail_former(tail, entry, write->name).stamp) > 0;
+}
+
+// A check that another node has requested may already have ended the slot's repair.
+static void write_repair(const struct fetcher *fetcher, struct effects *effects,
+                         const struct txn_write *write)
+{
+    struct catch_up *catch_up = fetcher->peer->catch_up;
+    const struct digests *digests = digests_find(catch_up->storage, fetcher->peer->keyspace);
+    if (!slot_set_has(&digests->damaged, store_key_slot(write->name)))
+        return;
+    local_write_repair(catch_up->storage, effects, write->name, &write->record);
+    if (flush_is_name(write->name))
+        shard_read_flush(catch_up->replication, sync_peer_shard(fetcher->peer));
+}
+
+static bool apply(struct fetcher *fetcher, struct effects *effects, size_t first,
+                  struct slice writes)
+{
+    struct catch_up *catch_up = fetcher->peer->catch_up;
+    node_set absent = sync_peer_shard(fetcher->peer)->absent;
+    struct cursor in = cursor_of(writes);
+    struct txn_write write;
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
+        progress_count_bytes(catch_up->local->progress, write.record.value.length);
+        if (!is_allowed(fetcher, &write, &first))
+            continue;
+        if (is_repair(fetcher)) {
+            write_repair(fetcher, effects, &write);
+            continue;
+        }
+        local_write_committed(catch_up->storage, effects, write.name, &write.record);
+        journal_add(&catch_up->replication->journal, write.name, &write.record, absent);
+        catch_up->sync_records += !write.record.dead;
+        catch_up->sync_bytes += write.name.length + write.record.value.length;
+    }
+    (void)effects_token(effects, EFFECT_DATA);
+    return !in.failed;
+}
+
+// Returns whether an answer that describes the peer's state as of `batch` may be applied now. For a
+// repair, this node must have every batch that the peer had, and the peer must have had every batch
+// that is committed here. Each record that differs by a write is then uncommitted here.
+static bool is_in_step(const struct fetcher *fetcher, const struct fetch *fetch, uint64_t batch)
+{
+    const struct shard *shard = sync_peer_shard(fetcher->peer);
+    if (!is_repair(fetcher))
+        return shard->applied == batch || !RULE(SYNC_IN_STEP);
+    uint64_t known = shard->applied > shard->committed ? shard->applied : shard->committed;
+    return !RULE(REPAIR_IN_STEP) ||
+           (known > 0 && known >= batch &&
+            (shard->committed <= batch || shard->committed == fetch->committed));
+}
+
+static void adapt(struct fetcher *fetcher, const struct fetch *fetch, size_t fetched)
+{
+    size_t items = fetcher->items_per_fetch;
+    if (fetched < fetch->count)
+        items = fetched;
+    else if (fetched >= items)
+        items += items / 4 + 1;
+    fetcher->items_per_fetch = items < FETCH_ITEMS_MAX ? items : FETCH_ITEMS_MAX;
+}
+
+bool fetcher_on_records(struct fetcher *fetcher, struct effects *effects,
+                        const struct message_range_records *records)
+{
+    struct fetch *fetch = NULL;
+    for (size_t i = 0; i < FETCH_WINDOW_MAX && records->number != 0; i++)
+        if (fetcher->window[i].number == records->number)
+            fetch = &fetcher->window[i];
+    if (fetch == NULL)
+        return true;
+    if (records->fetched == 0 || records->fetched > fetch->count)
+        return false;
+    if (!is_in_step(fetcher, fetch, records->batch)) {
+        if (is_repair(fetcher) && fetch->committed != sync_peer_shard(fetcher->peer)->committed)
+            fetch->number = 0;
+        return true;
+    }
+    if (!apply(fetcher, effects, fetch->first, records->writes))
+        return false;
+    promotion_pace(fetcher->peer->catch_up, effects->now_us, records->writes.length);
+    adapt(fetcher, fetch, records->fetched);
+    *fetch = (struct fetch){.first = fetch->first + records->fetched,
+                            .count = fetch->count - records->fetched};
+    fetcher->peer->resends = 0;
+    fetcher->peer->sent_us = effects->now_us;
+    return true;
+}

@@ -1,0 +1,114 @@
+#include "core/strong/catch_up/source_check.h"
+
+#include "base/rule.h"
+#include "core/strong/storage/damage.h"
+#include "core/strong/storage/slot_check.h"
+
+void source_check_on_want(struct catch_up *catch_up, struct effects *effects, node_id from,
+                          const struct message_check_want *want)
+{
+    const struct session_request request = {want->session, want->keyspace, want->join_epoch,
+                                            want->slots};
+    struct sync_session *known = sync_session_find(catch_up, from, want->session);
+    struct sync_session *session =
+        known != NULL ? known : sync_session_begin(catch_up, from, &request);
+    struct digests *digests =
+        session != NULL ? digests_find(catch_up->storage, session->keyspace) : NULL;
+    if (digests == NULL)
+        return;
+    session->task = SESSION_CHECKING;
+    if (known != NULL || !RULE(CHECK_SOURCE))
+        return;
+    session->gives_up = want->gives_up;
+    for (unsigned slot = 0; want->gives_up && slot_set_find(&session->slots, &slot); slot++)
+        if (slot_set_has(&digests->stalled, slot))
+            damage_mark(catch_up->storage, digests, slot);
+    slot_set_unite(&digests->to_check, &session->slots);
+    slot_checks_run(catch_up->storage, effects);
+}
+
+node_set source_check_given_up(const struct catch_up *catch_up, uint32_t keyspace, unsigned slot)
+{
+    node_set learners = 0;
+    for (struct sync_session *session = NULL;
+         (session = sync_session_next(catch_up, session)) != NULL;)
+        if (session->gives_up && session->keyspace == keyspace &&
+            slot_set_has(&session->slots, slot))
+            learners |= node_bit(session->client);
+    return learners;
+}
+
+// A learner waits until the in-sync replicas have repaired and confirmed what they can. Another
+// in-sync replica waits only for the check, because this node's repair may need its answer.
+static bool is_ready(const struct catch_up *catch_up, const struct digests *digests,
+                     const struct sync_session *session)
+{
+    const struct shard *shard = session->shard;
+    if (session->join_epoch == 0)
+        return !damage_awaits_check(catch_up->storage, digests, &session->slots);
+    struct slot_set unconfirmed = digests->unconfirmed;
+    slot_set_subtract(&unconfirmed, &digests->damaged);
+    return !damage_is_unsettled(catch_up->storage, digests, &session->slots) &&
+           ((shard->set->in_sync & shard->followers) == 0 ||
+            !slot_set_overlaps(&unconfirmed, &session->slots));
+}
+
+static void send_check(struct catch_up *catch_up, struct effects *effects,
+                       const struct digests *digests, struct sync_session *session)
+{
+    struct buf *bytes = replication_scratch(catch_up->replication);
+    struct slot_set intact = session->slots;
+    node_set live = cluster_map_live(&catch_up->local->agreement->map);
+    session->doubted = digests->damaged;
+    if (session->join_epoch == 0)
+        slot_set_unite(&session->doubted, &digests->unconfirmed);
+    if (RULE(CHECK_SOURCE))
+        slot_set_subtract(&intact, &session->doubted);
+    slot_set_encode(bytes, &intact);
+    struct message message = {.kind = MESSAGE_CHECK,
+                              .check = {.session = session->id,
+                                        .awaits_replica = (session->shard->absent & ~live) != 0,
+                                        .intact = buf_slice(bytes)}};
+    agreement_send(catch_up->local->agreement, effects, session->client, &message);
+    session->task = SESSION_IDLE;
+}
+
+void source_check_on_digests_want(struct catch_up *catch_up, node_id from,
+                                  const struct message_digests_want *want)
+{
+    const struct session_request request = {want->session, want->keyspace, want->join_epoch,
+                                            want->slots};
+    struct sync_session *session =
+        want->width > 0 ? sync_session_begin(catch_up, from, &request) : NULL;
+    if (session == NULL)
+        return;
+    session->task = SESSION_COMPARING;
+    session->width = want->width;
+}
+
+static void send_digests(struct catch_up *catch_up, struct effects *effects,
+                         const struct digests *digests, struct sync_session *session)
+{
+    struct buf *sums = replication_scratch(catch_up->replication);
+    digests_encode_groups(digests, &session->slots, session->width, sums);
+    struct message message = {.kind = MESSAGE_DIGESTS,
+                              .digests = {.session = session->id,
+                                          .batch = session->shard->applied,
+                                          .newest = sync_newest_version(catch_up),
+                                          .sums = buf_slice(sums)}};
+    sync_send_once(catch_up, effects, session->client, &message);
+    session->task = SESSION_IDLE;
+}
+
+void source_check_continue(struct catch_up *catch_up, struct effects *effects,
+                           struct sync_session *session)
+{
+    const struct digests *digests = digests_find(catch_up->storage, session->keyspace);
+    if (digests == NULL)
+        return;
+    if (session->task == SESSION_CHECKING && is_ready(catch_up, digests, session))
+        send_check(catch_up, effects, digests, session);
+    else if (session->task == SESSION_COMPARING && digests->built == SLOTS &&
+             sync_session_prepare_answer(catch_up, effects, session))
+        send_digests(catch_up, effects, digests, session);
+}

@@ -1,0 +1,76 @@
+// What a source keeps for one node that copies from it: a learner, or an in-sync replica that
+// repairs its slots. A node can be both at once, and then has two sessions.
+//
+// Invariant: a session's slots are in one shard. For a learner, this node is the primary, and the
+// learner is still in the session's join. For a repair, both nodes are live and in sync.
+#ifndef BRUSIO_CORE_STRONG_CATCH_UP_SYNC_SESSION_H
+#define BRUSIO_CORE_STRONG_CATCH_UP_SYNC_SESSION_H
+
+#include "core/strong/catch_up/fetcher.h"
+
+// The request that a session has not answered yet.
+enum session_task {
+    SESSION_IDLE,
+    SESSION_LISTING,
+    SESSION_OPENING,
+    SESSION_CHECKING,
+    SESSION_COMPARING
+};
+
+// A fetch that waits for the disk or for the link, or one whose answer may be in transit.
+struct served_fetch {
+    uint64_t number;
+    struct sync_range names; // empty once it is answered
+    uint64_t sequence;       // of the answer
+};
+
+struct sync_session {
+    struct list link;
+    node_id client;
+    uint64_t id;
+    uint32_t keyspace;
+    uint64_t join_epoch; // 0 for a repair
+    struct slot_set slots;
+    struct shard *shard; // looked up again for each new cluster map
+    enum session_task task;
+    uint64_t width;          // of the groups whose digests were asked for
+    bool gives_up;           // the learner has no copy that would repair the slots
+    struct slot_set doubted; // the slots that the last check has reported as damaged
+
+    struct range_listing listing;
+    struct sync_range range;
+    struct riblt_encoder encoder;
+    uint64_t client_count; // of the records in the client's range
+    uint64_t expected;
+    uint32_t symbols_sent;
+    struct served_fetch fetches[FETCH_WINDOW_MAX];
+};
+
+// The fields with which a request begins an exchange.
+struct session_request {
+    uint64_t id;
+    uint64_t keyspace;
+    uint64_t join_epoch;
+    struct slice slots;
+};
+
+// These functions return borrowed pointers, or NULL. sync_session_next takes NULL for the first.
+struct sync_session *sync_session_next(const struct catch_up *catch_up,
+                                       const struct sync_session *session);
+struct sync_session *sync_session_find(const struct catch_up *catch_up, node_id client,
+                                       uint64_t id);
+
+// Replaces the client's session. Returns NULL if the request is invalid.
+struct sync_session *sync_session_begin(struct catch_up *catch_up, node_id client,
+                                        const struct session_request *request);
+void sync_session_end(struct sync_session *session);
+
+// Ends the sessions that the new cluster map has invalidated.
+void sync_sessions_on_map(struct catch_up *catch_up);
+
+// Sends the client all batches that must precede an answer (rule 22). Returns false if no answer
+// may be sent yet.
+bool sync_session_prepare_answer(struct catch_up *catch_up, struct effects *effects,
+                                 const struct sync_session *session);
+
+#endif

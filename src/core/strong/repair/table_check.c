@@ -1,0 +1,70 @@
+#include "core/strong/repair/table_check.h"
+
+#include "core/strong/storage/digest_notes.h"
+#include "core/strong/storage/key_counts.h"
+
+struct step {
+    struct table_check *check;
+    struct storage *storage;
+    struct effects *effects;
+};
+
+void table_check_begin(struct table_check *check, struct effects *effects)
+{
+    *check = (struct table_check){.token = effects->tokens[EFFECT_DATA]};
+    table_scan_begin(&check->scan, STORE_RECORDS + 1, slice_of(NULL, 0));
+}
+
+static bool pass_pair(void *context, struct slice key, struct slice value)
+{
+    (void)context;
+    (void)key;
+    (void)value;
+    return true;
+}
+
+// Arranges for a note to be written again. Returns false if the node cannot do without it.
+static bool restore_note(struct storage *storage, struct slice key)
+{
+    if (slice_begins(key, slice_of_text(NOTE_DIGESTS)))
+        digest_notes_rewrite(storage);
+    else if (slice_begins(key, slice_of_text(NOTE_COUNTS)))
+        key_counts_rewrite(storage);
+    else
+        return false;
+    return true;
+}
+
+static bool visit_damaged(void *context, struct slice key)
+{
+    const struct step *step = context;
+    enum store_table table = step->check->scan.table;
+    bool is_index = table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
+    if (!is_index && !(table == STORE_META && restore_note(step->storage, key))) {
+        step->check->unrepaired++;
+        return true;
+    }
+    effects_remove(step->effects, EFFECT_DATA, table, key);
+    step->check->removed += is_index;
+    step->check->token = effects_token(step->effects, EFFECT_DATA);
+    integrity_report(&step->storage->integrity, INTEGRITY_REWRITTEN, 0, 0);
+    return true;
+}
+
+bool table_check_step(struct table_check *check, struct storage *storage, struct effects *effects,
+                      struct budget *budget)
+{
+    struct step step = {check, storage, effects};
+    const struct scan_visitor visitor = {
+        .pair = pass_pair, .damaged = visit_damaged, .context = &step};
+    struct slice none = slice_of(NULL, 0);
+    while (storage->durable_token >= check->token) {
+        if (check->scan.table == STORE_TABLE_COUNT)
+            return true;
+        if (table_scan_step(&check->scan, &storage->background, none, &visitor, budget) !=
+            SCAN_FINISHED)
+            break;
+        table_scan_begin(&check->scan, check->scan.table + 1, none);
+    }
+    return false;
+}

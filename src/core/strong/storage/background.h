@@ -1,0 +1,89 @@
+// The resumable scan and the time budget that all background work uses (rule 59).
+//
+// Invariants
+//  1. A step ends when its budget is spent. It exceeds the budget by at most a few pairs.
+//     Removed pairs that the store has to step over count as well.
+//  2. If the store predicts a cache miss, a step reads only what was fetched for it in advance.
+//  3. A scan visits each pair that exists during the whole scan exactly once, in key order.
+//
+// A scan is not a snapshot, and does not see writes that the store has not applied yet.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_BACKGROUND_H
+#define BRUSIO_CORE_STRONG_STORAGE_BACKGROUND_H
+
+#include "base/progress.h"
+#include "port/store.h"
+
+// The tag of the fetches that background work starts. No request has it as its handle.
+#define BACKGROUND_TAG UINT64_MAX
+
+struct background {
+    const struct store *store;
+    uint64_t fetches_started;
+    uint64_t fetches_finished;
+};
+
+// What one step may still do. Counts bound the step where no clock does, as in the simulator.
+struct budget {
+    struct progress_hook *progress;
+    uint64_t began_us;
+    size_t items;
+    size_t bytes;
+    bool is_cached; // the caller knows that nothing needs to be fetched
+};
+
+// `progress` is borrowed, and may be NULL.
+struct budget budget_begin(struct progress_hook *progress);
+void budget_charge(struct budget *budget, size_t bytes);
+bool budget_is_spent(const struct budget *budget);
+
+// Starts to fetch the span if it is probably not cached, and then raises `*ticket`.
+void background_fetch(struct background *background, const struct store_span *span,
+                      uint64_t *ticket);
+
+// Returns whether the fetches that have raised `ticket` are finished.
+static inline bool background_is_ready(const struct background *background, uint64_t ticket)
+{
+    return background->fetches_finished >= ticket;
+}
+
+struct table_scan {
+    enum store_table table;
+    uint8_t next[STORE_KEY_BYTES_MAX + 1];
+    size_t next_length;
+    uint32_t ahead;       // the number of pairs that the next fetch reads
+    uint32_t fetched;     // the pairs of the last fetch that the scan has not passed yet
+    size_t fetched_bytes; // the size of those that it has passed
+    uint64_t ticket;
+};
+
+struct scan_visitor {
+    store_visit *pair;            // returns false to stop in front of this pair
+    store_visit_damaged *damaged; // if NULL, a damaged pair fails the scan
+    store_value_limit *limit;     // as for store_ops.limit_values; may be NULL
+    void *context;
+};
+
+enum scan_result {
+    SCAN_PAUSED,  // the budget is spent, or the next pairs are being fetched
+    SCAN_STOPPED, // the visitor has refused the pair at the scan's position
+    SCAN_FINISHED,
+    SCAN_FAILED
+};
+
+void table_scan_begin(struct table_scan *scan, enum store_table table, struct slice first);
+void table_scan_seek(struct table_scan *scan, struct slice key);
+
+static inline struct slice table_scan_position(const struct table_scan *scan)
+{
+    return slice_of(scan->next, scan->next_length);
+}
+
+// Visits the next pairs below `end`, which is empty for the end of the table.
+enum scan_result table_scan_step(struct table_scan *scan, struct background *background,
+                                 struct slice end, const struct scan_visitor *visitor,
+                                 struct budget *budget);
+
+// A store_visit_damaged for scans that can do without the pair.
+bool scan_skip_damaged(void *context, struct slice key);
+
+#endif

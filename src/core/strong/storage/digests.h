@@ -1,0 +1,97 @@
+// The digest of each slot, which says what the store should contain (rule 60).
+//
+// A digest is the sum of the hashes of the names and versions of the slot's live records. It covers
+// records of all kinds, including those that have expired or that FLUSHDB hides.
+//
+// Invariants
+//  1. Every write changes the digest in the same store batch, except the write of a repair. On an
+//     intact disk, the digest therefore equals the sum over the stored records.
+//  2. A digest that was computed from the stored records is *unconfirmed* until another replica has
+//     the same one.
+//  3. Digests exist only from LEVEL_0_3 on. Before that, the node may go back to a release that
+//     would not update them.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_DIGESTS_H
+#define BRUSIO_CORE_STRONG_STORAGE_DIGESTS_H
+
+#include "base/list.h"
+#include "core/strong/storage/local_node.h"
+#include "wire/slot_set.h"
+
+// The number of notes in which a keyspace's digests are stored at most (digest_notes.h).
+#define DIGEST_NOTES 512u
+
+struct storage;
+
+// The digests of one keyspace.
+struct digests {
+    struct list link;
+    uint32_t keyspace;
+
+    // These fields are stored.
+    uint64_t sums[SLOTS];
+    unsigned built;      // the slots from this one on have no digest yet
+    uint64_t generation; // of the newest cluster map
+    struct slot_set unconfirmed;
+    struct slot_set damaged; // the stored records are known not to match the digest
+
+    // The state of checks (slot_check.h) and repairs (damage.h).
+    struct slot_set to_check;
+    struct slot_set to_reset; // the next check replaces the digest with what it finds
+    struct slot_set to_compare;
+    struct slot_set stalled;     // damaged, and no replica that is up can repair it
+    struct slot_set to_retry;    // stalled, and due for another attempt
+    struct slot_set has_lost;    // the last check found a placeholder (lost_record.h)
+    struct slot_set is_isolated; // placeholders account for the damage
+
+    // The state of the notes.
+    bool is_changed;
+    struct slot_set changed;
+    uint64_t sequence;
+    unsigned next_note;
+    bool has_note[DIGEST_NOTES];
+};
+
+static inline bool digests_are_kept(const struct local_node *local)
+{
+    return cluster_map_speaks(&local->agreement->map, LEVEL_0_3);
+}
+
+// Returns a record's term of the sum. `name_hash` is hash64 of its store key, with the seed 0.
+uint64_t digest_term(uint64_t name_hash, struct stamp version);
+
+// Return borrowed pointers, or NULL. digests_next returns the first keyspace's for NULL.
+struct digests *digests_find(const struct storage *storage, uint32_t keyspace);
+struct digests *digests_next(const struct storage *storage, const struct digests *digests);
+
+struct digests *digests_add(struct storage *storage, uint32_t keyspace);
+void digests_release(struct storage *storage);
+
+// Must be called before anything is written under a new cluster map.
+void digests_on_map(struct storage *storage);
+
+// Marks a slot's stored fields as changed.
+static inline void digests_touch(struct digests *digests, unsigned slot)
+{
+    slot_set_add(&digests->changed, slot);
+    digests->is_changed = true;
+}
+
+void digests_confirm(struct digests *digests, const struct slot_set *slots);
+void digests_unconfirm(struct digests *digests, unsigned slot);
+
+// Returns the width of the groups with which a comparison of these slots begins.
+static inline uint64_t digests_coarse_width(const struct slot_set *slots)
+{
+    enum { GROUPS_MAX = 128 };
+    return slot_set_count(slots) / GROUPS_MAX + 1;
+}
+
+// Appends one sum for every `width` consecutive members of `slots`.
+void digests_encode_groups(const struct digests *digests, const struct slot_set *slots,
+                           uint64_t width, struct buf *out);
+
+// Sets `out` to the members of the groups whose sums differ from another replica's `sums`.
+void digests_find_differing(const struct digests *digests, const struct slot_set *slots,
+                            uint64_t width, struct slice sums, struct slot_set *out);
+
+#endif

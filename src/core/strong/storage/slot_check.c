@@ -1,0 +1,152 @@
+#include "core/strong/storage/slot_check.h"
+
+#include "base/rule.h"
+#include "core/strong/storage/damage.h"
+#include "core/strong/storage/key_counts.h"
+#include "core/strong/storage/lost_record.h"
+
+void slot_check_begin(const struct storage *storage, struct tally *tally, uint32_t keyspace,
+                      const struct slot_set *slots, unsigned first)
+{
+    tally_begin(tally, keyspace, slots, first, key_counts_flushed(storage, keyspace));
+    record_scan_begin(&tally->scan, keyspace, RECORD_KIND_COUNT - 1);
+}
+
+// A running tally may have counted a record that the disk has lost since, so it is not used.
+void slot_check_request_reset(struct storage *storage, struct digests *digests,
+                              const struct slot_set *slots)
+{
+    slot_set_unite(&digests->to_reset, slots);
+    slot_set_unite(&digests->to_check, slots);
+    if (storage->check.keyspace == digests->keyspace)
+        slot_set_subtract(&storage->check.slots, slots);
+    storage->needs_tick = true;
+}
+
+static void judge(struct storage *storage, struct digests *digests, unsigned slot, uint64_t sum)
+{
+    bool is_damaged = slot_set_has(&digests->damaged, slot);
+    bool matches = sum == digests->sums[slot];
+    if (slot >= digests->built || (slot_set_has(&digests->to_reset, slot) && !matches)) {
+        digests->sums[slot] = sum;
+        digests_unconfirm(digests, slot);
+        storage->needs_comparison = matches = true;
+    }
+    if (slot_set_has(&digests->to_reset, slot)) {
+        slot_set_remove(&digests->to_reset, slot);
+        if (is_damaged)
+            damage_clear(storage, digests, slot);
+    } else if (!matches && !is_damaged && RULE(CHECK_DIGEST)) {
+        damage_mark(storage, digests, slot);
+    } else if (matches && is_damaged && !slot_set_has(&digests->unconfirmed, slot)) {
+        integrity_report(&storage->integrity, INTEGRITY_REPAIRED, digests->keyspace, slot);
+        damage_clear(storage, digests, slot);
+    }
+}
+
+// The scrub's tally can be old, so it only requests a check of the slots that look wrong.
+static void finish(struct storage *storage, struct digests *digests, struct tally *tally)
+{
+    for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
+        const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];
+        if (tally == &storage->check) {
+            judge(storage, digests, slot, found->sum);
+            slot_set_put(&digests->has_lost, slot, found->lost > 0);
+            if (found->lost > 0 && slot_set_has(&digests->damaged, slot))
+                slot_set_add(&digests->is_isolated, slot);
+            digests->built += slot == digests->built;
+        } else if (found->sum != digests->sums[slot]) {
+            slot_set_add(&digests->to_check, slot);
+            storage->needs_tick = true;
+        }
+        if (found->sum != digests->sums[slot])
+            slot_set_remove(&tally->slots, slot);
+    }
+    key_counts_correct(storage, tally);
+}
+
+struct step {
+    struct tally *tally;
+    struct integrity *integrity;
+};
+
+static void visit(void *context, struct slice name, const struct txn_former *version)
+{
+    const struct step *step = context;
+    tally_count(step->tally, name, version, 1);
+    if (version_is_lost(version->stamp))
+        integrity_set_lost(step->integrity, name, true);
+}
+
+bool slot_check_step(struct storage *storage, struct effects *effects, struct tally *tally,
+                     struct budget *budget)
+{
+    struct digests *digests = digests_find(storage, tally->keyspace);
+    struct step step = {tally, &storage->integrity};
+    const struct record_visitor visitor = {
+        .slots = &tally->slots, .queued = visit, .context = &step};
+    tally->is_running = digests != NULL &&
+                        record_scan_step(&tally->scan, storage, &visitor, budget) != SCAN_FINISHED;
+    if (digests != NULL && !tally->is_running) {
+        lost_records_find_keys(storage, tally);
+        finish(storage, digests, tally);
+        if (digests->is_changed)
+            (void)effects_token(effects, EFFECT_DATA);
+    }
+    lost_records_replace(storage, effects);
+    return !tally->is_running;
+}
+
+enum urgency { OF_DAMAGE, OF_FIRST_DIGESTS, OF_REQUEST, URGENCY_COUNT };
+
+static bool begin_check(struct storage *storage, struct digests *digests, enum urgency urgency)
+{
+    if (urgency == OF_FIRST_DIGESTS) {
+        if (digests->built == SLOTS)
+            return false;
+        slot_check_begin(storage, &storage->check, digests->keyspace, NULL, digests->built);
+    } else {
+        if (slot_set_is_empty(&digests->to_check))
+            return false;
+        struct slot_set slots = digests->to_check;
+        unsigned first = 0;
+        if (urgency == OF_DAMAGE)
+            slot_set_intersect(&slots, &digests->damaged);
+        if (!slot_set_find(&slots, &first))
+            return false;
+        slot_check_begin(storage, &storage->check, digests->keyspace, &slots, first);
+    }
+    slot_set_subtract(&digests->to_check, &storage->check.slots);
+    return true;
+}
+
+static bool begin_next(struct storage *storage)
+{
+    for (enum urgency urgency = OF_DAMAGE; urgency < URGENCY_COUNT; urgency++)
+        for (struct digests *digests = NULL; (digests = digests_next(storage, digests)) != NULL;)
+            if (begin_check(storage, digests, urgency))
+                return true;
+    return false;
+}
+
+void slot_checks_run(struct storage *storage, struct effects *effects)
+{
+    if (storage->local->self == NODE_NONE)
+        return;
+    lost_records_replace(storage, effects);
+    if (slot_checks_are_idle(storage) || (!storage->check.is_running && !begin_next(storage)))
+        return;
+    struct budget budget = budget_begin(storage->local->progress);
+    bool has_more = true;
+    while (has_more && slot_check_step(storage, effects, &storage->check, &budget))
+        has_more = begin_next(storage);
+    effects_wake(effects, effects->now_us);
+}
+
+bool slot_checks_are_idle(const struct storage *storage)
+{
+    for (struct digests *digests = NULL; (digests = digests_next(storage, digests)) != NULL;)
+        if (digests->built < SLOTS || !slot_set_is_empty(&digests->to_check))
+            return false;
+    return !storage->check.is_running;
+}

@@ -1,0 +1,72 @@
+#include "prog/brusiod/damage_watch.h"
+
+#include "base/log.h"
+#include "host/warnings.h"
+
+static const struct {
+    enum log_level level;
+    const char *text;
+} outcomes[] = {
+    [INTEGRITY_DAMAGED] = {LOG_WARNING, "is damaged in this node's store; check the disk"},
+    [INTEGRITY_REPAIRED] = {LOG_INFO, "has been repaired"},
+    [INTEGRITY_STALLED] =
+        {LOG_ERROR,
+         "is damaged, and no replica that is up can repair it; start the nodes that are down"},
+    [INTEGRITY_UNVERIFIED] = {
+        LOG_ERROR, "had no intact copy, and continues with the newest records that remain; "
+                   "compare its keys with a backup"}};
+
+static void log_lost(const struct cluster_map *map, const struct integrity *integrity,
+                     const struct integrity_event *event)
+{
+    char text[WARNING_BYTES_MAX];
+    for (unsigned i = 0; i < integrity->lost_count; i++) {
+        struct slice name = store_key_slice(&integrity->lost[i].key);
+        if (store_key_keyspace(name) != event->keyspace || store_key_slot(name) != event->slot)
+            continue;
+        warning_of_lost_record(map, name, text);
+        log_line(LOG_ERROR, "%s", text);
+    }
+}
+
+static void log_event(const struct cluster_map *map, const struct integrity *integrity,
+                      const struct integrity_event *event)
+{
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, event->keyspace);
+    if (keyspace == NULL)
+        return;
+    log_line(outcomes[event->kind].level, "slot %u of keyspace '%s' %s", event->slot,
+             keyspace->keyspace.name, outcomes[event->kind].text);
+    if (outcomes[event->kind].level == LOG_ERROR)
+        log_lost(map, integrity, event);
+}
+
+void damage_watch_poll(struct damage_watch *watch, const struct host *host)
+{
+    const struct integrity *integrity = host_integrity(host);
+    unsigned long long pending = integrity->event_count - watch->event_count;
+    unsigned rewritten = 0;
+    if (pending > INTEGRITY_EVENTS_MAX) {
+        log_line(LOG_WARNING, "%llu reports of damage and repairs are left out of the log",
+                 pending - INTEGRITY_EVENTS_MAX);
+        watch->event_count = integrity->event_count - INTEGRITY_EVENTS_MAX;
+    }
+    for (; watch->event_count < integrity->event_count; watch->event_count++) {
+        const struct integrity_event *event =
+            &integrity->events[watch->event_count % INTEGRITY_EVENTS_MAX];
+        if (event->kind == INTEGRITY_REWRITTEN)
+            rewritten++;
+        else
+            log_event(host_map(host), integrity, event);
+    }
+    if (rewritten > 0)
+        log_line(
+            LOG_WARNING,
+            "damaged or missing index entries and counters have been restored (%u); check the disk",
+            rewritten);
+    if (integrity->unrepaired_pairs > watch->unrepaired_pairs)
+        log_line(LOG_ERROR,
+                 "the store has damage that cannot be repaired in place; restart the node "
+                 "once with --rebuild");
+    watch->unrepaired_pairs = integrity->unrepaired_pairs;
+}

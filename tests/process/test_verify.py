@@ -1,0 +1,82 @@
+"""`brusio verify`, reads and backups find damage in a node's files, and other replicas repair it."""
+
+import os
+import pathlib
+import unittest
+
+import cluster
+import damaged_nodes
+
+
+class VerifyTest(damaged_nodes.DamagedNodesTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.begin()
+        self.write_all(b"former")
+
+    def brusio(self, *arguments: str) -> cluster.Command:
+        return cluster.run_program(cluster.BRUSIO, "--endpoint", f"127.0.0.1:{self.nodes.client(1).port}",
+                                   "--token-file", self.nodes.path("token"), *arguments)
+
+    def write_all(self, prefix: bytes) -> None:
+        for number in range(10, 40):
+            self.put(1, f"key-{number}", b"%s value %d" % (prefix, number))
+        self.assertEqual(self.brusio("compact").status, 0)
+
+    def store(self, node: int) -> pathlib.Path:
+        return pathlib.Path(self.nodes.home(node, "data", "data.mdb"))
+
+    def corrupt(self, node: int, key: str) -> None:
+        damaged_nodes.overwrite(str(self.store(node)), self.store(node).read_bytes().index(self.values[key]), b"?")
+
+    def page_of(self, node: int, key: str) -> int:
+        return self.store(node).read_bytes().index(self.values[key]) & -damaged_nodes.PAGE_BYTES
+
+    def test_damage_on_two_nodes_is_repaired_and_reported(self) -> None:
+        self.assertEqual(self.brusio("verify").output, "node 1: intact\nnode 2: intact\nnode 3: intact\n")
+        self.corrupt(1, "key-11")
+        self.corrupt(2, "key-11")
+        self.corrupt(3, "key-12")
+        self.assertEqual(self.nodes.client(3).get("key-12").body, self.values["key-12"])
+        ran = self.brusio("verify")
+        self.assertEqual(ran.status, 0, ran)
+        self.assertIn("node 1: intact after 1 repair", ran.output)
+        self.expect_all_values(1, 2, 3)
+        self.await_log(2, "has been repaired")
+        cluster.wait_for("the report", lambda: "node 2: its store has needed 1 repair" in self.brusio("nodes").output)
+        self.assertIn(b"\nbrusio_damage_repairs_total 1\n", self.nodes.client(1).ask("GET", "/metrics").body)
+        self.assertNotIn("rebuild", self.nodes.log(1))
+
+    def test_a_backup_does_not_save_a_lost_page_write(self) -> None:
+        self.write_all(b"second")
+        start = self.page_of(1, "key-20")
+        former = self.store(1).read_bytes()[start:start + damaged_nodes.PAGE_BYTES]
+        self.write_all(b"newest")
+        damaged_nodes.overwrite(str(self.store(1)), self.page_of(1, "key-20") + 8, former[8:])
+        path = self.nodes.home(3, "backup")
+        ran = self.brusio("backup", path)
+        if ran.status != 0:  # unless a scrub has come first
+            self.assertIn("run 'brusio verify'", ran.errors)
+            self.assertFalse(os.path.exists(path))
+            self.assertEqual(self.brusio("verify").status, 0)
+            self.assertEqual(self.brusio("backup", path).status, 0)
+        self.assertIn(self.values["key-20"], pathlib.Path(path).read_bytes())
+        self.expect_all_values(1)
+
+    def test_a_key_without_a_copy_is_named_and_can_be_deleted(self) -> None:
+        for node in (1, 2, 3):
+            self.corrupt(node, "key-13")
+        del self.values["key-13"]
+        ran = self.brusio("verify")
+        self.assertEqual(ran.status, 1, ran)
+        self.assertIn("the key \"key-13\" in keyspace 'default' is unreadable", ran.output)
+        self.assertEqual(self.nodes.client(2).get("key-13").status, 500)
+        self.expect_all_values(1, 2, 3)
+        self.assertEqual(self.nodes.client(2).kv("DELETE", "key-13").status, 204)
+        self.assertEqual(self.brusio("verify").status, 0)
+        self.nodes.kill(3)
+        self.assertEqual(self.brusio("verify").status, 5)
+
+
+if __name__ == "__main__":
+    unittest.main()
