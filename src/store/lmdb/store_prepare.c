@@ -139,17 +139,34 @@ static int prepare_neighbour(struct store_prepare *prepare, struct store_pair *p
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 
+static bool is_damaged(const struct store_pair *pair)
+{
+    return pair->state == PAIR_LOST || pair->state == PAIR_DAMAGED;
+}
+
+// A flush often inserts many keys between the same two pairs, which need only one check.
+static bool is_in_checked_gap(struct store_prepare *prepare, struct slice key)
+{
+    const struct store_level *leaf = store_tree_leaf(&prepare->tree);
+    return prepare->is_gap_intact && leaf->page == prepare->leaf && leaf->index == prepare->index &&
+           (leaf->index == leaf->count ||
+            !slice_equal(store_tree_key(&prepare->tree, leaf->index), key));
+}
+
 int store_prepare_key(struct store_prepare *prepare, struct slice key, bool removes)
 {
     struct store_tree *tree = &prepare->tree;
     struct store_place place;
-    if (!store_tree_seek(tree, key))
+    if (!store_tree_seek(tree, key) || is_in_checked_gap(prepare, key))
         return MDB_SUCCESS;
     const struct store_level *leaf = store_tree_leaf(tree);
     bool is_changed = leaf->page == prepare->leaf;
     prepare->leaf = leaf->page;
+    prepare->index = leaf->index;
     int result = prepare_leaf(prepare, tree);
     store_pair_seek(tree, prepare->table, key, &place);
+    prepare->is_gap_intact = !place.is_found && leaf->state == PAGE_ORDERED &&
+                             !is_damaged(&place.before) && !is_damaged(&place.pair);
     if (result == MDB_SUCCESS)
         result = prepare_leaf(prepare, tree);
     if (place.is_found)

@@ -16,7 +16,9 @@ struct store_prepare {
     MDB_cursor *cursor;
     int table;
     struct store_tree tree;
-    const uint8_t *leaf;                             // the leaf of the previous key
+    const uint8_t *leaf; // the leaf of the previous key
+    unsigned index;      // its place in that leaf
+    bool is_gap_intact;  // it was absent, and neither of its neighbours is damaged
     const uint8_t *surrounded[STORE_TREE_DEPTH_MAX]; // the last pages whose siblings were checked
     const uint8_t *sorted[STORE_SORTED_LEAVES_MAX];
     size_t sorted_count;
