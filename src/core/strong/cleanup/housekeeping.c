@@ -34,6 +34,7 @@ struct pass {
     size_t taken;     // the bytes of `due` that are dealt with
     uint64_t ticket;  // for the fetches of their records
     uint64_t next_ms; // the earliest expiry time in the future that the scan has met
+    bool has_fetched; // the next entry is a task that has waited for its records once
     uint64_t from_ms;
     uint64_t full_ms;   // when the last full pass started
     uint64_t rewind_ms; // when the last pass from the beginning of the index started
@@ -71,9 +72,11 @@ void housekeeping_on_map(struct cleanup *cleanup)
     cleanup->storage->expiries.next_ms = cleanup->storage->expiries.lowest_added_ms = 0;
 }
 
-enum progress { SKIPPED, DONE, THROTTLED };
+enum progress { SKIPPED, DONE, THROTTLED, FETCHING };
 
-static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struct slice name)
+// `ticket` is as in struct shard_view.
+static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struct slice name,
+                             uint64_t *ticket)
 {
     struct shard_view view;
     bool is_key = store_key_kind(name) == RECORD_KEY;
@@ -88,12 +91,15 @@ static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struc
         return THROTTLED;
     struct txn *txn =
         shard_view_begin(&view, cleanup->execution, shard, store_key_slot(name), true, false);
+    view.ticket = ticket;
     if (is_key)
         key_collect(txn, name);
     else
         cleanup->execution->executor.run_task(cleanup->execution->executor.context, txn, name);
     enum err error = txn_commit(txn);
     shard_view_end(&view);
+    if (ticket != NULL && !background_is_ready(&cleanup->storage->background, *ticket))
+        return FETCHING;
     return error == ERR_OK ? DONE : SKIPPED;
 }
 
@@ -105,7 +111,7 @@ static bool is_in_charge(const struct cleanup *cleanup, const struct expiry *exp
 }
 
 static enum progress take_entry(struct cleanup *cleanup, struct effects *effects,
-                                const struct expiry *expiry)
+                                const struct expiry *expiry, uint64_t *ticket)
 {
     struct store_key store_key;
     store_key_of(&store_key, expiry->keyspace, expiry->kind, expiry->slot, expiry->key);
@@ -115,7 +121,7 @@ static enum progress take_entry(struct cleanup *cleanup, struct effects *effects
         return SKIPPED;
     const struct tail_entry *entry = tail_find(&cleanup->storage->tail, name);
     if (tail_former(&cleanup->storage->tail, entry, name).expiry_ms == expiry->at_ms)
-        return run_job(cleanup, shard, name);
+        return run_job(cleanup, shard, name, ticket);
     // The record no longer has this expiry time. If a write to the record is pending, that write
     // has already updated the expiry index. Otherwise the index entry is obsolete, so remove it.
     if (entry == NULL && damage_admit(cleanup->storage, name) == ERR_OK)
@@ -225,10 +231,12 @@ static uint64_t step_keyspace(struct cleanup *cleanup, struct effects *effects, 
     *is_busy |= !is_ready || (pass->is_scanning && pass->due.length == 0);
     (void)cursor_bytes(&in, pass->taken);
     while (is_ready && !budget_is_spent(&budget) && expiry_parse(cursor_counted(&in), &expiry)) {
-        enum progress progress = take_entry(cleanup, effects, &expiry);
-        if (progress == THROTTLED)
+        enum progress progress =
+            take_entry(cleanup, effects, &expiry, pass->has_fetched ? NULL : &pass->ticket);
+        pass->has_fetched = progress == FETCHING;
+        *is_busy |= progress == DONE || progress == FETCHING;
+        if (progress == THROTTLED || progress == FETCHING)
             break;
-        *is_busy |= progress == DONE;
         pass->taken = pass->due.length - cursor_left(&in);
         budget_charge(&budget, 0);
     }
@@ -281,7 +289,7 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
                   take_first, &found) != ERR_OK)
         return;
     if (found.length > 0) {
-        (void)run_job(cleanup, shard, store_key_slice(&found));
+        (void)run_job(cleanup, shard, store_key_slice(&found), NULL);
         shard->spanned = shard_newest_batch(shard);
     } else if (shard->committed >= shard->spanned) {
         shard->may_part = cleanup->replication->wants_changed = true;

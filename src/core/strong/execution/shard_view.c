@@ -63,12 +63,23 @@ bool shard_view_awaits_repair(const struct shard_view *view)
     return damage_blocks_scans(view->execution->storage, view->shard->keyspace);
 }
 
+static bool awaits_fetch(const struct shard_view *view, struct slice first, struct slice end)
+{
+    enum { TASK_RECORDS = 520 }; // a little more than one step of any task scans
+    struct background *background = &view->execution->storage->background;
+    const struct store_span span = {STORE_RECORDS, first, end, TASK_RECORDS, record_header_bytes};
+    if (view->ticket == NULL)
+        return false;
+    background_fetch(background, &span, view->ticket);
+    return !background_is_ready(background, *view->ticket);
+}
+
 static enum err scan(void *source, struct slice first, struct slice end, txn_visit *visit,
                      void *context)
 {
     struct shard_view *view = source;
     const struct tail *tail = &view->execution->storage->tail;
-    if (shard_view_awaits_repair(view))
+    if (shard_view_awaits_repair(view) || awaits_fetch(view, first, end))
         return ERR_BUSY;
     depend_on(view, shard_newest_batch(view->shard));
     store_limit_values(tail->store, record_header_bytes);

@@ -9,6 +9,9 @@ struct shard_view {
     struct execution *execution;
     struct shard *shard;
     uint64_t batch; // the newest uncommitted batch that the request has read or written, or 0
+    // If not NULL, a scan of uncached records starts a background fetch with this ticket, and fails
+    // the transaction with ERR_BUSY.
+    uint64_t *ticket;
 };
 
 // Starts a request that runs in `slot`, and returns its transaction. All requests reuse the same
