@@ -2,15 +2,17 @@
 
 static bool is_repairable(const struct watched_store *watched, enum store_table table)
 {
-    return watched->repairs &&
-           (table == STORE_RECORDS || table == STORE_KEY_INDEX || table == STORE_EXPIRIES) &&
+    bool is_strong = table == STORE_RECORDS || table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
+    bool is_optimistic = table == STORE_OPERATIONS || table == STORE_VERSIONS;
+    return watched->repairs && (is_strong || (is_optimistic && watched->scrubs)) &&
            watched->inner.ops->room(watched->inner.self) != STORE_ROOM_NONE;
 }
 
 static enum err note(struct watched_store *watched, enum store_table table, enum err error)
 {
-    if (watched->error == ERR_OK && error != ERR_NOT_FOUND &&
-        !(error == ERR_CORRUPT && is_repairable(watched, table)))
+    if (error == ERR_CORRUPT && is_repairable(watched, table))
+        watched->needs_scrub |= table != STORE_RECORDS;
+    else if (watched->error == ERR_OK && error != ERR_NOT_FOUND)
         watched->error = error;
     return error;
 }

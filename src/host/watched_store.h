@@ -2,7 +2,7 @@
 // from a record that is absent everywhere, so nothing that a step decided on it may leave the node.
 //
 // Promise: every get and scan goes to the store that is watched; the first error of a read but
-// ERR_NOT_FOUND is kept.
+// ERR_NOT_FOUND and repairable damage is kept.
 #ifndef BRUSIO_HOST_WATCHED_STORE_H
 #define BRUSIO_HOST_WATCHED_STORE_H
 
@@ -12,6 +12,8 @@ struct watched_store {
     struct store inner;
     enum err error; // ERR_OK while every read went well
     bool repairs;   // the core repairs damaged records and index entries, so they are no error here
+    bool scrubs;    // the node is a member, so its scrub also removes damaged optimistic pairs
+    bool needs_scrub; // a read has met damage that only a scrub repairs
 };
 
 // The port borrows `watched`, and what that watches.

@@ -63,6 +63,26 @@ class VerifyTest(damaged_nodes.DamagedNodesTest):
         self.assertIn(self.values["key-20"], pathlib.Path(path).read_bytes())
         self.expect_all_values(1)
 
+    def test_an_optimistic_keyspace_is_repaired_in_place(self) -> None:
+        def has_note(node: int, key: str) -> bool:
+            return bool(self.nodes.client(node).kv("GET", key, keyspace="notes").body == self.values[key])
+
+        self.assertEqual(self.brusio("keyspaces", "create", "notes", "--mode", "optimistic").status, 0)
+        for key in ("cold", "read"):
+            self.values[key] = b"an optimistic value that is " + key.encode()
+            self.expect(self.nodes.client(1).kv("PUT", key, self.values[key], keyspace="notes"), 201)
+        cluster.wait_for("gossip", lambda: all(has_note(node, key) for node in (2, 3) for key in ("cold", "read")))
+        self.assertEqual(self.brusio("compact").status, 0)
+        self.nodes.kill(3)  # empties its read cache
+        self.corrupt(3, "read")
+        self.nodes.start_node(3)
+        cluster.wait_for("the repair after a read", lambda: has_note(3, "read"))
+        self.corrupt(2, "cold")
+        self.assertEqual(self.brusio("verify").status, 0)
+        self.await_log(2, "optimistic keyspace were discarded")
+        cluster.wait_for("the repair after a scrub", lambda: has_note(2, "cold"))
+        self.assertNotIn("rebuild", self.nodes.log(2) + self.nodes.log(3))
+
     def test_a_key_without_a_copy_is_named_and_can_be_deleted(self) -> None:
         for node in (1, 2, 3):
             self.corrupt(node, "key-13")

@@ -62,6 +62,9 @@ struct gossip {
     struct table replicas_by_id;
     struct table replicas_by_name;
     uint32_t replica_count;
+    uint64_t recheck_id; // where recheck_step continues
+    unsigned recheck_slot;
+    uint64_t damaged_slots;  // that checks have found, and that the node has not reported yet
     uint32_t control_family; // ID of the keyspace KEYSPACE_CONTROL; 0 until this node replicates it
     bool has_new_deletions;  // a channel deletion has arrived; the caller resets this flag
     uint64_t wake_us;        // the earliest timer of any replica

@@ -139,6 +139,7 @@ static void check_slots(struct gossip *gossip, struct effects *effects, struct r
         enum err error = space_check_slot(&replica->space, effects, replica->next_checked, &equal);
         if (error != ERR_OK)
             break;
+        gossip->damaged_slots += !equal;
         replica->next_checked = (uint16_t)((replica->next_checked + 1u) % SLOTS);
     }
     replica->next_check_us =

@@ -16,6 +16,7 @@
 #include "core/node/rollback_halt.h"
 #include "core/node/router.h"
 #include "core/strong/strong_state.h"
+#include "core/gossip/recheck.h"
 
 #include <stdlib.h>
 
@@ -650,6 +651,21 @@ static void tick_member(struct node *node, struct effects *effects)
     strong_tick(&node->strong, effects);
 }
 
+// The scrub of the strong keyspaces covers the whole store, and reports for the optimistic ones
+// too.
+static void scrub_optimistic(struct node *node, struct effects *effects)
+{
+    struct gossip *gossip = &node->peering.gossip;
+    struct integrity *integrity = &node->strong.storage.integrity;
+    if (node->strong.scrub.awaits_optimistic && !node->strong.failed &&
+        recheck_step(gossip, effects))
+        node->strong.scrub.awaits_optimistic = false;
+    for (; gossip->damaged_slots > 0; gossip->damaged_slots--) {
+        integrity_report(integrity, INTEGRITY_DISCARDED, 0, 0);
+        integrity->unreplicated_discards += node->agreement.map.node_count == 1;
+    }
+}
+
 static void tick(struct node *node, struct effects *effects)
 {
     if (busy_skips_tick(&node->busy, effects))
@@ -662,6 +678,7 @@ static void tick(struct node *node, struct effects *effects)
     node->router.hears_voters = hears_voters(node);
     node->router.unreachable = health_reporter_unreachable(&node->health_reporter);
     router_tick(&node->router, effects);
+    scrub_optimistic(node, effects);
     peering_tick(&node->peering, effects, strong_is_full(&node->strong));
 }
 
@@ -737,6 +754,7 @@ static bool has_slept(struct node *node, const struct node_event *event, struct 
 void node_step(struct node *node, const struct node_event *event, struct effects *effects)
 {
     effects->now_us = event->now_us;
+    node->strong.storage.needs_scrub |= event->needs_scrub;
     bool slept = has_slept(node, event, effects);
     if (event->utc_ms != 0)
         peering_tell_utc(&node->peering, event->now_us, event->utc_ms);

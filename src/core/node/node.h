@@ -146,6 +146,7 @@ struct node_event {
     enum node_event_kind kind;
     uint64_t now_us;  // monotonic
     uint64_t utc_ms;  // the time of day; 0: not known
+    bool needs_scrub; // since the last event, a read has met damage that only a scrub repairs
     uint64_t busy_us; // when the host last sent BUSY; 0 if never, or if it has paused since
     uint64_t peer;    // of a message or a beacon
     struct slice message;

@@ -241,6 +241,48 @@ static enum err add_up(struct space *space, struct slice items, struct digest *o
     return ERR_OK;
 }
 
+static bool gather_entries(void *context, struct slice name, struct slice value)
+{
+    buf_append_counted(context, name);
+    buf_append_counted(context, value);
+    return true;
+}
+
+// A key that has lost one of its operations can be neither read nor written. It is removed whole,
+// so that an audit restores it. Returns whether the slot had such a key.
+static bool remove_torn_keys(struct space *space, struct effects *effects, uint16_t slot)
+{
+    struct space_key first;
+    struct space_key end;
+    struct buf pairs;
+    bool has_removed = false;
+    space_key_versions(&first, space->id, slot, slice_of(NULL, 0));
+    space_key_versions(&end, space->id, slot + 1u, slice_of(NULL, 0));
+    buf_init(&pairs, SIZE_MAX / 2);
+    if (overlay_scan(space->store, STORE_VERSIONS, space_key_slice(&first), space_key_slice(&end),
+                     gather_entries, &pairs) != ERR_OK)
+        buf_clear(&pairs);
+    for (struct cursor in = cursor_of(buf_slice(&pairs)); cursor_left(&in) > 0;) {
+        struct slice name = cursor_counted(&in);
+        struct cursor entries = cursor_of(cursor_counted(&in));
+        struct space_entry entry;
+        struct space_key operation;
+        struct slice key;
+        if (!space_key_read_versions(name, &slot, &key) ||
+            space_hand_load(space, key) != ERR_CORRUPT)
+            continue;
+        while (space_entry_next(&entries, &entry)) {
+            space_key_operation(&operation, space->id, entry.dot, entry.id_head);
+            overlay_remove(space->store, effects, STORE_OPERATIONS, space_key_slice(&operation));
+            space_remove_stray(space, effects, entry.dot);
+        }
+        overlay_remove(space->store, effects, STORE_VERSIONS, name);
+        has_removed = true;
+    }
+    buf_release(&pairs);
+    return has_removed;
+}
+
 enum err space_check_slot(struct space *space, struct effects *effects, uint16_t slot,
                           bool *out_equal)
 {
@@ -248,6 +290,7 @@ enum err space_check_slot(struct space *space, struct effects *effects, uint16_t
     struct digest counted = {0};
     if (space->forgetting)
         return ERR_BUSY;
+    bool has_removed = remove_torn_keys(space, effects, slot);
     buf_init(&count.items, SIZE_MAX / 2);
     enum err error = space_walk_slot(space, slot, gather_item, &count);
     bool is_torn = error == ERR_CORRUPT;
@@ -255,7 +298,7 @@ enum err space_check_slot(struct space *space, struct effects *effects, uint16_t
         error = add_up(space, buf_slice(&count.items), &counted);
     buf_release(&count.items);
     struct digest kept = space_digests_slot(&space->digests, slot);
-    *out_equal = error == ERR_OK && !is_torn && digest_equal(&kept, &counted);
+    *out_equal = error == ERR_OK && !is_torn && !has_removed && digest_equal(&kept, &counted);
     if (error != ERR_OK || *out_equal)
         return error;
     space_digests_replace(&space->digests, slot, &counted);

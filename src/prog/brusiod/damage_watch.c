@@ -56,6 +56,9 @@ void damage_watch_poll(struct damage_watch *watch, const struct host *host)
             &integrity->events[watch->event_count % INTEGRITY_EVENTS_MAX];
         if (event->kind == INTEGRITY_REWRITTEN)
             rewritten++;
+        else if (event->kind == INTEGRITY_DISCARDED)
+            log_line(LOG_WARNING, "damaged keys of an optimistic keyspace were discarded, and are "
+                                  "fetched again if a peer has them; check the disk");
         else
             log_event(host_map(host), integrity, event);
     }

@@ -80,8 +80,9 @@ static void fetch_chunk(struct key_iterator *iterator, struct slice from)
     enum err error = store->ops->scan(
         store->self, STORE_KEY_INDEX, index_key_make(&first, iterator->keyspace, from),
         index_key_make(&end, iterator->keyspace, iterator->end), add_to_chunk, iterator);
+    // Another replica can answer while the scrub restores a damaged entry.
     if (error != ERR_OK)
-        iterator->error = error;
+        iterator->error = error == ERR_CORRUPT ? ERR_RETRY : error;
     iterator->is_last_chunk = iterator->entries_wanted > 0;
     iterator->unread = cursor_of(buf_slice(&iterator->chunk));
 }

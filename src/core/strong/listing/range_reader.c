@@ -192,7 +192,6 @@ static void read_entries(struct reader *reader)
     }
     if (iterator.error != ERR_OK)
         reader->error = iterator.error;
-    reader->listings->storage->needs_scrub |= iterator.error == ERR_CORRUPT;
     key_iterator_release(&iterator);
 }
 

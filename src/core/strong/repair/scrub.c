@@ -125,6 +125,7 @@ static bool step(struct scrub *scrub, struct effects *effects, struct budget *bu
     } else if (scrub->phase == SCRUB_TABLES &&
                table_check_step(&scrub->tables, storage, effects, budget)) {
         storage->integrity.unrepaired_pairs = scrub->tables.unrepaired;
+        scrub->awaits_optimistic |= scrub->is_urgent || scrub->tables.has_lost_optimistic;
         scrub->phase = SCRUB_REPAIRS;
         if (scrub->tables.removed > 0)
             begin_indexes(scrub, effects, 0);
@@ -195,7 +196,7 @@ void scrub_continue(struct scrub *scrub, struct effects *effects)
     storage->needs_scrub = false;
     if (scrub->phase != SCRUB_IDLE && scrub->phase != SCRUB_REPAIRS)
         work(scrub, effects);
-    if (scrub->phase == SCRUB_REPAIRS && !has_work_left(storage)) {
+    if (scrub->phase == SCRUB_REPAIRS && !scrub->awaits_optimistic && !has_work_left(storage)) {
         storage->integrity.scrubs_finished = storage->integrity.scrubs_started;
         scrub->phase = SCRUB_IDLE;
     }

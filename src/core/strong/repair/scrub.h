@@ -17,7 +17,8 @@ enum scrub_phase { SCRUB_IDLE, SCRUB_RECORDS, SCRUB_INDEXES, SCRUB_TABLES, SCRUB
 struct scrub {
     struct catch_up *catch_up;
     enum scrub_phase phase;
-    bool is_urgent; // it runs at full speed
+    bool is_urgent;         // it runs at full speed
+    bool awaits_optimistic; // the node must check its optimistic keyspaces, and then clear this
     uint64_t began_us;
     uint64_t next_us; // when the next scrub is due; 0 before the first cluster map
     node_set absent;  // the members that are down or catching up

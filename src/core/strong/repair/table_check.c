@@ -40,14 +40,17 @@ static bool visit_damaged(void *context, struct slice key)
     const struct step *step = context;
     enum store_table table = step->check->scan.table;
     bool is_index = table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
-    if (!is_index && !(table == STORE_META && restore_note(step->storage, key))) {
+    bool is_optimistic = table == STORE_OPERATIONS || table == STORE_VERSIONS;
+    if (!is_index && !is_optimistic && !(table == STORE_META && restore_note(step->storage, key))) {
         step->check->unrepaired++;
         return true;
     }
     effects_remove(step->effects, EFFECT_DATA, table, key);
     step->check->removed += is_index;
     step->check->token = effects_token(step->effects, EFFECT_DATA);
-    integrity_report(&step->storage->integrity, INTEGRITY_REWRITTEN, 0, 0);
+    step->check->has_lost_optimistic |= is_optimistic;
+    if (!is_optimistic)
+        integrity_report(&step->storage->integrity, INTEGRITY_REWRITTEN, 0, 0);
     return true;
 }
 

@@ -10,6 +10,7 @@ struct table_check {
     uint64_t token;      // the scan waits until this is durable
     uint64_t removed;    // index entries; the records must be checked for missing entries again
     uint64_t unrepaired; // damaged pairs that nothing can restore
+    bool has_lost_optimistic; // a pair of an optimistic keyspace was removed
 };
 
 void table_check_begin(struct table_check *check, struct effects *effects);

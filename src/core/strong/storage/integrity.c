@@ -35,10 +35,11 @@ void integrity_on_map(struct integrity *integrity, const struct cluster_map *map
 struct damage_report integrity_summary(const struct integrity *integrity)
 {
     const uint64_t *counts = integrity->counts;
-    return (struct damage_report){.slots = integrity->damaged_slots,
-                                  .lost_records = integrity->lost_count,
-                                  .metadata = integrity->unrepaired_pairs,
-                                  .repairs =
-                                      counts[INTEGRITY_REPAIRED] + counts[INTEGRITY_REWRITTEN],
-                                  .unverified_slots = counts[INTEGRITY_UNVERIFIED]};
+    return (struct damage_report){
+        .slots = integrity->damaged_slots,
+        .lost_records = integrity->lost_count,
+        .metadata = integrity->unrepaired_pairs,
+        .repairs = counts[INTEGRITY_REPAIRED] + counts[INTEGRITY_REWRITTEN] +
+                   counts[INTEGRITY_DISCARDED] - integrity->unreplicated_discards,
+        .unverified_slots = counts[INTEGRITY_UNVERIFIED] + integrity->unreplicated_discards};
 }

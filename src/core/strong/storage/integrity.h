@@ -14,6 +14,8 @@ enum integrity_event_kind {
     INTEGRITY_STALLED,    // its repair waits for a replica that is down or is catching up
     INTEGRITY_UNVERIFIED, // no copy was intact, and the slot continues with the newest records
     INTEGRITY_REWRITTEN,  // an index entry or a counter was damaged or missing, and is restored
+    // keys of an optimistic keyspace are lost here, until an audit restores them
+    INTEGRITY_DISCARDED,
     INTEGRITY_EVENT_KIND_COUNT
 };
 
@@ -33,6 +35,8 @@ struct integrity {
     uint64_t counts[INTEGRITY_EVENT_KIND_COUNT];
     uint64_t event_count;
     struct integrity_event events[INTEGRITY_EVENTS_MAX];
+
+    uint64_t unreplicated_discards; // those of a cluster's only member
 
     unsigned damaged_slots; // of the slots in which this node is in sync
     unsigned stalled_slots; // the part of them whose repair is stalled

@@ -52,7 +52,7 @@ struct storage {
     struct integrity integrity;
     bool needs_tick;       // a check, a repair or a waiting request can proceed
     bool needs_comparison; // a digest is newly unconfirmed
-    bool needs_scrub;      // a request has met damage in an index
+    bool needs_scrub;      // a read has met damage outside the records
 
     struct holding marks[KEYSPACES_MAX]; // as they were last written (prefix.h)
     unsigned mark_count;
