@@ -40,7 +40,9 @@ static void send_fetch(struct fetcher *fetcher, struct effects *effects, struct 
     const struct shard *shard = sync_peer_shard(fetcher->peer);
     struct buf *bytes = replication_scratch(replication);
     if (fetch->number == 0) {
-        fetch->number = ++fetcher->last_number;
+        fetcher->last_number += FETCH_ITEMS_MAX;
+        fetch->number = fetcher->last_number;
+        fetch->bytes = 0;
         fetch->committed = shard->committed;
     }
     // A follower of an idle shard must ask to learn that the takeover is complete.
@@ -209,14 +211,22 @@ static bool is_in_step(const struct fetcher *fetcher, const struct fetch *fetch,
             (shard->committed <= batch || shard->committed == fetch->committed));
 }
 
-static void adapt(struct fetcher *fetcher, const struct fetch *fetch, size_t fetched)
+// Sizes the next requests so that their answers stay a little below FETCH_BYTES.
+static void adapt(struct fetcher *fetcher, const struct message_range_records *records)
 {
-    size_t items = fetcher->items_per_fetch;
-    if (fetched < fetch->count)
-        items = fetched;
-    else if (fetched >= items)
-        items += items / 4 + 1;
+    size_t items = FETCH_BYTES / (records->writes.length / records->fetched + 1) * 7 / 8 + 1;
     fetcher->items_per_fetch = items < FETCH_ITEMS_MAX ? items : FETCH_ITEMS_MAX;
+}
+
+static void advance(const struct fetcher *fetcher, struct fetch *fetch,
+                    const struct message_range_records *records)
+{
+    fetch->first += records->fetched;
+    fetch->count -= records->fetched;
+    fetch->bytes += records->writes.length;
+    bool continues = fetch->count > 0 && fetch->bytes < FETCH_BYTES &&
+                     digests_are_kept(fetcher->peer->catch_up->local);
+    fetch->number = continues ? fetch->number + records->fetched : 0;
 }
 
 bool fetcher_on_records(struct fetcher *fetcher, struct effects *effects,
@@ -238,9 +248,8 @@ bool fetcher_on_records(struct fetcher *fetcher, struct effects *effects,
     if (!apply(fetcher, effects, fetch->first, records->writes))
         return false;
     promotion_pace(fetcher->peer->catch_up, effects->now_us, records->writes.length);
-    adapt(fetcher, fetch, records->fetched);
-    *fetch = (struct fetch){.first = fetch->first + records->fetched,
-                            .count = fetch->count - records->fetched};
+    adapt(fetcher, records);
+    advance(fetcher, fetch, records);
     fetcher->peer->resends = 0;
     fetcher->peer->sent_us = effects->now_us;
     return true;

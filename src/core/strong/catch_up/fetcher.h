@@ -12,6 +12,11 @@
 #define FETCH_WINDOW_MAX 8u
 #define FETCH_ITEMS_MAX 2048u
 
+// A source stops answering a request at this size, and the rest must be requested again. Below it,
+// an answer that takes several steps continues by itself, from LEVEL_0_3 on. The number of the next
+// part is that of the last one plus its count of records.
+#define FETCH_BYTES (1u << 20)
+
 enum fetch_mode {
     FETCH_JOURNALED,   // takes a record only in the version that the peer's journal lists
     FETCH_UNCOMMITTED, // as FETCH_READABLE, for what this node had not seen committed when it left
@@ -38,6 +43,7 @@ struct fetch {
     size_t count;       // 0 if this place in the window is free
     uint64_t number;    // 0 while the request waits to be sent
     uint64_t committed; // the shard's last committed batch when the request was first sent
+    size_t bytes;       // of the parts that have arrived
 };
 
 struct fetcher {

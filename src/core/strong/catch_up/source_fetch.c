@@ -3,7 +3,7 @@
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
 
-enum { ANSWER_BYTES = 1 << 20, LINK_POLL_US = 2000 };
+enum { LINK_POLL_US = 2000 };
 
 static void add_name(const struct sync_session *session, struct sync_range *names,
                      struct slice name)
@@ -44,7 +44,7 @@ void source_fetch_add(const struct catch_up *catch_up, const struct effects *eff
     for (size_t i = 0; i < FETCH_WINDOW_MAX; i++) {
         struct served_fetch *fetch = &session->fetches[i];
         bool is_queued = fetch->names.count > 0;
-        if (fetch->number == request->number &&
+        if (request->number - fetch->number <= fetch->answered &&
             (is_queued ||
              parcels_has(effects->parcels, local_peer_store(catch_up->local, session->client),
                          fetch->sequence)))
@@ -55,6 +55,7 @@ void source_fetch_add(const struct catch_up *catch_up, const struct effects *eff
     if (place == NULL)
         return;
     place->number = request->number;
+    place->answered = place->bytes = 0;
     resolve(session, request, &place->names);
 }
 
@@ -96,22 +97,27 @@ static void answer(struct catch_up *catch_up, struct effects *effects,
     struct buf *writes = replication_scratch(catch_up->replication);
     struct budget budget = budget_begin(catch_up->local->progress);
     const struct sync_range *names = &fetch->names;
-    size_t count = 0;
+    size_t end = fetch->answered;
     do {
         size_t before = writes->length;
-        append_record(catch_up->storage, session, sync_range_name(names, &names->items[count]),
+        append_record(catch_up->storage, session, sync_range_name(names, &names->items[end]),
                       writes);
         budget_charge(&budget, writes->length - before);
-    } while (++count < names->count && writes->length < ANSWER_BYTES && !budget_is_spent(&budget));
+    } while (++end < names->count && fetch->bytes + writes->length < FETCH_BYTES &&
+             !budget_is_spent(&budget));
     struct message message = {.kind = MESSAGE_RANGE_RECORDS,
                               .range_records = {.session = session->id,
-                                                .number = fetch->number,
+                                                .number = fetch->number + fetch->answered,
                                                 .batch = session->shard->applied,
-                                                .fetched = count,
+                                                .fetched = end - fetch->answered,
                                                 .writes = buf_slice(writes)}};
     agreement_send(catch_up->local->agreement, effects, session->client, &message);
     fetch->sequence = effects->sequence;
-    sync_range_release(&fetch->names);
+    fetch->bytes += writes->length;
+    if (end < names->count && fetch->bytes < FETCH_BYTES && digests_are_kept(catch_up->local))
+        fetch->answered = end;
+    else
+        sync_range_release(&fetch->names);
 }
 
 static struct served_fetch *oldest_queued(struct sync_session *session)

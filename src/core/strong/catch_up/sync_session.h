@@ -20,6 +20,8 @@ enum session_task {
 // A fetch that waits for the disk or for the link, or one whose answer may be in transit.
 struct served_fetch {
     uint64_t number;
+    size_t answered;         // the names that earlier parts of the answer have covered
+    size_t bytes;            // of those parts
     struct sync_range names; // empty once it is answered
     uint64_t sequence;       // of the answer
 };
