@@ -10,13 +10,13 @@
 #include "core/node/cluster_clock.h"
 #include "core/node/health_reporter.h"
 #include "core/node/message_order.h"
+#include "core/node/optimistic_scrub.h"
 #include "core/node/peering.h"
 #include "core/node/readiness.h"
 #include "core/node/rollback_check.h"
 #include "core/node/rollback_halt.h"
 #include "core/node/router.h"
 #include "core/strong/strong_state.h"
-#include "core/gossip/recheck.h"
 
 #include <stdlib.h>
 
@@ -651,21 +651,6 @@ static void tick_member(struct node *node, struct effects *effects)
     strong_tick(&node->strong, effects);
 }
 
-// The scrub of the strong keyspaces covers the whole store, and reports for the optimistic ones
-// too.
-static void scrub_optimistic(struct node *node, struct effects *effects)
-{
-    struct gossip *gossip = &node->peering.gossip;
-    struct integrity *integrity = &node->strong.storage.integrity;
-    if (node->strong.scrub.awaits_optimistic && !node->strong.failed &&
-        recheck_step(gossip, effects))
-        node->strong.scrub.awaits_optimistic = false;
-    for (; gossip->damaged_slots > 0; gossip->damaged_slots--) {
-        integrity_report(integrity, INTEGRITY_DISCARDED, 0, 0);
-        integrity->unreplicated_discards += node->agreement.map.node_count == 1;
-    }
-}
-
 static void tick(struct node *node, struct effects *effects)
 {
     if (busy_skips_tick(&node->busy, effects))
@@ -678,7 +663,7 @@ static void tick(struct node *node, struct effects *effects)
     node->router.hears_voters = hears_voters(node);
     node->router.unreachable = health_reporter_unreachable(&node->health_reporter);
     router_tick(&node->router, effects);
-    scrub_optimistic(node, effects);
+    optimistic_scrub_tick(&node->strong, &node->peering.gossip, effects);
     peering_tick(&node->peering, effects, strong_is_full(&node->strong));
 }
 

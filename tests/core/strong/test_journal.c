@@ -29,7 +29,7 @@ static struct strong_bench *miss_writes(void)
 
 TEST(test_journal__a_learner_scans_nothing_even_after_a_change_of_the_primary)
 {
-    for (node_id primary = P; primary <= B; primary++) {
+    for (node_id primary = P; primary <= (node_id)B; primary++) {
         struct strong_bench *bench = miss_writes();
         assert_int_equal(catch_up(bench, Q, primary), 0);
         assert_true(bench_holds(bench, Q, KEY, "missed"));

@@ -9,7 +9,7 @@
 
 static void expect_intact(struct strong_bench *bench)
 {
-    for (node_id id = P; id <= Q; id++) {
+    for (node_id id = P; id <= (node_id)Q; id++) {
         assert_true(shard_reads(bench, id, KEY, "1") && shard_reads(bench, id, OTHER, "2"));
         assert_int_equal(scenario_stored(bench, id, STORE_RECORDS), 3);
         assert_int_equal(damage_of(bench, id)->damaged_slots + damage_of(bench, id)->lost_count, 0);
@@ -19,7 +19,7 @@ static void expect_intact(struct strong_bench *bench)
 
 TEST(test_repair__a_read_of_a_corrupt_record_waits_while_other_slots_are_served)
 {
-    for (node_id id = P; id <= B; id++) {
+    for (node_id id = P; id <= (node_id)B; id++) {
         struct strong_bench *bench = damage_bench_new();
         damage_corrupt(bench, id, KEY);
         uint64_t read = bench_read(bench, id, KEY);
@@ -162,15 +162,15 @@ TEST(test_repair__a_key_without_a_current_copy_fails_alone_and_can_be_deleted)
 
 TEST(test_repair__first_digests_are_compared_before_they_are_trusted)
 {
-    for (node_id damaged = P; damaged <= Q; damaged++) {
+    for (node_id damaged = P; damaged <= (node_id)Q; damaged++) {
         struct strong_bench *bench = damage_bench_new();
         damage_drop(bench, damaged, KEY);
         damage_revert(bench, damaged, OTHER);
-        for (node_id id = P; id <= Q; id++)
+        for (node_id id = P; id <= (node_id)Q; id++)
             damage_forget_digests(bench, id);
         damage_map(bench, ALL, ALL, 0, P);
         damage_settle(bench);
-        for (node_id id = P; id <= Q; id++)
+        for (node_id id = P; id <= (node_id)Q; id++)
             assert_true(slot_set_is_empty(
                 &digests_find(&bench->nodes[id]->strong.storage, BENCH_KEYSPACE)->unconfirmed));
         expect_intact(bench);

@@ -26,7 +26,9 @@ void journal_release(struct journal *journal)
     }
     table_release(&journal->by_name);
     free((void *)journal->entries);
-    *journal = (struct journal){0};
+    table_init(&journal->by_name);
+    journal->entries = NULL;
+    journal->capacity = journal->bytes = 0;
 }
 
 void journal_on_map(struct journal *journal, const struct cluster_map *map)
@@ -64,7 +66,7 @@ static struct journal_entry *add_entry(struct journal *journal, struct slice nam
     uint8_t *at = block->names + block->name_bytes;
     *entry = (struct journal_entry){.name = slice_copy_to(&at, name)};
     block->name_bytes += name.length;
-    if (journal->by_name.count == journal->capacity) {
+    if (journal->by_name.count >= journal->capacity) {
         journal->capacity = 2 * journal->capacity + BLOCK_ENTRIES;
         journal->entries = (struct journal_entry **)memory_resize(
             (void *)journal->entries, journal->capacity * sizeof(struct journal_entry *));

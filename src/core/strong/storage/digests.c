@@ -74,12 +74,14 @@ static bool note_record(void *context, struct slice name, const struct record *r
 
 static bool has_records(const struct storage *storage, uint32_t keyspace)
 {
-    struct record_scan all;
+    struct store_key first;
+    struct store_key end;
     bool is_found = false;
-    record_scan_begin(&all, keyspace, RECORD_KIND_COUNT - 1);
-    return tail_scan(&storage->tail, record_scan_position(&all), store_key_slice(&all.end),
-                     note_record, &is_found) != ERR_OK ||
-           is_found;
+    store_key_make(&first, keyspace, 0, slice_of(NULL, 0));
+    store_key_of(&end, keyspace, RECORD_KIND_COUNT - 1, SLOTS, slice_of(NULL, 0));
+    enum err error = tail_scan(&storage->tail, store_key_slice(&first), store_key_slice(&end),
+                               note_record, &is_found);
+    return error != ERR_OK || is_found;
 }
 
 // A replica that a recovery did not choose may have other values under the same versions (rule 53).
@@ -95,6 +97,15 @@ static void begin_generation(const struct storage *storage, struct digests *dige
 void digests_on_map(struct storage *storage)
 {
     const struct cluster_map *map = &storage->local->agreement->map;
+    for (unsigned i = 0; i < map->keyspace_count && digests_are_kept(storage->local); i++) {
+        uint32_t keyspace = map->keyspaces[i].keyspace.id;
+        if (digests_find(storage, keyspace) != NULL)
+            continue;
+        struct digests *digests = digests_add(storage, keyspace);
+        digests->built = has_records(storage, keyspace) ? 0 : SLOTS;
+        digests->generation = map->generation;
+        digests->is_changed = true;
+    }
     struct digests *next;
     for (struct digests *digests = digests_next(storage, NULL); digests != NULL; digests = next) {
         next = digests_next(storage, digests);
@@ -104,15 +115,6 @@ void digests_on_map(struct storage *storage)
         } else if (digests->generation != map->generation) {
             begin_generation(storage, digests);
         }
-    }
-    for (unsigned i = 0; i < map->keyspace_count && digests_are_kept(storage->local); i++) {
-        uint32_t keyspace = map->keyspaces[i].keyspace.id;
-        if (digests_find(storage, keyspace) != NULL)
-            continue;
-        struct digests *digests = digests_add(storage, keyspace);
-        digests->built = has_records(storage, keyspace) ? 0 : SLOTS;
-        digests->generation = map->generation;
-        digests->is_changed = true;
     }
 }
 
