@@ -83,6 +83,18 @@ bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count)
     return true;
 }
 
+bool program_next_command(struct cursor *in, struct argument_list *list, struct arguments *out)
+{
+    struct slice watches;
+    size_t count;
+    while (program_read_multi(in, &watches, &count))
+        continue;
+    if (cursor_left(in) == 0)
+        return false;
+    *out = program_read_command(in, list);
+    return !in->failed;
+}
+
 void watch_append(struct buf *out, const struct watch *watch)
 {
     buf_append_counted(out, watch->key);

@@ -47,6 +47,8 @@ bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count)
 // Decodes the next command. The result points into `list` and the input. It has no arguments if the
 // input is malformed.
 struct arguments program_read_command(struct cursor *in, struct argument_list *list);
+// Decodes the next command of any transaction. Returns false at the end.
+bool program_next_command(struct cursor *in, struct argument_list *list, struct arguments *out);
 
 // A gateway has looked up each command before it encodes it. It keeps the results in a list beside
 // the program, in the same order, so that the same node does not look them up again. An entry may

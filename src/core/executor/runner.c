@@ -42,8 +42,9 @@ static void prefetch(struct runner *runner)
     struct cursor in = runner->in;
     struct slice keys[TXN_EXPECTED_MAX];
     size_t count = 0;
-    for (size_t i = 0; i < TXN_EXPECTED_MAX && cursor_left(&in) > 0; i++) {
-        struct arguments arguments = program_read_command(&in, &runner->list);
+    struct arguments arguments;
+    for (size_t i = 0; i < TXN_EXPECTED_MAX && program_next_command(&in, &runner->list, &arguments);
+         i++) {
         if (arguments.count > 1 && key_is_valid(arguments.items[1]))
             keys[count++] = arguments.items[1];
     }

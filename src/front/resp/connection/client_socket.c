@@ -56,6 +56,40 @@ bool client_receive(struct client *client)
     return got.bytes > 0;
 }
 
+enum command_state client_read_command(struct client *client, size_t offset)
+{
+    const struct buf *in = &client->stream.in;
+    size_t start = client->stream.taken + offset;
+    enum command_state state = COMMAND_PARTIAL;
+    client->reader.missing = 0;
+    if (start < in->length)
+        state =
+            command_reader_read(&client->reader, slice_of(in->bytes + start, in->length - start),
+                                !client_has_token(client));
+    client->arguments = client->reader.arguments;
+    return state;
+}
+
+bool client_read_pipelined(struct client *client, size_t offset)
+{
+    enum command_state state;
+    do
+        state = client_read_command(client, offset);
+    while (state == COMMAND_PARTIAL &&
+           offset + client->reader.length + client->reader.missing < BATCH_BYTES_MAX &&
+           client_receive(client));
+    return state == COMMAND_WHOLE && client_argument_count(client) > 0 &&
+           offset + client->reader.length <= BATCH_BYTES_MAX;
+}
+
+void client_consume_command(struct client *client)
+{
+    client->stream.taken += client->reader.length;
+    client->stream.stale -=
+        client->stream.stale < client->reader.length ? client->stream.stale : client->reader.length;
+    command_reader_next(&client->reader);
+}
+
 void client_send(struct client *client)
 {
     struct buf *bytes = &client->out.bytes;

@@ -12,6 +12,14 @@
 // if no bytes were available or the buffer is full.
 bool client_receive(struct client *client);
 
+// Parses the command at `offset` in the unconsumed input into `client->arguments`.
+enum command_state client_read_command(struct client *client, size_t offset);
+// Does the same, but also reads from the socket. Returns whether a valid command has arrived, and
+// ends within BATCH_BYTES_MAX.
+bool client_read_pipelined(struct client *client, size_t offset);
+// Consumes the command that was parsed at offset 0.
+void client_consume_command(struct client *client);
+
 // Sends as much of `out` as the socket accepts.
 void client_send(struct client *client);
 

@@ -12,11 +12,9 @@ enum { PERIOD_US = 1000 * 1000, LINES_PER_PERIOD_MAX = 20, DESCRIPTION_BYTES_MAX
 static void describe_command(struct buf *out, struct client *client, struct arguments arguments)
 {
     const struct command *command =
-        arguments.count > 0
-            ? command_resolve(&client->resp->commands.table, arguments, &client->resp->discarded)
-            : NULL;
-    buf_append_format(out, "%s", command != NULL ? command->name : "exec");
-    if (command == NULL || (command->flags & SCRIPTED) == 0 || arguments.count < 2)
+        command_resolve(&client->resp->commands.table, arguments, &client->resp->discarded);
+    buf_append_format(out, "%s", command->name);
+    if ((command->flags & SCRIPTED) == 0 || arguments.count < 2)
         return;
     struct sha1_hex digest = sha1_hex_of(arguments.items[1]);
     bool has_body =

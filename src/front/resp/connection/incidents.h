@@ -16,7 +16,7 @@ struct incidents {
     uint64_t unlogged;  // disconnections beyond the rate limit that are still to be summarized
 };
 
-// Records that the client's command, or its EXEC if `arguments` is empty, was stopped with the
+// Records that the client's command was stopped with the
 // error reply `reply`.
 void incidents_note_stopped(struct client *client, struct arguments arguments, struct slice reply);
 

@@ -4,6 +4,7 @@
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/dispatch/client_memory.h"
 #include "front/resp/dispatch/dispatch.h"
+#include "front/resp/dispatch/multi_block.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/script_gateway.h"
 #include "front/resp/keys/transaction.h"
@@ -105,14 +106,6 @@ void client_end(struct client *client)
 
 // --- commands
 
-static void consume_command(struct client *client)
-{
-    client->stream.taken += client->reader.length;
-    client->stream.stale -=
-        client->stream.stale < client->reader.length ? client->stream.stale : client->reader.length;
-    command_reader_next(&client->reader);
-}
-
 static void write_news(struct client *client)
 {
     if (client->stream.news.length == 0)
@@ -147,7 +140,7 @@ static void finish_command(struct client *client)
     client_end_work(client);
     write_news(client);
     client->stream.fresh = client->out.bytes.length;
-    consume_command(client);
+    client_consume_command(client);
 }
 
 // Applies CLIENT REPLY SKIP to the command that starts now.
@@ -159,37 +152,20 @@ static void advance_reply_mode(struct client *client)
         client->reply_mode = REPLY_ON;
 }
 
-// Parses the next command into `client->arguments`.
-static enum command_state read_command(struct client *client)
-{
-    enum command_state state = COMMAND_PARTIAL;
-    size_t left = client->stream.in.length - client->stream.taken;
-    client->reader.missing = 0;
-    if (left > 0)
-        state = command_reader_read(&client->reader,
-                                    slice_of(client->stream.in.bytes + client->stream.taken, left),
-                                    !client_has_token(client));
-    client->arguments = client->reader.arguments;
-    return state;
-}
-
 // Adds further pipelined commands to the client's pending request (a batch of commands on keys, or
 // of PUBLISH commands), until one does not fit or cannot be combined with it.
 static void fill_batch(struct client *client)
 {
     while (client->query != NULL ? query_has_room(client->query) : batch_has_room(client->batch)) {
-        enum command_state state = read_command(client);
-        if (state == COMMAND_PARTIAL && client->reader.length < BATCH_BYTES_MAX &&
-            client->reader.missing < BATCH_BYTES_MAX && client_receive(client))
+        bool has_command = client_read_pipelined(client, 0);
+        if (has_command && multi_block_add(client))
             continue;
-        if (state == COMMAND_PARTIAL)
-            return;
-        if (state == COMMAND_BROKEN || !dispatch_join(client)) {
+        if (!has_command || !dispatch_join(client)) {
             // Reset the parser; this command is parsed again once the batch is done.
             command_reader_next(&client->reader);
             return;
         }
-        consume_command(client);
+        client_consume_command(client);
     }
 }
 
@@ -197,7 +173,7 @@ static void fill_batch(struct client *client)
 static bool begin_command(struct client *client)
 {
     CHECK(client->batch->state == BATCH_EMPTY && client->query == NULL); // invariant 1
-    switch (read_command(client)) {
+    switch (client_read_command(client, 0)) {
     case COMMAND_PARTIAL:
         if (client_receive(client))
             return true;
@@ -214,8 +190,12 @@ static bool begin_command(struct client *client)
     tracking_send(client);
     examine_replies(client);
     advance_reply_mode(client);
-    client->task.under_way = true;
     client->task.is_writing = client->task.is_stale = false;
+    if (client_argument_count(client) == 1 && multi_block_add(client)) {
+        fill_batch(client);
+        return true;
+    }
+    client->task.under_way = true;
     if (client_argument_count(client) > 0 && dispatch_command(client)) {
         finish_command(client);
         if (client->reply_mode != REPLY_SKIP)

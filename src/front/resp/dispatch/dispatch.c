@@ -91,7 +91,6 @@ static bool start_on_keys(struct client *client, const struct command *command)
                                      : BATCH_ANY_SLOT);
     client->batch->slot = slot;
     stats_add_to_batch(client, 0);
-    client->batch->is_measured = true;
     batch_add(client, command);
     return true;
 }
@@ -170,6 +169,13 @@ bool dispatch_command(struct client *client)
     return false;
 }
 
+void dispatch_record(struct client *client, const struct command *command)
+{
+    count_command(client, command);
+    monitor_report(client, command);
+    stats_begin(client, command);
+}
+
 static bool may_join(struct client *client, const struct command *command)
 {
     const struct batch *batch = client->batch;
@@ -185,8 +191,6 @@ static bool may_join(struct client *client, const struct command *command)
 bool dispatch_join(struct client *client)
 {
     struct resp *resp = client->resp;
-    if (client_argument_count(client) == 0 || client->reader.length > BATCH_BYTES_MAX)
-        return false;
     const struct command *command =
         command_resolve(&resp->commands.table, client->arguments, &resp->discarded);
     bool is_publishing = pubsub_is_publishing(client);
@@ -195,12 +199,10 @@ bool dispatch_join(struct client *client)
         writer_rewind(&resp->discarded, 0);
         return false;
     }
-    count_command(client, command);
-    monitor_report(client, command);
+    dispatch_record(client, command);
     if (is_publishing) {
-        stats_of(resp->stats, command)->calls++;
+        client->meter->current = NULL;
     } else {
-        stats_begin(client, command);
         stats_add_to_batch(client, client->batch->count);
         batch_add(client, command);
     }

@@ -13,4 +13,7 @@ bool dispatch_command(struct client *client);
 // effect, if the command must wait until that batch has been answered.
 bool dispatch_join(struct client *client);
 
+// Counts the current command as admitted, shows it to monitors, and starts to measure it.
+void dispatch_record(struct client *client, const struct command *command);
+
 #endif

@@ -82,18 +82,30 @@ void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
     batch->keyspace = keyspace;
     batch->flags = 0;
     batch->finish = NULL;
-    batch->is_measured = false;
+    batch->position = 0;
     start_program(client);
 }
 
-void batch_add(struct client *client, const struct command *command)
+void batch_add_queued(struct client *client, const struct command *command)
 {
     struct batch *batch = client->batch;
     program_append_command(&batch->program, client->arguments);
     program_append_resolved(&batch->resolved, command);
     batch->flags |= batch_flags_of(command);
     client->task.is_stale |= client->stream.stale > 0;
-    batch->count++;
+}
+
+void batch_add(struct client *client, const struct command *command)
+{
+    client->batch->block_sizes[client->batch->count++] = 0;
+    batch_add_queued(client, command);
+}
+
+void batch_add_block(struct client *client, uint16_t count)
+{
+    struct batch *batch = client->batch;
+    program_append_multi(&batch->program, slice_of(NULL, 0), count);
+    batch->block_sizes[batch->count++] = count;
 }
 
 void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
@@ -124,6 +136,17 @@ static struct cursor transactions_of(const struct batch *batch)
                               batch->program.length - batch->header_bytes));
 }
 
+// Skips one transaction, and returns the number of its commands.
+static size_t skip_transaction(struct cursor *in, struct argument_list *list)
+{
+    struct slice watches;
+    size_t count = 1;
+    (void)program_read_multi(in, &watches, &count);
+    for (size_t i = 0; i < count; i++)
+        (void)program_read_command(in, list);
+    return count;
+}
+
 // Re-encodes the batch's request before it is submitted again. Commands that already have a reply
 // are dropped, a blocked command is replaced if the primary asked for that, and any script body
 // that the primary needs is added.
@@ -135,8 +158,8 @@ static void rewrite_program(struct client *client)
     struct cursor in = transactions_of(batch);
     struct cursor resolved = cursor_of(buf_slice(&old_resolved));
     for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++) {
-        (void)program_read_command(&in, &client->resp->arguments);
-        (void)program_read_resolved(&resolved);
+        for (size_t left = skip_transaction(&in, &client->resp->arguments); left > 0; left--)
+            (void)program_read_resolved(&resolved);
     }
     buf_init(&batch->program, RUN_BYTES_MAX);
     buf_init(&batch->resolved, RUN_BYTES_MAX);
@@ -158,6 +181,7 @@ static void complete(struct client *client)
 {
     struct batch *batch = client->batch;
     batch->answered++;
+    batch->position++;
     batch->needs_rewrite = true;
     move(batch, batch->count > 1 ? BATCH_RUNNING : BATCH_EMPTY);
     if (batch->attachments.capacity > 0)
@@ -169,14 +193,21 @@ static void complete(struct client *client)
     spares_return(&client->resp->spares, &batch->resolved);
 }
 
-// Decodes the first unanswered command into `list`. A MULTI has no arguments.
+static bool is_multi(const struct batch *batch, size_t position)
+{
+    return batch->finish != NULL || batch->block_sizes[position] > 0;
+}
+
+// Decodes the first unanswered command into `list`. A MULTI appears as EXEC.
 static struct arguments current_command(const struct batch *batch, struct argument_list *list)
 {
+    static const struct slice exec = {(const uint8_t *)"EXEC", sizeof "EXEC" - 1};
     struct cursor in = transactions_of(batch);
-    struct arguments arguments = {0};
-    for (size_t i = 0; batch->finish == NULL && i <= batch->answered; i++)
-        arguments = program_read_command(&in, list);
-    return arguments;
+    if (is_multi(batch, batch->position))
+        return (struct arguments){&exec, 1};
+    for (size_t i = 0; i < batch->answered; i++)
+        (void)skip_transaction(&in, list);
+    return program_read_command(&in, list);
 }
 
 // Updates the statistics and the slow log for the first unanswered command.
@@ -197,10 +228,34 @@ static void report_stopped(struct client *client, const struct result *result)
     free(list.items);
 }
 
+static void write_result(struct client *client, const struct result *result)
+{
+    if (result->kind == RESULT_FAILED)
+        client_fail(client, result->body.bytes[0]);
+    else
+        buf_append_slice(&client->out.bytes, result->body);
+}
+
+// Writes the replies to MULTI, the queued commands and EXEC.
+static void write_block(struct client *client, size_t count, const struct result *result)
+{
+    struct cursor replies = cursor_of(result->body);
+    writer_status(&client->out, "OK");
+    for (size_t i = 0; i < count; i++)
+        writer_status(&client->out, "QUEUED");
+    if (result->kind != RESULT_REPLIES) {
+        write_result(client, result);
+        return;
+    }
+    writer_array(&client->out, count);
+    for (size_t i = 0; i < count; i++)
+        buf_append_slice(&client->out.bytes, result_next_reply(&replies));
+}
+
 static void deliver(struct client *client, const struct result *result)
 {
     struct batch *batch = client->batch;
-    if (batch->is_measured)
+    if (batch->finish == NULL)
         measure(client, result);
     if (result->kind == RESULT_STOPPED)
         report_stopped(client, result);
@@ -210,10 +265,10 @@ static void deliver(struct client *client, const struct result *result)
         buf_append_slice(&batch->messages, result->messages);
     if (batch->finish != NULL)
         batch->finish(client, result);
-    else if (result->kind == RESULT_FAILED)
-        client_fail(client, result->body.bytes[0]);
+    else if (batch->block_sizes[batch->position] > 0)
+        write_block(client, batch->block_sizes[batch->position], result);
     else
-        buf_append_slice(&client->out.bytes, result->body);
+        write_result(client, result);
     complete(client);
 }
 
@@ -267,7 +322,7 @@ static void respond(struct client *client, unsigned place, const struct reply *r
     struct cursor in = cursor_of(reply->value);
     struct result result;
     (void)place;
-    if (batch->is_measured)
+    if (batch->finish == NULL)
         stats_on_batch_reply(client, batch_is_blocked(batch));
     if (reply->error == ERR_BUSY && retries_later(client))
         return;
@@ -307,8 +362,7 @@ static uint16_t first_slot(struct resp *resp, const struct batch *batch)
     struct cursor watches = cursor_of(key);
     if (watch_next(&watches, &watch))
         return slot_of_key(watch.key);
-    while (cursor_left(&in) > 0) {
-        struct arguments arguments = program_read_command(&in, &resp->arguments);
+    for (struct arguments arguments; program_next_command(&in, &resp->arguments, &arguments);) {
         const struct command *command = program_read_resolved(&resolved);
         if (command == NULL)
             command = command_resolve(&resp->commands.table, arguments, &resp->discarded);
@@ -394,8 +448,9 @@ void batch_abandon(struct client *client)
     client_close(client, CLOSE_AFTER_OUTPUT);
     batch_cancel(client);
     // A Celery worker exits if BRPOP or EXEC returns an error, but reconnects after a close.
-    if ((batch->flags & BLOCKS) != 0 || batch->finish != NULL)
-        return;
+    for (size_t i = 0; i < batch->count; i++)
+        if ((batch->flags & BLOCKS) != 0 || is_multi(batch, batch->position + i))
+            return;
     fail_all(client, client->task.is_writing ? ERR_UNKNOWN : ERR_CUT_OFF);
 }
 

@@ -1,9 +1,10 @@
 // Sends a client's commands on keys to the command layer, and writes their replies.
 //
-// A batch holds the commands that a pipeline had ready, or one MULTI, encoded as a program
-// (core/command/program.h). It is submitted as one REQUEST_RUN. If the reply covers only some of
-// the commands, the rest is submitted again. A client has at most one batch, and reads no further
-// commands until it has been answered. That slows clients down when the cluster is overloaded.
+// A batch holds the commands and MULTI blocks that a pipeline had ready, or one queued MULTI,
+// encoded as a program (core/command/program.h). It is submitted as one REQUEST_RUN. If the reply
+// covers only some of the commands, the rest is submitted again. A client has at most one batch,
+// and reads no further commands until it has been answered. That slows clients down when the
+// cluster is overloaded.
 //
 // A blocking command that has to wait is submitted alone and repeatedly, until it has a result or
 // its timeout has passed. Only a reply from the primary ends the wait. A client therefore never
@@ -47,9 +48,12 @@ struct batch {
     size_t header_bytes;
     size_t count;         // transactions that have no reply yet
     size_t answered;      // transactions at the start of `program` that already have a reply
-    batch_finish *finish; // NULL unless the batch is a MULTI
-    bool is_measured;     // per-command statistics are recorded for this batch (stats.h)
-    uint64_t refused_us;  // when the node first refused this batch as overloaded; 0 if it has not
+    batch_finish *finish; // NULL unless the batch is a queued MULTI
+    // For each transaction since batch_begin, the number of its commands if it is a pipelined MULTI
+    // block, and otherwise 0.
+    uint16_t block_sizes[BATCH_COMMANDS_MAX];
+    size_t position;     // the index in `block_sizes` of the first unanswered transaction
+    uint64_t refused_us; // when the node first refused this batch as overloaded; 0 if it has not
 
     uint64_t blocked_ms;  // the UTC time at which the command started to block
     uint64_t deadline_us; // when the blocked command times out; 0 if it has no timeout
@@ -84,6 +88,9 @@ void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
 // Adds the client's current command to its batch, the pipelined commands that are submitted as one
 // request.
 void batch_add(struct client *client, const struct command *command);
+// Adds a pipelined MULTI block. The caller then adds its `count` commands with batch_add_queued.
+void batch_add_block(struct client *client, uint16_t count);
+void batch_add_queued(struct client *client, const struct command *command);
 // Returns the flags that a command adds to its batch. A script that may not write counts as a plain
 // read, so that any replica can run it on a snapshot (rule 58).
 static inline unsigned batch_flags_of(const struct command *command)

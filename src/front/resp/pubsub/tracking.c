@@ -360,16 +360,11 @@ void tracking_add_command(struct client *client, const struct command *command)
 void tracking_add_transactions(struct client *client, struct cursor in)
 {
     struct resp *resp = client->resp;
-    struct slice watches;
-    size_t count = 0;
-    if (!tracks_reads(client->tracking))
-        return;
-    (void)program_read_multi(&in, &watches, &count);
-    while (cursor_left(&in) > 0) {
-        struct arguments arguments = program_read_command(&in, &resp->arguments);
+    struct arguments arguments;
+    while (tracks_reads(client->tracking) &&
+           program_next_command(&in, &resp->arguments, &arguments))
         add_keys(client, command_resolve(&resp->commands.table, arguments, &resp->discarded),
                  arguments);
-    }
 }
 
 // --- invalidation messages

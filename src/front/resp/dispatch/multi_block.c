@@ -1,0 +1,120 @@
+#include "front/resp/dispatch/multi_block.h"
+
+#include "base/check.h"
+#include "front/resp/connection/client_socket.h"
+#include "front/resp/dispatch/dispatch.h"
+#include "front/resp/dispatch/permission.h"
+#include "front/resp/keys/batch.h"
+#include "front/resp/keys/watches.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/stats.h"
+
+struct block {
+    uint32_t keyspace;
+    enum batch_kind kind;
+    bool has_slot;
+    uint16_t slot;
+    size_t count; // of the commands between MULTI and EXEC
+};
+
+static bool may_begin(const struct client *client)
+{
+    const struct tracking *tracking = client->tracking;
+    return client_argument_count(client) == 1 && client_argument_is(client, 0, "multi") &&
+           !client_queues(client) && client->query == NULL && client->reply_mode == REPLY_ON &&
+           client->watches->keys.length == 0 && client->watches->failed == 0 &&
+           (tracking == NULL || (!tracking->is_marked && !tracking->marks_next));
+}
+
+// Finds where the block would run. Returns false if that keyspace cannot run transactions.
+static bool place(const struct client *client, struct block *out)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    const struct batch *batch = client->batch;
+    *out = (struct block){
+        .keyspace = client_keyspace_id(client), .has_slot = batch->count > 0, .slot = batch->slot};
+    if (map == NULL || out->keyspace == KEYSPACE_NOT_CREATED)
+        return false;
+    enum keyspace_mode mode = keyspace_mode(map, out->keyspace);
+    out->kind = mode == MODE_SLOTS ? BATCH_ONE_SLOT : BATCH_ANY_SLOT;
+    return mode != MODE_OPTIMISTIC;
+}
+
+static const struct command *resolve(struct client *client)
+{
+    struct resp *resp = client->resp;
+    const struct command *command =
+        command_resolve(&resp->commands.table, client->arguments, &resp->discarded);
+    writer_rewind(&resp->discarded, 0);
+    return command;
+}
+
+static bool fits_slot(struct block *block, const struct command *command,
+                      struct arguments arguments)
+{
+    struct key_iterator keys = command_keys(command, arguments);
+    struct slice key;
+    while (block->kind == BATCH_ONE_SLOT && key_iterator_next(&keys, &key)) {
+        if (block->has_slot && slot_of_key(key) != block->slot)
+            return false;
+        block->has_slot = true;
+        block->slot = slot_of_key(key);
+    }
+    return true;
+}
+
+// Parses the commands up to EXEC without consuming them, and returns whether they are suitable.
+static bool look_ahead(struct client *client, struct block *block)
+{
+    bool needs_keyspace = false;
+    for (size_t offset = 0; block->count < UINT16_MAX; block->count++) {
+        offset += client->reader.length;
+        command_reader_next(&client->reader);
+        const struct command *command =
+            client_read_pipelined(client, offset) ? resolve(client) : NULL;
+        if (command == NULL || permission_check(client, command) != PERMITTED)
+            return false;
+        if (command->serve != NULL)
+            return needs_keyspace && client_argument_is(client, 0, "exec");
+        if (!fits_slot(block, command, client->arguments))
+            return false;
+        needs_keyspace |= !command_is_local(command);
+    }
+    return false;
+}
+
+static void parse_again(struct client *client)
+{
+    command_reader_next(&client->reader);
+    CHECK(client_read_command(client, 0) == COMMAND_WHOLE);
+}
+
+static void take_command(struct client *client, bool is_queued)
+{
+    parse_again(client);
+    const struct command *command = resolve(client);
+    dispatch_record(client, command);
+    if (is_queued)
+        batch_add_queued(client, command);
+    client_consume_command(client);
+}
+
+bool multi_block_add(struct client *client)
+{
+    struct batch *batch = client->batch;
+    struct block block;
+    if (!may_begin(client) || !place(client, &block))
+        return false;
+    if (!look_ahead(client, &block)) {
+        parse_again(client);
+        return false;
+    }
+    if (batch->count == 0)
+        batch_begin(client, block.keyspace, block.kind);
+    batch->slot = block.slot;
+    batch_add_block(client, (uint16_t)block.count);
+    for (size_t i = 0; i <= block.count + 1; i++)
+        take_command(client, i > 0 && i <= block.count);
+    stats_add_to_batch(client, batch->count - 1);
+    return true;
+}
