@@ -37,8 +37,12 @@
     X(HALT_ON_ROLLBACK, "halt-on-rollback") /* proof of a missed rollback halts the cluster */     \
     X(CLUSTER_TIME, "cluster-time")         /* keys expire by the median of the voters' clocks */  \
     X(CONFIRM_WAITER, "confirm-waiter")     /* a pop for a remote waiter needs its confirmation */ \
-    X(BUSY, "busy")                         /* timeouts wait for a member that sends BUSY */       \
-    X(WRITE_STALL, "write-stall")           /* timeouts wait for a flush that advances */          \
+    X(FINISH_WRITES, "finish-writes")       /* a stopping node waits for its clients' writes */    \
+    X(STAY_WITHDRAWN, "stay-withdrawn")     /* a node refuses Redis clients until it serves */     \
+    X(STALE_INPUT, "stale-input")   /* writes behind a pause or a failed write do not run */       \
+    X(FLUSH_CACHES, "flush-caches") /* a gap in the change feed flushes clients' caches */         \
+    X(BUSY, "busy")                 /* timeouts wait for a member that sends BUSY */               \
+    X(WRITE_STALL, "write-stall")   /* timeouts wait for a flush that advances */                  \
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
     X(READ_SNAPSHOT, "read-snapshot") /* a suspended read continues on a snapshot */               \
     X(EXCLUSION, "exclusion")         /* broken links and slow disks keep a member down */         \

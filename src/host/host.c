@@ -579,6 +579,11 @@ bool host_has_left(const struct host *host)
     return host->node == NULL || node_has_left(host->node);
 }
 
+bool host_may_exit(struct host *host)
+{
+    return host->node == NULL || node_may_exit(host->node, now_us(host));
+}
+
 bool host_is_idle(const struct host *host)
 {
     unsigned idle = 0;

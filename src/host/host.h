@@ -62,6 +62,9 @@ bool host_call(struct host *host, node_call *call, void *context);
 // they have; without a majority of voters they never do.
 void host_stop(struct host *host);
 bool host_has_left(const struct host *host);
+// Returns whether a node that was asked to stop has waited long enough, whether or not it has left:
+// for a second, and then for the outcomes of its clients' writes (rule 55).
+bool host_may_exit(struct host *host);
 
 // Whether every request has been answered.
 bool host_is_idle(const struct host *host);

@@ -879,6 +879,11 @@ bool node_has_left(const struct node *node)
            !router_has_open_writes(&node->router);
 }
 
+bool node_may_exit(const struct node *node, uint64_t now_us)
+{
+    return router_may_exit(&node->router, now_us);
+}
+
 bool node_is_serving(const struct node *node)
 {
     return node->strong.local.live && node->strong.replication.ready &&

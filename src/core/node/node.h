@@ -226,6 +226,8 @@ bool node_is_removed(const struct node *node);
 // Whether it was asked to stop, the newest map does not call it up, and its clients have learned
 // the outcome of their writes.
 bool node_has_left(const struct node *node);
+// See host_may_exit.
+bool node_may_exit(const struct node *node, uint64_t now_us);
 
 struct node_status node_status(const struct node *node);
 

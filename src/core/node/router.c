@@ -1,6 +1,7 @@
 #include "core/node/relay_way.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/map/next_map.h"
 #include "model/request_codec.h"
 
@@ -12,7 +13,8 @@ enum {
     ASTRAY_AGAIN_US = 250 * 1000,
     LEFT_AGAIN_US = 50 * 1000,
     RELAY_AGE_MAX_US = 5 * 1000 * 1000,
-    LOOK_US_MAX = 250 * 1000, // all requests are looked at this often at least
+    STOP_GRACE_US = 1000 * 1000, // a stopping node begins writes for this long
+    LOOK_US_MAX = 250 * 1000,    // all requests are looked at this often at least
     // The more commands are blocked, the more of them are checked together.
     LOOK_US_PER_RELAY = 200,
     BUSY_TURNS_MAX = 4, // a request waits for at most this many of the longest turns
@@ -110,10 +112,11 @@ static void note_try(struct router *router, struct relay *relay)
     struct write_identity *identity = &relay->request.identity;
     if (!request_is_write(&relay->request) || relay->origin_peer != 0)
         return;
-    // A blocking command that is tried again waits only for the rest of its time.
+    // A blocking command that is tried again waits only for the rest of its time, and not at all on
+    // a node that is stopping.
     if (request_wait_ms(&relay->request) > 0)
         relay->request.run.wait_ms =
-            relay->wait_end_us > router->now_us
+            relay->wait_end_us > router->now_us && !router->is_stopping
                 ? (uint32_t)((relay->wait_end_us - router->now_us + 999) / 1000)
                 : 1;
     if (identity->first_epoch == 0)
@@ -306,7 +309,9 @@ static void try_change(struct router *router, struct effects *effects, struct re
 // what they pop.
 static bool is_held(const struct router *router, const struct relay *relay)
 {
-    return (router->now_us < router->held_until_us || relay_is_stopped_waiter(router, relay)) &&
+    bool is_exiting = router->is_stopping && router->now_us >= router->stop_us + STOP_GRACE_US;
+    return (is_exiting || router->now_us < router->held_until_us ||
+            relay_is_stopped_waiter(router, relay)) &&
            request_is_write(&relay->request) && relay->origin_peer == 0 && !may_be_applied(relay);
 }
 
@@ -628,12 +633,19 @@ static void on_forward_cancel(struct router *router, struct effects *effects, ui
 
 void router_stop(struct router *router, struct effects *effects)
 {
+    struct list *next;
+    look_at_time(router, effects->now_us);
     router->is_stopping = true;
-    for (const struct list *link = router->relays.all.next; link != &router->relays.all;
-         link = link->next) {
-        const struct relay *relay = LIST_ITEM(link, const struct relay, link);
-        if (relay->state == RELAY_SENT && relay_is_stopped_waiter(router, relay))
+    router->stop_us = effects->now_us;
+    for (struct list *link = router->relays.all.next; link != &router->relays.all; link = next) {
+        struct relay *relay = LIST_ITEM(link, struct relay, link);
+        next = link->next;
+        if (!relay_is_stopped_waiter(router, relay))
+            continue;
+        if (relay->state == RELAY_SENT)
             relay_recall(router, effects, relay);
+        else if (relay->state == RELAY_HERE && strong_withdraw(router->strong, relay->id))
+            on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
     }
 }
 
@@ -848,6 +860,18 @@ bool router_has_open_writes(const struct router *router)
             return true;
     }
     return false;
+}
+
+bool router_may_exit(const struct router *router, uint64_t now_us)
+{
+    const struct agreement *agreement = router->agreement;
+    uint64_t grace_end_us = router->stop_us + STOP_GRACE_US;
+    if (now_us < grace_end_us)
+        return false;
+    uint64_t excused_us = busy_excuse_us(grace_end_us, agreement->busy.any_delay_us,
+                                         busy_turn_max_us(&agreement->map));
+    return !router_has_open_writes(router) || router_cut_off_us(router) > 0 ||
+           now_us >= excused_us + RELAY_AGE_MAX_US || !RULE(FINISH_WRITES);
 }
 
 void router_wants(const struct router *router, struct wants *out)

@@ -28,6 +28,7 @@ struct router {
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
     bool is_stopping;       // blocking commands neither begin nor resume
+    uint64_t stop_us;       // when `is_stopping` was set
     struct relays relays;
     uint64_t look_us;     // no request needs attention before then
     uint64_t last_number; // of this process's writes (rule 26)
@@ -73,6 +74,9 @@ void router_on_woken(struct router *router, struct effects *effects);
 // The process is about to end. Its blocked commands are recalled from their primaries, and wait
 // here until their connections close (rule 55).
 void router_stop(struct router *router, struct effects *effects);
+
+// Returns whether a stopping node may exit even if no other node has taken over (rule 55).
+bool router_may_exit(const struct router *router, uint64_t now_us);
 
 // Returns whether a client of this node waits for the outcome of a write that may have taken
 // effect.

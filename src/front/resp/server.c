@@ -353,7 +353,7 @@ void resp_server_close(struct resp_server *server)
     if (server == NULL)
         return;
     while (!list_empty(&server->resp.clients))
-        client_end(LIST_ITEM(server->resp.clients.next, struct client, link));
+        client_shut_down(LIST_ITEM(server->resp.clients.next, struct client, link));
     broker_release(&server->broker);
     tracker_release(&server->tracker);
     topics_release(&server->topics);

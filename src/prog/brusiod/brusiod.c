@@ -51,7 +51,8 @@ enum {
     PATH_BYTES_MAX = 4096,
     SIGNALS = 2,
     STATUS_START_OVER = -1,
-    LEAVE_MS_MAX = 1000,
+    LEAVE_MS = 1000,
+    LEAVE_POLL_MS = 20,
     OPEN_FILES_ENOUGH = 4096,
     OPEN_FILES_ENOUGH_WITH_REDIS = OPEN_FILES_ENOUGH + RESP_CLIENTS_MAX
 };
@@ -217,7 +218,9 @@ static void stop(struct daemon *daemon)
 
 static void on_left(uv_timer_t *handle)
 {
-    stop(handle->data);
+    struct daemon *daemon = handle->data;
+    if (host_may_exit(daemon->host))
+        stop(daemon);
 }
 
 static void leave(struct daemon *daemon)
@@ -229,7 +232,7 @@ static void leave(struct daemon *daemon)
     if (!daemon->has_damaged_data)
         service_notify("STOPPING=1\nSTATUS=handing over to other nodes");
     host_stop(daemon->host);
-    uv_timer_start(&daemon->leave_timer, on_left, LEAVE_MS_MAX, 0);
+    uv_timer_start(&daemon->leave_timer, on_left, LEAVE_MS, LEAVE_POLL_MS);
 }
 
 // The first signal lets others take over; a second one ends the node at once.

@@ -1,6 +1,7 @@
 #include "front/resp/connection/client.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/connection/empty_database.h"
 
@@ -227,7 +228,8 @@ void client_ask(struct client *client, unsigned place, const struct request *req
         on_reply(&client->task.questions[place], &(struct reply){.error = ERR_FORBIDDEN});
     } else if (client->stream.dismissed_us != 0) {
         on_reply(&client->task.questions[place], &(struct reply){.error = ERR_CUT_OFF});
-    } else if (writes && (client->stream.stale > 0 || client->task.is_stale || is_abandoned)) {
+    } else if (writes && RULE(STALE_INPUT) &&
+               (client->stream.stale > 0 || client->task.is_stale || is_abandoned)) {
         on_reply(&client->task.questions[place], &(struct reply){.error = ERR_RETRY});
     } else {
         submit(client, allowed, &client->task.questions[place]);

@@ -304,3 +304,11 @@ void client_run(struct client *client)
         list_empty(&client->turn))
         list_append(&resp->turns, &client->turn);
 }
+
+void client_shut_down(struct client *client)
+{
+    transaction_write_ready(client);
+    examine_replies(client);
+    client_send(client);
+    client_end(client);
+}

@@ -12,6 +12,8 @@
 // it submitted with client_ask have been answered.
 void client_open(struct resp *resp, enum port_kind kind, void *socket);
 void client_end(struct client *client);
+// Like client_end, but first sends the replies that are ready, which may hold popped elements.
+void client_shut_down(struct client *client);
 
 // Runs the client for a bounded time without blocking. It may close and free the client.
 void client_run(struct client *client);

@@ -1,6 +1,7 @@
 #include "front/resp/dispatch/withdrawal.h"
 
 #include "base/log.h"
+#include "base/rule.h"
 #include "front/resp/connection/client.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/pubsub/topics.h"
@@ -66,7 +67,8 @@ static bool must_withdraw(struct resp *resp)
         return true;
     }
     // The node hears from the others again before it has their map and a lease.
-    return resp->is_withdrawn && is_quorum(map, resp_possibly_running(resp)) &&
+    return resp->is_withdrawn && RULE(STAY_WITHDRAWN) &&
+           is_quorum(map, resp_possibly_running(resp)) &&
            resp->run_us - withdrawal->needed_us < cluster_map_paced_us(map, REJOINING_US);
 }
 

@@ -234,6 +234,13 @@ void transaction_continue(struct client *client)
         submit(client, keyspace, true);
 }
 
+void transaction_write_ready(struct client *client)
+{
+    const struct transaction *transaction = client->transaction;
+    if (transaction != NULL && transaction->phase == REPLYING && transaction->locals.length == 0)
+        continue_replying(client);
+}
+
 static void handle_exec(struct client *client)
 {
     if (!client_queues(client)) {

@@ -31,6 +31,8 @@ bool transaction_find_script(struct client *client, const struct sha1_hex *diges
 // Whether EXEC is running. Call transaction_continue whenever the client has no other work.
 bool transaction_is_executing(const struct client *client);
 void transaction_continue(struct client *client);
+// Writes the replies of a committed EXEC, unless that needs further commands to run.
+void transaction_write_ready(struct client *client);
 
 // Frees the client's transaction, if any, and unwatches all keys.
 void transaction_end(struct client *client);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/rule.h"
 #include "core/strong/replication/commits.h"
 #include "front/resp/pubsub/topics.h"
 
@@ -133,6 +134,8 @@ static void flush_clients(const struct list *clients)
 
 static void flush_all(const struct tracker *tracker)
 {
+    if (!RULE(FLUSH_CACHES))
+        return;
     flush_clients(&tracker->clients);
     flush_clients(&tracker->broadcast_clients);
 }
