@@ -4,6 +4,8 @@
 
 // In an encoded token, this bit of the role byte says that the token may run Lua scripts.
 #define SCRIPTS_BIT 0x80u
+// This bit says that the list of pub/sub channels follows the prefix.
+#define PUBSUB_BIT 0x40u
 
 static const char *const names[ROLE_COUNT] = {[ROLE_NONE] = "none",
                                               [ROLE_READ] = "read",
@@ -62,16 +64,42 @@ bool permit_has_keyspace(const struct permit *permit, uint32_t id)
     return has;
 }
 
+bool permit_has_channel(struct slice key_prefix, struct slice pubsub, struct slice name,
+                        bool is_prefix)
+{
+    for (size_t start = 0, end = 0; start < pubsub.length; start = ++end) {
+        while (end < pubsub.length && pubsub.bytes[end] != ',')
+            end++;
+        bool has_star = end > start && pubsub.bytes[end - 1] == '*';
+        struct slice item = slice_of(pubsub.bytes + start, end - start - has_star);
+        if (has_star ? slice_begins(name, item) : !is_prefix && slice_equal(name, item))
+            return true;
+    }
+    return key_prefix.length > 0 && slice_begins(name, key_prefix);
+}
+
+static void decode_pubsub(struct cursor *in, struct permit *out)
+{
+    struct slice list = cursor_counted(in);
+    in->failed |= list.length == 0 || list.length > PERMIT_PUBSUB_BYTES_MAX ||
+                  memchr(list.bytes, 0, list.length) != NULL;
+    if (!in->failed)
+        memcpy(out->pubsub, list.bytes, list.length);
+}
+
 void permit_encode(struct buf *out, const struct permit *permit)
 {
     buf_append_counted(out, slice_of_text(permit->name));
-    buf_append_u8(out, (uint8_t)(permit->role | (permit->has_scripts ? SCRIPTS_BIT : 0)));
+    buf_append_u8(out, (uint8_t)(permit->role | (permit->has_scripts ? SCRIPTS_BIT : 0) |
+                                 (permit->pubsub[0] != '\0' ? PUBSUB_BIT : 0)));
     buf_append(out, permit->sum.bytes, SHA256_BYTES);
     buf_append_varint(out, permit->made_ms);
     buf_append_u8(out, permit->keyspace_count);
     for (unsigned i = 0; i < permit->keyspace_count; i++)
         buf_append_varint(out, permit->keyspaces[i]);
     buf_append_counted(out, permit_prefix(permit));
+    if (permit->pubsub[0] != '\0')
+        buf_append_counted(out, slice_of_text(permit->pubsub));
 }
 
 void permit_decode(struct cursor *in, struct permit *out)
@@ -83,7 +111,8 @@ void permit_decode(struct cursor *in, struct permit *out)
         memcpy(out->name, name.bytes, name.length);
     uint8_t role = cursor_u8(in);
     out->has_scripts = (role & SCRIPTS_BIT) != 0;
-    role &= (uint8_t)~SCRIPTS_BIT;
+    bool has_pubsub = (role & PUBSUB_BIT) != 0;
+    role &= (uint8_t) ~(SCRIPTS_BIT | PUBSUB_BIT);
     out->role = role < ROLE_COUNT ? (enum role)role : ROLE_NONE;
     struct slice sum = cursor_bytes(in, SHA256_BYTES);
     if (!in->failed)
@@ -98,5 +127,7 @@ void permit_decode(struct cursor *in, struct permit *out)
     if (!in->failed && prefix.length > 0)
         memcpy(out->prefix, prefix.bytes, prefix.length);
     out->prefix_bytes = in->failed ? 0 : (uint8_t)prefix.length;
+    if (has_pubsub)
+        decode_pubsub(in, out);
     in->failed |= !permit_is_valid(out);
 }

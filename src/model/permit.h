@@ -14,6 +14,7 @@
 #define PERMIT_NAME_BYTES_MAX 32
 #define PERMIT_KEYSPACES_MAX 8
 #define PERMIT_PREFIX_BYTES_MAX 128
+#define PERMIT_PUBSUB_BYTES_MAX 128
 
 // Every role can read. ROLE_WRITE can also write. ROLE_DRILL can read and run failure drills
 // (`brusio fail` and `brusio recover`). ROLE_ADMIN can do everything.
@@ -31,6 +32,9 @@ struct permit {
     // The token can access only keys that start with this prefix.
     uint8_t prefix_bytes;
     uint8_t prefix[PERMIT_PREFIX_BYTES_MAX];
+    // Further pub/sub channels of a restricted token, separated by commas. A name that ends in '*'
+    // is a prefix. Needs LEVEL_0_3.
+    char pubsub[PERMIT_PUBSUB_BYTES_MAX + 1];
 };
 
 // Returns "read", "write", "drill" or "admin".
@@ -67,6 +71,11 @@ static inline struct slice permit_prefix(const struct permit *permit)
 // Returns whether the token may access the keyspace `id`. The caller must still check the key
 // prefix.
 bool permit_has_keyspace(const struct permit *permit, uint32_t id);
+
+// Returns whether a restricted token with this key prefix and `pubsub` list may use the channel
+// `name` or, with `is_prefix`, all channels that start with it.
+bool permit_has_channel(struct slice key_prefix, struct slice pubsub, struct slice name,
+                        bool is_prefix);
 
 void permit_encode(struct buf *out, const struct permit *permit);
 // Decodes a stored API token and validates every field. Sets `in->failed` if a field is invalid.

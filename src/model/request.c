@@ -86,7 +86,9 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    (void)request;
+    if (request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_PERMIT_MAKE &&
+        request->change->permit.pubsub[0] != '\0')
+        return LEVEL_0_3;
     return LEVEL_OLDEST;
 }
 

@@ -84,6 +84,17 @@ TEST(test_permit__the_scripts_permission_comes_back)
     assert_true(permit_allows_scripts(&back));
 }
 
+TEST(test_permit__the_pubsub_channels_come_back)
+{
+    struct permit permit = sample();
+    struct permit back;
+    memcpy(permit.pubsub, "jobs,task-*", sizeof "jobs,task-*");
+    assert_int_equal(reread(&permit, 1, &back), ERR_INVALID);
+    assert_int_equal(reread(&permit, 0, &back), ERR_OK);
+    assert_int_equal(back.role, permit.role);
+    assert_string_equal(back.pubsub, permit.pubsub);
+}
+
 TEST(test_permit__an_admin_has_no_limits)
 {
     struct permit permit = sample();

@@ -127,6 +127,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                 "drill: may also run 'brusio fail' and\n"
                                 "'brusio recover'; admin: has full access"),
     [OPTION_SCRIPTS] = SPEC_FLAG("scripts", "allow the token to run Lua scripts"),
+    [OPTION_PUBSUB] = SPEC_TEXT("pubsub", "LIST", "allow these Redis channels, such as 'a,b:*'"),
     [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite keyspaces that are not empty"),
     [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all",
                                "export only the writes that PEER lacks;\n"

@@ -79,6 +79,7 @@ enum option_id {
     OPTION_TTL,
     OPTION_ROLE,
     OPTION_SCRIPTS,
+    OPTION_PUBSUB,
     OPTION_REPLACE,
     OPTION_DRY_RUN,
     OPTION_NAME,

@@ -481,11 +481,12 @@ static const struct command tokens[] = {
      .detail = "Prints the token once; it cannot be shown again. --role sets its permissions.\n"
                "--keyspace (a comma-separated list) and --prefix restrict the token to the\n"
                "matching keys. Most Redis job queues and lock libraries need --scripts.\n"
+               "A restricted token needs --pubsub for channels outside its prefix.\n"
                "The root token remains valid and has full access. Redis clients authenticate\n"
                "with the token alone, or with NAME and the token.",
      .examples = "brusio tokens create shop --role write --keyspace orders",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_ROLE) |
-                OPTION_BIT(OPTION_SCRIPTS),
+                OPTION_BIT(OPTION_SCRIPTS) | OPTION_BIT(OPTION_PUBSUB),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

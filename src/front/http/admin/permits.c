@@ -52,6 +52,8 @@ static void put_permit(json_t *object, const struct cluster_map *map, const stru
     members_put(object, "made", members_new_time(permit->made_ms));
     if (permit->has_scripts)
         members_put(object, "scripts", json_true());
+    if (permit->pubsub[0] != '\0')
+        members_put(object, "pubsub", json_string(permit->pubsub));
     permits_put_scope(object, map, permit);
 }
 
@@ -180,6 +182,28 @@ static enum err take_prefix(const json_t *fields, struct permit *permit, struct 
     return ERR_OK;
 }
 
+static enum err take_pubsub(const json_t *fields, struct permit *permit, struct errmsg *problem)
+{
+    struct slice list = members_slice(fields, "pubsub");
+    bool is_valid = list.length > 0 && list.length <= PERMIT_PUBSUB_BYTES_MAX;
+    for (size_t i = 0; is_valid && i < list.length; i++) {
+        bool is_last = i + 1 == list.length || list.bytes[i + 1] == ',';
+        is_valid = list.bytes[i] == ',' ? i > 0 && !is_last
+                                        : list.bytes[i] != 0 && (list.bytes[i] != '*' || is_last);
+    }
+    if (!is_valid)
+        return errmsg_set(problem, ERR_INVALID,
+                          "the pub/sub channels must be a comma-separated list of at most %d "
+                          "bytes, with * only at the end of a name",
+                          PERMIT_PUBSUB_BYTES_MAX);
+    if (!permit_is_limited(permit))
+        return errmsg_set(problem, ERR_INVALID,
+                          "an unrestricted token can use all pub/sub channels; add keyspaces or "
+                          "a prefix, or omit the channels");
+    memcpy(permit->pubsub, list.bytes, list.length);
+    return ERR_OK;
+}
+
 // Reads the fields that describe an existing token: its hash and its creation time.
 static enum err take_imported(const json_t *fields, struct permit *permit, struct errmsg *problem)
 {
@@ -201,7 +225,7 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
                             struct permit *permit, struct errmsg *problem)
 {
     static const char *const known[] = {"name",    "role",   "keyspaces", "prefix",
-                                        "scripts", "sha256", "made"};
+                                        "scripts", "pubsub", "sha256",    "made"};
     struct slice name;
     struct slice role;
     enum err error = members_only(fields, known, sizeof known / sizeof *known, problem);
@@ -220,6 +244,8 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
         error = take_keyspaces(map, fields, permit, problem);
     if (error == ERR_OK)
         error = take_prefix(fields, permit, problem);
+    if (error == ERR_OK && members_have(fields, "pubsub"))
+        error = take_pubsub(fields, permit, problem);
     if (error == ERR_OK && members_have(fields, "scripts"))
         error = members_boolean(fields, "scripts", &permit->has_scripts, problem);
     if (error == ERR_OK)

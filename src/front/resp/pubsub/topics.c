@@ -114,11 +114,10 @@ static void follow(struct resp *resp)
 bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name)
 {
     const struct permit *permit = &client->access.permit;
-    struct slice prefix = permit_prefix(permit);
-    if (!permit_is_limited(permit))
-        return true;
-    return prefix.length > 0 &&
-           slice_begins(kind == TOPIC_PATTERN ? glob_prefix(name) : name, prefix);
+    struct slice literal = kind == TOPIC_PATTERN ? glob_prefix(name) : name;
+    return !permit_is_limited(permit) ||
+           permit_has_channel(permit_prefix(permit), slice_of_text(permit->pubsub), literal,
+                              literal.length < name.length);
 }
 
 static bool is_sentinel_channel(struct slice name)
@@ -137,13 +136,14 @@ static bool is_for_sentinel(struct slice name)
 
 bool topics_allow_publishing(const struct client *client, struct slice channel)
 {
-    return topics_allow(client, TOPIC_CHANNEL, channel) && !is_sentinel_channel(channel);
+    return topics_allow(client, TOPIC_CHANNEL, channel) && !is_sentinel_channel(channel) &&
+           !(permit_is_limited(&client->access.permit) && text_begins(channel, NOTICE_START));
 }
 
 bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name)
 {
     return topics_allow(client, kind, name) || is_for_sentinel(name) ||
-           slice_equal(name, slice_of_text(TRACKING_CHANNEL));
+           text_begins(name, NOTICE_START) || slice_equal(name, slice_of_text(TRACKING_CHANNEL));
 }
 
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name)
@@ -220,7 +220,7 @@ unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind k
 
 // --- delivery
 
-enum delivery {
+enum delivery_kind {
     DELIVER_MESSAGE,
     // A keyspace notification that the setting notify-keyspace-events enables.
     DELIVER_ENABLED_NOTICE,
@@ -229,26 +229,31 @@ enum delivery {
     DELIVER_SENTINEL_EVENT
 };
 
-// A client can change its token after it has subscribed, so each delivery checks the scope. Scoped
-// tokens get no notifications, which would reveal the keys of others.
-static bool may_receive(const struct client *client, struct slice channel, enum delivery delivery)
+struct delivery {
+    enum delivery_kind kind;
+    const struct commit *commit; // of a keyspace notification
+};
+
+// A client can change its token after it has subscribed, so each delivery checks the scope.
+static bool may_receive(const struct client *client, struct slice channel, struct delivery delivery)
 {
-    if (delivery == DELIVER_MESSAGE)
+    if (delivery.kind == DELIVER_MESSAGE)
         return topics_allow(client, TOPIC_CHANNEL, channel);
-    return delivery == DELIVER_SENTINEL_EVENT || !permit_is_limited(&client->access.permit);
+    return delivery.commit == NULL ||
+           access_has_key(&client->access, delivery.commit->keyspace, delivery.commit->key);
 }
 
-static bool pattern_receives(struct slice pattern, enum delivery delivery)
+static bool pattern_receives(struct slice pattern, struct delivery delivery)
 {
-    if (delivery == DELIVER_SENTINEL_EVENT)
+    if (delivery.kind == DELIVER_SENTINEL_EVENT)
         return !text_begins(pattern, "*");
-    return delivery != DELIVER_NOTICE || text_begins(pattern, NOTICE_START);
+    return delivery.kind != DELIVER_NOTICE || text_begins(pattern, NOTICE_START);
 }
 
 // Delivers a message to a topic's subscribers, and returns their number. The message is encoded
 // once for RESP2 and once for RESP3.
 static unsigned deliver(const struct topic *topic, struct slice channel, struct slice text,
-                        enum delivery delivery)
+                        struct delivery delivery)
 {
     static const char *const types[TOPIC_KINDS] = {"message", "pmessage", "smessage"};
     struct writer words[2];
@@ -279,7 +284,7 @@ static unsigned deliver(const struct topic *topic, struct slice channel, struct 
 // Delivers a message to the subscribers of the channel and of matching patterns, and returns their
 // number.
 static unsigned deliver_all(const struct topics *topics, struct slice channel, struct slice text,
-                            enum delivery delivery)
+                            struct delivery delivery)
 {
     const struct topic *topic = find_topic(topics, TOPIC_CHANNEL, channel);
     const struct table *patterns = &topics->tables[TOPIC_PATTERN];
@@ -297,16 +302,19 @@ unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struc
                         struct slice text)
 {
     if (kind == TOPIC_CHANNEL)
-        return deliver_all(topics, channel, text, DELIVER_MESSAGE);
+        return deliver_all(topics, channel, text, (struct delivery){.kind = DELIVER_MESSAGE});
     const struct topic *topic = find_topic(topics, kind, channel);
-    return topic == NULL ? 0 : deliver(topic, channel, text, DELIVER_MESSAGE);
+    return topic == NULL
+               ? 0
+               : deliver(topic, channel, text, (struct delivery){.kind = DELIVER_MESSAGE});
 }
 
 void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
                                    struct slice text)
 {
     CHECK(is_sentinel_channel(slice_of_text(channel)));
-    (void)deliver_all(topics, slice_of_text(channel), text, DELIVER_SENTINEL_EVENT);
+    (void)deliver_all(topics, slice_of_text(channel), text,
+                      (struct delivery){.kind = DELIVER_SENTINEL_EVENT});
 }
 
 // The valid letters of notify-keyspace-events, in the order in which CONFIG GET reports them.
@@ -344,12 +352,16 @@ static void deliver_event(const struct topics *topics, uint32_t database,
     buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", database);
     buf_append_slice(&channel, commit->key);
     deliver_all(topics, buf_slice(&channel), event,
-                is_asked && strchr(notices, 'K') != NULL ? DELIVER_ENABLED_NOTICE : DELIVER_NOTICE);
+                (struct delivery){is_asked && strchr(notices, 'K') != NULL ? DELIVER_ENABLED_NOTICE
+                                                                           : DELIVER_NOTICE,
+                                  commit});
     buf_clear(&channel);
     buf_append_format(&channel, "__keyevent@%" PRIu32 "__:", database);
     buf_append_slice(&channel, event);
     deliver_all(topics, buf_slice(&channel), commit->key,
-                is_asked && strchr(notices, 'E') != NULL ? DELIVER_ENABLED_NOTICE : DELIVER_NOTICE);
+                (struct delivery){is_asked && strchr(notices, 'E') != NULL ? DELIVER_ENABLED_NOTICE
+                                                                           : DELIVER_NOTICE,
+                                  commit});
     buf_release(&channel);
 }
 

@@ -82,14 +82,15 @@ void topics_init(struct topics *topics);
 // Frees the subscription tables. All clients must already have disconnected.
 void topics_release(struct topics *topics);
 
-// Whether the client's token may use the channel or pattern. A scoped token needs a key prefix, and
-// every channel that the name can match must start with that prefix.
+// Whether the client's token may use the channel or pattern. For a scoped token, every
+// channel that the name can match must be within its scope (permit_has_channel).
 bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name);
 
 // Whether the client may publish on the channel. Nobody may publish Sentinel's events, because they
 // would send other clients and their tokens to an address of the publisher's choice.
 bool topics_allow_publishing(const struct client *client, struct slice channel);
-// Like topics_allow, but every token may subscribe to Sentinel's events and to invalidations.
+// Like topics_allow, but every token may subscribe to Sentinel's events, keyspace notifications and
+// invalidations.
 bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name);
 
 // Add or remove a subscription, and return false if nothing changed.
