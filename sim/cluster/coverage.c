@@ -141,7 +141,8 @@ static bool message_is_spared(unsigned kind)
     if (kind == MESSAGE_FORWARD_ASK || kind == MESSAGE_FORWARD_STATE)
         return true;
     // Only the Redis front starts pub/sub queries.
-    if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER)
+    if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER ||
+        message_owner(kind) == OWNER_SUBSCRIBERS)
         return true;
     // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)

@@ -31,6 +31,7 @@ enum message_owner {
     OWNER_STRONG, // valid only in the sender's epoch
     OWNER_ROUTER,
     OWNER_POSTS,
+    OWNER_SUBSCRIBERS,
     OWNER_ADDRESSES,
     OWNER_GOSSIP,
     OWNER_SESSION, // gossip whose messages must not overtake each other

@@ -19,6 +19,8 @@ SECONDS = 60
 WRITERS = 4
 ROUNDS = 25
 ELEMENTS = 1000
+SPUBLISH = "return redis.call('spublish', 'news', 'text')"
+TOKEN_WITH_CHANNELS = {"name": "app", "role": "write", "prefix": "app:", "pubsub": "news"}
 
 
 @unittest.skipUnless(os.path.isfile(OLDER), "BRUSIO_OLDER_DIR contains no brusiod: see tools/build-release")
@@ -115,6 +117,7 @@ class RedisUpgrade(cluster.ClusterTest):
         self.assertTrue(new.flushdb())
         self.check_single_commands(new, old)
         self.check_watch(new, old)
+        self.check_new_features_wait(new_node)
         self.check_concurrent_transactions()
         for one, other, other_node in ((new, old, old_node), (old, new, new_node)):
             self.check_collections_and_scripts(one, other)
@@ -123,6 +126,14 @@ class RedisUpgrade(cluster.ClusterTest):
             reply = self.block(other_node, "jobs")
             one.rpush("jobs", "job")
             self.assertEqual(reply.result(), (b"jobs", b"job"))
+
+    def check_new_features_wait(self, node: int) -> None:
+        client = self.connect(node)
+        self.assertRaises(redis.ResponseError, client.eval, SPUBLISH, 0)
+        refusal = self.nodes.client(node).post("/v1/tokens", TOKEN_WITH_CHANNELS)
+        self.assertIn(b"not_yet", refusal.body)
+        client.execute_command("CLIENT TRACKING ON NOLOOP")
+        self.assertTrue(client.set("tracked", 1))
 
     def primary(self) -> int:
         return int(self.nodes.client(3).replicas("any")[0])
@@ -148,6 +159,8 @@ class RedisUpgrade(cluster.ClusterTest):
         self.connect(third).rpush("for-new", "job")
         self.assertEqual(on_new_node.result(), (b"for-new", b"job"))
         self.assertEqual(self.connect(second).incr("right"), WRITERS * ROUNDS + 1)
+        self.assertEqual(self.connect(second).eval(SPUBLISH, 0), 0)
+        self.expect(self.nodes.client(second).post("/v1/tokens", TOKEN_WITH_CHANNELS), 201)
 
 
 if __name__ == "__main__":

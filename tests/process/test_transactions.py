@@ -47,7 +47,7 @@ class TransactionsTest(test_redis.RedisTest):
     def test_a_command_that_cannot_be_ends_it(self) -> None:
         client = self.new_client(1)
         client.delete("never")
-        for words in (("NOSUCH",), ("GET",), ("SCAN", "0")):
+        for words in (("NOSUCH",), ("GET",), ("SELECT", "1")):
             with self.assertRaises(redis.ResponseError):
                 client.pipeline().set("never", 1).execute_command(*words).execute()
             self.assertIsNone(client.get("never"))

@@ -208,11 +208,12 @@ void call_block_as(struct call *call, struct arguments replacement, uint64_t tim
         txn_fail(call->txn, ERR_TOO_LARGE);
 }
 
-void call_publish(struct call *call, struct slice channel, struct slice text)
+void call_publish(struct call *call, bool is_sharded, struct slice channel, struct slice text)
 {
-    buf_append_counted(&call->effects->messages, channel);
-    buf_append_counted(&call->effects->messages, text);
-    if (call->effects->messages.overflown)
+    struct buf *messages = is_sharded ? &call->effects->shard_messages : &call->effects->messages;
+    buf_append_counted(messages, channel);
+    buf_append_counted(messages, text);
+    if (messages->overflown)
         txn_fail(call->txn, ERR_TOO_LARGE);
 }
 

@@ -19,8 +19,10 @@ struct arguments {
 struct caller {
     struct slice name;
     enum role role;
-    struct slice prefix; // every key must start with it
-    uint32_t database;   // the number that the client chose with SELECT
+    struct slice prefix;  // every key must start with it
+    bool limits_channels; // the token is restricted (permit_has_channel)
+    struct slice pubsub;
+    uint32_t database; // the number that the client chose with SELECT
 };
 
 enum call_origin {
@@ -36,7 +38,11 @@ enum stop_reason { STOP_NONE, STOP_TIME, STOP_SCRIPT_TIME, STOP_SCRIPT_MEMORY };
 // The side effects of a transaction besides its writes and replies, such as messages to publish or
 // a request to block.
 struct call_effects {
-    struct buf messages; // the length-prefixed channel and text of each message to publish
+    struct buf messages;       // the length-prefixed channel and text of each message to publish
+    struct buf shard_messages; // the same for shard channels
+    // If `reports_reads` is set, the length-prefixed keys that scripts read without declaring them.
+    struct buf read_keys;
+    bool reports_reads;
     bool is_blocked;     // set by call_block
     uint64_t timeout_ms; // how long the blocked command may wait; 0 means no timeout
     // The encoded command to retry with, as set by call_block_as; empty if there is none.
@@ -141,7 +147,7 @@ void call_block_as(struct call *call, struct arguments replacement, uint64_t tim
 
 // Queues a pub/sub message. The node that holds the client's connection publishes it after the
 // transaction has committed.
-void call_publish(struct call *call, struct slice channel, struct slice text);
+void call_publish(struct call *call, bool is_sharded, struct slice channel, struct slice text);
 
 // Looks up an attachment: data, such as a script's body, that the gateway (the node that holds the
 // client's connection) sends only on demand. If the request lacks it, returns false without a

@@ -172,6 +172,8 @@ static bool is_allowed_in_script(struct call *call, const struct command *comman
 {
     if ((command->flags & SCRIPTED) != 0)
         return call_error(call, "This Redis command is not allowed from script");
+    if (command->level > call->txn->setting.level)
+        return call_fail(call, ERR_NOT_YET);
     if (call->origin == ORIGIN_READONLY_SCRIPT && (command->flags & (WRITES | PUBLISHES)) != 0)
         return call_error(call, "Write commands are not allowed from read-only scripts.");
     // When storage is nearly full, refuse commands that need more space. As in Redis, a script that

@@ -2,26 +2,48 @@
 
 #include "base/check.h"
 
-enum { MULTI_MARKER = 0, HAS_MESSAGES = 0x80, HAS_LOOKUPS = 0x40, LENGTH_BYTES = 4 };
+enum { MULTI_MARKER = 0, LENGTH_BYTES = 4 };
+
+// The first byte of a program.
+enum { REPORTS_READS = 0x80, REPORTS_WRITES = 0x40, LIMITS_CHANNELS = 0x20, VERSION_MASK = 0x0f };
+
+// The first byte of a result.
+enum {
+    HAS_MESSAGES = 0x80,
+    HAS_LOOKUPS = 0x40,
+    HAS_SHARD_MESSAGES = 0x20,
+    HAS_READ_KEYS = 0x10,
+    HAS_WRITES = 0x08,
+    KIND_MASK = 0x07
+};
 
 void program_append_header(struct buf *out, const struct program_header *header)
 {
-    buf_append_u8(out, (uint8_t)header->version);
+    buf_append_u8(out, (uint8_t)(header->version | (header->reports_reads ? REPORTS_READS : 0) |
+                                 (header->reports_writes ? REPORTS_WRITES : 0) |
+                                 (header->caller.limits_channels ? LIMITS_CHANNELS : 0)));
     buf_append_u8(out, (uint8_t)header->caller.role);
     buf_append_counted(out, header->caller.name);
     buf_append_counted(out, header->caller.prefix);
     buf_append_varint(out, header->caller.database);
+    if (header->caller.limits_channels)
+        buf_append_counted(out, header->caller.pubsub);
     buf_append_counted(out, header->attachments);
 }
 
 struct program_header program_read_header(struct cursor *in)
 {
-    struct program_header header;
-    header.version = cursor_u8(in) == RESP3 ? RESP3 : RESP2;
+    uint8_t first = cursor_u8(in);
+    struct program_header header = {.version = (first & VERSION_MASK) == RESP3 ? RESP3 : RESP2,
+                                    .caller.limits_channels = (first & LIMITS_CHANNELS) != 0,
+                                    .reports_reads = (first & REPORTS_READS) != 0,
+                                    .reports_writes = (first & REPORTS_WRITES) != 0};
     header.caller.role = (enum role)cursor_varint_max(in, ROLE_COUNT - 1);
     header.caller.name = cursor_counted(in);
     header.caller.prefix = cursor_counted(in);
     header.caller.database = (uint32_t)cursor_varint_max(in, UINT32_MAX);
+    if (header.caller.limits_channels)
+        header.caller.pubsub = cursor_counted(in);
     header.attachments = cursor_counted(in);
     return header;
 }
@@ -133,16 +155,25 @@ size_t result_begin(struct buf *out)
     return start;
 }
 
+static void append_section(struct buf *out, size_t start, uint8_t flag, struct slice section)
+{
+    if (section.length == 0)
+        return;
+    out->bytes[start] |= flag;
+    buf_append_counted(out, section);
+}
+
 void result_end(struct buf *out, size_t start, const struct result *result)
 {
     if (out->overflown)
         return;
     bool has_lookups = result->lookups.hits + result->lookups.misses > 0;
-    out->bytes[start] = (uint8_t)(result->kind | (result->messages.length > 0 ? HAS_MESSAGES : 0) |
-                                  (has_lookups ? HAS_LOOKUPS : 0));
+    out->bytes[start] = (uint8_t)(result->kind | (has_lookups ? HAS_LOOKUPS : 0));
     result_end_reply(out, start + 1);
-    if (result->messages.length > 0)
-        buf_append_counted(out, result->messages);
+    append_section(out, start, HAS_MESSAGES, result->messages);
+    append_section(out, start, HAS_SHARD_MESSAGES, result->shard_messages);
+    append_section(out, start, HAS_READ_KEYS, result->read_keys);
+    append_section(out, start, HAS_WRITES, result->writes);
     if (has_lookups) {
         buf_append_varint(out, result->lookups.hits);
         buf_append_varint(out, result->lookups.misses);
@@ -163,10 +194,16 @@ bool result_next(struct cursor *in, struct result *out)
     if (cursor_left(in) == 0)
         return false;
     uint8_t first = cursor_u8(in);
-    *out = (struct result){.kind = (enum result_kind)(first & ~(HAS_MESSAGES | HAS_LOOKUPS)),
+    *out = (struct result){.kind = (enum result_kind)(first & KIND_MASK),
                            .body = result_next_reply(in)};
     if ((first & HAS_MESSAGES) != 0)
         out->messages = cursor_counted(in);
+    if ((first & HAS_SHARD_MESSAGES) != 0)
+        out->shard_messages = cursor_counted(in);
+    if ((first & HAS_READ_KEYS) != 0)
+        out->read_keys = cursor_counted(in);
+    if ((first & HAS_WRITES) != 0)
+        out->writes = cursor_counted(in);
     if ((first & HAS_LOOKUPS) != 0) {
         out->lookups.hits = cursor_varint(in);
         out->lookups.misses = cursor_varint(in);

@@ -6,14 +6,16 @@
 // result for each transaction that was run, in order. The executor may stop after any transaction.
 // The node that holds the client's connection then sends the remaining transactions again.
 //
-//   program:     RESP version, role, token name, key prefix, database, attachments, transaction...
+//   program:     RESP version and flags, role, token name, key prefix, database, [channels],
+//                attachments, transaction...
 //   transaction: command | 0, watches, number of commands, command...
 //   command:     number of arguments, argument...
 //   watch:       key, whether it existed, its version or watermark
-//   result:      kind and flags (1 byte), length (4 bytes), body, [messages], [hits, misses],
-//                [timeout, retry]
+//   result:      kind and flags (1 byte), length (4 bytes), body, [messages], [shard messages],
+//                [read keys], [writes], [hits, misses], [timeout, retry]
 //
-// Numbers are varints, and strings are length-prefixed. Decoding is safe on any bytes.
+// Numbers are varints, and strings are length-prefixed. Decoding is safe on any bytes. The
+// program's flags, and shard messages, need LEVEL_0_3.
 #ifndef BRUSIO_CORE_COMMAND_PROGRAM_H
 #define BRUSIO_CORE_COMMAND_PROGRAM_H
 
@@ -24,6 +26,9 @@
 struct program_header {
     enum resp_version version;
     struct caller caller;
+    // These ask for `read_keys` and `writes` in the results, for client-side caching.
+    bool reports_reads;
+    bool reports_writes;
     // Extra data for the commands, such as script bodies (see call_attachment).
     struct slice attachments;
 };
@@ -88,6 +93,9 @@ struct result {
     enum result_kind kind;
     struct slice body;
     struct slice messages; // the pub/sub messages to publish, encoded as in struct call_effects
+    struct slice shard_messages;
+    struct slice read_keys; // as in struct call_effects
+    struct slice writes;    // as txn_describe_writes encodes them
     struct lookups lookups;
     uint64_t timeout_ms; // for RESULT_BLOCKED: how long the command may wait
     // For RESULT_BLOCKED: the encoded command to retry with instead of the original; may be empty.

@@ -1,6 +1,6 @@
-// KEYS, SCAN and DBSIZE for scripts and MULTI. These versions run inside one transaction, so they
-// are subject to its size limits. When a client sends these commands directly, front/resp handles
-// them instead and lists the keys in pages.
+// KEYS, SCAN, RANDOMKEY and DBSIZE for scripts and MULTI. These versions run inside one
+// transaction, so they are subject to its size limits. When a client sends these commands directly,
+// front/resp handles them instead and lists the keys in pages.
 //
 // A SCAN cursor is a hash slot number, and a reply holds all matching keys of each slot that it
 // covers.
@@ -135,11 +135,35 @@ static void scan(struct call *call)
     buf_release(&found.bytes);
 }
 
+static bool take_first(void *context, struct slice name, const struct record *record)
+{
+    struct walk *walk = context;
+    return visit(walk, name, record) && walk->count == 0;
+}
+
+// Returns the first key from a random slot on.
+static void randomkey(struct call *call)
+{
+    struct txn *txn = call->txn;
+    struct walk walk = {.call = call, .visits_wanted = UINT64_MAX, .flushed = txn_flushed(txn)};
+    const unsigned starts[] = {(unsigned)rng_below(txn->setting.rng, SLOTS), 0};
+    struct store_key first;
+    struct store_key end;
+    store_key_make(&end, txn->setting.keyspace, SLOTS, slice_of(NULL, 0));
+    for (size_t i = 0; i < sizeof starts / sizeof *starts && walk.count == 0; i++) {
+        store_key_make(&first, txn->setting.keyspace, starts[i], slice_of(NULL, 0));
+        txn_scan(txn, store_key_slice(&first), store_key_slice(&end), take_first, &walk);
+    }
+    if (walk.count == 0)
+        writer_null(call->out);
+}
+
 const struct command scan_commands[] = {
     {"dbsize", scan_commands_dbsize, 1, READS, .syntax = "",
      .summary = "Count the keys of the database"},
     {"keys", scan_commands_keys, 2, READS, .syntax = "pattern",
      .summary = "List the keys that match a pattern"},
+    {"randomkey", randomkey, 1, READS, .syntax = "", .summary = "Return a random key"},
     {"scan", scan, -2, READS, .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
      .summary = "Iterate over the keys of the database"},
     {0},

@@ -9,10 +9,11 @@
 static bool is_front_command(struct slice name)
 {
     static const char *const names[] = {
-        "acl",     "auth",       "client",       "cluster", "command", "config",
-        "discard", "exec",       "flushall",     "hello",   "info",    "multi",
-        "quit",    "psubscribe", "punsubscribe", "reset",   "select",  "slowlog",
-        "unwatch", "subscribe",  "unsubscribe",  "watch",   "script",  "function"};
+        "acl",       "auth",        "client",       "cluster",      "command", "config",
+        "discard",   "exec",        "flushall",     "hello",        "info",    "multi",
+        "quit",      "psubscribe",  "punsubscribe", "reset",        "monitor", "role",
+        "latency",   "module",      "ssubscribe",   "sunsubscribe", "slowlog", "unwatch",
+        "subscribe", "unsubscribe", "watch",        "script",       "function"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (argument_is(name, names[i]))
             return true;
@@ -34,9 +35,38 @@ static void refuse_unresolved(struct call *call, bool is_dry_run)
                                     : "Wrong number of args calling Redis command from script");
 }
 
+// The call through which a script issues its commands.
+struct nested_call {
+    struct call call;
+    struct arguments declared_keys;
+};
+
+// Only the first few keys are compared, because it is harmless to report a declared key.
+static bool is_declared(const struct nested_call *nested, struct slice key)
+{
+    enum { COMPARED_MAX = 16 };
+    for (size_t i = 0; i < nested->declared_keys.count && i < COMPARED_MAX; i++)
+        if (slice_equal(nested->declared_keys.items[i], key))
+            return true;
+    return false;
+}
+
+static void report_reads(const struct nested_call *nested, const struct command *command)
+{
+    const struct call *call = &nested->call;
+    struct key_iterator keys = command_keys(command, call->arguments);
+    struct slice key;
+    while ((command->flags & (READS | WRITES)) == READS && key_iterator_next(&keys, &key))
+        if (!is_declared(nested, key) && slice_begins(key, call->caller->prefix))
+            buf_append_counted(&call->effects->read_keys, key);
+    if (call->effects->read_keys.overflown)
+        txn_fail(call->txn, ERR_TOO_LARGE);
+}
+
 static bool execute(void *context, const struct script_command *issued, struct slice *reply)
 {
-    struct call *call = context;
+    struct nested_call *nested = context;
+    struct call *call = &nested->call;
     struct writer *out = call->out;
     call->arguments = (struct arguments){issued->words, issued->count};
     buf_clear(&out->bytes);
@@ -49,6 +79,8 @@ static bool execute(void *context, const struct script_command *issued, struct s
         writer_rewind(out, 0);
         writer_integer(out, is_allowed);
     } else {
+        if (call->effects->reports_reads)
+            report_reads(nested, command);
         command_call(call, command);
     }
     if (out->bytes.overflown)
@@ -107,7 +139,7 @@ void script_call_run(struct call *call, const struct script_id *id, unsigned fla
                                  .is_resp3 = call->out->version == RESP3,
                                  .seed = rng_u64(call->txn->setting.rng),
                                  .execute = execute,
-                                 .context = &nested};
+                                 .context = &(struct nested_call){nested, {keys, key_count}}};
     // With allow-oom, the script's commands may add data too, as far as the store has headroom.
     bool is_full = call->txn->setting.is_full;
     call->txn->setting.is_full = is_full && (flags & SCRIPT_ALLOW_OOM) == 0;

@@ -144,7 +144,7 @@ static void script_flush(struct call *call)
     }
     script_store_clear(call->txn);
     scripts_forget(&call->context->scripts);
-    call_publish(call, slice_of_text(SCRIPTS_FLUSH_CHANNEL), slice_of_text(""));
+    call_publish(call, false, slice_of_text(SCRIPTS_FLUSH_CHANNEL), slice_of_text(""));
     call_ok(call);
 }
 

@@ -25,16 +25,16 @@ static void current_time(struct call *call)
     writer_integer_text(call->out, (int64_t)(now_ms % 1000 * 1000));
 }
 
-// Implements PUBLISH inside a transaction. The message is sent only after the commit, so the reply
-// cannot report the real number of subscribers.
-static void publish(struct call *call)
+// A transaction covers one keyspace, so it can only select its own database again.
+static void select_in_script(struct call *call)
 {
-    if (!slice_begins(call_argument(call, 1), call->caller->prefix)) {
-        (void)call_fail(call, ERR_FORBIDDEN);
+    int64_t number = 0;
+    if (!call_integer(call, 1, &number))
         return;
-    }
-    call_publish(call, call_argument(call, 1), call_argument(call, 2));
-    writer_integer(call->out, 0);
+    if (number == call->caller->database)
+        call_ok(call);
+    else
+        call_error(call, "a script cannot select another database");
 }
 
 // Implements WAIT inside a script. No replica receives the script's writes before it has ended.
@@ -63,8 +63,8 @@ const struct command server_commands[] = {
      .summary = "Delete all keys of the selected database"},
     {"ping", ping, -1, PORTABLE | SUBSCRIBER, .syntax = "[text]",
      .summary = "Return PONG or the given text"},
-    {"publish", publish, 3, PUBLISHES, .syntax = "channel text",
-     .summary = "Send a message to a channel's subscribers on all nodes"},
+    {"select", select_in_script, 2, 0, .syntax = "number",
+     .summary = "Select the current database again"},
     {"time", current_time, 1, PORTABLE, .syntax = "", .summary = "Return the node's time"},
     {"wait", wait_in_script, 3, 0, .syntax = "count timeout", .summary = "Return 0 at once"},
     {0},

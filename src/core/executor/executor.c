@@ -85,3 +85,9 @@ struct scripts *executor_scripts(const struct executor *executor)
     struct command_context *context = executor->context;
     return &context->scripts;
 }
+
+struct subscribers *executor_subscribers(const struct executor *executor)
+{
+    struct command_context *context = executor->context;
+    return &context->subscribers;
+}

@@ -15,5 +15,8 @@ void executor_set_time_limit(const struct executor *executor, const struct clust
 
 // Returns the executor's scripting state. The caller uses it to set the script engine.
 struct scripts *executor_scripts(const struct executor *executor);
+// Returns the counts of subscribers that scripts see. The caller must empty them before
+// executor_close.
+struct subscribers *executor_subscribers(const struct executor *executor);
 
 #endif

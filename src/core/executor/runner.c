@@ -6,6 +6,8 @@
 
 // Limits the pub/sub messages that one transaction publishes.
 enum { MESSAGES_BYTES_MAX = 32 << 20 };
+// A client with NOLOOP gets invalidations for the further keys of a transaction.
+enum { REPORTED_WRITES_MAX = 256 };
 
 struct runner {
     struct cursor in;
@@ -16,6 +18,8 @@ struct runner {
     struct writer out;
     struct call_effects effects;
     struct call call;
+    bool reports_writes;
+    struct buf writes;
     bool is_first; // the request's first transaction is running
 };
 
@@ -116,10 +120,19 @@ static enum err run_transaction(struct runner *runner)
     struct buf *out = &runner->out.bytes;
     size_t start = result_begin(out);
     buf_clear(&runner->effects.messages);
+    buf_clear(&runner->effects.shard_messages);
+    buf_clear(&runner->effects.read_keys);
     start_time_limit(runner);
     runner->effects.lookups = (struct lookups){0};
     struct result result = {.kind = run_commands(runner)};
     result.messages = buf_slice(&runner->effects.messages);
+    result.shard_messages = buf_slice(&runner->effects.shard_messages);
+    result.read_keys = buf_slice(&runner->effects.read_keys);
+    if (runner->reports_writes) {
+        buf_clear(&runner->writes);
+        txn_describe_writes(txn, REPORTED_WRITES_MAX, &runner->writes);
+        result.writes = buf_slice(&runner->writes);
+    }
     result.lookups = runner->effects.lookups;
     result.timeout_ms = runner->effects.timeout_ms;
     result.retry = buf_slice(&runner->effects.retry);
@@ -229,12 +242,20 @@ enum err runner_run(struct command_context *context, struct txn *txn, const stru
                                 .effects = &runner.effects,
                                 .attachments = header.attachments};
     buf_init(&runner.effects.messages, MESSAGES_BYTES_MAX);
+    runner.effects.reports_reads = header.reports_reads;
+    runner.reports_writes = header.reports_writes;
+    buf_init(&runner.effects.shard_messages, MESSAGES_BYTES_MAX);
+    buf_init(&runner.effects.read_keys, RUN_BYTES_MAX);
+    buf_init(&runner.writes, RUN_BYTES_MAX);
     buf_init(&runner.effects.retry, RUN_BYTES_MAX);
     txn->scope = header.caller.prefix;
     enum err error = run_transactions(&runner);
     txn->scope = slice_of(NULL, 0);
     txn->output = runner.out.bytes;
     buf_release(&runner.effects.messages);
+    buf_release(&runner.effects.shard_messages);
+    buf_release(&runner.effects.read_keys);
+    buf_release(&runner.writes);
     buf_release(&runner.effects.retry);
     free(runner.list.items);
     return error;

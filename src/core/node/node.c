@@ -16,6 +16,7 @@
 #include "core/node/rollback_check.h"
 #include "core/node/rollback_halt.h"
 #include "core/node/router.h"
+#include "core/node/subscriber_sync.h"
 #include "core/strong/strong_state.h"
 
 #include <stdlib.h>
@@ -31,6 +32,7 @@ struct node {
     struct strong strong;
     struct recent posts; // posts.h
     struct redis_addresses redis_addresses;
+    struct subscriber_sync subscriber_sync;
     struct router router;
     struct membership membership;
     struct health_reporter health_reporter;
@@ -101,6 +103,7 @@ static void hear_of_map(struct node *node, struct effects *effects)
     node->has_caught_up =
         !readiness_is_catching_up(&node->agreement.map, self, !node->has_caught_up);
     membership_on_map(&node->membership, effects);
+    subscriber_sync_on_map(&node->subscriber_sync);
     redis_addresses_on_map(&node->redis_addresses, effects);
     node->agreement.abstains =
         node->strong.replication.draining && membership_has_left(&node->membership);
@@ -176,6 +179,8 @@ static void configure_strong(struct node *node, const struct node_config *config
 {
     node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
     node->strong.execution.executor = executor_open();
+    subscriber_sync_init(&node->subscriber_sync, &node->agreement,
+                         executor_subscribers(&node->strong.execution.executor));
     node->strong.local.progress = config->progress;
     node->strong.execution.reads.fibers = config->fibers;
     node->strong.execution.reads.yield_one_in = config->read_turn_units;
@@ -264,6 +269,7 @@ void node_free(struct node *node)
     coordinator_release(&node->coordinator);
     router_release(&node->router);
     strong_release(&node->strong);
+    subscriber_sync_release(&node->subscriber_sync);
     executor_close(&node->strong.execution.executor);
     recent_release(&node->posts);
     agreement_release(&node->agreement);
@@ -497,6 +503,8 @@ static void on_client_traffic(struct node *node, struct effects *effects, uint64
         router_on_message(&node->router, effects, from, message);
     else if (message_owner(message->kind) == OWNER_ADDRESSES)
         redis_addresses_record(&node->redis_addresses, from, message->entrance.address);
+    else if (message_owner(message->kind) == OWNER_SUBSCRIBERS)
+        subscriber_sync_on_message(&node->subscriber_sync, effects, from, message);
     else if (message->kind == MESSAGE_POST)
         receive_post(node, message->post.channel, message->post.text);
     else
@@ -559,6 +567,7 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         break;
     case OWNER_ROUTER:
     case OWNER_POSTS:
+    case OWNER_SUBSCRIBERS:
     case OWNER_ADDRESSES:
         on_client_traffic(node, effects, peer, message);
         break;
@@ -637,6 +646,7 @@ static void tick_member(struct node *node, struct effects *effects)
     take_claim(node, effects);
     membership_tick(&node->membership, effects, strong_is_full(&node->strong));
     redis_addresses_tick(&node->redis_addresses, &node->agreement, effects);
+    subscriber_sync_tick(&node->subscriber_sync, effects);
     watermarks_tick(&node->watermarks, effects);
     agreement_tick(&node->agreement, effects);
     hear_of_map(node, effects);
@@ -712,6 +722,13 @@ static void on_request(struct node *node, struct effects *effects, const struct 
         post(node, effects, event);
     else if (!peering_request(&node->peering, effects, event->handle, event->request))
         request_elsewhere(node, effects, event);
+}
+
+static void on_call(struct node *node, struct effects *effects, const struct node_event *event)
+{
+    struct node_parts parts = {&node->peering,         &node->agreement, &node->halt,
+                               &node->subscriber_sync, effects,          &node->strong};
+    peering_call(&parts, event);
 }
 
 // Was this process stopped since its last step? If its lease ran out meanwhile, others may have
@@ -797,9 +814,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         peering_on_beacon(&node->peering, effects, event->peer, event->address);
         break;
     case NODE_EVENT_CALL:
-        peering_call(&(struct node_parts){&node->peering, &node->agreement, &node->halt, effects,
-                                          &node->strong},
-                     event);
+        on_call(node, effects, event);
         break;
     case NODE_EVENT_SURVEY:
         bootstrap_on_survey(&node->bootstrap, event->survey);

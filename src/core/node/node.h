@@ -120,6 +120,7 @@ struct node_parts {
     struct peering *peering;
     struct agreement *agreement;
     struct rollback_halt *halt;
+    struct subscriber_sync *subscriber_sync;
     struct effects *effects;
     struct strong *strong;
 };

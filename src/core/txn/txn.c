@@ -496,6 +496,20 @@ void txn_list_writes(const struct txn *txn, struct buf *out)
         buf_append_counted(out, LIST_ITEM(link, struct entry, link)->write.name);
 }
 
+void txn_describe_writes(const struct txn *txn, size_t count_max, struct buf *out)
+{
+    for (struct list *link = txn->written.next; link != &txn->written && count_max > 0;
+         link = link->next) {
+        const struct txn_write *write = &LIST_ITEM(link, struct entry, link)->write;
+        if (store_key_kind(write->name) != RECORD_KEY)
+            continue;
+        buf_append_u64_be(out, hash64(write->name, 0));
+        stamp_encode(out, write->former.stamp);
+        stamp_encode(out, write->record.stamp);
+        count_max--;
+    }
+}
+
 // Adds the store keys of new writes to txn->sorted. A script that alternates between SCAN and
 // writes would otherwise sort all of its writes for every SCAN.
 static void sort_writes(struct txn *txn)

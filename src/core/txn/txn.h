@@ -239,5 +239,8 @@ struct stamp txn_flushed(struct txn *txn);
 
 // Appends the length-prefixed store key of each record that the transaction has written.
 void txn_list_writes(const struct txn *txn, struct buf *out);
+// For the first `count_max` user keys that the transaction has written, appends the hash64 of the
+// store key (8 bytes), the version that was replaced, and the new version.
+void txn_describe_writes(const struct txn *txn, size_t count_max, struct buf *out);
 
 #endif

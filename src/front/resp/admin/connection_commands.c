@@ -299,7 +299,7 @@ const struct command connection_commands[] = {
      .summary = "Close the connection"},
     {"reset", NULL, 1, NO_AUTH | IMMEDIATE | SUBSCRIBER, .serve = handle_reset, .syntax = "",
      .summary = "Reset the connection's state"},
-    {"select", NULL, 2, NO_MULTI, .serve = handle_select, .syntax = "number",
+    {"select", NULL, 2, 0, .serve = handle_select, .syntax = "number",
      .summary = "Select a keyspace by its number in INFO keyspace"},
     {0},
 };

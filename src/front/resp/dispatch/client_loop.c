@@ -242,7 +242,9 @@ static bool advance(struct client *client)
     if (must_wait_for_memory(client))
         client_delay(client);
     else if (client->batch->messages.length > 0)
-        pubsub_publish_for_script(client, &client->batch->messages);
+        pubsub_publish_for_script(client, QUERY_PUBLISH, &client->batch->messages);
+    else if (client->batch->shard_messages.length > 0)
+        pubsub_publish_for_script(client, QUERY_SHARD_PUBLISH, &client->batch->shard_messages);
     else if (client->batch->count > 0 && client->stream.dismissed_us != 0)
         batch_abandon(client);
     else if (client->batch->count > 0 && client->batch->missing.length > 0)

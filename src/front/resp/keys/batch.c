@@ -24,6 +24,7 @@ void batch_init(struct batch *batch)
     buf_init(&batch->replacement, RUN_BYTES_MAX);
     buf_init(&batch->missing, RUN_BYTES_MAX);
     buf_init(&batch->messages, RUN_REPLY_BYTES_MAX);
+    buf_init(&batch->shard_messages, RUN_REPLY_BYTES_MAX);
     buf_init(&batch->attachments, RUN_BYTES_MAX);
 }
 
@@ -34,13 +35,15 @@ void batch_release(struct batch *batch)
     buf_release(&batch->replacement);
     buf_release(&batch->missing);
     buf_release(&batch->messages);
+    buf_release(&batch->shard_messages);
     buf_release(&batch->attachments);
 }
 
 size_t batch_held(const struct batch *batch)
 {
     return batch->program.capacity + batch->resolved.capacity + batch->replacement.capacity +
-           batch->missing.capacity + batch->messages.capacity + batch->attachments.capacity;
+           batch->missing.capacity + batch->messages.capacity + batch->shard_messages.capacity +
+           batch->attachments.capacity;
 }
 
 static void move(struct batch *batch, enum batch_state to)
@@ -64,10 +67,11 @@ static void start_program(struct client *client)
     struct batch *batch = client->batch;
     spares_borrow(&client->resp->spares, &batch->program);
     spares_borrow(&client->resp->spares, &batch->resolved);
-    program_append_header(&batch->program,
-                          &(struct program_header){.version = client->out.version,
-                                                   .caller = client_caller(client),
-                                                   .attachments = buf_slice(&batch->attachments)});
+    struct program_header header = {.version = client->out.version,
+                                    .caller = client_caller(client),
+                                    .attachments = buf_slice(&batch->attachments)};
+    tracking_request_reports(client, &header);
+    program_append_header(&batch->program, &header);
     batch->header_bytes = batch->program.length;
     batch->answered = 0;
     batch->needs_rewrite = false;
@@ -263,6 +267,10 @@ static void deliver(struct client *client, const struct result *result)
     client->resp->stats->misses += result->lookups.misses;
     if (result->messages.length > 0)
         buf_append_slice(&batch->messages, result->messages);
+    if (result->shard_messages.length > 0)
+        buf_append_slice(&batch->shard_messages, result->shard_messages);
+    if (client->tracking != NULL)
+        tracking_add_result(client, result);
     if (batch->finish != NULL)
         batch->finish(client, result);
     else if (batch->block_sizes[batch->position] > 0)

@@ -65,6 +65,7 @@ struct batch {
     struct buf missing;
     // Pub/sub messages that the commands produced and that are still to be published.
     struct buf messages;
+    struct buf shard_messages;
     // Extra data, such as script bodies, to send with the next unanswered transaction.
     struct buf attachments;
     bool needs_rewrite;

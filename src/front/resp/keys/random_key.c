@@ -57,7 +57,7 @@ static void handle_randomkey(struct client *client)
 }
 
 const struct command random_key_commands[] = {
-    {"randomkey", NULL, 1, READS | NO_MULTI, .serve = handle_randomkey, .syntax = "",
+    {"randomkey", NULL, 1, READS, .serve = handle_randomkey, .syntax = "",
      .summary = "Return a random key"},
     {0},
 };

@@ -1,6 +1,7 @@
 #include "front/resp/keys/transaction.h"
 
 #include "base/check.h"
+#include "base/integer.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/remote.h"
 #include "front/resp/keys/watches.h"
@@ -76,11 +77,18 @@ static bool queue_on_keys(struct client *client, const struct command *command)
     if (!client_keyspace(client, &keyspace))
         return false;
     program_append_command(&transaction->commands, client->arguments);
-    // The executor has its own FLUSHDB, DBSIZE and KEYS, and must look them up itself.
+    // The executor has its own FLUSHDB and commands that list keys, and must look them up itself.
     program_append_resolved(&transaction->resolved, command->serve == NULL ? command : NULL);
     transaction->command_count++;
     transaction->flags |= batch_flags_of(command);
     return true;
+}
+
+static bool selects_other_database(const struct client *client)
+{
+    int64_t number = 0;
+    return client_argument_is(client, 0, "select") &&
+           integer_read(client_argument(client, 1), &number) && number != client->database;
 }
 
 static bool queue(struct client *client, const struct command *command)
@@ -88,6 +96,11 @@ static bool queue(struct client *client, const struct command *command)
     struct transaction *transaction = client->transaction;
     if ((command->flags & NO_MULTI) != 0) {
         writer_error(&client->out, "ERR '%s' is not supported within a transaction", command->name);
+        return false;
+    }
+    if (selects_other_database(client)) {
+        writer_error(&client->out,
+                     "ERR 'select' of another database is not supported within a transaction");
         return false;
     }
     // Commands that access no data are queued separately and run after the commit. FLUSHDB, DBSIZE

@@ -278,7 +278,7 @@ const struct command walk_commands[] = {
      .summary = "Count the keys"},
     {"keys", scan_commands_keys, 2, READS, .serve = handle_keys, .syntax = "pattern",
      .summary = "List the keys that match a pattern"},
-    {"scan", NULL, -2, READS | NO_MULTI, .serve = handle_scan,
+    {"scan", NULL, -2, READS, .serve = handle_scan,
      .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
      .summary = "Iterate over the keys"},
     {0},

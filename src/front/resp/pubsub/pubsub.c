@@ -192,7 +192,7 @@ bool pubsub_join(struct client *client, const struct command *command)
     return true;
 }
 
-void pubsub_publish_for_script(struct client *client, struct buf *messages)
+void pubsub_publish_for_script(struct client *client, enum query_kind kind, struct buf *messages)
 {
     for (struct cursor in = cursor_of(buf_slice(messages)); cursor_left(&in) > 0;) {
         struct slice channel = cursor_counted(&in);
@@ -203,7 +203,7 @@ void pubsub_publish_for_script(struct client *client, struct buf *messages)
             resp_send(client->resp, &post);
         } else {
             if (client->query == NULL)
-                query_begin(client, QUERY_PUBLISH, NULL);
+                query_begin(client, kind, NULL);
             query_add_message(client->query, channel, post.value);
         }
     }
@@ -324,23 +324,23 @@ static const struct command pubsub_subcommands[] = {
 };
 
 const struct command pubsub_commands[] = {
-    {"psubscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_psubscribe,
+    {"psubscribe", NULL, -2, SUBSCRIBER, .serve = handle_psubscribe,
      .syntax = "pattern [pattern ...]", .summary = "Subscribe to channels that match patterns"},
     {"publish", NULL, 3, PUBLISHES, .serve = handle_publish, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
     {"pubsub", NULL, -2, 0, .syntax = "CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT",
      .summary = "Inspect the subscriptions on all nodes", .subcommands = pubsub_subcommands},
-    {"punsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_punsubscribe,
-     .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
+    {"punsubscribe", NULL, -1, SUBSCRIBER, .serve = handle_punsubscribe, .syntax = "[pattern ...]",
+     .summary = "Unsubscribe from patterns"},
     {"spublish", NULL, 3, PUBLISHES, .serve = handle_spublish, .syntax = "channel text",
      .summary = "Send a message to a shard channel's subscribers on all nodes"},
-    {"ssubscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_ssubscribe,
+    {"ssubscribe", NULL, -2, SUBSCRIBER, .serve = handle_ssubscribe,
      .syntax = "channel [channel ...]", .summary = "Subscribe to shard channels"},
-    {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_subscribe_to,
+    {"subscribe", NULL, -2, SUBSCRIBER, .serve = handle_subscribe_to,
      .syntax = "channel [channel ...]", .summary = "Subscribe to channels"},
-    {"sunsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_sunsubscribe,
-     .syntax = "[channel ...]", .summary = "Unsubscribe from shard channels"},
-    {"unsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_unsubscribe_from,
+    {"sunsubscribe", NULL, -1, SUBSCRIBER, .serve = handle_sunsubscribe, .syntax = "[channel ...]",
+     .summary = "Unsubscribe from shard channels"},
+    {"unsubscribe", NULL, -1, SUBSCRIBER, .serve = handle_unsubscribe_from,
      .syntax = "[channel ...]", .summary = "Unsubscribe from channels"},
     {0},
 };

@@ -18,6 +18,6 @@ bool pubsub_join(struct client *client, const struct command *command);
 
 // Publishes the messages that a script queued, after its transaction has committed, and
 // releases them. This may start a request to the other nodes (`client->query`).
-void pubsub_publish_for_script(struct client *client, struct buf *messages);
+void pubsub_publish_for_script(struct client *client, enum query_kind kind, struct buf *messages);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "core/command/glob.h"
+#include "core/node/subscriber_sync.h"
 #include "core/strong/replication/commits.h"
 #include "front/resp/connection/client.h"
 #include "front/resp/connection/databases.h"
@@ -146,6 +147,18 @@ bool topics_allow_subscribing(const struct client *client, enum topic_kind kind,
            text_begins(name, NOTICE_START) || slice_equal(name, slice_of_text(TRACKING_CHANNEL));
 }
 
+static void set_count_in_step(void *topic, const struct node_parts *parts)
+{
+    subscriber_sync_set(parts->subscriber_sync, parts->effects, topic);
+}
+
+static void set_count(const struct client *client, struct topic *topic, uint32_t count)
+{
+    topic->subscription_count = count;
+    (void)host_call(client->resp->host, set_count_in_step,
+                    &(struct topic_count){topic->kind, topic_name(topic), count});
+}
+
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name)
 {
     struct topics *topics = client->resp->topics;
@@ -166,6 +179,7 @@ bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice 
     list_append(&topic->subscriptions, &subscription->of_topic);
     client->subscriber->bytes += bytes_of(topic);
     client->subscriber->counts[kind]++;
+    set_count(client, topic, topic->subscription_count + 1);
     follow(client->resp);
     return true;
 }
@@ -179,6 +193,7 @@ static void end_subscription(struct subscription *subscription)
     list_remove(&subscription->of_client);
     list_remove(&subscription->of_topic);
     free(subscription);
+    set_count(client, topic, topic->subscription_count - 1);
     if (!list_empty(&topic->subscriptions))
         return;
     table_remove(&client->resp->topics->tables[topic->kind], &topic->node);
@@ -202,20 +217,11 @@ void topics_forget(struct client *client)
                                    struct subscription, of_client));
 }
 
-static unsigned topic_count(const struct topic *topic)
-{
-    unsigned count = 0;
-    for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
-         at = at->next)
-        count++;
-    return count;
-}
-
 unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind kind,
                                   struct slice channel)
 {
     const struct topic *topic = find_topic(topics, kind, channel);
-    return topic == NULL ? 0 : topic_count(topic);
+    return topic == NULL ? 0 : topic->subscription_count;
 }
 
 // --- delivery

@@ -16,12 +16,11 @@
 
 #include <stdint.h>
 
-enum topic_kind { TOPIC_CHANNEL, TOPIC_PATTERN, TOPIC_SHARD_CHANNEL, TOPIC_KINDS };
-
 struct topic {
     struct table_node node;
     struct list subscriptions;
     enum topic_kind kind;
+    uint32_t subscription_count;
     size_t name_length;
     uint8_t name[];
 };

@@ -20,6 +20,7 @@ struct tracked_key {
     struct list of_client;
     struct list by_age;
     struct tracking *tracking;
+    bool is_in_review; // it has changed, perhaps by its own client, which uses NOLOOP
     size_t length;
     uint8_t bytes[];
 };
@@ -219,6 +220,27 @@ static bool has_prefix(const struct tracking *tracking, struct slice key)
     return false;
 }
 
+static bool is_broadcast_to(const struct tracking *tracking, const struct commit *commit)
+{
+    return has_prefix(tracking, commit->key) &&
+           access_has_key(&tracking->client->access, commit->keyspace, commit->key);
+}
+
+static void schedule_review(struct tracking *tracking, uint64_t after_commit)
+{
+    if (!tracking->must_review || after_commit < tracking->review_commit)
+        tracking->review_commit = after_commit;
+    tracking->must_review = true;
+    client_schedule(tracking->client);
+}
+
+static bool is_unreviewed(const struct table_node *node, const void *wanted)
+{
+    const struct tracked_key *entry = (const void *)node;
+    return !entry->is_in_review && is_wanted(node, wanted);
+}
+
+// A commit can arrive before the reply that shows who wrote it, so NOLOOP postpones the decision.
 static void handle_commit(struct tracker *tracker, const struct commit *commit)
 {
     const struct list *clients = &tracker->broadcast_clients;
@@ -227,13 +249,57 @@ static void handle_commit(struct tracker *tracker, const struct commit *commit)
         flush_all(tracker);
         return;
     }
-    while ((entry = find_key(tracker, commit->key, NULL)) != NULL)
-        invalidate_entry(tracker, entry);
+    const struct wanted_key wanted = {.key = commit->key};
+    while ((entry = (void *)table_find(&tracker->keys, hash64(commit->key, 0), is_unreviewed,
+                                       &wanted)) != NULL) {
+        entry->is_in_review = entry->tracking->options.has_no_loop;
+        if (entry->is_in_review)
+            schedule_review(entry->tracking, tracker->last_commit - 1);
+        else
+            invalidate_entry(tracker, entry);
+    }
     for (struct list *at = clients->next; at != clients; at = at->next) {
         struct tracking *tracking = LIST_ITEM(at, struct tracking, link);
-        if (has_prefix(tracking, commit->key) &&
-            access_has_key(&tracking->client->access, commit->keyspace, commit->key))
+        if (!is_broadcast_to(tracking, commit))
+            continue;
+        if (tracking->options.has_no_loop)
+            schedule_review(tracking, tracker->last_commit - 1);
+        else
             invalidate(tracking, commit->key);
+    }
+}
+
+static void review_commit(struct tracker *tracker, struct tracking *tracking,
+                          const struct commit *commit)
+{
+    struct tracked_key *entry = find_key(tracker, commit->key, tracking);
+    if (entry == NULL && !is_broadcast_to(tracking, commit))
+        return;
+    bool is_own =
+        tracking->options.has_no_loop && own_writes_include(&tracking->own_writes, commit);
+    if (!is_own)
+        invalidate(tracking, commit->key);
+    if (entry != NULL && is_own)
+        entry->is_in_review = false;
+    else if (entry != NULL)
+        remove_key(tracker, entry);
+}
+
+static void review(struct resp *resp, struct tracking *tracking)
+{
+    const struct recent *commits = strong_commits(host_strong(resp->host));
+    struct commit commit;
+    uint32_t database = 0;
+    tracking->must_review = false;
+    for (uint64_t after = tracking->review_commit; after < resp->tracker->last_commit; after++) {
+        if (commits_after(commits, after, &commit) != ERR_OK) {
+            remove_keys_of(tracking);
+            tracking->must_flush = true;
+            return;
+        }
+        if (commit.kind != COMMIT_MISSED &&
+            database_number(host_map(resp->host), commit.keyspace, &database))
+            review_commit(resp->tracker, tracking, &commit);
     }
 }
 
@@ -304,6 +370,7 @@ void tracking_end(struct client *client)
     list_remove(&tracking->link);
     buf_release(&tracking->prefixes);
     buf_release(&tracking->invalidated);
+    free(tracking->own_writes.ring);
     free(tracking);
     client->tracking = NULL;
 }
@@ -336,22 +403,29 @@ static bool tracks_reads(const struct tracking *tracking)
            (tracking->is_marked ? !tracking->options.is_opt_out : !tracking->options.is_opt_in);
 }
 
+static bool is_covered(const struct client *client)
+{
+    const struct tracker *tracker = client->resp->tracker;
+    return is_among(tracker->covered, tracker->covered_count, client_keyspace_id(client));
+}
+
+static void track(struct client *client, struct slice key)
+{
+    if (!is_covered(client))
+        invalidate(client->tracking, key);
+    else if (!client->tracking->options.is_broadcast)
+        add_key(client->resp->tracker, client->tracking, key);
+}
+
 static void add_keys(struct client *client, const struct command *command,
                      struct arguments arguments)
 {
-    struct tracker *tracker = client->resp->tracker;
     struct key_iterator keys = command_keys(command, arguments);
     struct slice key;
     if ((command->flags & (READS | WRITES)) != READS && (command->flags & SCRIPTED) == 0)
         return;
-    bool is_covered =
-        is_among(tracker->covered, tracker->covered_count, client_keyspace_id(client));
-    while (key_iterator_next(&keys, &key)) {
-        if (!is_covered)
-            invalidate(client->tracking, key);
-        else if (!client->tracking->options.is_broadcast)
-            add_key(tracker, client->tracking, key);
-    }
+    while (key_iterator_next(&keys, &key))
+        track(client, key);
 }
 
 void tracking_add_command(struct client *client, const struct command *command)
@@ -364,10 +438,34 @@ void tracking_add_transactions(struct client *client, struct cursor in)
 {
     struct resp *resp = client->resp;
     struct arguments arguments;
-    while (tracks_reads(client->tracking) &&
-           program_next_command(&in, &resp->arguments, &arguments))
+    if (!tracks_reads(client->tracking))
+        return;
+    client->tracking->requested_commit = resp->tracker->last_commit;
+    client->tracking->was_covered = is_covered(client);
+    while (program_next_command(&in, &resp->arguments, &arguments))
         add_keys(client, command_resolve(&resp->commands.table, arguments, &resp->discarded),
                  arguments);
+}
+
+void tracking_request_reports(const struct client *client, struct program_header *header)
+{
+    if (client->tracking == NULL || !resp_has_level(client->resp, LEVEL_0_3))
+        return;
+    header->reports_reads = tracks_reads(client->tracking);
+    header->reports_writes = client->tracking->options.has_no_loop;
+}
+
+void tracking_add_result(struct client *client, const struct result *result)
+{
+    struct tracking *tracking = client->tracking;
+    own_writes_add(&tracking->own_writes, result->writes);
+    for (struct cursor in = cursor_of(result->read_keys); cursor_left(&in) > 0;)
+        track(client, cursor_counted(&in));
+    if (result->read_keys.length == 0 || tracking->options.is_broadcast)
+        return;
+    // The feed has a gap if it did not cover the keyspace when the script was submitted.
+    tracking->must_flush |= !tracking->was_covered && is_covered(client);
+    schedule_review(tracking, tracking->requested_commit);
 }
 
 // --- invalidation messages
@@ -441,6 +539,8 @@ static void send_messages(const struct tracking *tracking)
 void tracking_send(struct client *client)
 {
     struct tracking *tracking = client->tracking;
+    if (tracking != NULL && tracking->must_review)
+        review(client->resp, tracking);
     if (tracking == NULL || (tracking->invalidated.length == 0 && !tracking->must_flush))
         return;
     send_messages(tracking);

@@ -9,6 +9,7 @@
 //  2. A key that the feed does not cover is invalidated as soon as it has been read. A client in
 //     broadcast mode is disconnected if the feed stops covering its database.
 //  3. A key is tracked from before it is read, and its invalidation is sent after the read's reply.
+//     If only the reply names a key, the commits since the request are examined again.
 //  4. The tracked keys are limited in number and memory. The oldest are invalidated to make room.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_TRACKING_H
 #define BRUSIO_FRONT_RESP_PUBSUB_TRACKING_H
@@ -16,6 +17,8 @@
 #include "base/list.h"
 #include "base/table.h"
 #include "core/command/command.h"
+#include "core/command/program.h"
+#include "front/resp/pubsub/own_writes.h"
 #include "model/cluster_map.h"
 
 #define TRACKING_CHANNEL "__redis__:invalidate"
@@ -27,7 +30,7 @@ struct tracking_options {
     bool is_broadcast;
     bool is_opt_in;
     bool is_opt_out;
-    bool has_no_loop;     // only reported: the feed does not say which client wrote a key
+    bool has_no_loop;     // the client's own writes cause no invalidations
     uint64_t redirect_id; // the client that receives the invalidations; 0 for the client itself
 };
 
@@ -44,6 +47,13 @@ struct tracking {
     struct list keys;
     struct buf invalidated; // the length-prefixed keys that the client has not been told about
     bool must_flush;
+    uint64_t requested_commit; // the tracker's `last_commit` when the last batch was submitted
+    bool was_covered;          // the feed covered its keyspace then
+    // If `must_review` is set, the commits after this one are examined again before invalidations
+    // are sent.
+    uint64_t review_commit;
+    bool must_review;
+    struct own_writes own_writes;
 };
 
 // Returns what CLIENT GETREDIR reports. `tracking` may be NULL.
@@ -103,6 +113,10 @@ void tracking_begin_command(struct client *client);
 void tracking_add_command(struct client *client, const struct command *command);
 // Tracks the keys that the encoded transactions (core/command/program.h) read.
 void tracking_add_transactions(struct client *client, struct cursor in);
+// Asks the executor for the keys that scripts read and for the client's own writes, if tracking
+// needs them. tracking_add_result takes that report from each result.
+void tracking_request_reports(const struct client *client, struct program_header *header);
+void tracking_add_result(struct client *client, const struct result *result);
 
 // Sends the client's pending invalidations. No reply to a read may be outstanding.
 void tracking_send(struct client *client);
