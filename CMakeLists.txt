@@ -250,7 +250,7 @@ brusio_folder(app_annotations_cli src/app/annotations/cli cli_commands app_annot
 brusio_folder(sim_ports sim/ports host adapter_lua adapter_os m)
 brusio_folder(sim_check sim/check sim_ports)
 target_link_libraries(sim_check PRIVATE PkgConfig::JANSSON)
-brusio_folder(sim_cluster sim/cluster sim_check)
+brusio_folder(sim_cluster sim/cluster sim_check front_resp)
 brusio_folder(sim_faults sim/faults sim_cluster)
 brusio_folder(sim_runs sim/runs sim_faults)
 brusio_folder(sim_gossip sim/gossip sim_runs)

@@ -24,7 +24,8 @@ struct cluster_sim {
     uint8_t min_in_sync;      // 0: the default
     uint64_t repair_delay_ms; // how long a node is down before others take its place
     bool has_entrances;       // nodes take Redis clients that find each key's node themselves
-    unsigned zone_count;      // the node at index i is in zone i modulo this; 0: no zones
+    bool has_redis;      // nodes run the Redis server, and end a planned stop as the daemon does
+    unsigned zone_count; // the node at index i is in zone i modulo this; 0: no zones
     // The first node offers only the previous release's cluster version until it restarts.
     bool upgrades;
     uint32_t sync_range_items; // 0: the default

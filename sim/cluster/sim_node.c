@@ -4,6 +4,8 @@
 #include "adapter/os/fiber_os.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log.h"
+#include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
 
 #include <inttypes.h>
@@ -74,6 +76,8 @@ static void note_failure(struct sim_node *node)
 {
     enum err failure = host_failure(node->host);
     bool left = (node->ends || failure != ERR_OK) && host_has_left(node->host);
+    if (node->redis != NULL && node->ends)
+        left = (left && host_is_idle(node->host)) || host_may_exit(node->host);
     if (failure == ERR_OK && !left)
         return;
     bool damaged = failure == ERR_CORRUPT && store_sim_has_damage(node->data);
@@ -104,10 +108,28 @@ static void check_integrity(struct sim_node *node)
         node->index + 1, event->kind, event->slot, event->keyspace);
 }
 
-static void end_turn(void *context, void *argument)
+static void after_event(struct sim_node *node);
+
+static bool has_client_work(const struct sim_node *node)
+{
+    return node->redis != NULL && node->state == SIM_NODE_RUNS &&
+           (client_net_sim_has_events(node->client_net) || resp_server_wants_run(node->redis));
+}
+
+static void serve_clients(void *context, void *argument)
 {
     struct sim_node *node = context;
     (void)argument;
+    if (!has_client_work(node))
+        return;
+    resp_server_run(node->redis);
+    after_event(node);
+}
+
+static void end_turn(void *context, void *argument)
+{
+    struct sim_node *node = context;
+    serve_clients(node, argument);
     node->turn = TIMELINE_NO_EVENT;
     if (node->state == SIM_NODE_STOPPED)
         return;
@@ -116,6 +138,8 @@ static void end_turn(void *context, void *argument)
     if (node->cluster->watch != NULL && !node->disk_fails && store_sim_is_even(node->data))
         node->cluster->watch(node->cluster->watch_context, node, true);
     note_failure(node);
+    if (has_client_work(node))
+        after_event(node);
 }
 
 // Something came in: the turn ends a little later, after what else comes in until then.
@@ -259,6 +283,10 @@ static void drop_process(struct sim_node *node)
     long_steps_cancel(node);
     while (!list_empty(&node->kept))
         kept_free(node, LIST_ITEM(node->kept.next, struct kept, link));
+    resp_server_close(node->redis);
+    node->redis = NULL;
+    if (node->client_net != NULL)
+        client_net_sim_exit(node->client_net);
     host_free(node->host);
     script_lua_close(&node->script_engine);
     node->host = NULL;
@@ -274,6 +302,7 @@ void sim_node_release(struct sim_node *node)
     drop_process(node);
     for (struct list *link; (link = list_take_first(&node->requests)) != NULL;)
         free(LIST_ITEM(link, struct waiting_request, link));
+    client_net_sim_free(node->client_net);
     clock_sim_free(node->clock);
     store_sim_free(node->data);
     store_sim_free(node->voter);
@@ -385,6 +414,35 @@ static enum err open_host(struct sim_node *node)
     return error;
 }
 
+static bool has_exited(void *context, uint64_t store_id)
+{
+    const struct cluster_sim *cluster = context;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].store_id == store_id)
+            return cluster->nodes[i].state == SIM_NODE_DEAD;
+    return false;
+}
+
+static void open_redis(struct sim_node *node)
+{
+    struct cluster_sim *cluster = node->cluster;
+    struct errmsg detail;
+    log_set_level(LOG_ERROR); // faults make the server warn about disconnections
+    if (node->client_net == NULL)
+        node->client_net =
+            client_net_sim_new(cluster->timeline, rng_u64(&cluster->rng), serve_clients, node);
+    const struct resp_server_config config = {.listen_address = node->peer_address,
+                                              .advertised_address = node->peer_address,
+                                              .has_exited = has_exited,
+                                              .context = cluster,
+                                              .token = SIM_NODE_TOKEN,
+                                              .host = node->host,
+                                              .clock = clock_sim_port(node->clock),
+                                              .net = client_net_sim_port(node->client_net),
+                                              .clients_max = RESP_CLIENTS_MAX};
+    CHECK(resp_server_open(&config, &node->redis, &detail) == ERR_OK);
+}
+
 static void empty_stores(struct sim_node *node)
 {
     tell_loss(node);
@@ -443,6 +501,8 @@ bool sim_node_start(struct sim_node *node)
     if (node->unreachable)
         net_sim_set_unreachable(cluster->net, node->store_id, true);
     host_connect(node->host, &net);
+    if (cluster->has_redis && !node->roams)
+        open_redis(node);
     cluster_sim_trace(cluster, "node %u starts", node->index + 1);
     after_event(node);
     return true;

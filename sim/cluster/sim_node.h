@@ -18,6 +18,7 @@
 #include "base/list.h"
 #include "host/host.h"
 #include "sim/cluster/long_step.h"
+#include "sim/ports/client_net_sim.h"
 #include "sim/ports/clock_sim.h"
 #include "sim/ports/net_sim.h"
 #include "sim/ports/store_sim.h"
@@ -29,6 +30,8 @@
 // At time 0, the wall clocks show this time, plus an offset below the maximum.
 #define SIM_NODE_UTC_START_MS UINT64_C(1700000000000)
 #define SIM_NODE_WALL_OFF_MS_MAX 2000
+
+#define SIM_NODE_TOKEN "simulated-root-token"
 
 struct cluster_sim;
 
@@ -43,7 +46,9 @@ struct sim_node {
     struct store_sim *voter;
     struct clock_sim *clock;
     struct script_engine script_engine;
-    struct host *host; // NULL while dead
+    struct host *host;                 // NULL while dead
+    struct client_net_sim *client_net; // NULL unless the cluster has Redis servers
+    struct resp_server *redis;         // also NULL while dead
     enum sim_node_state state;
     uint64_t turn;       // the event that ends its turn, TIMELINE_NO_EVENT without one
     uint64_t epoch_seen; // since its start

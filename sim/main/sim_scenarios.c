@@ -5,6 +5,7 @@
 #include "sim/runs/busy_run.h"
 #include "sim/runs/clock_run.h"
 #include "sim/runs/damage_run.h"
+#include "sim/runs/connection_run.h"
 #include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
 #include "sim/runs/recovery_run.h"
@@ -80,6 +81,18 @@ static const struct sim_command jobs = {
              "\n"
              "Workers wait for jobs in blocking commands while nodes crash, stop and pause. Only\n"
              "a crash may lose a job, and only one that was added before it.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command connections = {
+    .name = "connections",
+    .usage = "Usage: brusio-sim connections --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Redis clients send pipelines and cache keys while nodes crash, stop, pause and are\n"
+             "cut off. Commands must keep their order, and no cache may stay stale.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,
@@ -164,6 +177,13 @@ static bool run_jobs(uint64_t seed, bool traces, bool is_verbose)
     return report(seed, &result, is_verbose);
 }
 
+static bool run_connections(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    connection_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_busy(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -215,6 +235,11 @@ int sim_damage(int count, char **arguments)
 int sim_jobs(int count, char **arguments)
 {
     return run_seeds(&jobs, run_jobs, count, arguments);
+}
+
+int sim_connections(int count, char **arguments)
+{
+    return run_seeds(&connections, run_connections, count, arguments);
 }
 
 int sim_busy(int count, char **arguments)

@@ -1,7 +1,7 @@
 #include "sim/runs/clock_run.h"
 
 #include "base/check.h"
-#include "sim/runs/redis_call.h"
+#include "sim/runs/redis_client.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -36,7 +36,8 @@ struct probe {
     unsigned key;
     uint64_t ttl_ms;
     uint64_t sent_ms;
-    bool was_set; // the key's write had been acknowledged when this probe was sent
+    unsigned queued_replies; // that precede the reply to EXEC
+    bool was_set;            // the key's write had been acknowledged when this probe was sent
 };
 
 static uint64_t now_ms(const struct run *run)
@@ -44,11 +45,13 @@ static uint64_t now_ms(const struct run *run)
     return scripted_run_now_us(&run->script) / 1000;
 }
 
-static void on_set(void *context, const struct reply *reply)
+static void on_set(void *context, struct cursor replies)
 {
     struct probe *probe = context;
-    struct result result;
-    if (redis_call_result(reply, &result) == ERR_OK)
+    struct slice reply = redis_reply_next(&replies);
+    for (unsigned i = 0; i < probe->queued_replies; i++)
+        reply = redis_reply_next(&replies);
+    if (redis_reply_error(reply) == ERR_OK)
         probe->run->keys[probe->key] =
             (struct lifetime){.earliest_ms = probe->sent_ms + probe->ttl_ms - TOLERANCE_MS,
                               .latest_ms = now_ms(probe->run) + probe->ttl_ms + TOLERANCE_MS,
@@ -69,21 +72,20 @@ static void check_presence(const struct probe *probe, bool is_present)
 }
 
 // The replies of GET and KEYS both contain "key-" exactly if the key exists.
-static void on_read(void *context, const struct reply *reply)
+static void on_read(void *context, struct cursor replies)
 {
-    struct result result;
-    if (redis_call_result(reply, &result) == ERR_OK)
-        check_presence(context, memmem(result.body.bytes, result.body.length, "key-", 4) != NULL);
+    struct slice reply = redis_reply_next(&replies);
+    if (redis_reply_error(reply) == ERR_OK)
+        check_presence(context, memmem(reply.bytes, reply.length, "key-", 4) != NULL);
     free(context);
 }
 
-static void on_added(void *context, const struct reply *reply)
+static void on_added(void *context, struct cursor replies)
 {
     struct run *run = ((struct probe *)context)->run;
-    struct result result;
-    if (redis_call_result(reply, &result) == ERR_OK) {
-        uint64_t id_ms =
-            strtoull((const char *)redis_call_reply(result.body).value.bytes, NULL, 10);
+    struct slice reply = redis_reply_next(&replies);
+    if (redis_reply_error(reply) == ERR_OK) {
+        uint64_t id_ms = redis_reply_number(reply);
         if (id_ms > SIM_NODE_UTC_START_MS + now_ms(run) + TOLERANCE_MS)
             cluster_sim_violation(&run->script.cluster, "stream ID %" PRIu64 " is in the future",
                                   id_ms);
@@ -99,49 +101,46 @@ static struct probe *new_probe(struct run *run, unsigned key)
     return probe;
 }
 
-static struct request new_request(bool writes)
-{
-    return (struct request){
-        .kind = REQUEST_RUN, .slot = slot_of_key(slice_of_text("t")), .run.for_primary = writes};
-}
-
 static void set_key(struct run *run)
 {
     struct sim_node *node = scripted_run_any_node(&run->script);
-    const struct request request = new_request(true);
     CHECK(run->key_count < KEYS_MAX);
     struct probe *probe = new_probe(run, run->key_count++);
     unsigned key = probe->key;
     unsigned ttl_s = 5 + (unsigned)rng_below(&run->script.rng, 10);
     probe->ttl_ms = ttl_s * UINT64_C(1000);
+    probe->queued_replies = key % 3 == 2 ? 3 : 0;
+    struct redis_client *client = redis_client_temporary(node, on_set, probe);
     if (key % 3 == 0)
-        redis_call_send(node, &request, on_set, probe, "set {t}key-%u key- nx px %u000", key,
-                        ttl_s);
+        redis_client_add(client, "set {t}key-%u key- nx px %u000", key, ttl_s);
     else if (key % 3 == 1)
-        redis_call_send(node, &request, on_set, probe, "setex {t}key-%u %u key-", key, ttl_s);
+        redis_client_add(client, "setex {t}key-%u %u key-", key, ttl_s);
     else
-        redis_call_send(node, &request, on_set, probe, "set {t}key-%u key-;expire {t}key-%u %u",
-                        key, key, ttl_s);
+        redis_client_add(client, "multi;set {t}key-%u key-;expire {t}key-%u %u;exec", key, key,
+                         ttl_s);
+    redis_client_send(client);
 }
 
 static void read_key(struct run *run)
 {
     struct rng *rng = &run->script.rng;
-    const struct request request = new_request(false);
     unsigned recent = run->key_count < RECENT_KEYS ? run->key_count : RECENT_KEYS;
     unsigned key = run->key_count - 1 - (unsigned)rng_below(rng, recent);
     const char *command = rng_one_in(rng, 4) ? "keys" : "get";
-    redis_call_send(scripted_run_any_node(&run->script), &request, on_read, new_probe(run, key),
-                    "%s {t}key-%u", command, key);
+    struct redis_client *client =
+        redis_client_temporary(scripted_run_any_node(&run->script), on_read, new_probe(run, key));
+    redis_client_add(client, "%s {t}key-%u", command, key);
+    redis_client_send(client);
 }
 
 static void work(struct run *run, uint64_t duration_ms)
 {
-    const struct request request = new_request(true);
     for (uint64_t end_ms = now_ms(run) + duration_ms; now_ms(run) < end_ms;) {
         set_key(run);
-        redis_call_send(scripted_run_any_node(&run->script), &request, on_added, new_probe(run, 0),
-                        "xadd {t}stream maxlen 1 * f v");
+        struct redis_client *client = redis_client_temporary(scripted_run_any_node(&run->script),
+                                                             on_added, new_probe(run, 0));
+        redis_client_add(client, "xadd {t}stream maxlen 1 * f v");
+        redis_client_send(client);
         for (unsigned i = 0; i < 10; i++) {
             read_key(run);
             scripted_run_wait(&run->script, 0, 60);
@@ -191,6 +190,7 @@ void clock_run(uint64_t seed, bool traces, struct scripted_result *out)
 {
     struct run *run = memory_zeroed(1, sizeof *run);
     scripted_run_init(&run->script, seed, traces);
+    run->script.cluster.has_redis = true;
     scripted_run_form(&run->script, 5);
     out->fault = "no fault";
     for (unsigned i = 0; i < ROUNDS && run->script.cluster.violation == NULL; i++)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "sim/runs/redis_call.h"
+#include "sim/runs/redis_client.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -214,33 +215,26 @@ static bool read_results(const struct command_transaction *transaction, struct c
     return true;
 }
 
-// Records the pipeline's committed transactions in the history, and returns how many there are.
-static unsigned record_commits(const struct command_call *call, struct slice results)
+// Records that the pipeline's transaction `i` has committed, and clears its `replies`.
+static void record_commit(struct command_call *call, unsigned i, struct buf *replies,
+                          struct slice last)
 {
-    struct cursor in = cursor_of(results);
-    struct buf replies;
-    struct slice last;
-    unsigned count = 0;
-    uint32_t previous = 0;
-    buf_init(&replies, TEXT_BYTES_MAX);
-    for (; count < call->transaction_count &&
-           read_results(&call->transactions[count], &in, &replies, &last);
-         count++) {
-        uint32_t number = call->first_number + count;
-        CHECK(last.length > 0 && last.bytes[0] == ':');
-        uint32_t position = (uint32_t)(strtoul((const char *)last.bytes + 1, NULL, 10) /
-                                       COMMAND_JOURNAL_ENTRY_BYTES);
-        if (position < previous + call->transactions[count].writes)
-            cluster_sim_violation(call->cluster, "T%u ran out of order in its pipeline", number);
-        previous = position;
-        command_history_commit(call->history, number, position, buf_slice(&replies));
-        cluster_sim_trace(call->cluster, "T%u commits at position %u: %.*s", number, position,
-                          (int)replies.length,
-                          replies.length > 0 ? (const char *)replies.bytes : "");
-        buf_clear(&replies);
-    }
-    buf_release(&replies);
-    return count;
+    uint32_t number = call->first_number + i;
+    CHECK(last.length > 0 && last.bytes[0] == ':');
+    uint32_t position = (uint32_t)(redis_reply_number(last) / COMMAND_JOURNAL_ENTRY_BYTES);
+    if (position < call->position + call->transactions[i].writes)
+        cluster_sim_violation(call->cluster, "T%u ran out of order in its pipeline", number);
+    call->position = position;
+    call->committed++;
+    call->cluster->coverage.kinds[COVERAGE_OUTCOME_DONE]++;
+    command_history_commit(call->history, number, position, buf_slice(replies));
+    cluster_sim_trace(call->cluster, "T%u commits at position %u: %.*s", number, position,
+                      (int)replies->length,
+                      replies->length > 0 ? (const char *)replies->bytes : "");
+    buf_clear(replies);
+    // A client has now seen data in the journal key's slot (tracked slot 0). Tell the simulator, so
+    // that its faults do not destroy all copies of that data.
+    cluster_sim_told(call->cluster, 0);
 }
 
 static bool promises_no_effect(enum err error)
@@ -250,25 +244,75 @@ static bool promises_no_effect(enum err error)
            error == ERR_TIMEOUT || error == ERR_UNAVAILABLE;
 }
 
+// ERR_OK stands for a transaction before which the executor has stopped.
+static void record_failure(const struct command_call *call, unsigned i, enum err error)
+{
+    bool is_known = error == ERR_OK || promises_no_effect(error);
+    cluster_sim_trace(call->cluster, "T%u ends: %s", call->first_number + i,
+                      error == ERR_OK ? "not run" : err_name(error));
+    if (is_known)
+        command_history_refuse(call->history, call->first_number + i);
+    call->cluster->coverage.kinds[is_known ? COVERAGE_OUTCOME_REFUSED : COVERAGE_OUTCOME_UNKNOWN]++;
+}
+
 static void on_reply(void *context, const struct reply *reply)
 {
     struct command_call *call = context;
-    uint64_t *outcomes = call->cluster->coverage.kinds;
-    unsigned committed = reply->error == ERR_OK ? record_commits(call, reply->value) : 0;
-    bool is_known = reply->error == ERR_OK || promises_no_effect(reply->error);
-    for (unsigned i = committed; i < call->transaction_count; i++) {
-        cluster_sim_trace(call->cluster, "T%u ends: %s", call->first_number + i,
-                          reply->error == ERR_OK ? "not run" : err_name(reply->error));
-        if (is_known)
-            command_history_refuse(call->history, call->first_number + i);
-        outcomes[is_known ? COVERAGE_OUTCOME_REFUSED : COVERAGE_OUTCOME_UNKNOWN]++;
+    struct cursor in = cursor_of(reply->value);
+    struct buf replies;
+    struct slice last;
+    buf_init(&replies, TEXT_BYTES_MAX);
+    for (unsigned i = 0; i < call->transaction_count; i++) {
+        if (reply->error == ERR_OK && i == call->committed &&
+            read_results(&call->transactions[i], &in, &replies, &last))
+            record_commit(call, i, &replies, last);
+        else
+            record_failure(call, i, reply->error);
     }
-    outcomes[COVERAGE_OUTCOME_DONE] += committed;
-    // A client has now seen data in the journal key's slot (tracked slot 0). Tell the simulator, so
-    // that its faults do not destroy all copies of that data.
-    if (committed > 0)
-        cluster_sim_told(call->cluster, 0);
-    call->on_end(call->context, committed);
+    buf_release(&replies);
+    call->on_end(call->context, call->committed);
+}
+
+// --- through the Redis server
+
+static void on_resp_replies(void *context, struct cursor in)
+{
+    struct command_call *call = context;
+    struct buf replies;
+    buf_init(&replies, TEXT_BYTES_MAX);
+    for (unsigned i = 0; i < call->transaction_count; i++) {
+        for (size_t skipped = 0; skipped <= call->command_counts[i]; skipped++)
+            (void)redis_reply_next(&in);
+        struct slice last = redis_reply_next(&in);
+        if (redis_reply_error(last) != ERR_OK) {
+            record_failure(call, i, redis_reply_error(last));
+            continue;
+        }
+        struct cursor body = redis_reply_elements(last);
+        for (last = redis_reply_next(&body); cursor_left(&body) > 0; last = redis_reply_next(&body))
+            flatten(last, &replies);
+        record_commit(call, i, &replies, last);
+    }
+    buf_release(&replies);
+    call->on_end(call->context, call->committed);
+}
+
+static void send_as_resp(struct command_call *call, struct sim_node *node, struct slice program)
+{
+    struct redis_client *client = redis_client_temporary(node, on_resp_replies, call);
+    struct cursor in = cursor_of(program);
+    struct argument_list list = {0};
+    struct slice watches;
+    (void)program_read_header(&in);
+    for (unsigned i = 0; i < call->transaction_count; i++) {
+        CHECK(program_read_multi(&in, &watches, &call->command_counts[i]));
+        redis_client_add(client, "multi");
+        for (size_t left = call->command_counts[i]; left > 0; left--)
+            redis_client_add_arguments(client, program_read_command(&in, &list));
+        redis_client_add(client, "exec");
+    }
+    free(list.items);
+    redis_client_send(client);
 }
 
 void command_call_send(struct command_call *call, struct sim_node *node)
@@ -287,6 +331,11 @@ void command_call_send(struct command_call *call, struct sim_node *node)
     encode(call, &program);
     request.value = buf_slice(&program);
     cluster_sim_trace(call->cluster, "T%u goes to node %u", call->first_number, node->index + 1);
-    cluster_sim_request(node, &request, on_reply, call);
+    call->position = call->committed = 0;
+    // The Redis server would separate a blocked pop from the transaction that records it.
+    if (client_net_sim_accepts(node->client_net) && !is_blocking(&call->transactions[0]))
+        send_as_resp(call, node, request.value);
+    else
+        cluster_sim_request(node, &request, on_reply, call);
     buf_release(&program);
 }

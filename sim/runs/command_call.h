@@ -1,5 +1,5 @@
-// Sends a pipeline of Redis transactions to a node as one REQUEST_RUN, as front/resp does, and
-// records the outcome of each transaction in a history.
+// Sends a pipeline of Redis transactions to a node through its Redis server or as one REQUEST_RUN,
+// and records the outcome of each transaction in a history.
 #ifndef BRUSIO_SIM_RUNS_COMMAND_CALL_H
 #define BRUSIO_SIM_RUNS_COMMAND_CALL_H
 
@@ -22,6 +22,9 @@ struct command_call {
     void *context;
     // The number that the history gave to this call's first transaction. Set by command_call_send.
     uint32_t first_number;
+    size_t command_counts[COMMAND_PIPELINE_MAX];
+    unsigned committed;
+    uint32_t position; // in the journal, of the last transaction that committed
 };
 
 // The call must stay valid until `on_end` runs, which can happen before this function returns.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "sim/runs/bursts.h"
 #include "sim/runs/command_call.h"
+#include "sim/runs/redis_client.h"
 #include "sim/runs/replica_checks.h"
 
 #include <stdlib.h>
@@ -321,6 +322,25 @@ static void check_history(struct command_load *load)
     buf_release(&journal);
 }
 
+static void on_scripts_flushed(void *context, struct cursor replies)
+{
+    on_final_call(context, redis_reply_error(redis_reply_next(&replies)) == ERR_OK);
+}
+
+// The Redis server stores the scripts that it runs.
+static void flush_scripts(struct command_load *load)
+{
+    for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && load->cluster->has_redis; i++) {
+        struct final_reply reply = {0};
+        struct redis_client *client =
+            redis_client_temporary(&load->cluster->nodes[0], on_scripts_flushed, &reply);
+        redis_client_add(client, "script flush");
+        redis_client_send(client);
+        if (await_success(load, &reply))
+            return;
+    }
+}
+
 static void delete_everything(struct command_load *load)
 {
     char name[MODEL_KEY_BYTES];
@@ -344,4 +364,5 @@ void command_load_check(struct command_load *load)
     if (cluster->violation == NULL)
         replica_checks(cluster);
     delete_everything(load);
+    flush_scripts(load);
 }

@@ -1,7 +1,7 @@
 #include "sim/runs/job_run.h"
 
 #include "base/check.h"
-#include "sim/runs/redis_call.h"
+#include "sim/runs/redis_client.h"
 
 #include <stdlib.h>
 
@@ -9,6 +9,8 @@ enum {
     ROUNDS = 4,
     JOBS_MAX = 8192,
     WORKERS_PER_NODE = 3,
+    SLOW_WORK_US = 400 * 1000,
+    LONG_STEP_US = 3 * 1000 * 1000,
     RECONNECT_US = 30 * 1000,
     // A request of a crashed node may still be in transit for this long.
     TRANSIT_US = 10 * 1000
@@ -31,8 +33,7 @@ struct job {
 
 struct worker {
     struct run *run;
-    struct sim_node *node;
-    uint64_t blocked_ms; // when the current command first found nothing; 0 before that
+    struct redis_client client;
 };
 
 struct run {
@@ -41,14 +42,9 @@ struct run {
     struct worker workers[CLUSTER_SIM_NODES_MAX * WORKERS_PER_NODE];
     struct job jobs[JOBS_MAX];
     unsigned job_count;
+    uint64_t work_us_max; // how long a worker takes for a job
     bool has_ended;
 };
-
-static struct request queue_request(void)
-{
-    return (struct request){
-        .kind = REQUEST_RUN, .slot = slot_of_key(slice_of_text("q")), .run.for_primary = true};
-}
 
 // --- workers
 
@@ -66,54 +62,44 @@ static void deliver(struct run *run, struct slice reply)
     run->jobs[number].is_delivered = true;
 }
 
-static void on_popped(void *context, const struct reply *reply)
+static void on_popped(void *context, struct cursor replies)
 {
     struct worker *worker = context;
     struct scripted_run *script = &worker->run->script;
-    struct result result;
-    enum err error = redis_call_result(reply, &result);
-    bool is_blocked = error == ERR_OK && result.kind == RESULT_BLOCKED;
-    if (error == ERR_OK && !is_blocked)
-        deliver(worker->run, result.body);
-    else if (error != ERR_OK)
-        cluster_sim_trace(&script->cluster, "a pop at node %u fails: %s", worker->node->index + 1,
-                          err_name(error));
-    if (!is_blocked)
-        worker->blocked_ms = 0;
-    else if (worker->blocked_ms == 0)
-        worker->blocked_ms = sim_node_wall_ms(worker->node);
+    struct slice reply = redis_reply_next(&replies);
+    enum err error = redis_reply_error(reply);
+    if (error == ERR_OK)
+        deliver(worker->run, reply);
+    else
+        cluster_sim_trace(&script->cluster, "a pop at node %u fails: %s",
+                          worker->client.node->index + 1, err_name(error));
+    uint64_t work_us = 1 + rng_below(&script->rng, worker->run->work_us_max);
     if (!worker->run->has_ended)
         timeline_add(script->cluster.timeline,
-                     scripted_run_now_us(script) + (error == ERR_OK ? 1 : RECONNECT_US), pop,
+                     scripted_run_now_us(script) + (error == ERR_OK ? work_us : RECONNECT_US), pop,
                      worker, NULL);
 }
 
-// As in front/resp, the first attempt of a blocking command does not wait.
 static void pop(void *context, void *argument)
 {
     struct worker *worker = context;
-    struct request request = queue_request();
     (void)argument;
-    request.run.wait_ms = worker->blocked_ms != 0 ? RUN_WAIT_MS_MAX : 0;
-    request.run.wait_since_ms =
-        worker->blocked_ms != 0 ? worker->blocked_ms : sim_node_wall_ms(worker->node);
-    redis_call_send(worker->node, &request, on_popped, worker, "%s", worker->run->queue->pop);
+    redis_client_add(&worker->client, "%s", worker->run->queue->pop);
+    redis_client_send(&worker->client);
 }
 
 // --- producers
 
-static void on_pushed(void *context, const struct reply *reply)
+static void on_pushed(void *context, struct cursor replies)
 {
     struct job *job = context;
-    struct result result;
-    job->is_acknowledged = redis_call_result(reply, &result) == ERR_OK;
+    job->is_acknowledged = redis_reply_error(redis_reply_next(&replies)) == ERR_OK;
 }
 
 // Adds jobs for about this long. The workers are idle between the bursts.
 static void produce(struct run *run, uint64_t duration_ms)
 {
     struct scripted_run *script = &run->script;
-    const struct request request = queue_request();
     uint64_t end_us = scripted_run_now_us(script) + duration_ms * 1000;
     uint64_t gap_ms_max = rng_one_in(&script->rng, 2) ? 20 : 200;
     while (scripted_run_now_us(script) < end_us) {
@@ -122,8 +108,10 @@ static void produce(struct run *run, uint64_t duration_ms)
             CHECK(run->job_count < JOBS_MAX);
             unsigned number = run->job_count++;
             run->jobs[number].sent_us = scripted_run_now_us(script);
-            redis_call_send(scripted_run_any_node(script), &request, on_pushed, &run->jobs[number],
-                            "%s job-%u", run->queue->push, number);
+            struct redis_client *client = redis_client_temporary(scripted_run_any_node(script),
+                                                                 on_pushed, &run->jobs[number]);
+            redis_client_add(client, "%s job-%u", run->queue->push, number);
+            redis_client_send(client);
         }
     }
     scripted_run_wait(script, 0, 6);
@@ -142,21 +130,41 @@ static void check_jobs(struct run *run, unsigned first, uint64_t crash_us)
     }
 }
 
+// Makes the primary busy, or a replica if the victim is the primary.
+static void delay_others(struct run *run, const struct sim_node *victim)
+{
+    struct cluster_sim *cluster = &run->script.cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    const struct map_node *primary = cluster_map_node(map, map->keyspaces[0].sets[0].primary);
+    struct sim_node *busy = &cluster->nodes[victim->index == 0];
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].store_id == primary->store_id && i != victim->index)
+            busy = &cluster->nodes[i];
+    long_step_begin(busy, LONG_STEP_US);
+    produce(run, 200);
+}
+
 // Returns the name of the fault.
 static const char *run_round(struct run *run)
 {
-    static const char *const names[] = {"a crash", "a planned stop", "a pause"};
-    enum { CRASH, SHUT_DOWN, PAUSE, FAULT_COUNT };
+    static const char *const names[] = {"a crash", "a planned stop", "a pause",
+                                        "a planned stop during a long step"};
+    enum { CRASH, SHUT_DOWN, PAUSE, BUSY_SHUT_DOWN, FAULT_COUNT };
     struct scripted_run *script = &run->script;
     struct sim_node *victim = scripted_run_any_node(script);
     uint64_t fault = rng_below(&script->rng, FAULT_COUNT);
     unsigned first = run->job_count;
+    // Slow workers leave jobs in the queue, so their next pops do not block.
+    run->work_us_max = fault == BUSY_SHUT_DOWN ? SLOW_WORK_US : 1;
     produce(run, 200);
+    if (fault == BUSY_SHUT_DOWN)
+        delay_others(run, victim);
+    run->work_us_max = 1;
     uint64_t fault_us = scripted_run_now_us(script);
     cluster_sim_trace(&script->cluster, "%s of node %u", names[fault], victim->index + 1);
     if (fault == CRASH)
         sim_node_crash(victim);
-    else if (fault == SHUT_DOWN)
+    else if (fault != PAUSE)
         sim_node_shut_down(victim);
     else
         sim_node_stop(victim);
@@ -165,6 +173,8 @@ static const char *run_round(struct run *run)
     if (fault == PAUSE)
         sim_node_continue(victim);
     produce(run, 300);
+    if (victim->ends)
+        scripted_run_await_exit(script, victim);
     scripted_run_repair(script);
     scripted_run_wait(script, 3000, 3000);
     check_jobs(run, first, fault == CRASH ? fault_us : 0);
@@ -175,17 +185,22 @@ void job_run(uint64_t seed, bool traces, struct scripted_result *out)
 {
     struct run *run = memory_zeroed(1, sizeof *run);
     struct cluster_sim *cluster = &run->script.cluster;
-    const struct request request = queue_request();
     struct job creation = {0};
     scripted_run_init(&run->script, seed, traces);
+    run->script.cluster.has_redis = true;
     scripted_run_form(&run->script, 5);
     run->queue = &queue_kinds[seed % (sizeof queue_kinds / sizeof *queue_kinds)];
-    redis_call_send(&cluster->nodes[0], &request, on_pushed, &creation, "%s", run->queue->create);
+    struct redis_client *creator = redis_client_temporary(&cluster->nodes[0], on_pushed, &creation);
+    redis_client_add(creator, "%s", run->queue->create);
+    redis_client_send(creator);
+    run->work_us_max = 1;
     scripted_run_wait(&run->script, 1000, 1000);
     CHECK(creation.is_acknowledged);
     for (unsigned i = 0; i < cluster->node_count * WORKERS_PER_NODE; i++) {
-        run->workers[i] =
-            (struct worker){.run = run, .node = &cluster->nodes[i / WORKERS_PER_NODE]};
+        run->workers[i] = (struct worker){.run = run,
+                                          .client = {.node = &cluster->nodes[i / WORKERS_PER_NODE],
+                                                     .on_replies = on_popped,
+                                                     .context = &run->workers[i]}};
         pop(&run->workers[i], NULL);
     }
     out->fault = "no fault";

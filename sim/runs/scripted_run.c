@@ -29,6 +29,11 @@ void scripted_run_start(struct sim_node *node)
 void scripted_run_shut_down(struct scripted_run *run, struct sim_node *node)
 {
     sim_node_shut_down(node);
+    scripted_run_await_exit(run, node);
+}
+
+void scripted_run_await_exit(struct scripted_run *run, const struct sim_node *node)
+{
     for (unsigned i = 0; i < STEPS_MAX && node->state != SIM_NODE_DEAD; i++)
         scripted_run_wait(run, STEP_MS, STEP_MS);
     if (node->state != SIM_NODE_DEAD)

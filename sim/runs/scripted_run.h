@@ -30,6 +30,7 @@ struct sim_node *scripted_run_any_node(struct scripted_run *run);
 void scripted_run_start(struct sim_node *node);
 // Stops a node in an orderly way, and returns when its process has ended.
 void scripted_run_shut_down(struct scripted_run *run, struct sim_node *node);
+void scripted_run_await_exit(struct scripted_run *run, const struct sim_node *node);
 // Starts all dead nodes, and returns when every node is in sync.
 void scripted_run_repair(struct scripted_run *run);
 

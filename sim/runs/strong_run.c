@@ -312,6 +312,7 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
     run->cluster.zone_count = setting->seed % 7 == 0 ? 2 + (unsigned)(setting->seed / 7 % 3) : 0;
     run->cluster.upgrades = has_upgrade(setting);
     run->cluster.sync_range_items = (uint32_t)(setting->seed / 3 % 4);
+    run->cluster.has_redis = setting->commands && setting->seed % 4 != 0;
     run->cluster.has_entrances = setting->seed % 32 == 0 && !setting->optimistic;
     run->cluster.rate_ppm_max = rng_one_in(&run->rng, 2) ? FAULTS_RATE_PPM_MAX : 0;
     if (setting->optimistic) {

@@ -79,6 +79,26 @@ class Jobs(seeds.SeedsTest):
         run = self.simulate(seeds.FAST, "--seeds", "1..4", "--break", "confirm-waiter")
         self.assertIn("was acknowledged and is lost", run.stdout)
 
+    @seeds.needs_mutants
+    def test_an_exit_before_the_replies_is_found(self) -> None:
+        runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", "finish-writes") for seed in range(1, 40))
+        self.assertTrue(any("during a long step: job" in run.stdout for run in runs))
+
+
+class Connections(seeds.SeedsTest):
+    command = ["connections"]
+
+    def test_pipelines_keep_their_order_and_caches_are_invalidated(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1..40")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_each_mutant_is_found(self) -> None:
+        for rule, finding in (("stale-input", "ran a stale write"), ("flush-caches", "missed an invalidation"),
+                              ("stay-withdrawn", "accepts clients before it serves")):
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 60))
+            self.assertTrue(any(finding in run.stdout for run in runs), rule)
+
 
 class Busy(seeds.SeedsTest):
     command = ["busy"]
