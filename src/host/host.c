@@ -31,6 +31,8 @@ struct waiter {
     uint64_t generation;
     uint64_t asked_us;
     enum request_kind kind;
+    enum operation_class class; // CLASS_COUNT for a part of an operation
+    bool blocks;
     unsigned next_free;
 };
 
@@ -210,9 +212,14 @@ static void answer(struct host *host, uint64_t handle, const struct reply *reply
     CHECK(waiter->reply != NULL && waiter->generation == handle >> INDEX_BITS);
     host_reply *call = waiter->reply;
     void *context = waiter->context;
-    request_stats_count(&host->stats, waiter->kind, reply->error,
-                        host->stepped_us > waiter->asked_us ? host->stepped_us - waiter->asked_us
-                                                            : 0);
+    uint64_t took_us =
+        host->stepped_us > waiter->asked_us ? host->stepped_us - waiter->asked_us : 0;
+    if (waiter->blocks) // its wait is no latency
+        host->stats.outcomes[waiter->kind][reply->error]++;
+    else
+        request_stats_count(&host->stats, waiter->kind, reply->error, took_us);
+    if (waiter->class != CLASS_COUNT)
+        request_stats_count_operation(&host->stats, waiter->class, reply->error, took_us);
     waiter->reply = NULL;
     waiter->next_free = host->waiter_free;
     host->waiter_free = index + 1;
@@ -592,8 +599,9 @@ bool host_is_idle(const struct host *host)
     return idle == host->waiter_count;
 }
 
-static bool take_waiter(struct host *host, const struct request *request, host_reply *reply,
-                        void *context, uint64_t *handle)
+static bool take_waiter(struct host *host, const struct request *request,
+                        enum operation_class class, host_reply *reply, void *context,
+                        uint64_t *handle)
 {
     if (host->waiter_free == 0) {
         if (host->waiter_count == HOST_REQUESTS_MAX)
@@ -611,6 +619,8 @@ static bool take_waiter(struct host *host, const struct request *request, host_r
     waiter->generation++;
     waiter->asked_us = now_us(host);
     waiter->kind = request->kind;
+    waiter->class = class;
+    waiter->blocks = request_wait_ms(request) > 0;
     *handle = waiter->generation << INDEX_BITS | index;
     return true;
 }
@@ -628,8 +638,8 @@ static bool read_now(struct host *host, const struct request *request, struct re
     return true;
 }
 
-void host_request(struct host *host, const struct request *request, host_reply *reply,
-                  void *context)
+static void submit(struct host *host, const struct request *request, enum operation_class class,
+                   host_reply *reply, void *context)
 {
     uint64_t handle;
     struct reply found;
@@ -638,15 +648,35 @@ void host_request(struct host *host, const struct request *request, host_reply *
         return;
     }
     if (read_now(host, request, &found)) {
+        if (class != CLASS_COUNT)
+            request_stats_count_operation(&host->stats, class, found.error, 0);
         reply(context, &found);
         return;
     }
-    if (!take_waiter(host, request, reply, context, &handle)) {
+    if (!take_waiter(host, request, class, reply, context, &handle)) {
         reply(context, &(struct reply){.error = ERR_BUSY});
         return;
     }
     struct node_event event = {.kind = NODE_EVENT_REQUEST, .handle = handle, .request = request};
     run(host, &event);
+}
+
+void host_request(struct host *host, const struct request *request, host_reply *reply,
+                  void *context)
+{
+    submit(host, request, request_class(request), reply, context);
+}
+
+void host_request_part(struct host *host, const struct request *request, host_reply *reply,
+                       void *context)
+{
+    submit(host, request, CLASS_COUNT, reply, context);
+}
+
+void host_count_operation(struct host *host, enum operation_class class, bool has_failed,
+                          uint64_t took_us)
+{
+    request_stats_count_operation(&host->stats, class, has_failed ? ERR_INVALID : ERR_OK, took_us);
 }
 
 const struct request_stats *host_request_stats(const struct host *host)

@@ -77,6 +77,11 @@ void host_turn_end(struct host *host);
 typedef void host_reply(void *context, const struct reply *reply);
 void host_request(struct host *host, const struct request *request, host_reply *reply,
                   void *context);
+// Like host_request, for a front end that counts its client operations itself (request_stats.h).
+void host_request_part(struct host *host, const struct request *request, host_reply *reply,
+                       void *context);
+void host_count_operation(struct host *host, enum operation_class class, bool has_failed,
+                          uint64_t took_us);
 
 // The rates and the delay of repairs that `config` has count from now on, and nothing else of it.
 void host_retune(struct host *host, const struct node_config *config);

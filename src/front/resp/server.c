@@ -2,9 +2,9 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "base/exposition.h"
 #include "base/hash.h"
 #include "front/entry/listener.h"
+#include "front/resp/admin/redis_metrics.h"
 #include "front/resp/dispatch/client_loop.h"
 #include "front/resp/dispatch/client_memory.h"
 #include "front/resp/dispatch/tables.h"
@@ -369,14 +369,5 @@ void resp_server_close(struct resp_server *server)
 
 void resp_server_append_metrics(const struct resp_server *server, struct buf *out)
 {
-    const struct incidents *incidents =
-        server != NULL ? &server->resp.incidents : &(struct incidents){0};
-    exposition_add(out, "brusio_redis_stopped_total", EXPOSITION_COUNTER,
-                   "Total commands and scripts of this node's clients that exceeded their "
-                   "time or memory limit.",
-                   (double)incidents->stopped_count);
-    exposition_add(
-        out, "brusio_redis_disconnections_total", EXPOSITION_COUNTER,
-        "Total Redis clients that this node has disconnected for a reason that it logged.",
-        (double)incidents->disconnected_count);
+    redis_metrics_append(server != NULL ? &server->resp : NULL, out);
 }

@@ -34,7 +34,8 @@ static void pass(struct bench *bench, unsigned steps)
 static void answer(struct bench *bench, enum request_kind kind, enum err outcome, unsigned times)
 {
     for (unsigned i = 0; i < times; i++)
-        request_stats_count(&bench->stats, kind, outcome, 2000);
+        request_stats_count_operation(&bench->stats, request_class(&(struct request){.kind = kind}),
+                                      outcome, 2000);
 }
 
 static void expect(const struct bench *bench, enum time_series_metric metric, unsigned ago,
@@ -72,7 +73,7 @@ TEST(test_time_series__reports_the_99th_percentile)
     struct bench bench = begin();
     answer(&bench, REQUEST_READ, ERR_OK, 100);
     for (unsigned i = 0; i < 2; i++)
-        request_stats_count(&bench.stats, REQUEST_PUT, ERR_OK, 60000000);
+        request_stats_count_operation(&bench.stats, CLASS_WRITE, ERR_OK, 60000000);
     pass(&bench, 1);
     expect(&bench, METRIC_READ_TIME, 0, 0.001 + 0.99 * 0.0015);
     expect(&bench, METRIC_WRITE_TIME, 0, request_stats_bounds_s[REQUEST_STATS_BOUNDS - 1]);

@@ -37,6 +37,30 @@ static void add_requests(struct buf *out, const struct request_stats *stats)
     }
 }
 
+static void add_client_operations(struct buf *out, const struct operation_stats stats[CLASS_COUNT])
+{
+    static const char *const classes[CLASS_COUNT] = {"read", "write", "other"};
+    struct exposition family;
+    exposition_begin(&family, out, "brusio_client_operations_total", EXPOSITION_COUNTER,
+                     "Completed Redis commands and other client requests, by class and outcome.");
+    for (unsigned i = 0; i < CLASS_COUNT; i++) {
+        struct exposition_label labels[] = {{"class", classes[i]}, {"outcome", "ok"}};
+        exposition_value(&family, labels, 2, (double)stats[i].succeeded);
+        labels[1].value = "error";
+        exposition_value(&family, labels, 2, (double)stats[i].failed);
+    }
+    exposition_begin(&family, out, "brusio_client_operation_duration_seconds", EXPOSITION_HISTOGRAM,
+                     "Latency of client operations, excluding the wait of a blocking command.");
+    for (unsigned i = 0; i < CLASS_COUNT; i++) {
+        const struct exposition_histogram histogram = {.bounds = request_stats_bounds_s,
+                                                       .bound_count = REQUEST_STATS_BOUNDS,
+                                                       .counts = stats[i].within,
+                                                       .sum = (double)stats[i].total_us / 1e6};
+        exposition_distribution(&family, &(struct exposition_label){"class", classes[i]},
+                                &histogram);
+    }
+}
+
 static void add_node(struct buf *out, const struct node_status *status, const struct shares *shares)
 {
     const struct {
@@ -222,6 +246,7 @@ void handle_metrics(struct exchange *exchange)
     struct buf out;
     buf_init(&out, METRICS_BYTES_MAX);
     add_requests(&out, host_request_stats(front->host));
+    add_client_operations(&out, host_request_stats(front->host)->operations);
     add_node(&out, &status, &shares);
     add_connections(&out, front);
     if (map != NULL) {

@@ -210,7 +210,7 @@ static void submit(struct client *client, const struct request *request, struct 
     if (request->keyspace == KEYSPACE_NOT_CREATED)
         empty_database_read(client->resp, request, on_reply, question);
     else
-        host_request(client->resp->host, request, on_reply, question);
+        host_request_part(client->resp->host, request, on_reply, question);
 }
 
 void client_ask(struct client *client, unsigned place, const struct request *request,

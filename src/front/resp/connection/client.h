@@ -233,6 +233,13 @@ static inline bool command_is_local(const struct command *command)
     return command->serve != NULL || (command->flags & (PORTABLE | READS | WRITES)) == PORTABLE;
 }
 
+// Returns the flags that decide where a command runs. A script that may not write counts as a plain
+// read, so that any replica can run it on a snapshot (rule 58).
+static inline unsigned command_run_flags(const struct command *command)
+{
+    return (command->flags & READS) != 0 ? command->flags & ~(unsigned)SCRIPTED : command->flags;
+}
+
 // Returns the keyspace of the database that the client chose with SELECT, or KEYSPACE_NOT_CREATED.
 uint32_t client_keyspace_id(const struct client *client);
 

@@ -64,7 +64,7 @@ static void ignore_reply(void *context, const struct reply *reply)
 
 void resp_send(struct resp *resp, const struct request *request)
 {
-    host_request(resp->host, request, ignore_reply, NULL);
+    host_request_part(resp->host, request, ignore_reply, NULL);
 }
 
 struct mail {

@@ -121,7 +121,7 @@ static void examine_replies(struct client *client)
     const struct buf *out = &client->out.bytes;
     if (client->meter->current != NULL && out->length > client->stream.fresh)
         stats_count_reply(
-            client->resp->stats, client->meter->current,
+            client->resp->stats, client->meter,
             slice_of(out->bytes + client->stream.fresh, out->length - client->stream.fresh));
     if (client->reply_mode != REPLY_ON) {
         writer_rewind(&client->out, client->stream.fresh);

@@ -157,7 +157,7 @@ bool dispatch_command(struct client *client)
             transaction_break(client);
     } else if (permission != PERMITTED) {
         permission_refuse(client, command, permission);
-        stats_of(client->resp->stats, command)->rejected++;
+        stats_reject(client, command);
         note_refusal(client);
     } else {
         monitor_report(client, command);

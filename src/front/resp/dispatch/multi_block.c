@@ -14,7 +14,8 @@ struct block {
     enum batch_kind kind;
     bool has_slot;
     uint16_t slot;
-    size_t count; // of the commands between MULTI and EXEC
+    size_t count;   // of the commands between MULTI and EXEC
+    unsigned flags; // of those commands
 };
 
 static bool may_begin(const struct client *client)
@@ -78,6 +79,7 @@ static bool look_ahead(struct client *client, struct block *block)
             return needs_keyspace && client_argument_is(client, 0, "exec");
         if (!fits_slot(block, command, client->arguments))
             return false;
+        block->flags |= command_run_flags(command);
         needs_keyspace |= !command_is_local(command);
     }
     return false;
@@ -115,6 +117,7 @@ bool multi_block_add(struct client *client)
     batch_add_block(client, (uint16_t)block.count);
     for (size_t i = 0; i <= block.count + 1; i++)
         take_command(client, i > 0 && i <= block.count);
+    client->meter->flags = block.flags;
     stats_add_to_batch(client, batch->count - 1);
     return true;
 }

@@ -95,7 +95,7 @@ void batch_add_queued(struct client *client, const struct command *command)
     struct batch *batch = client->batch;
     program_append_command(&batch->program, client->arguments);
     program_append_resolved(&batch->resolved, command);
-    batch->flags |= batch_flags_of(command);
+    batch->flags |= command_run_flags(command);
     client->task.is_stale |= client->stream.stale > 0;
 }
 

@@ -92,13 +92,6 @@ void batch_add(struct client *client, const struct command *command);
 // Adds a pipelined MULTI block. The caller then adds its `count` commands with batch_add_queued.
 void batch_add_block(struct client *client, uint16_t count);
 void batch_add_queued(struct client *client, const struct command *command);
-// Returns the flags that a command adds to its batch. A script that may not write counts as a plain
-// read, so that any replica can run it on a snapshot (rule 58).
-static inline unsigned batch_flags_of(const struct command *command)
-{
-    return (command->flags & READS) != 0 ? command->flags & ~(unsigned)SCRIPTED : command->flags;
-}
-
 // Adds a MULTI of `count` encoded and resolved commands with the combined flags `flags`, as the
 // only transaction.
 void batch_add_multi(struct client *client, struct slice watches, struct slice commands,

@@ -5,6 +5,7 @@
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/remote.h"
 #include "front/resp/keys/watches.h"
+#include "front/resp/stats/stats.h"
 #include "port/script.h"
 
 #include <stdlib.h>
@@ -80,7 +81,7 @@ static bool queue_on_keys(struct client *client, const struct command *command)
     // The executor has its own FLUSHDB and commands that list keys, and must look them up itself.
     program_append_resolved(&transaction->resolved, command->serve == NULL ? command : NULL);
     transaction->command_count++;
-    transaction->flags |= batch_flags_of(command);
+    transaction->flags |= command_run_flags(command);
     return true;
 }
 
@@ -263,6 +264,7 @@ static void handle_exec(struct client *client)
         transaction_end(client);
     } else {
         client->transaction->phase = SUBMITTING;
+        client->meter->flags = client->transaction->flags;
     }
 }
 

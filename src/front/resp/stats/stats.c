@@ -31,11 +31,27 @@ uint64_t stats_lap(struct client *client)
     return duration_us;
 }
 
+// A script counts as a write, unless its command is read-only.
+static enum operation_class class_of(unsigned flags)
+{
+    return (flags & (WRITES | SCRIPTED)) != 0 ? CLASS_WRITE
+           : (flags & READS) != 0             ? CLASS_READ
+                                              : CLASS_OTHER;
+}
+
+void stats_reject(struct client *client, const struct command *command)
+{
+    stats_of(client->resp->stats, command)->rejected++;
+    host_count_operation(client->resp->host, class_of(command_run_flags(command)), true, 0);
+}
+
 void stats_begin(struct client *client, const struct command *command)
 {
     struct stats *stats = client->resp->stats;
     client->meter->current = stats_of(stats, command);
     client->meter->current->calls++;
+    client->meter->flags = command_run_flags(command);
+    client->meter->has_failed = false;
     client->meter->start_us = stats->clock_us;
 }
 
@@ -59,8 +75,10 @@ static bool is_error(struct slice reply)
     return reply.length > 0 && reply.bytes[0] == '-';
 }
 
-void stats_count_reply(struct stats *stats, struct command_stats *command, struct slice reply)
+void stats_count_reply(struct stats *stats, struct command_meter *meter, struct slice reply)
 {
+    struct command_stats *command = meter->current;
+    meter->has_failed |= is_error(reply);
     if (is_error(reply))
         command->failed++;
     // Skip the +QUEUED reply inside MULTI.
@@ -76,6 +94,9 @@ void stats_end(struct client *client)
     uint64_t duration_us = stats_lap(client);
     client->meter->current = NULL;
     stats->total_us += duration_us;
+    if (!client_queues(client)) // a transaction counts once, with its EXEC
+        host_count_operation(client->resp->host, class_of(client->meter->flags),
+                             client->meter->has_failed, duration_us);
     // Keep commands such as AUTH and HELLO, which are allowed before authentication, out of the
     // slow log, because their arguments may contain a token.
     if (slowlog_is_slow(client->resp->slowlog, duration_us) &&
@@ -89,26 +110,32 @@ void stats_add_to_batch(struct client *client, size_t index)
     CHECK(meter->current != NULL && index < BATCH_COMMANDS_MAX);
     meter->batch[index] = (uint16_t)(meter->current - client->resp->stats->commands);
     meter->batch_next = 0;
-    meter->unshared_us = 0;
+    meter->batch_classes[index] = (uint8_t)class_of(meter->flags);
+    meter->unshared_us = meter->batch_us = 0;
     meter->current = NULL;
 }
 
 void stats_on_batch_reply(struct client *client, bool was_blocked)
 {
     uint64_t duration_us = stats_lap(client);
-    if (!was_blocked)
-        client->meter->unshared_us += duration_us;
+    if (was_blocked)
+        return;
+    client->meter->unshared_us += duration_us;
+    client->meter->batch_us += duration_us;
 }
 
 uint64_t stats_end_in_batch(struct client *client, const struct result *result, size_t unanswered)
 {
     struct command_meter *meter = client->meter;
     struct stats *stats = client->resp->stats;
-    struct command_stats *command = &stats->commands[meter->batch[meter->batch_next++]];
+    struct command_stats *command = &stats->commands[meter->batch[meter->batch_next]];
     uint64_t duration_us = meter->unshared_us / unanswered;
     meter->unshared_us -= duration_us;
     command->total_us += duration_us;
-    command->failed += result->kind == RESULT_FAILED || is_error(result->body);
+    bool has_failed = result->kind == RESULT_FAILED || is_error(result->body);
+    command->failed += has_failed;
+    host_count_operation(client->resp->host, meter->batch_classes[meter->batch_next++], has_failed,
+                         meter->batch_us);
     return duration_us;
 }
 

@@ -1,8 +1,8 @@
-// Statistics about the commands of this node's clients, for INFO and the slow log.
+// Statistics about the commands of this node's clients, for INFO, the slow log and the metrics.
 //
 // A command's duration lasts until its reply is ready, so it includes forwarding and replication.
 // It excludes the time for which the command was blocked. Pipelined commands that are submitted as
-// one batch (batch.h) share the batch's duration equally.
+// one batch (batch.h) share the batch's duration equally, except in the metrics.
 //
 // The clock is read once per command or batch. Each reading also starts the next measurement.
 #ifndef BRUSIO_FRONT_RESP_STATS_STATS_H
@@ -38,12 +38,16 @@ struct stats {
 struct command_meter {
     // The statistics entry of the command being measured outside a batch, or NULL.
     struct command_stats *current;
+    unsigned flags; // those of the current command that decide its class; for EXEC, of its commands
+    bool has_failed;
     uint64_t start_us;
+    uint64_t batch_us; // the duration of the batch so far
     // The part of the batch's duration that has not been attributed to a command yet.
     uint64_t unshared_us;
     unsigned batch_next; // the index in `batch` of the first unanswered command
     // For each command in the batch, its index in stats->commands.
     uint16_t batch[BATCH_COMMANDS_MAX];
+    uint8_t batch_classes[BATCH_COMMANDS_MAX];
 };
 
 // Returns the statistics of a command, and creates them if necessary.
@@ -51,12 +55,14 @@ struct command_stats *stats_of(struct stats *stats, const struct command *comman
 
 // Counts a call of the client's current command, and starts to measure it.
 void stats_begin(struct client *client, const struct command *command);
+// Counts a command that was refused before it started.
+void stats_reject(struct client *client, const struct command *command);
 // Returns the time since the client's measurement started, and restarts it.
 uint64_t stats_lap(struct client *client);
 // Updates the statistics from a reply that the Redis server wrote itself: an error counts as a
 // failed call, and values and nulls count as keyspace hits and misses. Commands that run in a batch
 // (batch.h) report their own hits and misses.
-void stats_count_reply(struct stats *stats, struct command_stats *command, struct slice reply);
+void stats_count_reply(struct stats *stats, struct command_meter *meter, struct slice reply);
 // Records the duration of the client's current command, if one is being measured outside a batch.
 void stats_end(struct client *client);
 
