@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "front/resp/pubsub/announcements.h"
 
-enum { ENCODED_BYTES_MAX = 2 * ADDRESS_BYTES_MAX };
+enum { ENCODED_BYTES_MAX = 3 * ADDRESS_BYTES_MAX };
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
@@ -19,7 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     CHECK(announcement_decode(&in, &second) && cursor_left(&in) == 0);
     CHECK(first.incarnation == second.incarnation && first.missed_us == second.missed_us &&
           first.missed_age_us == second.missed_age_us &&
-          strcmp(first.address, second.address) == 0);
+          strcmp(first.address, second.address) == 0 &&
+          strcmp(first.sentinel_address, second.sentinel_address) == 0 &&
+          first.reports_replica == second.reports_replica);
     buf_release(&encoded);
     return 0;
 }

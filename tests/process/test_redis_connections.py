@@ -201,11 +201,13 @@ class ConnectionsTest(cluster.ClusterTest):
         for address in addresses:
             sentinel = redis.sentinel.Sentinel([address], sentinel_kwargs=login, **login)
             self.addCleanup(sentinel.sentinels[0].close)
-            cluster.wait_for("the node knows the others", lambda: sentinel.discover_slaves("mymaster") == addresses[1:])
+            cluster.wait_for("the node knows the others", lambda: len(sentinel.sentinels[0].sentinel_sentinels(
+                "mymaster")) == 2)
+            self.assertEqual(sentinel.discover_slaves("mymaster"), [])
             self.assertEqual(sentinel.discover_master("mymaster"), addresses[0])
         connection = self.connect(2, "SUBSCRIBE +switch-master", token=login["password"])
         self.assertEqual(run(connection, "SENTINEL GET-MASTER-ADDR-BY-NAME other"), b"_")
-        self.assertEqual(run(connection, "ROLE"), [b"*", b"$master", b":0", [b"*"]])
+        self.assertEqual(run(connection, "ROLE")[1::2], [b"$master", [b"*"]])
         self.assertIn(b"NOPERM", run(self.connect(1), "PUBLISH +switch-master forged"))
 
     def test_a_scoped_token_subscribes_to_sentinel_events_but_receives_no_other_messages(self):

@@ -38,7 +38,8 @@ enum command_flag {
     SUBSCRIBER = 1 << 11, // allowed while a RESP2 client is subscribed
     NO_MULTI = 1 << 12,   // not allowed inside MULTI
     UNSCOPED = 1 << 13,   // spans all keyspaces, so scoped tokens may not use it
-    ADMINISTERS = 1 << 14 // requires the admin role
+    DISCOVERY = 1 << 14,  // available on the Sentinel port, whose clients may have no token
+    ADMINISTERS = 1 << 15 // requires the admin role
 };
 
 // The positions of keys among the arguments. `first` is 0 if there are none. A negative `last`

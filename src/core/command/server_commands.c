@@ -58,10 +58,10 @@ static void flushdb(struct call *call)
 }
 
 const struct command server_commands[] = {
-    {"echo", echo, 2, PORTABLE, .syntax = "text", .summary = "Return the given text"},
+    {"echo", echo, 2, DISCOVERY | PORTABLE, .syntax = "text", .summary = "Return the given text"},
     {"flushdb", flushdb, -1, WRITES | ALL_KEYS, .syntax = "[ASYNC|SYNC]",
      .summary = "Delete all keys of the selected database"},
-    {"ping", ping, -1, PORTABLE | SUBSCRIBER, .syntax = "[text]",
+    {"ping", ping, -1, DISCOVERY | PORTABLE | SUBSCRIBER, .syntax = "[text]",
      .summary = "Return PONG or the given text"},
     {"select", select_in_script, 2, 0, .syntax = "number",
      .summary = "Select the current database again"},

@@ -281,6 +281,10 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->pauses = host_pauses(config->host);
     rng_init(&resp->rng, host_store_id(config->host) ^ resp->began_us);
     topics_init(resp->topics);
+    topics_init(&resp->sentinel->topics);
+    resp->sentinel->topics.is_for_sentinel_port = true;
+    resp->ports[PORT_SENTINEL].is_public = config->is_sentinel_public;
+    resp->announcements->own.reports_replica = config->reports_replica;
     tracker_init(resp->tracker);
     resp->has_exited = config->has_exited;
     resp->context = config->context;
@@ -311,12 +315,13 @@ static enum err open_port(struct resp_server *server, enum port_kind kind, const
                                                    &resp->ports[kind].port, detail);
 }
 
-static void advertise(struct resp *resp, const char *address)
+// Does nothing if `address` is NULL.
+static void advertise(const struct resp_port *port, const char *address,
+                      char out[ADDRESS_BYTES_MAX + 1])
 {
-    uint16_t port = address_port(address);
-    snprintf(resp->announcements->address, sizeof resp->announcements->address, "%.*s:%u",
-             (int)(strrchr(address, ':') - address), address,
-             port != 0 ? port : resp->ports[PORT_STANDALONE].port);
+    if (address != NULL)
+        snprintf(out, ADDRESS_BYTES_MAX + 1, "%.*s:%u", (int)(strrchr(address, ':') - address),
+                 address, address_port(address) != 0 ? address_port(address) : port->port);
 }
 
 enum err resp_server_open(const struct resp_server_config *config, struct resp_server **out,
@@ -339,8 +344,12 @@ enum err resp_server_open(const struct resp_server_config *config, struct resp_s
         error = open_port(server, PORT_STANDALONE, config->listen_address, detail);
     if (error == ERR_OK)
         error = open_port(server, PORT_CLUSTER, config->cluster_address, detail);
-    if (error == ERR_OK && config->advertised_address != NULL)
-        advertise(&server->resp, config->advertised_address);
+    if (error == ERR_OK)
+        error = open_port(server, PORT_SENTINEL, config->sentinel_address, detail);
+    struct announcement *own = &server->announcements.own;
+    advertise(&server->resp.ports[PORT_STANDALONE], config->advertised_address, own->address);
+    advertise(&server->resp.ports[PORT_SENTINEL], config->sentinel_advertised_address,
+              own->sentinel_address);
     if (error == ERR_OK)
         *out = server;
     else
@@ -357,6 +366,7 @@ void resp_server_close(struct resp_server *server)
     broker_release(&server->broker);
     tracker_release(&server->tracker);
     topics_release(&server->topics);
+    topics_release(&server->sentinel.topics);
     slowlog_trim(&server->slowlog, 0);
     txn_release(&server->resp.txn);
     buf_release(&server->resp.discarded.bytes);

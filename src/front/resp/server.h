@@ -6,8 +6,8 @@
 // Guarantees
 //  1. Every command gets its reply in order, and errors use Redis's prefixes. A refused command
 //     changes nothing.
-//  2. Only AUTH, HELLO, QUIT and RESET work before authentication. A client is disconnected when
-//     its token is revoked or replaced.
+//  2. Only AUTH, HELLO, QUIT and RESET work before authentication, and discovery on a public
+//     Sentinel port. A client is disconnected when its token is revoked or replaced.
 //  3. The number of clients, the size of a command, each client's unread replies and the total
 //     memory are limited. When the memory limit is exceeded, the client that uses the most memory
 //     is disconnected.
@@ -33,6 +33,11 @@ struct resp_server_config {
     // The address at which clients reach `listen_address`, or NULL to hide this node from Sentinel
     // clients. Port 0 stands for the port that was picked. Copied.
     const char *advertised_address;
+    // The Sentinel port, or NULL, and the address at which clients reach it.
+    const char *sentinel_address;
+    const char *sentinel_advertised_address;
+    bool is_sentinel_public;   // its clients need no token
+    bool reports_replica;      // see topology/roles.h
     const char *sentinel_name; // copied; NULL for SENTINEL_NAME_DEFAULT
     // Returns whether the peer with this store id is known to have exited. May be NULL.
     bool (*has_exited)(void *context, uint64_t store_id);

@@ -735,6 +735,9 @@ static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
     struct resp_server_config config = {.listen_address = daemon->options->redis_listen,
                                         .cluster_address = daemon->options->redis_cluster_listen,
                                         .advertised_address = daemon->options->sentinel_advertised,
+                                        .sentinel_address = daemon->options->sentinel_listen,
+                                        .is_sentinel_public = daemon->options->sentinel_public,
+                                        .reports_replica = daemon->options->reports_replica,
                                         .sentinel_name = daemon->options->sentinel_name,
                                         .has_exited = refuses_connections,
                                         .context = daemon,
@@ -747,6 +750,8 @@ static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
                                      &daemon->redis_sockets, detail);
     if (error != ERR_OK)
         return error;
+    if (config.sentinel_address != NULL)
+        config.sentinel_advertised_address = daemon->options->sentinel_port_reached;
     config.net = client_tcp_port(daemon->redis_sockets);
     error = resp_server_open(&config, &daemon->redis, detail);
     if (error != ERR_OK)

@@ -27,6 +27,9 @@ enum {
     OPTION_HTTP,
     OPTION_REDIS,
     OPTION_REDIS_CLUSTER,
+    OPTION_SENTINEL,
+    OPTION_SENTINEL_PUBLIC,
+    OPTION_REPORT_REPLICA,
     OPTION_SENTINEL_NAME,
     OPTION_LISTEN,
     OPTION_TOKEN_FILE,
@@ -85,6 +88,14 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_REDIS_CLUSTER] = SPEC_TEXT("redis-cluster", "HOST:PORT",
                                        "listen address for Redis Cluster clients, which route\n"
                                        "each key to its node (default: disabled)"),
+    [OPTION_SENTINEL] = SPEC_TEXT("sentinel", "HOST:PORT",
+                                  "listen address of a Redis Sentinel that leads clients\n"
+                                  "to --redis (default: disabled)"),
+    [OPTION_SENTINEL_PUBLIC] =
+        SPEC_FLAG("sentinel-public", "let clients use --sentinel without a password"),
+    [OPTION_REPORT_REPLICA] =
+        SPEC_FLAG("report-replica", "appear as a Redis replica on --redis while another\n"
+                                    "node is Sentinel's master"),
     [OPTION_SENTINEL_NAME] = SPEC_TEXT("sentinel-name", "NAME",
                                        "master name for Sentinel clients of --redis; use the\n"
                                        "same on all nodes (default: " SENTINEL_NAME_DEFAULT ")"),
@@ -98,9 +109,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_HTTPS_CERTIFICATE] = SPEC_TEXT("https-certificate", "FILE",
                                            "serve HTTPS on --http with this PEM certificate chain"),
     [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "PEM private key for --https-certificate"),
-    [OPTION_REDIS_TLS] =
-        SPEC_FLAG("redis-tls", "require TLS on --redis and --redis-cluster, using the\n"
-                               "HTTPS certificate"),
+    [OPTION_REDIS_TLS] = SPEC_FLAG("redis-tls", "require TLS on all Redis ports, using the\n"
+                                                "HTTPS certificate"),
     [OPTION_TRUSTED_PROXY] = SPEC_TEXT("trusted-proxy", "IP[/BITS]",
                                        "address or CIDR range of a reverse proxy whose\n"
                                        "X-Forwarded-For, -Host, -Proto and -Prefix headers\n"
@@ -389,6 +399,8 @@ static bool take_addresses(size_t option, const char *text, struct daemon_option
         return true;
     case OPTION_ADVERTISE_HTTP:
         return take_address(ADDRESS_CLIENTS_USE, "--advertise-http", text, &out->http_advertised);
+    case OPTION_SENTINEL:
+        return take_address(ADDRESS_FOR_CLIENTS, "--sentinel", text, &out->sentinel_listen);
     case OPTION_SENTINEL_NAME:
         return take_sentinel_name(text, out);
     case OPTION_ADVERTISE_SENTINEL:
@@ -480,6 +492,8 @@ static bool take(size_t option, const char *value, struct daemon_options *out)
     out->roams |= option == OPTION_PEER || option == OPTION_GUEST;
     out->is_guest |= option == OPTION_GUEST;
     out->plain_peers |= option == OPTION_PLAIN_PEERS;
+    out->sentinel_public |= option == OPTION_SENTINEL_PUBLIC;
+    out->reports_replica |= option == OPTION_REPORT_REPLICA;
     out->redis_tls |= option == OPTION_REDIS_TLS;
     if (specs[option].kind == OPTION_KIND_FLAG)
         return true;
@@ -560,6 +574,11 @@ static bool is_whole(const struct daemon_options *options)
                              options->sentinel_advertised);
     if (options->sentinel_advertised != NULL && options->redis_listen == NULL)
         return option_refuse("missing option", "--advertise-sentinel requires --redis");
+    if ((options->sentinel_listen != NULL || options->reports_replica) &&
+        options->redis_listen == NULL)
+        return option_refuse("missing option", "--sentinel and --report-replica require --redis");
+    if (options->sentinel_public && options->sentinel_listen == NULL)
+        return option_refuse("missing option", "--sentinel-public requires --sentinel");
     if (options->roams && has_redis)
         return option_refuse("conflicting options", "--peer cannot be used with --redis, because a "
                                                     "non-member peer stores no strong keyspaces");
@@ -635,6 +654,9 @@ static void fill_in(struct daemon_options *out)
         address_reach(out->redis_listen, others, 3, out->sentinel_reached);
         out->sentinel_advertised = out->sentinel_reached;
     }
+    if (out->sentinel_listen != NULL)
+        address_reach(out->sentinel_listen, &out->sentinel_advertised, 1,
+                      out->sentinel_port_reached);
     out->peer_named = out->roams && is_wildcard(out->peer_advertised) ? "" : out->peer_advertised;
     derive_guest_options(out);
 }

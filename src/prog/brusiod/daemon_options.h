@@ -38,11 +38,15 @@ struct daemon_options {
     const char *http_advertised;
     char http_reached[NET_ADDRESS_TEXT_BYTES]; // the same if it was not given
     const char *peer_advertised;
-    const char *redis_advertised;                  // of the clients of redis_cluster_listen
-    char redis_reached[NET_ADDRESS_TEXT_BYTES];    // the same if it was not given
-    const char *sentinel_advertised;               // of redis_listen, for Sentinel clients
-    char sentinel_reached[NET_ADDRESS_TEXT_BYTES]; // the default of sentinel_advertised
-    const char *sentinel_name;                     // NULL: the default
+    const char *redis_advertised;                       // of the clients of redis_cluster_listen
+    char redis_reached[NET_ADDRESS_TEXT_BYTES];         // the same if it was not given
+    const char *sentinel_advertised;                    // of redis_listen, for Sentinel clients
+    char sentinel_reached[NET_ADDRESS_TEXT_BYTES];      // the default of sentinel_advertised
+    const char *sentinel_listen;                        // NULL: no Sentinel port
+    char sentinel_port_reached[NET_ADDRESS_TEXT_BYTES]; // where clients reach that port
+    bool sentinel_public;
+    bool reports_replica;
+    const char *sentinel_name; // NULL: the default
     // peer_advertised, but empty for a roaming peer that listens on every address: what that is
     // elsewhere others see from its beacons, if it sends any.
     const char *peer_named;

@@ -9,6 +9,7 @@
 #include "front/resp/keys/transaction.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
+#include "front/resp/topology/roles.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -95,9 +96,11 @@ static void greet(struct client *client)
     writer_text(out, "id");
     writer_integer(out, (int64_t)client->id);
     writer_text(out, "mode");
-    writer_text(out, client_finds_nodes(client) ? "cluster" : "standalone");
+    writer_text(out, roles_mode(client));
     writer_text(out, "role");
-    writer_text(out, "master");
+    writer_text(out, client->port == PORT_SENTINEL            ? "sentinel"
+                     : roles_view(client).master != NODE_NONE ? "replica"
+                                                              : "master");
     writer_text(out, "modules");
     writer_array(out, 0);
 }
@@ -133,7 +136,7 @@ static void handle_hello(struct client *client)
             return;
         }
     }
-    if (!client_has_token(client)) {
+    if (client_must_log_in(client)) {
         writer_error(&client->out,
                      "NOAUTH HELLO must be called with the client already authenticated, otherwise "
                      "the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the "
@@ -250,12 +253,12 @@ static void client_agree(struct client *client)
 static const struct command client_subcommands[] = {
     {"client|caching", NULL, 3, NO_MULTI, .serve = client_tracking_caching, .syntax = "YES|NO",
      .summary = "Choose whether the keys of the next command or transaction are tracked"},
-    {"client|getname", NULL, 2, 0, .serve = client_getname, .syntax = "",
+    {"client|getname", NULL, 2, DISCOVERY, .serve = client_getname, .syntax = "",
      .summary = "Return the connection's name"},
     {"client|getredir", NULL, 2, 0, .serve = client_tracking_get_redirection, .syntax = "",
      .summary = "Return the id of the connection that receives the invalidations"},
     HELP_SUBCOMMAND("client"),
-    {"client|id", NULL, 2, 0, .serve = client_id, .syntax = "",
+    {"client|id", NULL, 2, DISCOVERY, .serve = client_id, .syntax = "",
      .summary = "Return the connection's id"},
     {"client|info", NULL, 2, 0, .serve = client_info, .syntax = "",
      .summary = "Describe the connection"},
@@ -271,9 +274,10 @@ static const struct command client_subcommands[] = {
      .summary = "Accepted for compatibility; has no effect"},
     {"client|reply", NULL, 3, NO_MULTI, .serve = client_control_reply, .syntax = "ON|OFF|SKIP",
      .summary = "Enable or disable the replies on this connection"},
-    {"client|setinfo", NULL, 4, 0, .serve = client_setinfo, .syntax = "LIB-NAME|LIB-VER text",
+    {"client|setinfo", NULL, 4, DISCOVERY, .serve = client_setinfo,
+     .syntax = "LIB-NAME|LIB-VER text",
      .summary = "Record the name or version of the client library"},
-    {"client|setname", NULL, 3, 0, .serve = client_setname, .syntax = "name",
+    {"client|setname", NULL, 3, DISCOVERY, .serve = client_setname, .syntax = "name",
      .summary = "Name the connection"},
     {"client|tracking", NULL, -3, NO_MULTI, .serve = client_tracking_switch,
      .syntax = "ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",

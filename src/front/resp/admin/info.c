@@ -1,4 +1,5 @@
 // INFO and MEMORY STATS, with the field names that Redis clients and monitoring tools expect.
+#include "base/address.h"
 #include "core/command/help.h"
 #include "core/command/memory_usage.h"
 #include "core/strong/storage/expiry.h"
@@ -8,6 +9,8 @@
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
 #include "front/resp/stats/stats.h"
+#include "front/resp/topology/roles.h"
+#include "front/resp/topology/sentinel.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,10 +30,9 @@ static void info_server(struct buf *out, const struct client *client)
                       "server_name:brusio\r\nos:Linux\r\narch_bits:64\r\nmultiplexing_api:epoll\r\n"
                       "process_id:%d\r\nrun_id:%016" PRIx64 "%024" PRIx64 "\r\ntcp_port:%u\r\n"
                       "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\n",
-                      client_finds_nodes(client) ? "cluster" : "standalone", (int)getpid(),
-                      host_store_id(resp->host), host_status(resp->host).incarnation,
-                      resp->ports[client_finds_nodes(client) ? PORT_CLUSTER : PORT_STANDALONE].port,
-                      seconds, seconds / 86400);
+                      roles_mode(client), (int)getpid(), host_store_id(resp->host),
+                      host_status(resp->host).incarnation, resp->ports[client->port].port, seconds,
+                      seconds / 86400);
 }
 
 static void info_clients(struct buf *out, const struct client *client)
@@ -123,10 +125,48 @@ static void info_commandstats(struct buf *out, const struct client *client)
     }
 }
 
+static void append_master(struct buf *out, const struct client *client, node_id master,
+                          int64_t offset)
+{
+    const char *address = roles_address(client->resp, client->port, master);
+    struct slice host = address_host(address);
+    buf_append_format(out,
+                      "master_host:%.*s\r\nmaster_port:%u\r\nmaster_link_status:%s\r\n"
+                      "master_sync_in_progress:0\r\nslave_read_only:0\r\nslave_priority:100\r\n"
+                      "slave_repl_offset:%" PRId64 "\r\n",
+                      (int)host.length, (const char *)host.bytes, address_port(address),
+                      resp_is_cut_off(client->resp) ? "down" : "up", offset);
+}
+
 static void info_replication(struct buf *out, const struct client *client)
 {
-    (void)client;
-    buf_append_format(out, "role:master\r\nconnected_slaves:0\r\nmaster_repl_offset:0\r\n");
+    struct role_view view = roles_view(client);
+    int64_t offset = roles_offset(client->resp->host);
+    buf_append_format(out, "role:%s\r\n", view.master == NODE_NONE ? "master" : "slave");
+    if (view.master != NODE_NONE)
+        append_master(out, client, view.master, offset);
+    buf_append_format(out, "connected_slaves:%u\r\n", node_set_count(view.replicas));
+    for (unsigned i = 0; i < node_set_count(view.replicas); i++) {
+        const char *address =
+            roles_address(client->resp, client->port, node_set_nth(view.replicas, i));
+        struct slice host = address_host(address);
+        buf_append_format(out, "slave%u:ip=%.*s,port=%u,state=online,offset=%" PRId64 ",lag=0\r\n",
+                          i, (int)host.length, (const char *)host.bytes, address_port(address),
+                          offset);
+    }
+    buf_append_format(out, "master_repl_offset:%" PRId64 "\r\n", offset);
+}
+
+static void info_sentinel(struct buf *out, const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    node_id master = roles_master(resp);
+    buf_append_format(out, "sentinel_masters:%d\r\nsentinel_tilt:0\r\n", master != NODE_NONE);
+    if (master != NODE_NONE)
+        buf_append_format(out, "master0:name=%s,status=ok,address=%s,slaves=%u,sentinels=%u\r\n",
+                          resp->sentinel->name, roles_address(resp, PORT_STANDALONE, master),
+                          node_set_count(roles_replicas(resp)),
+                          node_set_count(roles_nodes(resp, PORT_SENTINEL)));
 }
 
 static void info_cpu(struct buf *out, const struct client *client)
@@ -218,6 +258,7 @@ static const struct {
     {"commandstats", "Commandstats", info_commandstats},
     {"cluster", "Cluster", info_cluster},
     {"keyspace", "Keyspace", info_keyspace},
+    {"sentinel", "Sentinel", info_sentinel},
 };
 enum { SECTIONS = sizeof sections / sizeof sections[0] };
 
@@ -225,6 +266,9 @@ static bool is_asked(const struct client *client, const char *name)
 {
     size_t count = client_argument_count(client);
     bool is_default = strcmp(name, "commandstats") != 0;
+    if (strcmp(name, "server") != 0 &&
+        (strcmp(name, "sentinel") == 0) != (client->port == PORT_SENTINEL))
+        return false;
     for (size_t i = 1; i < count; i++)
         if (client_argument_is(client, i, name) || client_argument_is(client, i, "all") ||
             client_argument_is(client, i, "everything") ||
@@ -342,7 +386,7 @@ static const struct command memory_subcommands[] = {
 };
 
 const struct command info_commands[] = {
-    {"info", NULL, -1, 0, .serve = handle_info, .syntax = "[section ...]",
+    {"info", NULL, -1, DISCOVERY, .serve = handle_info, .syntax = "[section ...]",
      .summary = "Return this node's status and statistics"},
     {"memory",
      NULL,

@@ -139,6 +139,11 @@ static inline bool client_has_token(const struct client *client)
     return client->access.permit.role != ROLE_NONE;
 }
 
+static inline bool client_must_log_in(const struct client *client)
+{
+    return !client_has_token(client) && !client->resp->ports[client->port].is_public;
+}
+
 // Whether the client uses the Redis Cluster port, and routes each key to its node (routes.h).
 static inline bool client_finds_nodes(const struct client *client)
 {

@@ -34,6 +34,7 @@ struct throughput {
 // A listening port.
 struct resp_port {
     bool is_open;
+    bool is_public; // its clients need no token
     uint16_t port;
     // The number of connections that were waiting in the accept queue when the process resumed from
     // a pause; writes that they have already sent are rejected.
@@ -43,6 +44,7 @@ struct resp_port {
 enum port_kind {
     PORT_STANDALONE, // --redis: any node serves any key
     PORT_CLUSTER,    // --redis-cluster: clients route each key to its node
+    PORT_SENTINEL,   // --sentinel: only discovery
     PORT_KINDS
 };
 

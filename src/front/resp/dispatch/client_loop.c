@@ -13,6 +13,7 @@
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
 #include "front/resp/stats/stats.h"
+#include "front/resp/topology/sentinel.h"
 
 #include <stdlib.h>
 
@@ -63,6 +64,7 @@ void client_open(struct resp *resp, enum port_kind kind, void *socket)
     writer_init(&client->out);
     batch_init(client->batch);
     buf_init(&client->stream.news, 2 * (size_t)CLIENT_NEWS_BYTES_MAX);
+    client->subscriber->topics = kind == PORT_SENTINEL ? &resp->sentinel->topics : resp->topics;
     list_init(&client->subscriber->subscriptions);
     for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
         client->task.questions[i].client = client;

@@ -22,8 +22,9 @@ static bool may_begin(const struct client *client)
 {
     const struct tracking *tracking = client->tracking;
     return client_argument_count(client) == 1 && client_argument_is(client, 0, "multi") &&
-           !client_queues(client) && client->query == NULL && client->reply_mode == REPLY_ON &&
-           client->watches->keys.length == 0 && client->watches->failed == 0 &&
+           !client_queues(client) && client->port != PORT_SENTINEL && client->query == NULL &&
+           client->reply_mode == REPLY_ON && client->watches->keys.length == 0 &&
+           client->watches->failed == 0 &&
            (tracking == NULL || (!tracking->is_marked && !tracking->marks_next));
 }
 

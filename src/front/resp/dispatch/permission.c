@@ -44,7 +44,7 @@ const struct command *permission_find_command(struct client *client)
     struct writer *out = &client->out;
     size_t mark = writer_mark(out);
     const struct command *command = command_resolve(table, client->arguments, out);
-    if (!client_has_token(client)) {
+    if (client_must_log_in(client)) {
         const struct command *named = command_table_find(table, client_argument(client, 0));
         if (named != NULL && (named->flags & NO_AUTH) != 0)
             return command;
@@ -95,6 +95,8 @@ enum permission permission_check(const struct client *client, const struct comma
         return REFUSED_SUBSCRIBER;
     if ((command->flags & NO_AUTH) != 0)
         return PERMITTED;
+    if (client->port == PORT_SENTINEL)
+        return (command->flags & DISCOVERY) != 0 ? PERMITTED : REFUSED_PORT;
     if (!role_includes(permit->role, command_role(command)))
         return REFUSED_ROLE;
     if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(permit))
@@ -127,6 +129,11 @@ void permission_refuse(struct client *client, const struct command *command,
         writer_error(&client->out,
                      "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT "
                      "/ RESET are allowed in this context",
+                     command->name);
+        break;
+    case REFUSED_PORT:
+        writer_error(&client->out,
+                     "ERR unknown command '%s': this is a Sentinel port, so ask it for the master",
                      command->name);
         break;
     case REFUSED_ROLE:

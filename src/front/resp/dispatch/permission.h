@@ -11,6 +11,7 @@
 enum permission {
     PERMITTED,
     REFUSED_SUBSCRIBER, // the client is in RESP2 subscriber mode
+    REFUSED_PORT,       // the Sentinel port does not have the command
     REFUSED_ROLE,
     REFUSED_SCRIPTS,
     REFUSED_SCOPE,

@@ -4,7 +4,7 @@
 #include "front/resp/pubsub/broker.h"
 #include "front/resp/pubsub/topics.h"
 
-enum { INTERVAL_US = 1000 * 1000, BODY_BYTES_MAX = ADDRESS_BYTES_MAX + 64 };
+enum { INTERVAL_US = 1000 * 1000, BODY_BYTES_MAX = 2 * ADDRESS_BYTES_MAX + 64 };
 
 void announcement_encode(struct buf *out, const struct announcement *announcement)
 {
@@ -12,6 +12,14 @@ void announcement_encode(struct buf *out, const struct announcement *announcemen
     buf_append_varint(out, announcement->missed_us);
     buf_append_varint(out, announcement->missed_age_us);
     buf_append_counted(out, slice_of_text(announcement->address));
+    buf_append_counted(out, slice_of_text(announcement->sentinel_address));
+    buf_append_u8(out, announcement->reports_replica);
+}
+
+static void decode_address(struct cursor *in, char out[ADDRESS_BYTES_MAX + 1])
+{
+    struct slice text = cursor_counted(in);
+    in->failed |= text.length > 0 && !address_copy(out, text);
 }
 
 bool announcement_decode(struct cursor *in, struct announcement *out)
@@ -19,19 +27,23 @@ bool announcement_decode(struct cursor *in, struct announcement *out)
     *out = (struct announcement){.incarnation = cursor_varint(in)};
     out->missed_us = cursor_varint(in);
     out->missed_age_us = cursor_varint(in);
-    struct slice address = cursor_counted(in);
-    return !in->failed && (address.length == 0 || address_copy(out->address, address));
+    decode_address(in, out->address);
+    if (cursor_left(in) > 0) {
+        decode_address(in, out->sentinel_address);
+        out->reports_replica = cursor_u8(in) != 0;
+    }
+    return !in->failed;
 }
 
 static void send_to(struct resp *resp, const struct map_node *self, node_id to)
 {
     const struct announcements *announcements = resp->announcements;
     uint64_t missed_us = announcements->missed_us[to];
-    struct announcement announcement = {.incarnation = self->incarnation,
-                                        .missed_us = missed_us,
-                                        .missed_age_us = resp_now_us(resp) - missed_us};
+    struct announcement announcement = announcements->own;
     struct buf body;
-    memcpy(announcement.address, announcements->address, sizeof announcement.address);
+    announcement.incarnation = self->incarnation;
+    announcement.missed_us = missed_us;
+    announcement.missed_age_us = resp_now_us(resp) - missed_us;
     buf_init(&body, BODY_BYTES_MAX);
     buf_append_u8(&body, QUERY_ANNOUNCEMENT);
     announcement_encode(&body, &announcement);
@@ -80,14 +92,12 @@ void announcements_note_missed(struct resp *resp, node_set nodes)
         resp->announcements->missed_us[id] = resp->run_us;
 }
 
-const char *announcements_address(const struct resp *resp, node_id node)
+const struct announcement *announcements_of(const struct resp *resp, node_id node)
 {
+    static const struct announcement none;
     const struct map_node *member = cluster_map_node(host_map(resp->host), node);
-    if (member == NULL)
-        return NULL;
     const struct announcement *heard = &resp->announcements->heard[node];
-    const char *address = member == resp_own_member(resp)       ? resp->announcements->address
-                          : heard->store_id == member->store_id ? heard->address
-                                                                : "";
-    return address[0] != '\0' ? address : NULL;
+    if (member != NULL && member == resp_own_member(resp))
+        return &resp->announcements->own;
+    return member != NULL && heard->store_id == member->store_id ? heard : &none;
 }

@@ -8,7 +8,8 @@
 //
 // An announcement is a query (broker.h) that gets no answer. After its kind come the sender's
 // incarnation, the time of the missed message on the sender's clock (or 0), the age of that message
-// in microseconds, and the length-prefixed address.
+// in microseconds, and the length-prefixed address. Release 0.3.0 appends the address of the
+// Sentinel port and the flag `reports_replica`, which 0.2.0 ignores.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 #define BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 
@@ -23,6 +24,9 @@ struct announcement {
     uint64_t missed_us;
     uint64_t missed_age_us;
     char address[ADDRESS_BYTES_MAX + 1]; // empty if the member has no standalone Redis port
+    char sentinel_address[ADDRESS_BYTES_MAX + 1]; // empty if it has no Sentinel port
+    // its standalone port reports the role of a replica, unless it is the master
+    bool reports_replica;
 };
 
 // The encoding leaves out the query's kind. announcement_decode returns false if it is malformed.
@@ -30,8 +34,8 @@ void announcement_encode(struct buf *out, const struct announcement *announcemen
 bool announcement_decode(struct cursor *in, struct announcement *out);
 
 struct announcements {
-    char address[ADDRESS_BYTES_MAX + 1]; // of this node; empty if it has no standalone Redis port
-    uint64_t epoch;                      // of the cluster map at the last announcement
+    struct announcement own; // only the addresses and `reports_replica` are set
+    uint64_t epoch;          // of the cluster map at the last announcement
     uint64_t due_us;
     // By node id: when the member last failed to acknowledge a message of this node, or 0.
     uint64_t missed_us[NODES_MAX + 1];
@@ -47,8 +51,8 @@ void announcements_receive(struct resp *resp, node_id from, struct cursor *in);
 // Records that the members in `nodes` may have missed a message that was published just now.
 void announcements_note_missed(struct resp *resp, node_set nodes);
 
-// Returns the address of the member's standalone Redis port, or NULL if it is unknown. The string
-// is valid until the next announcement arrives.
-const char *announcements_address(const struct resp *resp, node_id node);
+// Returns the member's latest announcement, which is empty if there is none. It is borrowed until
+// the next one arrives.
+const struct announcement *announcements_of(const struct resp *resp, node_id node);
 
 #endif

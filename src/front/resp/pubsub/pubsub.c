@@ -326,23 +326,23 @@ static const struct command pubsub_subcommands[] = {
 };
 
 const struct command pubsub_commands[] = {
-    {"psubscribe", NULL, -2, SUBSCRIBER, .serve = handle_psubscribe,
+    {"psubscribe", NULL, -2, DISCOVERY | SUBSCRIBER, .serve = handle_psubscribe,
      .syntax = "pattern [pattern ...]", .summary = "Subscribe to channels that match patterns"},
     {"publish", NULL, 3, PUBLISHES, .serve = handle_publish, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
     {"pubsub", NULL, -2, 0, .syntax = "CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT",
      .summary = "Inspect the subscriptions on all nodes", .subcommands = pubsub_subcommands},
-    {"punsubscribe", NULL, -1, SUBSCRIBER, .serve = handle_punsubscribe, .syntax = "[pattern ...]",
-     .summary = "Unsubscribe from patterns"},
+    {"punsubscribe", NULL, -1, DISCOVERY | SUBSCRIBER, .serve = handle_punsubscribe,
+     .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
     {"spublish", NULL, 3, PUBLISHES, .serve = handle_spublish, .syntax = "channel text",
      .summary = "Send a message to a shard channel's subscribers on all nodes"},
     {"ssubscribe", NULL, -2, SUBSCRIBER, .serve = handle_ssubscribe,
      .syntax = "channel [channel ...]", .summary = "Subscribe to shard channels"},
-    {"subscribe", NULL, -2, SUBSCRIBER, .serve = handle_subscribe_to,
+    {"subscribe", NULL, -2, DISCOVERY | SUBSCRIBER, .serve = handle_subscribe_to,
      .syntax = "channel [channel ...]", .summary = "Subscribe to channels"},
     {"sunsubscribe", NULL, -1, SUBSCRIBER, .serve = handle_sunsubscribe, .syntax = "[channel ...]",
      .summary = "Unsubscribe from shard channels"},
-    {"unsubscribe", NULL, -1, SUBSCRIBER, .serve = handle_unsubscribe_from,
+    {"unsubscribe", NULL, -1, DISCOVERY | SUBSCRIBER, .serve = handle_unsubscribe_from,
      .syntax = "[channel ...]", .summary = "Unsubscribe from channels"},
     {0},
 };

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { HEADER_BYTES_MAX = 64 };
+enum { HEADER_BYTES_MAX = 64, SENTINEL_SUBSCRIBED_BYTES_MAX = 16 << 10 };
 
 static const char NOTICE_START[] = "__key";
 
@@ -49,7 +49,7 @@ static const struct topic *find_topic(const struct topics *topics, enum topic_ki
 static struct subscription *find_of_client(const struct client *client, enum topic_kind kind,
                                            struct slice name)
 {
-    const struct topic *topic = find_topic(client->resp->topics, kind, name);
+    const struct topic *topic = find_topic(client->subscriber->topics, kind, name);
     if (topic == NULL)
         return NULL;
     // The subscription is in both lists, so the search ends with the shorter one.
@@ -143,6 +143,8 @@ bool topics_allow_publishing(const struct client *client, struct slice channel)
 
 bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name)
 {
+    if (client->port == PORT_SENTINEL)
+        return client->subscriber->bytes + name.length < SENTINEL_SUBSCRIBED_BYTES_MAX;
     return topics_allow(client, kind, name) || is_for_sentinel(name) ||
            text_begins(name, NOTICE_START) || slice_equal(name, slice_of_text(TRACKING_CHANNEL));
 }
@@ -155,13 +157,14 @@ static void set_count_in_step(void *topic, const struct node_parts *parts)
 static void set_count(const struct client *client, struct topic *topic, uint32_t count)
 {
     topic->subscription_count = count;
-    (void)host_call(client->resp->host, set_count_in_step,
-                    &(struct topic_count){topic->kind, topic_name(topic), count});
+    if (client->port != PORT_SENTINEL)
+        (void)host_call(client->resp->host, set_count_in_step,
+                        &(struct topic_count){topic->kind, topic_name(topic), count});
 }
 
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name)
 {
-    struct topics *topics = client->resp->topics;
+    struct topics *topics = client->subscriber->topics;
     if (find_of_client(client, kind, name) != NULL)
         return false;
     if (list_empty(&client->subscriber->subscriptions)) {
@@ -196,8 +199,8 @@ static void end_subscription(struct subscription *subscription)
     set_count(client, topic, topic->subscription_count - 1);
     if (!list_empty(&topic->subscriptions))
         return;
-    table_remove(&client->resp->topics->tables[topic->kind], &topic->node);
-    client->resp->topics->notice_topic_count -= text_begins(topic_name(topic), NOTICE_START);
+    table_remove(&client->subscriber->topics->tables[topic->kind], &topic->node);
+    client->subscriber->topics->notice_topic_count -= text_begins(topic_name(topic), NOTICE_START);
     free(topic);
     follow(client->resp);
 }
@@ -298,7 +301,8 @@ static unsigned deliver_all(const struct topics *topics, struct slice channel, s
     for (const struct table_node *at = table_first(patterns); at != NULL;
          at = table_next(patterns, at)) {
         struct slice pattern = topic_name(topic_of_node(at));
-        if (pattern_receives(pattern, delivery) && glob_matches(pattern, channel))
+        if ((topics->is_for_sentinel_port || pattern_receives(pattern, delivery)) &&
+            glob_matches(pattern, channel))
             count += deliver(topic_of_node(at), channel, text, delivery);
     }
     return count;

@@ -39,6 +39,7 @@ struct subscription {
 
 // One client's subscriptions.
 struct subscriber {
+    struct topics *topics; // those of the client's port; borrowed
     struct list subscriptions;
     unsigned counts[TOPIC_KINDS];
     uint64_t since_us;       // since when the client has had subscriptions
@@ -63,6 +64,7 @@ static inline bool client_is_subscriber(const struct client *client)
 #define NOTICES_BYTES_MAX 16
 
 struct topics {
+    bool is_for_sentinel_port;
     struct table tables[TOPIC_KINDS];
     // The number of subscribed channels and patterns whose names start with "__key".
     size_t notice_topic_count;
@@ -106,8 +108,8 @@ unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind k
 // received it.
 unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struct slice channel,
                         struct slice text);
-// Delivers an event of Sentinel (sentinel.h). Patterns that start with "*" do not receive it,
-// because their subscribers expect only their application's messages.
+// Delivers an event of Sentinel (sentinel.h). Except on the Sentinel port, patterns that start with
+// "*" do not receive it, because their subscribers expect only their application's messages.
 void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
                                    struct slice text);
 

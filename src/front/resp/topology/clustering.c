@@ -2,6 +2,7 @@
 // keys.
 #include "base/address.h"
 #include "core/command/help.h"
+#include "front/resp/topology/roles.h"
 #include "front/resp/topology/routes.h"
 
 #include <inttypes.h>
@@ -121,18 +122,15 @@ static void write_member(struct writer *out, const struct routes *routes, node_i
     writer_text(out, "role");
     writer_text(out, is_owner ? "master" : "replica");
     writer_text(out, "replication-offset");
-    writer_integer(out, 0);
+    writer_integer(out, roles_offset(routes->host));
     writer_text(out, "health");
     writer_text(out, "online");
 }
 
 static void write_shard(struct writer *out, const struct routes *routes, node_id owner)
 {
-    node_set members = node_bit(owner);
+    node_set members = node_bit(owner) | routes_followers(routes, owner);
     struct route route;
-    for (node_id id = node_set_first(routes->open); id != NODE_NONE;
-         id = node_set_after(routes->open, id))
-        members |= routes_followed(routes, id) == owner ? node_bit(id) : 0;
     writer_map(out, 2);
     writer_text(out, "slots");
     writer_array(out, 2 * count_owned(routes, owner));

@@ -66,6 +66,15 @@ node_id routes_followed(const struct routes *routes, node_id node)
     return NODE_NONE;
 }
 
+node_set routes_followers(const struct routes *routes, node_id owner)
+{
+    node_set followers = 0;
+    for (node_id id = node_set_first(routes->open); id != NODE_NONE;
+         id = node_set_after(routes->open, id))
+        followers |= routes_followed(routes, id) == owner ? node_bit(id) : 0;
+    return followers;
+}
+
 bool routes_scan_includes(const struct routes *routes, uint16_t slot)
 {
     return !node_set_has(routes->owners, routes->self) ||

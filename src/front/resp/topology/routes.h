@@ -44,6 +44,8 @@ struct route routes_from(const struct routes *routes, uint16_t first);
 // Returns the node to report as the Redis master of `node`: the owner of a slot that `node`
 // replicates. Returns NODE_NONE if `node` owns slots itself or replicates none.
 node_id routes_followed(const struct routes *routes, node_id node);
+// Returns the nodes to report as the replicas of `owner`.
+node_set routes_followers(const struct routes *routes, node_id owner);
 
 // Whether a key scan on this node includes the slot. Each node reports only the slots that it owns,
 // so that a scan of all owners returns every key once.

@@ -5,36 +5,12 @@
 #include "front/resp/connection/client.h"
 #include "front/resp/pubsub/announcements.h"
 #include "front/resp/pubsub/topics.h"
+#include "front/resp/topology/roles.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 enum { ID_BYTES = 40, EVENT_BYTES_MAX = 2048 };
-
-// --- the choice of the master
-
-// Returns the live members whose Redis address is known. A node that has exited is left out even
-// before the failover, because the other nodes hold their clients' commands until that is over.
-static node_set open_nodes(const struct resp *resp)
-{
-    const struct cluster_map *map = host_map(resp->host);
-    node_set live = map == NULL ? 0 : cluster_map_live(map) & resp_possibly_running(resp);
-    node_set open = 0;
-    for (node_id id = node_set_first(live); id != NODE_NONE; id = node_set_after(live, id))
-        open |= announcements_address(resp, id) != NULL ? node_bit(id) : 0;
-    return open;
-}
-
-// Returns NODE_NONE if this node cannot tell.
-static node_id find_master(const struct resp *resp)
-{
-    node_set open = open_nodes(resp);
-    if (open == 0 || resp_is_cut_off(resp))
-        return NODE_NONE;
-    const struct map_keyspace *keyspace = cluster_map_keyspace(host_map(resp->host), 0);
-    node_id primary = keyspace == NULL ? NODE_NONE : map_keyspace_slot(keyspace, 0)->primary;
-    return node_set_has(open, primary) ? primary : node_set_first(open);
-}
 
 // --- events
 
@@ -54,22 +30,24 @@ static void publish_switch(struct resp *resp, const char *former, const char *ma
     append_address(&text, former);
     append_address(&text, master);
     topics_publish_sentinel_event(resp->topics, "+switch-master", buf_slice(&text));
+    topics_publish_sentinel_event(&resp->sentinel->topics, "+switch-master", buf_slice(&text));
     buf_clear(&text);
     buf_append_format(&text, "slave %s", former);
     append_address(&text, former);
     buf_append_format(&text, " @ %s", resp->sentinel->name);
     append_address(&text, master);
     topics_publish_sentinel_event(resp->topics, "+slave", buf_slice(&text));
+    topics_publish_sentinel_event(&resp->sentinel->topics, "+slave", buf_slice(&text));
     buf_release(&text);
 }
 
 void sentinel_update(struct resp *resp)
 {
     struct sentinel *sentinel = resp->sentinel;
-    node_id master = find_master(resp);
+    node_id master = roles_master(resp);
     if (master == NODE_NONE)
         return;
-    const char *address = announcements_address(resp, master);
+    const char *address = roles_address(resp, PORT_STANDALONE, master);
     if (sentinel->announced[0] != '\0' && strcmp(sentinel->announced, address) != 0)
         publish_switch(resp, sentinel->announced, address);
     snprintf(sentinel->announced, sizeof sentinel->announced, "%s", address);
@@ -104,27 +82,34 @@ static void put_number(struct fields *fields, const char *name, uint64_t value)
     fields->count++;
 }
 
-static void put_master_fields(struct fields *fields, const struct resp *resp)
+// A client is told of the same kind of port on the other nodes.
+static node_set other_sentinels(const struct client *client)
 {
+    const struct map_node *self = resp_own_member(client->resp);
+    return roles_nodes(client->resp, client->port) & ~(self != NULL ? node_bit(self->id) : 0);
+}
+
+static void put_master_fields(struct fields *fields, const struct client *client)
+{
+    const struct resp *resp = client->resp;
     const struct cluster_map *map = host_map(resp->host);
-    unsigned others = node_set_count(open_nodes(resp)) - 1;
     put_text(fields, "role-reported", "master");
     put_number(fields, "config-epoch", map->epoch);
-    put_number(fields, "num-slaves", others);
-    put_number(fields, "num-other-sentinels", others);
+    put_number(fields, "num-slaves", node_set_count(roles_replicas(resp)));
+    put_number(fields, "num-other-sentinels", node_set_count(other_sentinels(client)));
     put_number(fields, "quorum", node_set_count(map->voters) / 2 + 1);
 }
 
 static void put_replica_fields(struct fields *fields, const struct resp *resp)
 {
-    const char *master = announcements_address(resp, find_master(resp));
+    const char *master = roles_address(resp, PORT_STANDALONE, roles_master(resp));
     put_text(fields, "role-reported", "slave");
     put_number(fields, "master-link-down-time", 0);
     put_text(fields, "master-link-status", "ok");
     put_bytes(fields, "master-host", address_host(master));
     put_number(fields, "master-port", address_port(master));
     put_number(fields, "slave-priority", 100);
-    put_number(fields, "slave-repl-offset", 0);
+    put_number(fields, "slave-repl-offset", (uint64_t)roles_offset(resp->host));
 }
 
 static void format_id(uint64_t store_id, char out[ID_BYTES + 1])
@@ -137,7 +122,8 @@ static void write_node(struct client *client, node_id node, enum node_role role)
     static const char *const flags[] = {"master", "slave", "sentinel"};
     const struct resp *resp = client->resp;
     const struct cluster_map *map = host_map(resp->host);
-    const char *address = announcements_address(resp, node);
+    const char *address =
+        roles_address(resp, role == AS_SENTINEL ? client->port : PORT_STANDALONE, node);
     struct fields fields = {.out = &client->out};
     size_t mark = writer_mark(&client->out);
     char id[ID_BYTES + 1];
@@ -152,7 +138,7 @@ static void write_node(struct client *client, node_id node, enum node_role role)
     put_text(&fields, "flags", flags[role]);
     put_number(&fields, "down-after-milliseconds", map->lease_ms);
     if (role == AS_MASTER)
-        put_master_fields(&fields, resp);
+        put_master_fields(&fields, client);
     else if (role == AS_REPLICA)
         put_replica_fields(&fields, resp);
     writer_map_at(&client->out, mark, fields.count);
@@ -170,7 +156,7 @@ static void write_nodes(struct client *client, node_set nodes, enum node_role ro
 // The Redis Cluster port monitors no master.
 static node_id master_for(const struct client *client)
 {
-    return client_finds_nodes(client) ? NODE_NONE : find_master(client->resp);
+    return client_finds_nodes(client) ? NODE_NONE : roles_master(client->resp);
 }
 
 static bool names_master(const struct client *client)
@@ -198,7 +184,7 @@ static void sentinel_get_master_address(struct client *client)
         writer_null_array(&client->out);
         return;
     }
-    const char *address = announcements_address(client->resp, master);
+    const char *address = roles_address(client->resp, PORT_STANDALONE, master);
     writer_array(&client->out, 2);
     writer_bytes(&client->out, address_host(address));
     writer_integer_text(&client->out, address_port(address));
@@ -221,15 +207,14 @@ static void sentinel_replicas(struct client *client)
 {
     node_id master = NODE_NONE;
     if (find_named(client, &master))
-        write_nodes(client, open_nodes(client->resp) & ~node_bit(master), AS_REPLICA);
+        write_nodes(client, roles_replicas(client->resp), AS_REPLICA);
 }
 
 static void sentinel_sentinels(struct client *client)
 {
-    const struct resp *resp = client->resp;
     node_id master = NODE_NONE;
     if (find_named(client, &master))
-        write_nodes(client, open_nodes(resp) & ~node_bit(resp_own_member(resp)->id), AS_SENTINEL);
+        write_nodes(client, other_sentinels(client), AS_SENTINEL);
 }
 
 static void sentinel_check_quorum(struct client *client)
@@ -246,39 +231,72 @@ static void sentinel_myid(struct client *client)
     writer_text(&client->out, id);
 }
 
-// Every node accepts writes, so every node is a master to its clients.
+// --- ROLE
+
+static void write_master_role(struct client *client, node_set replicas, int64_t offset)
+{
+    struct writer *out = &client->out;
+    writer_array(out, 3);
+    writer_text(out, "master");
+    writer_integer(out, offset);
+    writer_array(out, node_set_count(replicas));
+    for (node_id id = node_set_first(replicas); id != NODE_NONE;
+         id = node_set_after(replicas, id)) {
+        const char *address = roles_address(client->resp, client->port, id);
+        writer_array(out, 3);
+        writer_bytes(out, address_host(address));
+        writer_integer_text(out, address_port(address));
+        writer_integer_text(out, offset);
+    }
+}
+
 static void handle_role(struct client *client)
 {
-    writer_array(&client->out, 3);
-    writer_text(&client->out, "master");
-    writer_integer(&client->out, 0);
-    writer_array(&client->out, 0);
+    struct writer *out = &client->out;
+    struct role_view view = roles_view(client);
+    int64_t offset = roles_offset(client->resp->host);
+    if (client->port == PORT_SENTINEL) {
+        writer_array(out, 2);
+        writer_text(out, "sentinel");
+        writer_array(out, 1);
+        writer_text(out, client->resp->sentinel->name);
+    } else if (view.master == NODE_NONE) {
+        write_master_role(client, view.replicas, offset);
+    } else {
+        const char *address = roles_address(client->resp, client->port, view.master);
+        writer_array(out, 5);
+        writer_text(out, "slave");
+        writer_bytes(out, address_host(address));
+        writer_integer(out, address_port(address));
+        writer_text(out, resp_is_cut_off(client->resp) ? "connect" : "connected");
+        writer_integer(out, offset);
+    }
 }
 
 static const struct command sentinel_subcommands[] = {
-    {"sentinel|ckquorum", NULL, 3, 0, .serve = sentinel_check_quorum, .syntax = "name",
+    {"sentinel|ckquorum", NULL, 3, DISCOVERY, .serve = sentinel_check_quorum, .syntax = "name",
      .summary = "Check that this node can reach a quorum"},
-    {"sentinel|get-master-addr-by-name", NULL, 3, 0, .serve = sentinel_get_master_address,
+    {"sentinel|get-master-addr-by-name", NULL, 3, DISCOVERY, .serve = sentinel_get_master_address,
      .syntax = "name", .summary = "Return the address of the node that clients should use"},
     HELP_SUBCOMMAND("sentinel"),
-    {"sentinel|master", NULL, 3, 0, .serve = sentinel_master, .syntax = "name",
+    {"sentinel|master", NULL, 3, DISCOVERY, .serve = sentinel_master, .syntax = "name",
      .summary = "Describe the node that clients should use"},
-    {"sentinel|masters", NULL, 2, 0, .serve = sentinel_masters, .syntax = "",
+    {"sentinel|masters", NULL, 2, DISCOVERY, .serve = sentinel_masters, .syntax = "",
      .summary = "Return a list with the node that clients should use"},
-    {"sentinel|myid", NULL, 2, 0, .serve = sentinel_myid, .syntax = "",
+    {"sentinel|myid", NULL, 2, DISCOVERY, .serve = sentinel_myid, .syntax = "",
      .summary = "Return this node's id"},
-    {"sentinel|replicas", NULL, 3, 0, .serve = sentinel_replicas, .syntax = "name",
-     .summary = "List the live nodes other than the master"},
-    {"sentinel|sentinels", NULL, 3, 0, .serve = sentinel_sentinels, .syntax = "name",
+    {"sentinel|replicas", NULL, 3, DISCOVERY, .serve = sentinel_replicas, .syntax = "name",
+     .summary = "List the nodes that report the role of a replica"},
+    {"sentinel|sentinels", NULL, 3, DISCOVERY, .serve = sentinel_sentinels, .syntax = "name",
      .summary = "List the live nodes other than this one"},
-    {"sentinel|slaves", NULL, 3, 0, .serve = sentinel_replicas, .syntax = "name",
+    {"sentinel|slaves", NULL, 3, DISCOVERY, .serve = sentinel_replicas, .syntax = "name",
      .summary = "The former name of SENTINEL REPLICAS"},
     {0},
 };
 
 const struct command sentinel_commands[] = {
-    {"role", NULL, 1, 0, .serve = handle_role, .syntax = "",
-     .summary = "Report this node as a master"},
+    {"role", NULL, 1, DISCOVERY, .serve = handle_role, .syntax = "",
+     .summary = "Return this node's role"},
     {"sentinel", NULL, -2, 0,
      .syntax = "GET-MASTER-ADDR-BY-NAME name|MASTERS|MASTER name|REPLICAS name|SENTINELS name",
      .summary = "Find a working node, as through Redis Sentinel",

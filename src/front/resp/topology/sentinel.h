@@ -8,14 +8,13 @@
 #ifndef BRUSIO_FRONT_RESP_TOPOLOGY_SENTINEL_H
 #define BRUSIO_FRONT_RESP_TOPOLOGY_SENTINEL_H
 
-#include "model/cluster_map.h"
+#include "front/resp/pubsub/topics.h"
 
 #define SENTINEL_NAME_BYTES_MAX 64
 #define SENTINEL_NAME_DEFAULT "mymaster"
 
-struct resp;
-
 struct sentinel {
+    struct topics topics; // of the Sentinel port, which never gets the applications' messages
     char name[SENTINEL_NAME_BYTES_MAX + 1]; // of the master
     // The master's address as subscribers last learned it; empty before there was one.
     char announced[ADDRESS_BYTES_MAX + 1];
