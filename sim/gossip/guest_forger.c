@@ -338,6 +338,9 @@ static void offer(struct act *act, uint64_t former)
     struct guest_message request = {
         .kind = GUEST_OFFER,
         .offer = {.space = space->id, .former = former, .operations = buf_slice(&act->operations)}};
+    // The faulty guest reads every machine, so it would itself leak private data to another guest.
+    if (act->target->guest_config.person != 0 && former != space->id)
+        return;
     (void)guest_probe_ask(&act->probe, &request, &reply);
     if (space->origin != 0 && space->next > 1)
         CHECK(knowledge_add(&act->world->copies, (struct dot){space->origin, space->next - 1}) ==

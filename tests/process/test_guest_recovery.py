@@ -23,10 +23,10 @@ def sign_in(client: cluster.Client) -> str:
     return str(answer.headers["Set-Cookie"].split(";")[0])
 
 
-def session(nodes: cluster.Cluster, cookie: str) -> tuple[bool, bool]:
-    """Returns whether the cookie is signed in, and whether it is reported as revoked."""
+def session(nodes: cluster.Cluster, cookie: str) -> tuple[bool | None, bool]:
+    """Returns whether the cookie is signed in (None if the node cannot tell yet), and whether it was revoked."""
     answer = nodes.client(1).ask("GET", "/v1/session", Authorization=None, Cookie=cookie).json()
-    return answer["signed_in"], answer.get("revoked", False)
+    return answer.get("signed_in"), answer.get("revoked", False)
 
 
 class Recovery(people.PeopleTest):
@@ -113,8 +113,8 @@ class Recovery(people.PeopleTest):
         self.write_and_lose()
         new = self.restore(backup, 2)
         self.check_recovered(new)
-        self.assertEqual(session(new, cookie), (True, False))
-        self.assertEqual(session(new, late_cookie), (False, False))
+        cluster.wait_for("the session is valid", lambda: session(new, cookie) == (True, False))
+        cluster.wait_for("a lost session is not revoked", lambda: session(new, late_cookie) == (False, False))
         signed_out = new.client(1).ask("DELETE", "/v1/session", Authorization=None, Cookie=cookie, X_Brusio_Page="1")
         self.assertTrue(signed_out.headers["Set-Cookie"].startswith(cookie.split("=")[0] + "=;"))
         new.succeed("people", "revoke", "Anna")

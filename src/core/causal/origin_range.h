@@ -5,6 +5,7 @@
 #ifndef BRUSIO_CORE_CAUSAL_ORIGIN_RANGE_H
 #define BRUSIO_CORE_CAUSAL_ORIGIN_RANGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define ORIGIN_MARKER UINT64_C(0xb705)

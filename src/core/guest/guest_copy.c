@@ -73,6 +73,15 @@ static bool wins_without_context(struct comparison *note, struct slice value)
     return wins && !note->is_seen;
 }
 
+// A guest can download a copy before it notices the rollback, and then offers that copy too. Its
+// context names its source without superseding it.
+static bool is_copy_of(const struct comparison *note, struct dot source)
+{
+    uint64_t space;
+    struct dot own;
+    return note->rules->find_source(note->lost->value, &space, &own) && dot_equal(own, source);
+}
+
 static bool compare_version(void *context, const struct space_version *version)
 {
     struct comparison *note = context;
@@ -82,7 +91,7 @@ static bool compare_version(void *context, const struct space_version *version)
     struct dot source;
     if (note->rules->find_source(version->value, &space, &source) && space == lost->space) {
         note->is_seen |= dot_equal(source, lost->dot);
-        is_replaced |= operation_covers(lost, source);
+        is_replaced |= operation_covers(lost, source) && !is_copy_of(note, source);
     } else if (!note->is_same_space) {
         is_replaced = wins_without_context(note, version->value);
     }

@@ -393,6 +393,9 @@ static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target
         advance(outbound, target);
     else if (is_member(target) && target->connection == 0 && target->next_us <= now_us)
         dial(outbound, target);
+    if (target->is_open && now_us < target->visit.offer_us &&
+        target->visit.offer_us < target->next_us)
+        return target->visit.offer_us;
     return target->is_open || (is_member(target) && target->connection == 0) ? target->next_us
                                                                              : UINT64_MAX;
 }

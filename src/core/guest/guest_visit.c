@@ -9,6 +9,8 @@
 
 #include <stdlib.h>
 
+enum { OFFER_DELAY_US_MIN = 100 * 1000, OFFER_DELAY_US_MAX = 100 * 1000 * 1000 };
+
 void guest_visit_init(struct guest_visit *visit, const struct guest_identity *server)
 {
     *visit = (struct guest_visit){
@@ -20,7 +22,6 @@ static void end_offer(struct guest_visit *visit, uint64_t outcome)
     if (visit->offered != NULL)
         guest_recovery_on_reply(visit->offered, outcome);
     visit->offered = NULL;
-    visit->offer_was_refused = outcome == GUEST_REFUSED;
 }
 
 void guest_visit_release(struct guest_visit *visit)
@@ -35,7 +36,7 @@ void guest_visit_release(struct guest_visit *visit)
 void guest_visit_poll(struct guest_visit *visit)
 {
     visit->needs_greeting = true;
-    visit->name_was_refused = visit->offer_was_refused = false;
+    visit->name_was_refused = false;
     for (uint32_t i = 0; i < visit->space_count; i++)
         if (visit->spaces[i].outcome != GUEST_ACCEPTED)
             visit->spaces[i].is_synced = false;
@@ -127,7 +128,7 @@ static bool ask_rename(struct guest_visit *visit, struct guest_local *local, str
 
 static bool ask_offer(struct guest_visit *visit, struct guest_local *local, struct buf *request)
 {
-    if (visit->member == NODE_NONE || visit->offer_was_refused)
+    if (visit->member == NODE_NONE || local->effects->now_us < visit->offer_us)
         return false;
     for (uint32_t i = 0; i < visit->space_count && visit->offered == NULL; i++)
         visit->offered = guest_recovery_ask(local, visit->spaces[i].id, request);
@@ -333,6 +334,17 @@ static void on_inquired(struct guest_visit *visit, struct guest_local *local, ui
     guest_deletion_apply(local, control);
 }
 
+// The delay after a refusal doubles, because a member may be busy for a moment or full for days.
+static void on_offered(struct guest_visit *visit, const struct guest_local *local, uint64_t outcome)
+{
+    end_offer(visit, outcome);
+    if (outcome != GUEST_REFUSED)
+        visit->offer_delay_us = 0;
+    else if (visit->offer_delay_us < OFFER_DELAY_US_MAX)
+        visit->offer_delay_us = 2 * visit->offer_delay_us + OFFER_DELAY_US_MIN;
+    visit->offer_us = local->effects->now_us + visit->offer_delay_us;
+}
+
 // Handles a member's reply to a request to change the user's display name. The locally saved name
 // is removed only if it is the one that was sent, because the user may have chosen another name in
 // the meantime.
@@ -363,7 +375,7 @@ bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local
     if (asked == GUEST_RENAME && message->kind == GUEST_DONE)
         on_renamed(visit, local, message->done.outcome);
     if (asked == GUEST_OFFER && message->kind == GUEST_DONE)
-        end_offer(visit, message->done.outcome);
+        on_offered(visit, local, message->done.outcome);
     if (asked == GUEST_INTRODUCE || asked == GUEST_OFFER || asked == GUEST_INQUIRE ||
         asked == GUEST_RENAME)
         return message->kind == GUEST_DONE;

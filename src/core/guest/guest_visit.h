@@ -35,7 +35,8 @@ struct guest_visit {
     bool inquires_first;
     node_id member;               // the server, if it accepts offers; otherwise NODE_NONE
     struct guest_former *offered; // borrowed; the source of the pending OFFER, or NULL
-    bool offer_was_refused;       // since the last poll
+    uint64_t offer_us; // no OFFER is sent before this time, at which the caller must ask again
+    uint64_t offer_delay_us;
     bool is_greeted;
     bool needs_greeting;
     bool may_stay;
