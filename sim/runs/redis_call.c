@@ -35,6 +35,30 @@ void redis_call_add(struct buf *program, const char *format, ...)
     program_append_command(program, (struct arguments){words, count});
 }
 
+void redis_call_send(struct sim_node *node, const struct request *request, host_reply *reply,
+                     void *context, const char *format, ...)
+{
+    char text[LINE_BYTES_MAX];
+    struct request whole = *request;
+    struct buf program;
+    size_t count = 1;
+    va_list values;
+    va_start(values, format);
+    int length = vsnprintf(text, sizeof text, format, values);
+    va_end(values);
+    CHECK(length < LINE_BYTES_MAX);
+    for (int i = 0; i < length; i++)
+        count += text[i] == ';';
+    redis_call_begin(&program, slice_of(NULL, 0));
+    if (count > 1)
+        program_append_multi(&program, slice_of(NULL, 0), count);
+    for (char *rest = text; rest != NULL;)
+        redis_call_add(&program, "%s", strsep(&rest, ";"));
+    whole.value = buf_slice(&program);
+    cluster_sim_request(node, &whole, reply, context);
+    buf_release(&program);
+}
+
 enum err redis_call_result(const struct reply *reply, struct result *out)
 {
     struct cursor in = cursor_of(reply->value);

@@ -11,6 +11,11 @@ void redis_call_begin(struct buf *program, struct slice attachments);
 void redis_call_add(struct buf *program, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+// Sends `request` to a node with these commands as its program. Several commands are separated by
+// semicolons, and run as one MULTI.
+void redis_call_send(struct sim_node *node, const struct request *request, host_reply *reply,
+                     void *context, const char *format, ...) __attribute__((format(printf, 5, 6)));
+
 // Reads the result of the first transaction. Returns the error of the request or of the
 // transaction; a WATCH that failed gives ERR_MISMATCH.
 enum err redis_call_result(const struct reply *reply, struct result *out);
