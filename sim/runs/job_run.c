@@ -10,7 +10,8 @@ enum {
     JOBS_MAX = 8192,
     WORKERS_PER_NODE = 3,
     SLOW_WORK_US = 400 * 1000,
-    LONG_STEP_US = 3 * 1000 * 1000,
+    LONG_STEP_US_LEAST = 1500 * 1000,
+    LONG_STEP_US_SPREAD = 6 * 1000 * 1000,
     RECONNECT_US = 30 * 1000,
     // A request of a crashed node may still be in transit for this long.
     TRANSIT_US = 10 * 1000
@@ -140,7 +141,7 @@ static void delay_others(struct run *run, const struct sim_node *victim)
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].store_id == primary->store_id && i != victim->index)
             busy = &cluster->nodes[i];
-    long_step_begin(busy, LONG_STEP_US);
+    long_step_begin(busy, LONG_STEP_US_LEAST + rng_below(&run->script.rng, LONG_STEP_US_SPREAD));
     produce(run, 200);
 }
 
@@ -173,6 +174,9 @@ static const char *run_round(struct run *run)
     if (fault == PAUSE)
         sim_node_continue(victim);
     produce(run, 300);
+    for (unsigned i = 0; i < script->cluster.node_count; i++)
+        while (long_step_is_running(&script->cluster.nodes[i]))
+            scripted_run_wait(script, 100, 100);
     if (victim->ends)
         scripted_run_await_exit(script, victim);
     scripted_run_repair(script);

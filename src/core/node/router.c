@@ -315,6 +315,23 @@ static bool is_held(const struct router *router, const struct relay *relay)
            request_is_write(&relay->request) && relay->origin_peer == 0 && !may_be_applied(relay);
 }
 
+// Makes every further attempt of this node's write a lookup.
+static bool allow_only_lookups(struct relay *relay)
+{
+    relay->request.identity.is_lookup =
+        relay->origin_peer == 0 && relay->request.identity.number != 0;
+    return relay->request.identity.is_lookup;
+}
+
+// A node that has handed over gets no lease any more, but must still learn the outcomes of its
+// clients' writes. A lookup executes nothing, so it needs no lease (rule 55).
+static bool prepare_forward(const struct router *router, struct relay *relay)
+{
+    return lease_is_held(&router->agreement->lease) ||
+           (router->is_stopping && router->agreement->abstains && may_be_applied(relay) &&
+            allow_only_lookups(relay));
+}
+
 static void try_relay(struct router *router, struct effects *effects, struct relay *relay)
 {
     const struct map_keyspace *keyspace =
@@ -348,7 +365,7 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
     else if ((is_cut_off(router, relay) || node_set_has(router->unreachable, other)) &&
              write_error(relay, ERR_CUT_OFF) != ERR_UNKNOWN)
         finish_error(router, effects, relay, ERR_CUT_OFF);
-    else if (other == NODE_NONE || other == self || !lease_is_held(&router->agreement->lease))
+    else if (other == NODE_NONE || other == self || !prepare_forward(router, relay))
         wait_and_retry(router, effects, relay);
     else if (relay_is_large(relay) && !may_be_applied(relay) &&
              !parcels_have_room(effects->parcels, relay_store(router, other),
@@ -574,14 +591,6 @@ static enum err age_error(const struct relay *relay)
     if (relay->origin_peer != 0)
         return relay->state == RELAY_HERE ? ERR_UNKNOWN : ERR_UNAVAILABLE;
     return write_error(relay, ERR_UNAVAILABLE);
-}
-
-// Makes every further attempt of this node's write a lookup.
-static bool allow_only_lookups(struct relay *relay)
-{
-    relay->request.identity.is_lookup =
-        relay->origin_peer == 0 && relay->request.identity.number != 0;
-    return relay->request.identity.is_lookup;
 }
 
 static void cancel(struct router *router, struct effects *effects, struct relay *relay)

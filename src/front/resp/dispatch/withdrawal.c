@@ -55,6 +55,9 @@ static bool must_withdraw(struct resp *resp)
         withdrawal->stalled_us = 0;
         return false;
     }
+    // A stopping node that has handed over exits by itself, once its clients have their replies.
+    if (host_agreement(resp->host)->abstains)
+        return resp->is_withdrawn;
     // After a pause of this process, the node needs time to hear from the others again.
     if (withdrawal->stalled_us == 0 || withdrawal->pauses != resp->pauses)
         withdrawal->stalled_us = resp->run_us;
