@@ -47,5 +47,11 @@ class DamagedNodesTest(cluster.ClusterTest):
             for key in self.values:
                 cluster.wait_for(f"{key} on node {node}", lambda node=node, key=key: self.has_value(node, key))
 
+    def verify(self) -> bool:
+        """Scrubs all stores, and returns whether they are intact afterwards."""
+        endpoint = self.nodes.address(2, self.nodes.http_port(2))
+        ran = cluster.run_program(cluster.BRUSIO, "--endpoint", endpoint, "--token", self.nodes.token, "verify")
+        return bool(ran.status == 0)
+
     def await_log(self, node: int, text: str, count: int = 1) -> None:
         cluster.wait_for(f"node {node} logs {text!r}", lambda: self.nodes.log(node).count(text) >= count)

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import unittest
 
 import cluster
@@ -35,6 +36,20 @@ class DamagedStoresTest(damaged_nodes.DamagedNodesTest):
         self.assertEqual(sorted(self.nodes.members(1)), [1, 2, 3])
         self.assertEqual(sorted(name for name in os.listdir(self.nodes.home(1)) if name.startswith("data")),
                          ["data", "data.replaced"])
+
+    def test_damaged_metadata_that_a_scrub_finds_causes_a_rebuild(self) -> None:
+        self.begin_with_keys()
+        self.nodes.stop_node(1)
+        self.nodes.start_node(1)
+        self.nodes.settle()
+        for match in re.finditer(b"owner", self.store(1).read_bytes()):
+            damaged_nodes.overwrite(str(self.store(1)), match.end(), b"damaged")
+        self.verify()
+        self.nodes.disconnect()
+        self.await_log(1, "rebuild: done")
+        self.nodes.settle()
+        self.assertTrue(self.verify())
+        self.expect_all_values(1)
 
     def test_two_damaged_nodes_keep_the_last_copies(self) -> None:
         self.begin_with_keys("--strategy", "consistent", "--replication-factor", "2")

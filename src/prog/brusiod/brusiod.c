@@ -335,6 +335,8 @@ static void report(struct daemon *daemon)
     enum err failure = host_failure(daemon->host);
     if (failure != ERR_OK && !daemon->failure_told)
         report_failure(daemon, failure);
+    else if (!daemon->leaving && damaged_store_should_replace(&daemon->damaged_store, daemon->host))
+        report_failure(daemon, ERR_CORRUPT);
     bool gone = daemon->leaving && host_has_left(daemon->host) && host_is_idle(daemon->host) &&
                 guest_service_is_idle(daemon->guests);
     if (gone || guest_service_must_start_over(daemon->guests) ||

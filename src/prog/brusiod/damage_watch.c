@@ -68,8 +68,9 @@ void damage_watch_poll(struct damage_watch *watch, const struct host *host)
             "damaged or missing index entries and counters have been restored (%u); check the disk",
             rewritten);
     if (integrity->unrepaired_pairs > watch->unrepaired_pairs)
-        log_line(LOG_ERROR,
-                 "the store has damage that cannot be repaired in place; restart the node "
-                 "once with --rebuild");
+        log_line(
+            LOG_ERROR,
+            "the store has damage that cannot be repaired in place; the node rebuilds "
+            "it when enough other replicas are in sync, or when it is restarted with --rebuild");
     watch->unrepaired_pairs = integrity->unrepaired_pairs;
 }

@@ -39,6 +39,12 @@ static bool exists(const char *directory, const char *name)
     return access(path_of(directory, name).text, F_OK) == 0;
 }
 
+static bool is_link(const char *directory, const char *name)
+{
+    struct stat status;
+    return lstat(path_of(directory, name).text, &status) == 0 && S_ISLNK(status.st_mode);
+}
+
 static bool open_and_sync(const char *directory, const char *name, int flags)
 {
     int fd = open(path_of(directory, name).text, flags | O_RDONLY | O_CLOEXEC, 0600);
@@ -101,7 +107,6 @@ bool damaged_store_has_bad_metadata(const struct store *data)
 static enum err check_replaceable(const char *directory, const struct recovery_survivor *node,
                                   struct errmsg *detail)
 {
-    struct stat status;
     const struct map_node *self = cluster_map_node_of_store(&node->map, node->identity.store_id);
     if (self == NULL)
         return errmsg_set(detail, ERR_ILLEGAL, "this node is not a member of a cluster");
@@ -113,7 +118,7 @@ static enum err check_replaceable(const char *directory, const struct recovery_s
                           "the previous rebuild has not finished; check the disk, and move "
                           "%.300s/" DAMAGED " away to try again",
                           directory);
-    if (lstat(path_of(directory, CURRENT).text, &status) == 0 && S_ISLNK(status.st_mode))
+    if (is_link(directory, CURRENT))
         return errmsg_set(detail, ERR_ILLEGAL,
                           "%.300s/" CURRENT " is a symbolic link, so a new store could end up on "
                           "the wrong disk",
@@ -160,6 +165,7 @@ enum err damaged_store_resume(struct damaged_store *store, const char *directory
         !put_back(directory))
         return file_failure(directory, detail);
     *store = (struct damaged_store){.directory = directory,
+                                    .is_pinned = trusts_store || is_link(directory, CURRENT),
                                     .is_empty = exists(directory, CURRENT "/" EMPTY_FILE),
                                     .is_refilling = exists(directory, DAMAGED)};
     if (store->is_empty && store->is_refilling)
@@ -169,6 +175,26 @@ enum err damaged_store_resume(struct damaged_store *store, const char *directory
                  "lost, restart it with --trust-store to use the damaged store again",
                  directory);
     return ERR_OK;
+}
+
+static bool is_needed(const struct cluster_map *map, node_id id)
+{
+    node_set others = cluster_map_live(map) & ~node_bit(id);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            node_set in_sync = map->keyspaces[i].sets[j].in_sync;
+            if (node_set_has(in_sync, id) &&
+                node_set_count(in_sync & others) < map->keyspaces[i].keyspace.min_in_sync)
+                return true;
+        }
+    return false;
+}
+
+bool damaged_store_should_replace(const struct damaged_store *store, const struct host *host)
+{
+    return !store->is_pinned && !store->is_refilling && host_is_serving(host) &&
+           host_integrity(host)->unrepaired_pairs > 0 &&
+           !is_needed(host_map(host), host_status(host).self);
 }
 
 // --- the end of a replacement

@@ -22,6 +22,7 @@ struct damaged_store {
     const char *directory;  // the data directory; borrowed
     bool is_empty;          // the node has not been admitted with its new store
     bool is_refilling;      // `data.damaged` exists
+    bool is_pinned;         // by --trust-store or a symbolic link
     uint64_t checked_epoch; // of the last map that damaged_store_watch has looked at
 };
 
@@ -36,6 +37,10 @@ WARN_UNUSED enum err damaged_store_replace(const char *directory, struct errmsg 
 // voter store open, and before the data store is opened.
 WARN_UNUSED enum err damaged_store_resume(struct damaged_store *store, const char *directory,
                                           bool trusts_store, struct errmsg *detail);
+
+// Returns true if a scrub has found damage that cannot be repaired in place, and the other replicas
+// can serve all of this node's slots meanwhile.
+bool damaged_store_should_replace(const struct damaged_store *store, const struct host *host);
 
 // Records the node's admission and the end of its catch-up. Call it in each turn of the event loop.
 void damaged_store_watch(struct damaged_store *store, const struct host *host);
