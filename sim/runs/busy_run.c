@@ -1,6 +1,6 @@
 #include "sim/runs/busy_run.h"
 
-#include "sim/runs/redis_client.h"
+#include "sim/runs/redis_call.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -39,17 +39,18 @@ struct run {
 
 static void send_request(void *context, void *argument);
 
-static void on_reply(void *context, struct cursor replies)
+static void on_reply(void *context, const struct reply *reply)
 {
     struct client *client = context;
     struct run *run = client->run;
     struct cluster_sim *cluster = &run->script.cluster;
-    struct slice reply = redis_reply_next(&replies);
-    enum err error = redis_reply_error(reply);
+    struct result result;
+    enum err error = redis_call_result(reply, &result);
     if (run->has_ended)
         return;
     if (error == ERR_OK) {
-        uint64_t value = redis_reply_number(reply);
+        struct slice digits = redis_call_reply(result.body).value;
+        uint64_t value = digits.length > 0 ? strtoull((const char *)digits.bytes, NULL, 10) : 0;
         if (value < client->floor + client->is_write || value > run->increments)
             cluster_sim_violation(cluster, "the counter is %" PRIu64 ", which is stale or too high",
                                   value);
@@ -71,9 +72,11 @@ static void send_request(void *context, void *argument)
     client->is_write = rng_one_in(&run->script.rng, 2);
     client->floor = run->highest;
     run->increments += client->is_write;
-    struct redis_client *connection = redis_client_temporary(client->node, on_reply, client);
-    redis_client_add(connection, "%s n", client->is_write ? "incr" : "get");
-    redis_client_send(connection);
+    const struct request request = {.kind = REQUEST_RUN,
+                                    .slot = slot_of_key(slice_of_text("n")),
+                                    .run.for_primary = client->is_write};
+    redis_call_send(client->node, &request, on_reply, client, "%s n",
+                    client->is_write ? "incr" : "get");
 }
 
 // --- rounds
@@ -202,7 +205,6 @@ void busy_run(uint64_t seed, bool traces, struct scripted_result *out)
     struct run *run = memory_zeroed(1, sizeof *run);
     struct cluster_sim *cluster = &run->script.cluster;
     scripted_run_init(&run->script, seed, traces);
-    run->script.cluster.has_redis = true;
     scripted_run_form(&run->script, 5);
     for (unsigned i = 0; i < cluster->node_count; i++) {
         run->clients[i] = (struct client){.run = run, .node = &cluster->nodes[i]};

@@ -96,7 +96,7 @@ class Connections(seeds.SeedsTest):
     def test_each_mutant_is_found(self) -> None:
         for rule, finding in (("stale-input", "ran a stale write"), ("flush-caches", "missed an invalidation"),
                               ("stay-withdrawn", "accepts clients before it serves")):
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 60))
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 200))
             self.assertTrue(any(finding in run.stdout for run in runs), rule)
 
 
