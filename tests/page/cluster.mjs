@@ -124,7 +124,7 @@ const drawHour = (address) =>
     }, address);
 
 test("the charts and the table have a gap where the node was down", () => {
-    const intercept = (response) => response.end(JSON.stringify(hourWithGap(240)));
+    const intercept = (response) => response.setHeader("X-Brusio-Page", "1").end(JSON.stringify(hourWithGap(240)));
     return withProxy(here, "/v1/history", intercept, drawHour);
 });
 
