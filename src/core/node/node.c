@@ -4,58 +4,11 @@
 #include "base/rule.h"
 #include "core/executor/executor.h"
 #include "core/map/next_map.h"
-#include "core/node/redis_addresses.h"
-#include "core/node/bootstrap.h"
-#include "core/node/busy.h"
-#include "core/node/cluster_clock.h"
-#include "core/node/health_reporter.h"
-#include "core/node/message_order.h"
+#include "core/node/node_state.h"
 #include "core/node/optimistic_scrub.h"
-#include "core/node/peering.h"
 #include "core/node/readiness.h"
-#include "core/node/rollback_check.h"
-#include "core/node/rollback_halt.h"
-#include "core/node/router.h"
-#include "core/node/subscriber_sync.h"
-#include "core/strong/strong_state.h"
 
 #include <stdlib.h>
-
-// Members tell each other that they are there several times in a lease. After so many leases
-// without a word something is wrong.
-enum { UNHEARD_LEASES = 2 };
-
-struct node {
-    struct parcels parcels;
-    struct agreement agreement;
-    struct coordinator coordinator;
-    struct strong strong;
-    struct recent posts; // posts.h
-    struct redis_addresses redis_addresses;
-    struct subscriber_sync subscriber_sync;
-    struct router router;
-    struct membership membership;
-    struct health_reporter health_reporter;
-    struct bootstrap bootstrap;
-    struct rng rng; // of the first map, if this node comes to make one
-    struct peering peering;
-    struct cluster_clock clock;
-    struct message_order order;
-    struct busy busy;
-    uint64_t epoch_seen; // the last map that every core heard of
-    // When each member was last heard, also by a process that no map names yet.
-    uint64_t heard_us[NODES_MAX + 1];
-    node_set tail_askers; // the primaries whose takeover in `tail_epoch` waits for this node
-    uint64_t tail_epoch;
-    uint64_t pauses;
-    uint8_t min_in_sync;
-    struct rollback_check rollback_check;
-    struct rollback_halt halt;
-    struct watermarks watermarks;
-    bool has_caught_up; // see readiness.h
-    bool is_copy;       // and its original runs where the map names it
-    bool went_back;     // others have heard this very process say that it had more
-};
 
 static void first_map(const struct node_config *config, const struct identity *identity,
                       struct rng *rng, struct cluster_map *out)
@@ -616,23 +569,10 @@ static void on_message(struct node *node, struct effects *effects, uint64_t peer
         parcels_on_taken(&node->parcels, effects, peer, &message.pieces_taken);
 }
 
-static node_set unheard(const struct node *node)
-{
-    const struct agreement *agreement = &node->agreement;
-    uint64_t patience_us = (uint64_t)agreement->map.lease_ms * 1000 * UNHEARD_LEASES;
-    node_set silent = 0;
-    for (unsigned i = 0; i < agreement->map.node_count; i++) {
-        node_id id = agreement->map.nodes[i].id;
-        if (agreement->lease.now_us > node->heard_us[id] + patience_us)
-            silent |= node_bit(id);
-    }
-    return silent & ~node->halt.heard.running & ~node_bit(agreement_self(agreement));
-}
-
 static bool hears_voters(const struct node *node)
 {
     node_set voters = node->agreement.map.voters;
-    return 2 * node_set_count(voters & ~unheard(node)) > node_set_count(voters);
+    return 2 * node_set_count(voters & ~node_unheard(node)) > node_set_count(voters);
 }
 
 static void tick_member(struct node *node, struct effects *effects)
@@ -848,160 +788,4 @@ void node_end_batch(struct node *node, struct effects *effects)
     strong_end_store_batch(&node->strong, effects);
     if (!node->membership.roams)
         watermarks_write(&node->watermarks, effects);
-}
-
-const struct cluster_map *node_map(const struct node *node)
-{
-    return node->agreement.map.epoch > 0 ? &node->agreement.map : NULL;
-}
-
-struct cluster_time node_time(const struct node *node, uint64_t now_us)
-{
-    return cluster_clock_read(&node->clock, now_us);
-}
-
-void node_retune(struct node *node, const struct node_config *config)
-{
-    node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
-    coordinator_set_repair_delay(&node->coordinator, config->repair_delay_ms);
-    gossip_set_rate(&node->peering.gossip, config->gossip_bytes_per_s);
-}
-
-bool node_is_foreign(const struct node *node)
-{
-    return node->agreement.foreign_seen &&
-           membership_is_astray(&node->membership, node->agreement.lease.now_us);
-}
-
-bool node_is_copy(const struct node *node)
-{
-    return node->is_copy;
-}
-
-bool node_went_back(const struct node *node)
-{
-    return node->went_back;
-}
-
-bool node_is_removed(const struct node *node)
-{
-    return membership_is_removed(&node->membership) && handover_is_over(&node->peering.gossip);
-}
-
-bool node_has_left(const struct node *node)
-{
-    return membership_has_left(&node->membership) && handover_is_over(&node->peering.gossip) &&
-           !router_has_open_writes(&node->router);
-}
-
-bool node_may_exit(const struct node *node, uint64_t now_us)
-{
-    return router_may_exit(&node->router, now_us);
-}
-
-bool node_is_serving(const struct node *node)
-{
-    return node->strong.local.live && node->strong.replication.ready &&
-           agreement_serves(&node->agreement);
-}
-
-bool node_confirm_map(struct node *node, uint64_t since_us)
-{
-    const struct agreement *agreement = &node->agreement;
-    if (node->membership.roams ||
-        lease_is_renewed_since(&agreement->lease, &agreement->map, since_us))
-        return true;
-    node->membership.leases_asked_us = 0;
-    return false;
-}
-
-bool node_serves_slot(const struct node *node, uint32_t keyspace, uint16_t slot)
-{
-    return node->strong.replication.ready && strong_serves(&node->strong, keyspace, slot);
-}
-
-void node_hold_writes(struct node *node, uint64_t until_us)
-{
-    node->router.held_until_us = until_us;
-}
-
-struct node_status node_status(const struct node *node)
-{
-    const struct strong *strong = &node->strong;
-    uint64_t cut_off_us = node->peering.guest_person != 0 ? peering_guest_cut_off_us(&node->peering)
-                          : rollback_halt_is_active(&node->halt) ? 0
-                                                                 : router_cut_off_us(&node->router);
-    return (struct node_status){.self = agreement_self(&node->agreement),
-                                .store_id = node->agreement.identity.store_id,
-                                .incarnation = node->agreement.identity.incarnation,
-                                .epoch = node->agreement.map.epoch,
-                                .serving = node_is_serving(node),
-                                .is_resuming = strong->local.live && strong_is_resuming(strong),
-                                .is_catching_up = !node->has_caught_up,
-                                .roams = node->membership.roams,
-                                .is_old_copy = node->rollback_check.is_old_copy,
-                                .rolled_back = node->halt.heard.rolled_back,
-                                .witness = rollback_halt_best_witness(&node->halt),
-                                .min_in_sync = node->min_in_sync,
-                                .lease_held = lease_is_held(&node->agreement.lease),
-                                .cut_off_us = cut_off_us,
-                                .unheard = unheard(node),
-                                .in_flight = strong_in_flight(strong),
-                                .sync_records = strong->catch_up.sync_records,
-                                .sync_bytes = strong->catch_up.sync_bytes};
-}
-
-const struct health *node_health(const struct node *node)
-{
-    return &node->coordinator.health;
-}
-
-const struct agreement *node_agreement(const struct node *node)
-{
-    return &node->agreement;
-}
-
-uint64_t node_pauses(const struct node *node)
-{
-    return node->pauses;
-}
-
-const struct gossip *node_epidemic(const struct node *node)
-{
-    return &node->peering.gossip;
-}
-
-void node_follow(struct node *node)
-{
-    peering_follow(&node->peering);
-}
-
-const struct strong *node_strong(const struct node *node)
-{
-    return &node->strong;
-}
-
-void node_follow_strong(struct node *node)
-{
-    strong_follow(&node->strong);
-}
-
-const struct recent *node_posts(const struct node *node)
-{
-    return &node->posts;
-}
-
-const char *node_entrance(const struct node *node, node_id of)
-{
-    return redis_addresses_find(&node->redis_addresses, &node->agreement, of);
-}
-
-void node_follow_posts(struct node *node)
-{
-    posts_follow(&node->posts);
-}
-
-struct background *node_background(struct node *node)
-{
-    return strong_background(&node->strong);
 }

@@ -1,0 +1,174 @@
+#include "core/node/node_state.h"
+
+// Members tell each other that they are there several times in a lease. After so many leases
+// without a word something is wrong.
+enum { UNHEARD_LEASES = 2 };
+
+node_set node_unheard(const struct node *node)
+{
+    const struct agreement *agreement = &node->agreement;
+    uint64_t patience_us = (uint64_t)agreement->map.lease_ms * 1000 * UNHEARD_LEASES;
+    node_set silent = 0;
+    for (unsigned i = 0; i < agreement->map.node_count; i++) {
+        node_id id = agreement->map.nodes[i].id;
+        if (agreement->lease.now_us > node->heard_us[id] + patience_us)
+            silent |= node_bit(id);
+    }
+    return silent & ~node->halt.heard.running & ~node_bit(agreement_self(agreement));
+}
+
+const struct cluster_map *node_map(const struct node *node)
+{
+    return node->agreement.map.epoch > 0 ? &node->agreement.map : NULL;
+}
+
+struct cluster_time node_time(const struct node *node, uint64_t now_us)
+{
+    return cluster_clock_read(&node->clock, now_us);
+}
+
+void node_retune(struct node *node, const struct node_config *config)
+{
+    node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
+    coordinator_set_repair_delay(&node->coordinator, config->repair_delay_ms);
+    gossip_set_rate(&node->peering.gossip, config->gossip_bytes_per_s);
+}
+
+bool node_is_foreign(const struct node *node)
+{
+    return node->agreement.foreign_seen &&
+           membership_is_astray(&node->membership, node->agreement.lease.now_us);
+}
+
+bool node_is_copy(const struct node *node)
+{
+    return node->is_copy;
+}
+
+bool node_went_back(const struct node *node)
+{
+    return node->went_back;
+}
+
+bool node_is_removed(const struct node *node)
+{
+    return membership_is_removed(&node->membership) && handover_is_over(&node->peering.gossip);
+}
+
+bool node_has_left(const struct node *node)
+{
+    return membership_has_left(&node->membership) && handover_is_over(&node->peering.gossip) &&
+           !router_has_open_writes(&node->router);
+}
+
+bool node_may_exit(const struct node *node, uint64_t now_us)
+{
+    return router_may_exit(&node->router, now_us);
+}
+
+bool node_is_serving(const struct node *node)
+{
+    return node->strong.local.live && node->strong.replication.ready &&
+           agreement_serves(&node->agreement);
+}
+
+bool node_confirm_map(struct node *node, uint64_t since_us)
+{
+    const struct agreement *agreement = &node->agreement;
+    if (node->membership.roams ||
+        lease_is_renewed_since(&agreement->lease, &agreement->map, since_us))
+        return true;
+    node->membership.leases_asked_us = 0;
+    return false;
+}
+
+bool node_serves_slot(const struct node *node, uint32_t keyspace, uint16_t slot)
+{
+    return node->strong.replication.ready && strong_serves(&node->strong, keyspace, slot);
+}
+
+void node_hold_writes(struct node *node, uint64_t until_us)
+{
+    node->router.held_until_us = until_us;
+}
+
+struct node_status node_status(const struct node *node)
+{
+    const struct strong *strong = &node->strong;
+    uint64_t cut_off_us = node->peering.guest_person != 0 ? peering_guest_cut_off_us(&node->peering)
+                          : rollback_halt_is_active(&node->halt) ? 0
+                                                                 : router_cut_off_us(&node->router);
+    return (struct node_status){.self = agreement_self(&node->agreement),
+                                .store_id = node->agreement.identity.store_id,
+                                .incarnation = node->agreement.identity.incarnation,
+                                .epoch = node->agreement.map.epoch,
+                                .serving = node_is_serving(node),
+                                .is_resuming = strong->local.live && strong_is_resuming(strong),
+                                .is_catching_up = !node->has_caught_up,
+                                .roams = node->membership.roams,
+                                .is_old_copy = node->rollback_check.is_old_copy,
+                                .rolled_back = node->halt.heard.rolled_back,
+                                .witness = rollback_halt_best_witness(&node->halt),
+                                .min_in_sync = node->min_in_sync,
+                                .lease_held = lease_is_held(&node->agreement.lease),
+                                .cut_off_us = cut_off_us,
+                                .unheard = node_unheard(node),
+                                .in_flight = strong_in_flight(strong),
+                                .sync_records = strong->catch_up.sync_records,
+                                .sync_bytes = strong->catch_up.sync_bytes};
+}
+
+const struct health *node_health(const struct node *node)
+{
+    return &node->coordinator.health;
+}
+
+const struct agreement *node_agreement(const struct node *node)
+{
+    return &node->agreement;
+}
+
+uint64_t node_pauses(const struct node *node)
+{
+    return node->pauses;
+}
+
+const struct gossip *node_epidemic(const struct node *node)
+{
+    return &node->peering.gossip;
+}
+
+void node_follow(struct node *node)
+{
+    peering_follow(&node->peering);
+}
+
+const struct strong *node_strong(const struct node *node)
+{
+    return &node->strong;
+}
+
+void node_follow_strong(struct node *node)
+{
+    strong_follow(&node->strong);
+}
+
+const struct recent *node_posts(const struct node *node)
+{
+    return &node->posts;
+}
+
+const char *node_entrance(const struct node *node, node_id of)
+{
+    return redis_addresses_find(&node->redis_addresses, &node->agreement, of);
+}
+
+void node_follow_posts(struct node *node)
+{
+    posts_follow(&node->posts);
+}
+
+struct background *node_background(struct node *node)
+{
+    return strong_background(&node->strong);
+}
