@@ -25,7 +25,8 @@
 // leases.
 //
 // Next voters are 0, 1 or all, with EVERY_VOTER also 2, with SINGLE_VOTERS never all. AGREEMENT
-// looks at the first property only.
+// looks at the first property only. With NEW_KEYSPACE, the second and last map creates a keyspace,
+// and the holder, which never learns it, must not renew its lease once that map is decided.
 
 #ifndef EPOCHS
 #define EPOCHS 3
@@ -76,6 +77,11 @@ bool forgot[3];
 #else
 #define CHANGES_VOTERS(v)                                                                          \
     (IS_MAP(ACCEPTED(v)) && VOTERS(ACCEPTED(v)) != VOTERS(decided[epoch[v]]))
+#endif
+#if defined(NEW_KEYSPACE) && !defined(MUTANT_GRANT_AFTER_NEW_KEYSPACE)
+#define CREATES_KEYSPACE(v) IS_MAP(ACCEPTED(v))
+#else
+#define CREATES_KEYSPACE(v) false
 #endif
 #ifdef MUTANT_NEW_VOTER_AT_ONCE
 #define MUST_WAIT(v, e) false
@@ -282,9 +288,11 @@ inline learn(v, e)
 #endif
 
 // Rules 7, 8 (second half) and 9. Who waits for v's older lease does not wait for this one.
+#define MAY_GRANT(v)                                                                               \
+    (IS_VOTER(v) && AT_EQUAL_EPOCHS(v) && !TAKES_SERVING(v) && !CHANGES_VOTERS(v) &&               \
+     !CREATES_KEYSPACE(v))
 #define GRANT(v)                                                                                   \
-    ::d_step { IS_VOTER(v) && AT_EQUAL_EPOCHS(v) && !TAKES_SERVING(v) && !CHANGES_VOTERS(v) &&     \
-               IS_NEWS(v) ->                                                                       \
+    ::d_step { MAY_GRANT(v) && IS_NEWS(v) ->                                                       \
                leases = leases | BIT(v);                                                           \
                waits[0] = waits[0] & ~BIT(v);                                                      \
                waits[1] = waits[1] & ~BIT(v);                                                      \
@@ -294,6 +302,14 @@ inline learn(v, e)
                assert(!SERVES || !RESTRICTED) }
 #define WAITING_FOR(v) (HAS(waits[0], v) + HAS(waits[1], v) + HAS(waits[2], v))
 #define IS_NEWS(v) (!HAS(leases, v) || !HAS(waits[v], v) || WAITING_FOR(v) > 1)
+
+#ifdef NEW_KEYSPACE
+byte renewed; // the voters that have granted a lease since the keyspace was created
+#define RENEW(v)                                                                                   \
+    ::d_step { IS_MAP(decided[2]) && MAY_GRANT(v) && !HAS(renewed, v) ->                           \
+               renewed = renewed | BIT(v);                                                         \
+               assert(!MAJORITY(renewed, FIRST_VOTERS)) }
+#endif
 
 #define HOLDER_LEARN(e)                                                                            \
     ::d_step { e > holder_epoch && IS_MAP(decided[e]) ->                                           \
@@ -355,6 +371,9 @@ active proctype cluster()
 #endif
     ANY_VOTER(GRANT)
     HOLDER_RELEASE
+#endif
+#ifdef NEW_KEYSPACE
+    ANY_VOTER(RENEW)
 #endif
 #if !defined(AGREEMENT) || defined(MUTANT_FORGET)
     ANY_VOTER(RESTART)

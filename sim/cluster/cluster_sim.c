@@ -167,6 +167,9 @@ static void keep_newest(struct cluster_sim *cluster, const struct cluster_map *m
 {
     coverage_of_step(&cluster->coverage, &cluster->newest, map, cluster->watched,
                      cluster->watched_count);
+    if (map->keyspace_count + map->optimistic_count >
+        cluster->newest.keyspace_count + cluster->newest.optimistic_count)
+        cluster->creation_epoch = map->epoch;
     cluster_map_release(&cluster->newest);
     cluster_map_copy(&cluster->newest, map);
     cluster->confirmed = 0;
@@ -193,11 +196,22 @@ static void check_new_map(struct sim_node *node, const struct cluster_map *map)
                               map->epoch);
     cluster->map_hashes[map->epoch] = hash;
     node->epoch_seen = map->epoch;
+    node->outdated_since_us = 0;
     node->was_there = true;
     cluster_sim_trace(cluster, "node %u learns epoch %" PRIu64 " (%" PRIx64 ")", node->index + 1,
                       map->epoch, hash);
     if (map->epoch > cluster->newest.epoch)
         keep_newest(cluster, map);
+}
+
+// Rule 9: a node cannot renew its lease with a map that lacks a keyspace.
+static void check_outdated_lease(struct sim_node *node, const struct agreement *agreement)
+{
+    if (node->outdated_since_us == 0)
+        node->outdated_since_us = agreement->lease.now_us + 1;
+    if (lease_is_renewed_since(&agreement->lease, &agreement->map, node->outdated_since_us))
+        cluster_sim_loss(node->cluster, "node %u renewed its lease without knowing a new keyspace",
+                         node->index + 1);
 }
 
 void cluster_sim_look(struct sim_node *node)
@@ -209,6 +223,8 @@ void cluster_sim_look(struct sim_node *node)
     if (map->epoch != node->epoch_seen)
         check_new_map(node, map);
     const struct agreement *agreement = host_agreement(node->host);
+    if (map->epoch < cluster->creation_epoch && !cluster->allows_two_histories)
+        check_outdated_lease(node, agreement);
     if (map->epoch != cluster->newest.epoch)
         return;
     if (agreement->phase != PROPOSER_IDLE)

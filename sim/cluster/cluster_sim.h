@@ -37,6 +37,7 @@ struct cluster_sim {
     bool steady;               // data stores are of durability `interval`
     uint64_t *map_hashes;      // of each epoch; 0: not seen
     struct cluster_map newest; // that any node ever learned
+    uint64_t creation_epoch;   // of the last map that created a keyspace
     // Nodes that have confirmed a proposal for the map after `newest`, which may still be decided
     // (rule 36).
     node_set confirmed;

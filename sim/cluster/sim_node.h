@@ -52,6 +52,8 @@ struct sim_node {
     enum sim_node_state state;
     uint64_t turn;       // the event that ends its turn, TIMELINE_NO_EVENT without one
     uint64_t epoch_seen; // since its start
+    // The time on its clock since which its map has lacked a keyspace, or 0.
+    uint64_t outdated_since_us;
     struct watcher_sim watcher;
     struct long_steps long_steps;
     uint64_t starts;
