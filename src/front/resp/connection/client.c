@@ -102,8 +102,8 @@ void client_outdate(struct client *client)
 bool client_has_given_up(const struct client *client)
 {
     const struct resp *resp = client->resp;
-    const struct cluster_map *map = host_map(resp->host);
-    if (!client->stream.hung_up || map == NULL)
+    const struct cluster_map *map = client->stream.hung_up ? host_map(resp->host) : NULL;
+    if (map == NULL)
         return false;
     return host_was_long_busy(resp->host) ||
            (client->task.asked > 0 &&

@@ -50,7 +50,7 @@ static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mo
     bool may_wait = client->batch->get_has_waited || (client->batch->flags & WRITES) != 0;
     bool starts_batch = mode == MODE_ONE_PRIMARY && may_wait && !is_last;
     client->batch->get_has_waited = false;
-    if (starts_batch || !client_argument_is(client, 0, "get"))
+    if (starts_batch || strcmp(client->profile.recent->name, "get") != 0)
         return false;
     struct request request = {
         .kind = REQUEST_READ, .keyspace = keyspace, .key = client_argument(client, 1)};
