@@ -46,7 +46,7 @@ void handle_scrub_start(struct exchange *exchange)
     if (error == ERR_OK)
         respond(exchange, 202);
     else if (error == ERR_NOT_YET)
-        exchange_fail(exchange, 409, "not_yet",
+        exchange_fail(exchange, 503, "not_yet",
                       "a scrub needs release 0.3.0 on all nodes; finish the upgrade first");
     else
         exchange_fail(exchange, 503, "unavailable",
