@@ -25,9 +25,10 @@ test("the page shows only what a token can use, and stays current", () =>
         const form = page.getByRole("form", { name: "New token" });
         await form.getByLabel("Name").fill("shop");
         await form.getByLabel("Only keys with this prefix").fill("shop:");
+        await form.getByLabel("Pub/sub channels").fill("orders-*");
         await form.getByLabel("default").check();
         await button(form, "Create token").click();
-        await page.getByText("default, keys that start with “shop:”").waitFor();
+        await page.getByText("default, keys that start with “shop:” · pub/sub channels orders-*").waitFor();
         const scoped = await page.getByRole("textbox", { name: "Token shop" }).inputValue();
 
         await signInAgain(page, scoped);

@@ -88,17 +88,19 @@ class DatabasesTest(cluster.ClusterTest):
         self.assertTrue(self.connect(1, 9, self.create_token("shop", "--role", "write", "--prefix", "a")).set("a", 1))
         self.assertRaises(redis.exceptions.NoPermissionError, confined.get, "a")
 
-    def test_a_restore_keeps_the_numbers_and_the_permission_to_run_scripts(self) -> None:
+    def test_a_restore_keeps_the_numbers_and_the_permissions_for_scripts_and_channels(self) -> None:
         source, restored = (self.new_cluster(1, "--redis-port", ports.redis_block()) for _ in range(2))
         self.expect(source.client(1).post("/v1/keyspaces", {"name": "sessions"}), 201)
         number = source.client(1).ask("GET", "/v1/keyspaces/sessions").json()["keyspace"]["id"]
         token = source.succeed("--json", "tokens", "create", "worker", "--scripts").json()["token"]
+        source.succeed("tokens", "create", "shop", "--role", "write", "--prefix", "shop:", "--pubsub", "orders-*")
         for database in (12, number, 10):
             with connect(source, 1, database) as client:
                 client.set("database", database)
         path = os.path.join(source.scratch, "backup")
         source.succeed("backup", path)
         restored.succeed("restore", path)
+        self.assertRegex(restored.succeed("tokens", "list").output, r"\nshop .* orders-\*\n")
         for database in (12, number, 10):
             with connect(restored, 1, database, token) as client:
                 self.assertEqual(client.eval("return redis.call('get', KEYS[1])", 1, "database"), b"%d" % database)

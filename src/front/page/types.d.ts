@@ -100,6 +100,7 @@ interface NamedToken {
     keyspaces?: string[];
     prefix?: string;
     scripts?: boolean;
+    pubsub?: string;
 }
 
 interface Placement {

@@ -14,10 +14,10 @@ const ROLES = {
 };
 
 /** @param {{token: NamedToken, onRevoked: () => void}} props */
-function TokenRow({ token: { name, role, made, keyspaces, prefix, scripts }, onRevoked }) {
+function TokenRow({ token: { name, role, made, keyspaces, prefix, scripts, pubsub }, onRevoked }) {
     const scope = `${keyspaces?.join(", ") ?? "all keyspaces"}${prefix ? `, keys that start with “${prefix}”` : ""}`;
     return html`<li class="row"><strong>${name}</strong><span class="state quiet">${role}</span>
-        <span class="quiet">${scope}${scripts ? " · runs scripts" : ""} · created <${RelativeTime} time=${made} /></span>
+        <span class="quiet">${scope}${pubsub ? ` · pub/sub channels ${pubsub}` : ""}${scripts ? " · runs scripts" : ""} · created <${RelativeTime} time=${made} /></span>
         <${ConfirmButton} name=${`Revoke token ${name}`} title=${`Revoke the token ${name}?`} verb="Revoke" action=${() => request("DELETE", `${PATH}/${name}`).then(onRevoked)}>
             <p>Programs and browsers that use this token will lose access at once. This cannot be undone.</p>
         <//></li>`;
@@ -33,6 +33,7 @@ function NewToken({ keyspaces, onCreated }) {
             role: data.get("role"),
             keyspaces: data.has("keyspaces") ? data.getAll("keyspaces") : undefined,
             prefix: fieldOf(data, "prefix") || undefined,
+            pubsub: fieldOf(data, "pubsub").trim() || undefined,
             scripts: data.has("scripts") || undefined,
         };
         setCreated(await (await request("POST", PATH, { json })).json());
@@ -44,6 +45,7 @@ function NewToken({ keyspaces, onCreated }) {
                 <label>Name <input name="name" required maxlength="32" autocomplete="off" /></label>
                 <${Select} label="Role" name="role" options=${ROLES} />
                 <label>Only keys with this prefix <input name="prefix" autocomplete="off" /></label>
+                <label>Pub/sub channels, if restricted <input name="pubsub" placeholder="jobs,task-*" autocomplete="off" /></label>
             </div>
             <${CheckBoxes} legend="Only these keyspaces" name="keyspaces" values=${keyspaces} />
             <p><label><input type="checkbox" name="scripts" /> Allow Lua scripts from Redis clients</label></p>
