@@ -19,7 +19,7 @@ PARALLEL_RUNS = [
     (1, "epidemic run --peers 5000"),
     (3, "epidemic run --quiet-network --peers 1000"),
 ]
-SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks"), (60, "damage"),
+SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks"), (400, "damage"),
              (60, "connections")]
 SANITIZED_RUNS = [(6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run")]
 
