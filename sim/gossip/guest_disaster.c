@@ -135,7 +135,10 @@ static void record_proofs(struct guest_disaster *disaster, const struct guest_ma
         struct shown shown = read_note(disaster, space, write);
         enum operation_form form = find_replacement(disaster, space, write);
         bool has_word = write->person == guest->guest_config.person && write->is_superseded &&
-                        !shows(&shown, i) && knowledge_has(&space->known, write->dot);
+                        knowledge_has(&space->known, write->dot);
+        // A guest may already have downloaded the write's copy, which takes the original's place.
+        if (shows(&shown, i))
+            continue;
         disaster->writes[i].is_obsolete |=
             can_recover(disaster, guest, write->person) &&
             (form == OPERATION_PUT || form == OPERATION_DELETE || has_word);
