@@ -316,3 +316,13 @@ TEST(test_suspended_reads__requests_stop_waiting_for_fetches_that_have_stalled)
     assert_int_equal(bench_error(bench, put), ERR_OK);
     bench_free(bench);
 }
+
+TEST(test_suspended_reads__a_local_read_of_the_registry_is_answered_at_once)
+{
+    struct strong_bench *bench = new_bench();
+    evict(bench, B, NULL);
+    memcpy(bench->nodes[B]->agreement.map.keyspaces[0].keyspace.name, KEYSPACE_REGISTRY,
+           sizeof KEYSPACE_REGISTRY);
+    assert_true(bench_gave(bench, scenario_read_local(bench, B, TWO), "1"));
+    bench_free(bench);
+}

@@ -243,13 +243,25 @@ static void watch_delay(const struct execution *execution, struct effects *effec
     effects_wake(effects, effects->now_us + (is_ready ? 0 : interval_us));
 }
 
+// Lookups in the registry are synchronous, so they read their small entries on the event loop.
+static bool may_suspend(const struct call *call)
+{
+    if (call->request->consistency != CONSISTENCY_LOCAL)
+        return true;
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace(&call->execution->local->agreement->map, call->request->keyspace);
+    return keyspace == NULL || !keyspace_is_reserved(keyspace->keyspace.name);
+}
+
 static enum outcome try_read(const struct call *call)
 {
     struct execution *execution = call->execution;
     if (call->request->consistency != CONSISTENCY_LOCAL &&
         !local_serves(execution->local, call->shard->keyspace, call->slot))
         return refuse(call, ERR_RETRY);
-    struct read *read = reads_take(execution, call->handle, call->request, call->restarts);
+    struct read *read = may_suspend(call)
+                            ? reads_take(execution, call->handle, call->request, call->restarts)
+                            : NULL;
     if (read == NULL) {
         struct reply reply;
         uint64_t batch = run(call, false, &reply);
