@@ -56,10 +56,12 @@ static bool must_withdraw(struct resp *resp)
         return false;
     }
     // A stopping node that has handed over exits by itself, once its clients have their replies.
-    if (host_agreement(resp->host)->abstains)
+    const struct agreement *agreement = host_agreement(resp->host);
+    if (agreement->abstains)
         return resp->is_withdrawn;
-    // After a pause of this process, the node needs time to hear from the others again.
-    if (withdrawal->stalled_us == 0 || withdrawal->pauses != resp->pauses)
+    // After a pause or a long turn, the node needs time to hear from the others again.
+    if (withdrawal->stalled_us == 0 || withdrawal->pauses != resp->pauses ||
+        agreement->busy.turn_us[agreement_self(agreement)] > withdrawal->stalled_us)
         withdrawal->stalled_us = resp->run_us;
     withdrawal->pauses = resp->pauses;
     uint64_t stall_us = resp->run_us - withdrawal->stalled_us;
