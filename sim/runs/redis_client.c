@@ -82,8 +82,7 @@ static void end_connection(struct redis_client *client)
         client->on_push(client->context, slice_of(NULL, 0));
     if (client->awaited > 0)
         end_pipeline(client);
-    if (client->is_temporary)
-        free(client);
+    free(client->allocation);
 }
 
 void redis_client_disconnect(struct redis_client *client)
@@ -122,7 +121,7 @@ static void receive(void *context, struct slice bytes)
     for (struct slice reply; (reply = redis_reply_next(&in)).length > 0;)
         take_reply(client, reply);
     buf_consume(&client->in, client->in.length - cursor_left(&in));
-    if (client->is_temporary && client->awaited == 0)
+    if (client->allocation != NULL && client->awaited == 0)
         redis_client_disconnect(client);
 }
 
@@ -133,7 +132,7 @@ struct redis_client *redis_client_temporary(struct sim_node *node, redis_replies
 {
     struct redis_client *client = memory_new(sizeof *client);
     *client = (struct redis_client){
-        .node = node, .on_replies = on_replies, .context = context, .is_temporary = true};
+        .node = node, .on_replies = on_replies, .context = context, .allocation = client};
     return client;
 }
 

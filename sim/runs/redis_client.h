@@ -24,7 +24,7 @@ struct redis_client {
     void *context;
     bool sends_one_segment; // see client_connection_send
 
-    bool is_temporary;
+    void *allocation; // of a temporary client, and otherwise NULL
     struct client_connection *connection;
     bool awaits_login;
     size_t awaited; // replies

@@ -27,7 +27,7 @@ size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
     uint64_t left = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
     do
         digits[count++] = (char)('0' + left % 10);
-    while ((left /= 10) > 0);
+    while ((left /= 10) > 0 && count < sizeof digits - 1); // the bound is for the compiler
     if (value < 0)
         out[length++] = '-';
     while (count > 0)
