@@ -207,6 +207,10 @@ void shard_activate(struct replication *replication, struct shard *shard)
 struct tail_entry *shard_add(struct replication *replication, struct shard *shard,
                              struct tail_entry *old, const struct txn_write *write, uint64_t number)
 {
+    // shard_store updates the slot's digest, which is rarely in the CPU cache.
+    const struct digests *digests = digests_find(replication->storage, shard->keyspace);
+    if (digests != NULL)
+        __builtin_prefetch(&digests->sums[store_key_slot(write->name)]);
     // A node never adds a record to a batch that it has already applied.
     CHECK(number > shard->applied);
     read_snapshots_save(&replication->storage->snapshots, old, write->name);

@@ -64,6 +64,8 @@ static void save(struct buf *note, struct effects *effects, struct digests *dige
     for (unsigned slot = first * CHUNK_SLOTS; slot < (last + 1) * CHUNK_SLOTS; slot++)
         if (digests->sums[slot] != 0 || flags_of(digests, slot) != 0)
             slot_set_add(&digests->changed, slot);
+    for (unsigned slot = 0; slot_set_find(&digests->changed, &slot); slot++)
+        __builtin_prefetch(&digests->sums[slot]);
     buf_clear(note);
     buf_append_varint(note, ++digests->sequence);
     buf_append_varint(note, count_notes(digests));
