@@ -246,6 +246,8 @@ static void check_and_flush(struct run *run)
     struct redis_client *client =
         redis_client_temporary(scripted_run_any_node(script), on_final_values, run);
     run->has_checked = false;
+    if (run->active_clients > 0)
+        cluster_sim_violation(&script->cluster, "a client still waits after the fault has ended");
     for (unsigned i = 0; i < CACHED_KEYS; i++)
         redis_client_add(client, "get c%u", i);
     for (unsigned i = 0; i < run->pipeline_count; i++)
@@ -256,7 +258,7 @@ static void check_and_flush(struct run *run)
     redis_client_add(client, "multi;flushdb;dbsize;exec");
     redis_client_send(client);
     scripted_run_wait(script, 300, 300);
-    if (!run->has_checked || run->active_clients > 0)
+    if (!run->has_checked)
         cluster_sim_violation(&script->cluster, "a client is not served after the fault has ended");
     run->pipeline_count = 0;
 }

@@ -92,6 +92,11 @@ class Connections(seeds.SeedsTest):
         run = self.simulate(seeds.FAST, "--seeds", "1..40")
         self.assertEqual(run.returncode, 0, run.stdout)
 
+    def test_a_publisher_does_not_wait_for_a_timeout_after_a_quick_restart(self) -> None:
+        for seed in "5520014", "5520215":
+            run = self.simulate(seeds.FAST, "--seeds", seed)
+            self.assertEqual(run.returncode, 0, run.stdout)
+
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule, finding in (("stale-input", "ran a stale write"), ("flush-caches", "missed an invalidation"),

@@ -222,6 +222,24 @@ void query_end(struct client *client)
         free_query(client->resp->broker, query);
 }
 
+// A member that has restarted never answers the queries that were sent to its previous process.
+static void follow_map(struct broker *broker, const struct cluster_map *map)
+{
+    if (broker->epoch == map->epoch)
+        return;
+    broker->epoch = map->epoch;
+    broker->unresponsive = 0;
+    node_set restarted = 0;
+    for (unsigned i = 0; i < map->node_count; i++) {
+        const struct map_node *member = &map->nodes[i];
+        if (broker->incarnations[member->id] != member->incarnation)
+            restarted |= node_bit(member->id);
+        broker->incarnations[member->id] = member->incarnation;
+    }
+    for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = at->next)
+        LIST_ITEM(at, struct query, link)->awaited &= ~restarted;
+}
+
 // Executes a query on this node, and sends it to the other cluster members.
 static void send_query(struct resp *resp, struct query *query)
 {
@@ -242,9 +260,7 @@ static void send_query(struct resp *resp, struct query *query)
     node_set to = live_among(resp, query->unconfirmed);
     if (to == 0)
         return;
-    if (broker->epoch != host_map(resp->host)->epoch)
-        broker->unresponsive = 0;
-    broker->epoch = host_map(resp->host)->epoch;
+    follow_map(broker, host_map(resp->host));
     struct message message = {.kind = MESSAGE_PUBSUB_QUERY,
                               .pubsub_query = {.id = query->id, .body = buf_slice(&query->body)}};
     if (resp_send_to_members(resp, to, &message))
@@ -286,6 +302,13 @@ static bool refuse_publishing(struct client *client)
     return true;
 }
 
+// The other members drop the messages of a restarted process until the cluster map names it.
+static bool awaits_admission(const struct resp *resp)
+{
+    return other_members(resp) != 0 && !agreement_is_named(host_agreement(resp->host)) &&
+           !resp_is_cut_off(resp) && host_status(resp->host).witness == NODE_NONE;
+}
+
 // The client is not woken by a timeout of its own. While it waits for the other nodes' answers, the
 // retry timer resumes it periodically, and this function checks the deadline.
 void query_continue(struct client *client)
@@ -296,7 +319,7 @@ void query_continue(struct client *client)
     if (refuse_publishing(client))
         return;
     if (query->id == 0 && broker->in_flight_count < IN_FLIGHT_MAX &&
-        broker->in_flight_bytes < IN_FLIGHT_BYTES_MAX)
+        broker->in_flight_bytes < IN_FLIGHT_BYTES_MAX && !awaits_admission(resp))
         send_query(resp, query);
     if (query->id == 0 || !settle(resp, query)) {
         client_delay(client);
@@ -311,6 +334,8 @@ void broker_update(struct resp *resp)
 {
     struct broker *broker = resp->broker;
     struct list *next;
+    if (host_map(resp->host) != NULL)
+        follow_map(broker, host_map(resp->host));
     for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = next) {
         struct query *query = LIST_ITEM(at, struct query, link);
         next = at->next;

@@ -89,6 +89,7 @@ struct broker {
     uint64_t last_post;
     node_set unresponsive;
     uint64_t epoch; // the cluster map epoch in which `unresponsive` was recorded
+    uint64_t incarnations[NODES_MAX + 1]; // by node ID, in `epoch`
 };
 
 // Handles the pub/sub messages, requests and answers that have arrived from other nodes, and
