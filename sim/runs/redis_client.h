@@ -1,8 +1,7 @@
 // A Redis client of a simulated node. It sends pipelines as RESP bytes through the node's Redis
 // server, and connects and logs in whenever it has no connection.
 //
-// It aborts on malformed output, on a reply that nobody has asked for, and on a push message inside
-// a reply.
+// It aborts on malformed output, on an unsolicited reply, and on a push message inside a reply.
 #ifndef BRUSIO_SIM_RUNS_REDIS_CLIENT_H
 #define BRUSIO_SIM_RUNS_REDIS_CLIENT_H
 

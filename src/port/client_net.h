@@ -16,7 +16,7 @@ struct sockaddr_storage;
 enum socket_status {
     SOCKET_READY,   // another call may transfer more
     SOCKET_BLOCKED, // `poll` reports when another call can transfer more
-    SOCKET_ENDED,   // the client sends no more
+    SOCKET_ENDED,   // the client has closed its sending side
     SOCKET_FAILED
 };
 

@@ -161,7 +161,7 @@ export async function patchCopy(patch) {
     return true;
 }
 
-/** Erases the session and the copy. The new revision keeps a response that is under way from being stored. */
+/** Erases the session and the copy. The new revision prevents an in-flight response from being stored. */
 export async function eraseCopy() {
     const sync = { ...EMPTY.sync, revision: randomHex() };
     if (hasDatabase)

@@ -82,7 +82,7 @@ static void put_number(struct fields *fields, const char *name, uint64_t value)
     fields->count++;
 }
 
-// A client is told of the same kind of port on the other nodes.
+// The reply lists the same kind of port as the one that the client is connected to.
 static node_set other_sentinels(const struct client *client)
 {
     const struct map_node *self = resp_own_member(client->resp);
