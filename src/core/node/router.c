@@ -49,6 +49,8 @@ static void look_at_time(struct router *router, uint64_t now_us)
     uint64_t held_until_us = router->agreement->lease.held_until_us;
     uint64_t held_us = held_until_us < now_us ? held_until_us : now_us;
     router->now_us = now_us;
+    if (held_until_us < now_us)
+        router->leaseless_us = now_us;
     // A lease that is missing because this node or a voter is busy will come back.
     if (router->agreement->busy.any_turn_us > held_us)
         held_us = router->agreement->busy.any_turn_us;
@@ -270,6 +272,15 @@ static bool is_cut_off(const struct router *router, const struct relay *relay)
            router->now_us >= relay->since_us + CUT_OFF_AFTER_US;
 }
 
+// After a pause or a partition, a node can regain its lease before the members report that they
+// hear it again. Their reports count only after one lease period.
+static bool is_known_unreachable(const struct router *router, node_id member)
+{
+    uint64_t lease_us = router->agreement->map.lease_ms * UINT64_C(1000);
+    return node_set_has(router->unreachable, member) &&
+           router->now_us >= router->leaseless_us + lease_us;
+}
+
 bool router_takes_of_peers(const struct request *request)
 {
     return request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_OPTIMISTIC_CREATE;
@@ -362,10 +373,12 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
     if ((set->in_sync & live) == 0 && sure && write_error(relay, ERR_UNAVAILABLE) != ERR_UNKNOWN)
         finish(router, effects, relay,
                &(struct reply){.error = ERR_UNAVAILABLE, .awaited = set->in_sync});
-    else if ((is_cut_off(router, relay) || node_set_has(router->unreachable, other)) &&
+    else if ((is_cut_off(router, relay) || is_known_unreachable(router, other)) &&
              write_error(relay, ERR_CUT_OFF) != ERR_UNKNOWN)
         finish_error(router, effects, relay, ERR_CUT_OFF);
-    else if (other == NODE_NONE || other == self || !prepare_forward(router, relay))
+    else if (other == NODE_NONE || other == self ||
+             (node_set_has(router->unreachable, other) && !may_be_applied(relay)) ||
+             !prepare_forward(router, relay))
         wait_and_retry(router, effects, relay);
     else if (relay_is_large(relay) && !may_be_applied(relay) &&
              !parcels_have_room(effects->parcels, relay_store(router, other),

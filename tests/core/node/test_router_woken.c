@@ -107,3 +107,22 @@ TEST(test_router__goes_on_after_a_short_pause)
     assert_int_equal(node_pauses(bench->nodes[2].node), 0);
     node_bench_free(bench);
 }
+
+// The health reports that were sent during the pause say that nobody hears this node.
+TEST(test_router__outwaits_the_health_reports_from_its_pause)
+{
+    struct node_bench *bench = node_bench_new(3);
+    const char *key = node_bench_key_of(bench, 3);
+    bench->cut[2][1] = bench->cut[2][3] = true;
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    sleep_while(bench, 2, key, "new");
+    node_bench_isolate(bench, 2, false);
+    bench->held_kind = MESSAGE_HEALTH;
+    node_bench_run(bench, 300 * BENCH_MS);
+    assert_int_equal(node_bench_status(bench, 2).cut_off_us, 0);
+    uint64_t put = node_bench_put(bench, 2, key, "newest");
+    bench->held_kind = MESSAGE_KIND_COUNT;
+    node_bench_deliver_held(bench);
+    assert_int_equal(node_bench_await(bench, put), ERR_OK);
+    node_bench_free(bench);
+}
