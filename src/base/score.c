@@ -11,16 +11,17 @@
 #include <stdlib.h>
 
 #define SIGN_BIT (UINT64_C(1) << 63)
-#define EXACT_INTEGER_MAX 0x1p53 // a double represents every integer up to this one exactly
 #define PLAIN_INTEGER_MAX 0x1p62 // Redis prints integers up to this one with all their digits
 
 enum {
     LOCAL_TEXT_BYTES = 64,
-    FRACTION_DIGITS_MAX = 9, // the fast formatting path handles at most this many decimal places
+    FIXED_FRACTION_BITS_MAX = 123, // leaves room for a decimal digit and a carry in 128 bits
     PLAIN_ZEROS_MAX = 7,
     PLAIN_FRACTION_DIGITS_MAX = 6,
     PLAIN_EXPONENT_MAX = 3
 };
+
+__extension__ typedef unsigned __int128 fixed_point;
 
 // A positive number: digits * 10^exponent.
 struct digits {
@@ -91,24 +92,33 @@ bool score_parse_bound(struct slice text, uint64_t *out)
     return parse(text, false, out);
 }
 
-// Fast path that finds the decimal digits of a number with a short fraction, such as a price or a
-// timestamp. Returns false for other numbers. It checks a candidate by dividing it by a power of
-// ten, which rounds in the same way as parsing the decimal text.
+// Finds the fewest digits that read back as `value`, with the free-format algorithm of Steele and
+// White in exact fixed-point arithmetic. Returns false unless the value is between 2^-69 and 2^52.
+// Debian's libraries for this task are all written in C++.
 static bool find_digits_quickly(double value, struct digits *out)
 {
-    double scale = 1;
-    for (int places = 1; places <= FRACTION_DIGITS_MAX; places++) {
-        scale *= 10;
-        if (value * scale >= EXACT_INTEGER_MAX / 4)
-            return false;
-        int64_t scaled = (int64_t)(value * scale + 0.5);
-        if (is_same((double)scaled / scale, value)) {
-            out->count = (int)integer_write(scaled, out->text);
-            out->exponent = -places;
-            return true;
-        }
+    int exponent;
+    uint64_t significand = (uint64_t)(frexp(value, &exponent) * 0x1p53);
+    int bits = DBL_MANT_DIG - exponent + 2; // the unit is a quarter of the last bit
+    if (exponent >= DBL_MANT_DIG || bits > FIXED_FRACTION_BITS_MAX)
+        return false;
+    const fixed_point one = (fixed_point)1 << bits;
+    fixed_point rest = ((fixed_point)significand << 2) & (one - 1);
+    // Half the distances to the neighboring doubles. They are closer below a power of two.
+    fixed_point above = 2;
+    fixed_point below = (significand & (significand - 1)) == 0 ? 1 : 2;
+    int64_t digits = (int64_t)value;
+    for (out->exponent = 0; rest >= below && rest + above <= one; out->exponent--) {
+        rest *= 10;
+        above *= 10;
+        below *= 10;
+        digits = digits * 10 + (int64_t)(rest >> bits);
+        rest &= one - 1;
     }
-    return false;
+    bool is_nearer_above = 2 * rest + (unsigned)(digits & 1) > one; // ties round to even
+    digits += rest >= below || (rest + above > one && is_nearer_above);
+    out->count = (int)integer_write(digits, out->text);
+    return true;
 }
 
 static void find_digits(double value, struct digits *out)
@@ -127,21 +137,34 @@ static void find_digits(double value, struct digits *out)
     out->exponent = exponent - count + 1;
 }
 
-static int write_digits(const struct digits *digits, char *out, size_t size)
+static char *append(char *out, const char *text, int count)
 {
-    static const char zeros[] = "0000000";
-    const char *text = digits->text;
-    int count = digits->count;
-    int whole = count + digits->exponent; // the number of digits before the decimal point
+    return mempcpy(out, text, (size_t)count);
+}
+
+// Inserts a decimal point after `whole` digits, if more follow. Like the next function, it returns
+// the end of the text.
+static char *write_with_point(const struct digits *digits, int whole, char *out)
+{
+    out = append(out, digits->text, whole);
+    out = append(out, ".", digits->count > whole);
+    return append(out, digits->text + whole, digits->count - whole);
+}
+
+static char *write_digits(const struct digits *digits, char *out)
+{
+    int whole = digits->count + digits->exponent; // the number of digits before the decimal point
     if (digits->exponent >= 0 && digits->exponent <= PLAIN_ZEROS_MAX)
-        return snprintf(out, size, "%.*s%.*s", count, text, digits->exponent, zeros);
+        return append(append(out, digits->text, digits->count), "0000000", digits->exponent);
     if (digits->exponent >= 0 ||
-        (-digits->exponent > PLAIN_FRACTION_DIGITS_MAX && abs(whole - 1) > PLAIN_EXPONENT_MAX))
-        return snprintf(out, size, "%c%s%.*se%+d", text[0], count > 1 ? "." : "", count - 1,
-                        text + 1, whole - 1);
+        (-digits->exponent > PLAIN_FRACTION_DIGITS_MAX && abs(whole - 1) > PLAIN_EXPONENT_MAX)) {
+        char exponent[INTEGER_TEXT_BYTES_MAX];
+        out = append(write_with_point(digits, 1, out), whole > 0 ? "e+" : "e-", 2);
+        return append(out, exponent, (int)integer_write(abs(whole - 1), exponent));
+    }
     if (whole <= 0)
-        return snprintf(out, size, "0.%.*s%.*s", -whole, zeros, count, text);
-    return snprintf(out, size, "%.*s.%.*s", whole, text, count - whole, text + whole);
+        return append(append(out, "0.00000", 2 - whole), digits->text, digits->count);
+    return write_with_point(digits, whole, out);
 }
 
 size_t score_format(uint64_t score, char out[SCORE_TEXT_BYTES_MAX])
@@ -156,7 +179,7 @@ size_t score_format(uint64_t score, char out[SCORE_TEXT_BYTES_MAX])
     if (!find_digits_quickly(fabs(value), &digits))
         find_digits(fabs(value), &digits);
     out[0] = '-';
-    return sign + (size_t)write_digits(&digits, out + sign, SCORE_TEXT_BYTES_MAX - sign);
+    return (size_t)(write_digits(&digits, out + sign) - out);
 }
 
 bool score_add(uint64_t left, uint64_t right, uint64_t *out)

@@ -2,6 +2,9 @@
 #include "base/score.h"
 #include "testing.h"
 
+#include <math.h>
+#include <stdio.h>
+
 static uint64_t score_of(const char *text)
 {
     uint64_t score;
@@ -60,6 +63,44 @@ TEST(test_score__every_score_reads_back)
         uint64_t modest = SCORE_ONE + (rng_u64(&rng) >> 6 & UINT64_MAX << i % 52);
         uint64_t score = i % 2 == 0 ? rng_u64(&rng) : modest;
         if (score_is_valid(score))
+            assert_int_equal(score_of(text_of(score)), score);
+    }
+}
+
+static uint64_t significant_digits(const char *text)
+{
+    uint64_t digits = 0;
+    for (; *text != '\0' && *text != 'e'; text++)
+        digits = *text == '.' ? digits : digits * 10 + (uint64_t)(*text - '0');
+    while (digits % 10 == 0)
+        digits /= 10;
+    return digits;
+}
+
+static uint64_t shortest_rounding(double value)
+{
+    char text[SCORE_TEXT_BYTES_MAX];
+    int precision = 0;
+    do
+        (void)snprintf(text, sizeof text, "%.*e", precision++, value);
+    while (score_of(text) != score_of_double(value));
+    return significant_digits(text);
+}
+
+TEST(test_score__prints_the_fewest_digits)
+{
+    struct rng rng;
+    rng_init(&rng, 1);
+    for (int i = 0; i < 20000; i++) {
+        double fraction = ldexp((double)(rng_u64(&rng) >> (11 + i % 50) | 3), -(i % 127));
+        double price = (double)(1 + rng_below(&rng, 1000000)) / pow(10, i % 23);
+        double value = i % 3 == 0 ? price : fraction;
+        assert_int_equal(significant_digits(text_of(score_of_double(value))),
+                         shortest_rounding(value));
+    }
+    for (int exponent = -80; exponent < 0; exponent++) {
+        uint64_t power = score_of_double(ldexp(1, exponent));
+        for (uint64_t score = power - 1; score <= power + 1; score++)
             assert_int_equal(score_of(text_of(score)), score);
     }
 }
