@@ -82,6 +82,20 @@ bool call_open(struct call *call, size_t i, enum value_type type, struct key *ke
     return call->txn->error == ERR_OK;
 }
 
+void call_prefetch_keys(struct call *call, size_t i, size_t step)
+{
+    const struct txn_setting *setting = &call->txn->setting;
+    struct slice keys[TXN_EXPECTED_MAX];
+    size_t count = 0;
+    if ((i - 1) / step % TXN_EXPECTED_MAX != 0 || setting->ops->expect == NULL)
+        return;
+    for (size_t end = i + step * TXN_EXPECTED_MAX; i < end && i < call_count(call); i += step)
+        if (key_is_valid(call_argument(call, i)))
+            keys[count++] = call_argument(call, i);
+    if (count > 1 && call->txn->error == ERR_OK)
+        setting->ops->expect(setting->source, keys, count);
+}
+
 bool call_open_parts(struct call *call, size_t i, struct key *key)
 {
     if (key_open_lazily(call->txn, call_argument(call, i), key) && key->type != VALUE_STRING)

@@ -117,6 +117,11 @@ bool call_open(struct call *call, size_t i, enum value_type type, struct key *ke
 // Like call_open, for a string that the command uses through key_part.h.
 bool call_open_parts(struct call *call, size_t i, struct key *key);
 
+// Prefetches the keys of a command that has one in every `step` arguments, from the first on, so
+// that their misses overlap. Call it before opening the key in argument `i`. It invalidates the
+// values of keys that were opened earlier.
+void call_prefetch_keys(struct call *call, size_t i, size_t step);
+
 // Returns whether a blocked command must pass over the key in argument `i`, because it has received
 // a value of another type. As in Redis, the client keeps waiting. Writes no reply.
 bool call_passes_over(struct call *call, size_t i, enum value_type type);

@@ -13,6 +13,7 @@ static void del(struct call *call)
     struct key key;
     int64_t count = 0;
     for (size_t i = 1; i < call_count(call); i++) {
+        call_prefetch_keys(call, i, 1);
         if (!key_stat(call->txn, call_argument(call, i), &key))
             continue;
         count += key_remove(call->txn, &key);
@@ -25,8 +26,10 @@ static void exists(struct call *call)
 {
     struct key key;
     int64_t count = 0;
-    for (size_t i = 1; i < call_count(call); i++)
+    for (size_t i = 1; i < call_count(call); i++) {
+        call_prefetch_keys(call, i, 1);
         count += key_stat(call->txn, call_argument(call, i), &key);
+    }
     writer_integer(call->out, count);
 }
 

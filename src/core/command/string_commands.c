@@ -50,6 +50,7 @@ static void mget(struct call *call)
     struct key key;
     writer_array(call->out, call_count(call) - 1);
     for (size_t i = 1; i < call_count(call) && !call->out->bytes.overflown; i++) {
+        call_prefetch_keys(call, i, 1);
         (void)key_open(call->txn, call_argument(call, i), &key);
         write_value(call, &key);
     }
@@ -205,6 +206,7 @@ static void set_pairs(struct call *call)
 {
     struct key key;
     for (size_t i = 1; i < call_count(call); i += 2) {
+        call_prefetch_keys(call, i, 2);
         (void)key_stat(call->txn, call_argument(call, i), &key);
         set_value(call->txn, &key, call_argument(call, i + 1), 0);
     }
