@@ -28,7 +28,8 @@ enum err answer_read_http(struct slice bytes, struct answer *out)
     return ERR_OK;
 }
 
-enum err answer_read_resp(struct slice bytes, struct answer *out)
+// Reads a simple value, or the header of an array.
+static enum err read_resp_item(struct slice bytes, struct answer *out)
 {
     const uint8_t *end = memmem(bytes.bytes, bytes.length, "\r\n", 2);
     if (end == NULL)
@@ -37,7 +38,7 @@ enum err answer_read_resp(struct slice bytes, struct answer *out)
     out->bytes = line_bytes + 2;
     out->refuses = bytes.bytes[0] == '-';
     out->body = slice_of(bytes.bytes + 1, line_bytes - 1);
-    if (strchr("+-:$", bytes.bytes[0]) == NULL)
+    if (strchr("+-:$*", bytes.bytes[0]) == NULL)
         return ERR_INVALID;
     if (bytes.bytes[0] != '$' || bytes.bytes[1] == '-')
         return ERR_OK;
@@ -45,4 +46,22 @@ enum err answer_read_resp(struct slice bytes, struct answer *out)
     out->body = slice_of(bytes.bytes + out->bytes, length);
     out->bytes += length + 2;
     return out->bytes <= bytes.length ? ERR_OK : ERR_RETRY;
+}
+
+enum err answer_read_resp(struct slice bytes, struct answer *out)
+{
+    struct answer whole = {0};
+    for (size_t items = 1; items > 0; items--) {
+        struct slice rest = slice_of(bytes.bytes + whole.bytes, bytes.length - whole.bytes);
+        enum err error = read_resp_item(rest, out);
+        if (error != ERR_OK)
+            return error;
+        if (rest.bytes[0] == '*' && rest.bytes[1] != '-')
+            items += strtoull((const char *)rest.bytes + 1, NULL, 10);
+        whole.bytes += out->bytes;
+        whole.refuses |= out->refuses;
+    }
+    whole.body = out->body;
+    *out = whole;
+    return ERR_OK;
 }

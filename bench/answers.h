@@ -19,7 +19,7 @@ typedef enum err answer_read(struct slice bytes, struct answer *out);
 // Parses an HTTP response that has a Content-Length or no body.
 answer_read answer_read_http;
 
-// Parses any RESP2 reply except an array.
+// Parses any RESP2 reply. The body of an array is that of its last element.
 answer_read answer_read_resp;
 
 #endif

@@ -11,6 +11,9 @@ enum {
     LARGE_ONE_IN = 10000,
     FRACTION_STEPS = 1 << 30,
     COMMANDS_MAX = 100,
+    SMALL_HASH_FIELDS = 10,
+    SMALL_VALUE_BYTES = 20,
+    RANGE_ELEMENTS = 100,
     // A member is removed this many additions after it was added, when it has surely arrived.
     REMOVAL_LAG = 1000,
     // A prime. Its multiples visit all members in a scattered order.
@@ -23,6 +26,7 @@ static const char LIMITER[] = "local n = redis.call('INCR', KEYS[1]) "
 struct batch_kind {
     const char *name;
     void (*append)(struct batch *batch, struct buf *out);
+    unsigned replies;
 };
 
 // The logarithm of a Zipf-distributed rank with exponent 1 is close to uniform.
@@ -159,6 +163,72 @@ static void zadd(struct batch *batch, struct buf *out)
     add_name(batch, out, "member-");
 }
 
+static void mget(struct batch *batch, struct buf *out)
+{
+    begin(out, 1 + RANGE_ELEMENTS, "MGET");
+    for (unsigned i = 0; i < RANGE_ELEMENTS; i++)
+        add_name(batch, out, "key-");
+}
+
+static void hget(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "HGET hash");
+    add_name(batch, out, "field-");
+}
+
+static void sismember(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "SISMEMBER set");
+    add_name(batch, out, "member-");
+}
+
+static void zrank(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "ZRANK scores");
+    add_name(batch, out, "member-");
+}
+
+static void zrange(struct batch *batch, struct buf *out)
+{
+    (void)batch;
+    begin(out, 5, "ZRANGE scores 0 99 WITHSCORES");
+}
+
+static void lrange(struct batch *batch, struct buf *out)
+{
+    (void)batch;
+    begin(out, 4, "LRANGE list 0 99");
+}
+
+static void update_small_hash(struct batch *batch, struct buf *out)
+{
+    unsigned fields = batch->fills ? SMALL_HASH_FIELDS : 1;
+    begin(out, 2 + 2 * fields, "HSET");
+    add_name(batch, out, "user-");
+    for (unsigned i = 0; i < fields; i++) {
+        buf_append_format(out, "$7\r\nfield-%" PRIu64 "\r\n",
+                          (batch->sent + i) % SMALL_HASH_FIELDS);
+        add_value(batch, out, SMALL_VALUE_BYTES);
+    }
+}
+
+static void read_small_hash(struct batch *batch, struct buf *out)
+{
+    begin(out, 2, "HGETALL");
+    add_name(batch, out, "user-");
+}
+
+static void count_in_transaction(struct batch *batch, struct buf *out)
+{
+    uint64_t number = choose(batch);
+    begin(out, 1, "MULTI");
+    begin(out, 2, "INCR");
+    buf_append_format(out, "$13\r\nrate-%08" PRIu64 "\r\n", number);
+    begin(out, 3, "EXPIRE");
+    buf_append_format(out, "$13\r\nrate-%08" PRIu64 "\r\n$4\r\n3600\r\n", number);
+    begin(out, 1, "EXEC");
+}
+
 static void load_script(struct batch *batch, struct buf *out)
 {
     (void)batch;
@@ -173,12 +243,28 @@ static void limit_rate(struct batch *batch, struct buf *out)
     add_name(batch, out, "limit-");
 }
 
-static const struct batch_kind KINDS[] = {
-    {"set", set},          {"get", get},       {"half", half_reads},
-    {"wide", set_wide},    {"huge", set_huge}, {"large", set_beside_large},
-    {"list", push_or_pop}, {"hset", hset},     {"members", add_or_remove},
-    {"xadd", xadd},        {"zadd", zadd},     {"script", load_script},
-    {"limit", limit_rate}};
+static const struct batch_kind KINDS[] = {{"set", set, 1},
+                                          {"get", get, 1},
+                                          {"half", half_reads, 1},
+                                          {"wide", set_wide, 1},
+                                          {"huge", set_huge, 1},
+                                          {"large", set_beside_large, 1},
+                                          {"list", push_or_pop, 1},
+                                          {"hset", hset, 1},
+                                          {"members", add_or_remove, 1},
+                                          {"xadd", xadd, 1},
+                                          {"zadd", zadd, 1},
+                                          {"script", load_script, 1},
+                                          {"limit", limit_rate, 1},
+                                          {"mget", mget, 1},
+                                          {"hget", hget, 1},
+                                          {"sismember", sismember, 1},
+                                          {"zrank", zrank, 1},
+                                          {"zrange", zrange, 1},
+                                          {"lrange", lrange, 1},
+                                          {"small", update_small_hash, 1},
+                                          {"hgetall", read_small_hash, 1},
+                                          {"multi", count_in_transaction, 4}};
 
 bool batch_init(struct batch *batch, struct workload *workload, const char *name)
 {
@@ -207,6 +293,11 @@ bool batch_init(struct batch *batch, struct workload *workload, const char *name
             batch->kind = &KINDS[i];
     return batch->kind != NULL && *rest == '\0' && numbers[0] > 0 && numbers[0] <= COMMANDS_MAX &&
            batch->keys <= WORKLOAD_KEYS_MAX;
+}
+
+unsigned batch_replies(const struct batch *batch)
+{
+    return batch->commands * batch->kind->replies + batch->waits;
 }
 
 void batch_next(void *context, struct buf *out)

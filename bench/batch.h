@@ -27,7 +27,10 @@ struct batch {
 // Parses a prefix and "KIND:COMMANDS:KEYS:WAITS". Returns false if `name` has another form.
 bool batch_init(struct batch *batch, struct workload *workload, const char *name);
 
-// A load_next with a batch as its context. It causes `commands` replies, and one more if `waits`.
+// Returns the number of replies to one pipeline.
+unsigned batch_replies(const struct batch *batch);
+
+// A load_next with a batch as its context.
 void batch_next(void *context, struct buf *out);
 
 #endif

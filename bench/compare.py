@@ -27,16 +27,19 @@ FILE = f"{servers.redis_name()}, file"
 MEMORY = f"{servers.redis_name()}, memory"
 SYNCED = f"{servers.redis_name()}, synced"
 ZIPF = 0
-FILLS = {"hset": "hset", "members": "members", "zadd": "zadd", "list": "list", "limit": "script"}
+# The kind that prepares the data of each kind.
+READS = {"get": "", "mget": "", "hget": "hset", "zrank": "zadd", "lrange": "list", "hgetall": "small"}
+FILLS = {"hset": "hset", "members": "members", "zadd": "zadd", "list": "list", "limit": "script", "small": "small",
+         **READS}
 TRIALS = {"wide": 500, "huge": 16, "large": 10000}
 
 
 def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsync: bool = False,
           connections: int = servers.CONNECTIONS) -> Case:
     """Returns a case from batch.c. Redis gets one WAIT per pipeline that writes."""
-    groups = (COMMIT, SYNCED) if fsync else (INTERVAL, MEMORY) if kind == "get" else (INTERVAL, FILE, MEMORY)
+    groups = (COMMIT, SYNCED) if fsync else (INTERVAL, MEMORY) if kind in READS else (INTERVAL, FILE, MEMORY)
     trial = TRIALS.get(kind, 40 * connections * min(commands, 4))
-    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{int(place > 0 and kind != 'get')}",
+    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{int(place > 0 and kind not in READS)}",
                                     commands=commands, connections=connections, fill=FILLS.get(kind, ""),
                                     trial=max(trial, 10 * commands, 0 if kind in TRIALS else 200))
                        for place, group in enumerate(groups)])
@@ -45,6 +48,11 @@ def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsy
 CASES = [
     batch("GET", "get"),
     batch("GET, pipeline of 16", "get", 16),
+    batch("MGET of 100", "mget"),
+    batch("HGET, pipeline of 16", "hget", 16),
+    batch("ZRANK, pipeline of 16", "zrank", 16),
+    batch("LRANGE of 100", "lrange"),
+    batch("HGETALL, small hashes", "hgetall"),
     batch("SET", "set"),
     batch("SET, pipeline of 16", "set", 16),
     batch("pipeline of 16, Zipf keys", "set", 16, ZIPF),
@@ -53,6 +61,10 @@ CASES = [
     batch("fsync, pipeline of 16, Zipf keys", "set", 16, ZIPF, fsync=True),
     batch("fsync, one client", "set", fsync=True, connections=1),
     batch("fsync, one client, 100 mixed", "half", 100, fsync=True, connections=1),
+    batch("HSET, fsync", "hset", fsync=True),
+    batch("ZADD, fsync", "zadd", fsync=True),
+    batch("MULTI, pipeline of 16", "multi", 16),
+    batch("HSET, small hashes", "small"),
     batch("HSET", "hset"),
     batch("HSET, pipeline of 16", "hset", 16),
     batch("SADD and SREM", "members"),

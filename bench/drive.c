@@ -79,7 +79,7 @@ int main(int argc, char **argv)
     struct sort batched = {.next = batch_next, .read = answer_read_resp};
     const struct sort *sort = argc >= ARGUMENTS ? sort_of(argv[1]) : NULL;
     if (argc >= ARGUMENTS && batch_init(&batch, &workload, argv[1])) {
-        batched.answers = batch.commands + batch.waits;
+        batched.answers = batch_replies(&batch);
         sort = &batched;
     }
     size_t port_count = sort != NULL ? read_ports(argv[2], ports) : 0;
