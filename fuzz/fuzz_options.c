@@ -16,7 +16,7 @@ static void check_options(const struct options *options)
     for (unsigned id = 0; (spec = option_spec_of(options, id)) != NULL; id++) {
         if (!options_have(options, id) || id == OPTION_ENDPOINT)
             continue;
-        if (spec->kind == OPTION_KIND_NUMBER || spec->kind >= OPTION_KIND_DURATION)
+        if (spec->kind == OPTION_KIND_NUMBER || spec->kind >= OPTION_KIND_BYTES)
             CHECK(options->number[id] >= spec->least && options->number[id] <= spec->most);
         if (spec->kind == OPTION_KIND_CHOICE)
             CHECK(options->text[id] != NULL && strstr(spec->value_name, options->text[id]) != NULL);

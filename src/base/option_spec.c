@@ -1,5 +1,6 @@
 #include "base/option_spec.h"
 
+#include "base/byte_size.h"
 #include "base/number.h"
 
 #include <getopt.h>
@@ -76,6 +77,21 @@ static enum err take_duration(const struct option_spec *spec, const char *value,
                       spec->name, least, most, in_seconds ? " in whole seconds" : "", value);
 }
 
+static enum err take_bytes(const struct option_spec *spec, const char *value, uint64_t *out,
+                           struct errmsg *detail)
+{
+    if (byte_size_parse(slice_of_text(value), out) && *out >= spec->least && *out <= spec->most)
+        return ERR_OK;
+    char least[BYTE_SIZE_TEXT_BYTES];
+    char most[BYTE_SIZE_TEXT_BYTES];
+    byte_size_format(spec->least, least);
+    byte_size_format(spec->most, most);
+    return errmsg_set(detail, ERR_INVALID,
+                      "--%s must be a size from %s to %s, not '%s' (use an integer and a unit, "
+                      "such as 512MiB)",
+                      spec->name, least, most, value);
+}
+
 enum err option_spec_take(const struct option_spec *spec, const char *value, uint64_t *out,
                           struct errmsg *detail)
 {
@@ -91,6 +107,8 @@ enum err option_spec_take(const struct option_spec *spec, const char *value, uin
                               "--%s must be a number from %" PRIu64 " to %" PRIu64 ", not '%s'",
                               spec->name, spec->least, spec->most, value);
         break;
+    case OPTION_KIND_BYTES:
+        return take_bytes(spec, value, out, detail);
     case OPTION_KIND_DURATION:
     case OPTION_KIND_MILLISECONDS:
     case OPTION_KIND_SECONDS:

@@ -15,6 +15,7 @@ enum option_kind {
     OPTION_KIND_TEXT,
     OPTION_KIND_NUMBER,
     OPTION_KIND_CHOICE,
+    OPTION_KIND_BYTES, // a size, such as "512MiB" (base/byte_size.h)
     // Durations, such as "500ms", "10s", "5m", "12h" or "7d":
     OPTION_KIND_DURATION,     // parsed to milliseconds; the unit is required
     OPTION_KIND_MILLISECONDS, // parsed to milliseconds; the default unit is ms
@@ -46,6 +47,11 @@ struct option_spec {
 #define SPEC_NUMBER(option, value, low, high, sentence)                                            \
     {                                                                                              \
         .name = (option), .kind = OPTION_KIND_NUMBER, .value_name = (value), .help = (sentence),   \
+        .least = (low), .most = (high)                                                             \
+    }
+#define SPEC_BYTES(option, low, high, sentence)                                                    \
+    {                                                                                              \
+        .name = (option), .kind = OPTION_KIND_BYTES, .value_name = "SIZE", .help = (sentence),     \
         .least = (low), .most = (high)                                                             \
     }
 #define SPEC_SECONDS(option, low, high, sentence)                                                  \

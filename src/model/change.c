@@ -5,6 +5,7 @@
 // An encoded change starts with the wire number of REQUEST_CHANGE.
 enum { FIRST_BYTE = 4 };
 
+#define OPTIONS_BIT 0x20u   // in the byte of the strategy: options follow
 #define PRIMARIES_BIT 0x40u // beside the strategy of a change: it says what the primaries are to be
 #define ONE_PRIMARY_BIT 0x80u // and that there is to be one
 
@@ -25,6 +26,9 @@ enum err change_check(const struct change *change)
         (!is_named || change->replication_factor < 1 || change->min_in_sync < 1))
         return ERR_INVALID;
     if (change->kind == CHANGE_MIN_IN_SYNC && change->min_in_sync < 1)
+        return ERR_INVALID;
+    if ((change->kind == CHANGE_KEYSPACE_OPTIONS && change->sets_options == 0) ||
+        change->options.size_limit_bytes > SIZE_LIMIT_BYTES_MAX)
         return ERR_INVALID;
     if (change->kind == CHANGE_OPTIMISTIC_CREATE &&
         !optimistic_keyspace_is_valid(&change->optimistic))
@@ -52,7 +56,12 @@ void change_encode(struct buf *out, const struct change *change)
     unsigned primaries = !change->sets_primaries              ? 0
                          : change->primaries == PRIMARIES_ONE ? PRIMARIES_BIT | ONE_PRIMARY_BIT
                                                               : PRIMARIES_BIT;
-    buf_append_u8(out, (uint8_t)(change->strategy | primaries));
+    unsigned options = change->sets_options != 0 ? OPTIONS_BIT : 0;
+    buf_append_u8(out, (uint8_t)(change->strategy | primaries | options));
+    if (options != 0) {
+        buf_append_varint(out, change->sets_options);
+        keyspace_options_encode(out, &change->options);
+    }
     buf_append_u8(out, change->replication_factor);
     buf_append_u8(out, change->min_in_sync);
     if (change->kind == CHANGE_OPTIMISTIC_CREATE)
@@ -74,7 +83,12 @@ static void decode_strategy(struct cursor *in, struct change *out)
     unsigned strategy = cursor_u8(in);
     out->sets_primaries = (strategy & PRIMARIES_BIT) != 0;
     out->primaries = (strategy & ONE_PRIMARY_BIT) != 0 ? PRIMARIES_ONE : PRIMARIES_SPREAD;
-    strategy &= ~(PRIMARIES_BIT | ONE_PRIMARY_BIT);
+    if ((strategy & OPTIONS_BIT) != 0) {
+        out->sets_options = (unsigned)cursor_varint_max(in, SETS_ALL_OPTIONS);
+        in->failed |= out->sets_options == 0;
+        keyspace_options_decode(in, &out->options);
+    }
+    strategy &= ~(PRIMARIES_BIT | ONE_PRIMARY_BIT | OPTIONS_BIT);
     in->failed |=
         strategy >= STRATEGY_COUNT || (out->primaries == PRIMARIES_ONE && !out->sets_primaries);
     out->strategy = in->failed ? STRATEGY_FULL : (enum strategy)strategy;

@@ -11,7 +11,7 @@ enum change_kind {
     CHANGE_FAIL,              // node
     CHANGE_RECOVER,           // node
     CHANGE_STRATEGY,          // keyspace, strategy, replication_factor, primaries
-    CHANGE_KEYSPACE_CREATE,   // name, strategy, replication_factor, min_in_sync, primaries
+    CHANGE_KEYSPACE_CREATE,   // name, strategy, replication_factor, min_in_sync, primaries, options
     CHANGE_MIN_IN_SYNC,       // keyspace, min_in_sync
     CHANGE_REMOVE,            // node: once others hold what it holds
     CHANGE_OPTIMISTIC_CREATE, // optimistic, but for what the map gives it: id and primary
@@ -21,6 +21,7 @@ enum change_kind {
     CHANGE_KEYSPACE_DELETE,   // keyspace, of either kind
     CHANGE_COUNTERS,          // epoch, next_keyspace_id: raises the map's values to at least these
     CHANGE_TIME_LIMIT,        // time_limit_ms
+    CHANGE_KEYSPACE_OPTIONS,  // keyspace, options, and min_in_sync unless it is 0
     CHANGE_KIND_COUNT
 };
 
@@ -40,6 +41,8 @@ struct change {
     uint8_t min_in_sync;
     bool sets_primaries; // otherwise they are spread, and stay as they are in CHANGE_STRATEGY
     enum primaries primaries;
+    unsigned sets_options; // bits of enum keyspace_option; the other options keep their values
+    struct keyspace_options options;
     uint32_t lease_ms;         // LEASE_MS_LEAST to LEASE_MS_MOST
     uint32_t time_limit_ms;    // TIME_LIMIT_MS_LEAST to TIME_LIMIT_MS_MOST
     uint64_t epoch;            // at most RAISED_EPOCH_MAX

@@ -3,6 +3,7 @@
 #include "model/node_set.h"
 
 // Beside the strategy.
+#define OPTIONS_BIT 0x20u // set unless all options have their defaults
 #define TOGETHER_BIT 0x40u
 #define ONE_PRIMARY_BIT 0x80u
 
@@ -70,10 +71,13 @@ void keyspace_encode(struct buf *out, const struct keyspace *keyspace)
     buf_append_varint(out, keyspace->id);
     buf_append_counted(out, slice_of_text(keyspace->name));
     unsigned one = keyspace->primaries == PRIMARIES_ONE ? ONE_PRIMARY_BIT : 0;
-    buf_append_u8(out,
-                  (uint8_t)(keyspace->strategy | one | (keyspace->together ? TOGETHER_BIT : 0)));
+    unsigned together = keyspace->together ? TOGETHER_BIT : 0;
+    unsigned options = keyspace_options_are_default(&keyspace->options) ? 0 : OPTIONS_BIT;
+    buf_append_u8(out, (uint8_t)(keyspace->strategy | one | together | options));
     buf_append_u8(out, keyspace->replication_factor);
     buf_append_u8(out, keyspace->min_in_sync);
+    if (options != 0)
+        keyspace_options_encode(out, &keyspace->options);
 }
 
 void keyspace_decode(struct cursor *in, struct keyspace *out)
@@ -83,9 +87,13 @@ void keyspace_decode(struct cursor *in, struct keyspace *out)
     uint8_t strategy = cursor_u8(in);
     out->primaries = (strategy & ONE_PRIMARY_BIT) != 0 ? PRIMARIES_ONE : PRIMARIES_SPREAD;
     out->together = (strategy & TOGETHER_BIT) != 0;
-    strategy &= (uint8_t) ~(ONE_PRIMARY_BIT | TOGETHER_BIT);
     out->replication_factor = cursor_u8(in);
     out->min_in_sync = cursor_u8(in);
+    if ((strategy & OPTIONS_BIT) != 0) {
+        keyspace_options_decode(in, &out->options);
+        in->failed |= keyspace_options_are_default(&out->options);
+    }
+    strategy &= (uint8_t) ~(ONE_PRIMARY_BIT | TOGETHER_BIT | OPTIONS_BIT);
     bool is_named = keyspace_name_is_valid(name) || keyspace_name_is_reserved(name);
     if (in->failed || !is_named || strategy >= STRATEGY_COUNT || out->replication_factor < 1 ||
         out->replication_factor > NODES_MAX || out->min_in_sync < 1 ||

@@ -2,7 +2,7 @@
 #ifndef BRUSIO_MODEL_KEYSPACE_H
 #define BRUSIO_MODEL_KEYSPACE_H
 
-#include "base/buf.h"
+#include "model/keyspace_options.h"
 
 #define KEYSPACE_NAME_BYTES_MAX 64
 #define KEYSPACE_DEFAULT "default"
@@ -32,6 +32,7 @@ struct keyspace {
     enum primaries primaries;   // what `full` uses, remembered under `consistent`
     // All slots share one replica set, and only change as one: groups of any keys may be in flight.
     bool together;
+    struct keyspace_options options;
 };
 
 static inline bool keyspace_has_one_primary(const struct keyspace *keyspace)

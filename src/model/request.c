@@ -89,6 +89,8 @@ enum level request_level(const struct request *request)
     if (request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_PERMIT_MAKE &&
         request->change->permit.pubsub[0] != '\0')
         return LEVEL_0_3;
+    if (request->kind == REQUEST_CHANGE && request->change->sets_options != 0)
+        return LEVEL_0_3;
     return LEVEL_OLDEST;
 }
 

@@ -23,6 +23,10 @@ static const struct change samples[] = {
                     .stability_ms = 3000}},
     {.kind = CHANGE_LEASE, .lease_ms = LEASE_MS_MOST},
     {.kind = CHANGE_STRATEGY, .keyspace = 1, .sets_primaries = true, .primaries = PRIMARIES_ONE},
+    {.kind = CHANGE_KEYSPACE_OPTIONS,
+     .sets_options = SETS_ALL_OPTIONS,
+     .options = {SIZE_LIMIT_BYTES_MAX, EVICT_EXPIRING_KEYS, PIPELINE_ORDER_SLOT, NODES_MAX,
+                 "east"}},
 };
 
 static void encode(struct buf *out, const struct change *change)
@@ -58,6 +62,8 @@ static void expect_same(const struct change *a, const struct change *b)
     assert_int_equal(a->min_in_sync, b->min_in_sync);
     assert_int_equal(a->sets_primaries, b->sets_primaries);
     assert_int_equal(a->primaries, b->primaries);
+    assert_int_equal(a->sets_options, b->sets_options);
+    assert_int_equal(keyspace_options_differences(&a->options, &b->options), 0);
     expect_same_optimistic(&a->optimistic, &b->optimistic);
 }
 

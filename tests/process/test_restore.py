@@ -67,6 +67,16 @@ class Restore(cluster.ClusterTest):
         self.assertEqual(notes["answer"]["replies_to"], notes["question"]["id"])
         self.assertEqual(notes["answer"]["signed_by"], "aec3a988160c96449b56974758aeb694")
 
+    def test_options_are_restored_unless_they_name_a_missing_node(self) -> None:
+        source, destination = self.new_cluster(2), self.new_cluster(1)
+        source.succeed("keyspaces", "create", "cache", "--size-limit", "2MiB", "--preferred-node", "2")
+        source.succeed("keyspaces", "change", "cache", "--eviction", "volatile-lru", "--pipeline-order", "slot",
+                       "--preferred-zone", "east")
+        self.expect_omissions(restore(destination, back_up(source)), "preferred_node of keyspace 'cache'")
+        expected = {"size_limit_bytes": 2 << 20, "eviction": "volatile-lru", "pipeline_order": "slot",
+                    "preferred_zone": "east", "preferred_node": None}
+        self.assertEqual({name: keyspaces(destination)["cache"][name] for name in expected}, expected)
+
     def test_a_revoked_token_is_never_revived(self) -> None:
         """Both clusters stay empty, so only their history distinguishes them from a new cluster."""
         source, destination = self.new_cluster(1), self.new_cluster(1)

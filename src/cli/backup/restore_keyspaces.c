@@ -332,6 +332,28 @@ static enum err apply_all(struct plan *plan, struct errmsg *detail)
     return error;
 }
 
+static const char *const option_names[] = {"size_limit_bytes", "eviction", "pipeline_order",
+                                           "preferred_node", "preferred_zone"};
+
+// Sets each option with a request of its own, so that one that the cluster rejects, such as a node
+// that it does not have, does not hold back the others. report_differences tells the user.
+static enum err apply_options(struct plan *plan, const struct needed *needed, struct errmsg *detail)
+{
+    const json_t *existing = find_existing(plan, needed->name);
+    for (size_t i = 0; i < sizeof option_names / sizeof *option_names; i++) {
+        json_t *saved = json_object_get(needed->settings, option_names[i]);
+        const json_t *now = json_object_get(existing, option_names[i]);
+        if (needed->holds_keys || saved == NULL || now == NULL || json_equal(saved, now))
+            continue;
+        struct keyspace_settings settings = {.options = json_pack("{sO}", option_names[i], saved)};
+        enum err error = keyspace_change(plan->client, needed->name, &settings, NULL, detail);
+        json_decref(settings.options);
+        if (error != ERR_OK && !cluster_settings_is_refusal(error))
+            return error;
+    }
+    return ERR_OK;
+}
+
 // --- reporting
 
 static void report_setting(struct plan *plan, const struct needed *needed, const json_t *actual,
@@ -361,6 +383,8 @@ static void report_differences(struct plan *plan, const struct needed *needed)
         report_setting(plan, needed, actual, "id");
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         report_setting(plan, needed, actual, names[i]);
+    for (size_t i = 0; i < sizeof option_names / sizeof *option_names; i++)
+        report_setting(plan, needed, actual, option_names[i]);
     if (is_set(needed->settings, CONTENT_OMITTED))
         omissions_add(plan->restore->omissions,
                       "the contents of signed keyspace '%s': backups do not include them",
@@ -375,6 +399,10 @@ enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)
         error = make_plan(&plan, detail);
     if (error == ERR_OK)
         error = apply_all(&plan, detail);
+    if (error == ERR_OK)
+        error = fetch_existing(&plan, detail);
+    for (size_t i = 0; i < plan.count && error == ERR_OK; i++)
+        error = apply_options(&plan, &plan.needed[i], detail);
     if (error == ERR_OK)
         error = fetch_existing(&plan, detail);
     for (size_t i = 0; i < plan.count && error == ERR_OK; i++)

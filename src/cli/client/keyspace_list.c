@@ -132,6 +132,8 @@ static json_t *encode_settings(const struct keyspace_settings *settings)
         json_object_set_new(body, "strategy", json_string(settings->strategy));
     if (settings->primaries != NULL)
         json_object_set_new(body, "primaries", json_string(settings->primaries));
+    if (settings->options != NULL)
+        json_object_update(body, settings->options);
     if (settings->is_family)
         json_object_set_new(body, "family", json_true());
     if (settings->is_signed)

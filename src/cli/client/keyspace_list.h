@@ -70,6 +70,7 @@ struct keyspace_settings {
     uint64_t replication_factor;
     uint64_t min_in_sync;
     const char *primaries;
+    json_t *options; // borrowed: further fields of the request, for which 0 and "" are values
     const char *mode;
     bool is_family;
     bool is_signed;

@@ -2,6 +2,7 @@
 
 #include "cli/session/key_pages.h"
 #include "cli/client/keyspace_list.h"
+#include "json/members.h"
 
 #include <inttypes.h>
 
@@ -94,6 +95,30 @@ enum exit_code keyspaces_command(struct session *session)
     return code;
 }
 
+static json_t *options_of(const struct options *options)
+{
+    static const struct {
+        const char *name;
+        enum option_id id;
+        bool is_number;
+    } fields[] = {{"size_limit_bytes", OPTION_SIZE_LIMIT, true},
+                  {"eviction", OPTION_EVICTION, false},
+                  {"pipeline_order", OPTION_PIPELINE_ORDER, false},
+                  {"preferred_node", OPTION_PREFERRED_NODE, true},
+                  {"preferred_zone", OPTION_PREFERRED_ZONE, false}};
+    json_t *object = json_object();
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        if (!options_have(options, fields[i].id))
+            continue;
+        if (fields[i].is_number)
+            members_put_number(object, fields[i].name, options->number[fields[i].id]);
+        else
+            output_json_bytes(object, fields[i].name, slice_of_text(options->text[fields[i].id]));
+    }
+    return object;
+}
+
+// The caller releases the member `options`.
 static struct keyspace_settings settings_of(const struct session *session)
 {
     const struct options *options = &session->options;
@@ -102,6 +127,7 @@ static struct keyspace_settings settings_of(const struct session *session)
         .replication_factor = options->number[OPTION_REPLICATION_FACTOR],
         .min_in_sync = options->number[OPTION_MIN_IN_SYNC],
         .primaries = options->text[OPTION_PRIMARIES],
+        .options = options_of(options),
         .mode = options->text[OPTION_MODE],
         .is_family = options_have(options, OPTION_FAMILY),
         .is_signed = options_have(options, OPTION_SIGNED),
@@ -139,6 +165,7 @@ enum exit_code keyspaces_create_command(struct session *session)
     struct copies copies = {0};
     struct keyspace_settings settings = settings_of(session);
     enum err e = keyspace_create(&session->client, session->words[0], &settings, &copies, &detail);
+    json_decref(settings.options);
     return finish(session, e, "created", &copies, &detail);
 }
 
@@ -146,13 +173,12 @@ enum exit_code keyspaces_change_command(struct session *session)
 {
     struct errmsg detail = {0};
     struct copies copies = {0};
-    struct keyspace_settings settings = settings_of(session);
-    if (settings.strategy == NULL && settings.replication_factor == 0 &&
-        settings.min_in_sync == 0 && settings.primaries == NULL)
+    if ((session->options.given & ~(OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_JSON))) == 0)
         return session_usage(
-            session, "nothing to change: use --strategy, --replication-factor, --min-in-sync or "
-                     "--primaries");
+            session, "nothing to change: use an option such as --strategy or --min-in-sync");
+    struct keyspace_settings settings = settings_of(session);
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
+    json_decref(settings.options);
     return finish(session, e, "changed", &copies, &detail);
 }
 

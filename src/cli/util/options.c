@@ -1,5 +1,7 @@
 #include "cli/util/options.h"
 
+#include "model/keyspace_options.h"
+
 #include <string.h>
 
 #define DURATION(option, sentence)                                                                 \
@@ -61,6 +63,23 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                      "transaction can use any keys;\n"
                                      "spread: each node orders the writes to a\n"
                                      "share of the keys (strategy 'full' only)"),
+    [OPTION_PREFERRED_NODE] = SPEC_NUMBER("preferred-node", "NODE", 0, CLUSTER_NODES_MAX,
+                                          "run the primaries on NODE when possible;\n"
+                                          "0 removes the preference"),
+    [OPTION_PREFERRED_ZONE] = SPEC_TEXT("preferred-zone", "ZONE",
+                                        "run the primaries in ZONE when possible;\n"
+                                        "'' removes the preference"),
+    [OPTION_PIPELINE_ORDER] = SPEC_CHOICE("pipeline-order", "connection|slot",
+                                          "connection (default): a Redis pipeline runs\n"
+                                          "in order; slot: only the commands for one\n"
+                                          "slot do, and shards work in parallel"),
+    [OPTION_SIZE_LIMIT] = SPEC_BYTES("size-limit", 0, SIZE_LIMIT_BYTES_MAX,
+                                     "limit the size of one copy of the keyspace,\n"
+                                     "such as 512MiB; 0 removes the limit"),
+    [OPTION_EVICTION] = SPEC_CHOICE("eviction", "noeviction|allkeys-lru|volatile-lru",
+                                    "at the size limit, reject writes (default),\n"
+                                    "delete the least recently used keys, or\n"
+                                    "delete only such keys that have a TTL"),
     [OPTION_NODES] =
         SPEC_NUMBER("nodes", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes (default 3)"),
     [OPTION_HTTP_PORT] = SPEC_NUMBER("http-port", "PORT", 0, 65535,

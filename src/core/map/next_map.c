@@ -40,6 +40,7 @@ static void create_keyspace(struct cluster_map *map, const struct change *change
                                                   .min_in_sync = change->min_in_sync,
                                                   .primaries = change->primaries}};
     memcpy(created->keyspace.name, change->name, sizeof created->keyspace.name);
+    keyspace_options_set(&created->keyspace.options, &change->options, change->sets_options);
 }
 
 // Its primary comes with choose_primaries.
@@ -113,20 +114,29 @@ static bool awaits_parting(const struct keyspace *keyspace, const struct change 
            (change->strategy != STRATEGY_FULL || primaries != PRIMARIES_ONE);
 }
 
+static bool has_options(const struct keyspace *keyspace, const struct change *change)
+{
+    unsigned differences = keyspace_options_differences(&keyspace->options, &change->options);
+    return (differences & change->sets_options) == 0 &&
+           (change->min_in_sync == 0 || keyspace->min_in_sync == change->min_in_sync);
+}
+
 static void set_options(struct cluster_map *map, const struct change *change,
                         struct progress *progress)
 {
     unsigned index = keyspace_index(map, change->keyspace);
     struct keyspace *keyspace = &map->keyspaces[index].keyspace;
-    bool is_set = change->kind == CHANGE_MIN_IN_SYNC ? keyspace->min_in_sync == change->min_in_sync
-                                                     : is_placed(keyspace, change);
+    bool is_set = change->kind == CHANGE_STRATEGY ? is_placed(keyspace, change)
+                                                  : has_options(keyspace, change);
     if (is_set || awaits_parting(keyspace, change) ||
         (progress->changed_keyspaces >> index & 1) != 0)
         return;
     progress->changed_keyspaces |= UINT64_C(1) << index;
     progress->changed = true;
-    if (change->kind == CHANGE_MIN_IN_SYNC) {
-        keyspace->min_in_sync = change->min_in_sync;
+    if (change->kind != CHANGE_STRATEGY) {
+        if (change->min_in_sync > 0)
+            keyspace->min_in_sync = change->min_in_sync;
+        keyspace_options_set(&keyspace->options, &change->options, change->sets_options);
         return;
     }
     keyspace->strategy = change->strategy;
@@ -135,6 +145,16 @@ static void set_options(struct cluster_map *map, const struct change *change,
     if (change->sets_primaries)
         keyspace->primaries = change->primaries;
     progress->placed[index] = true;
+}
+
+// A node that joins later may get the number of a removed node, and must not inherit its role.
+static void drop_removed_preferences(struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        struct keyspace_options *options = &map->keyspaces[i].keyspace.options;
+        if (cluster_map_node(map, options->preferred_node) == NULL)
+            options->preferred_node = NODE_NONE;
+    }
 }
 
 // All must give up their leases first: it waits until everybody who is up can be asked.
@@ -300,6 +320,7 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     next_members_admit(out, wants, &progress);
     next_members_set_zones(out, wants, &progress);
     next_members_remove_drained(out, base, spared, &progress);
+    drop_removed_preferences(out);
     raise_level(out);
     next_members_choose_voters(out, base, wants, &progress);
     choose_primaries(out, &progress);
@@ -363,6 +384,9 @@ static enum err check_keyspace_change(const struct cluster_map *map, const struc
     unsigned factor_max =
         map->node_count > REPLICATION_FACTOR_DEFAULT ? map->node_count : REPLICATION_FACTOR_DEFAULT;
     if (change->replication_factor > factor_max || change->min_in_sync > map->node_count)
+        return ERR_INVALID;
+    if (change->options.preferred_node != NODE_NONE &&
+        cluster_map_node(map, change->options.preferred_node) == NULL)
         return ERR_INVALID;
     if (change->kind == CHANGE_KEYSPACE_CREATE) {
         if (is_named(map, change->name))
@@ -495,7 +519,8 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
     case CHANGE_COUNTERS:
         return map->epoch >= change->epoch && map->next_keyspace_id >= change->next_keyspace_id;
     case CHANGE_MIN_IN_SYNC:
-        return keyspace != NULL && keyspace->keyspace.min_in_sync == change->min_in_sync;
+    case CHANGE_KEYSPACE_OPTIONS:
+        return keyspace != NULL && has_options(&keyspace->keyspace, change);
     case CHANGE_NONE:
     case CHANGE_KIND_COUNT:
         break;

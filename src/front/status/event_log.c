@@ -188,6 +188,10 @@ static void compare_keyspace(const struct update *update, const struct keyspace 
                    ? "Keyspace \"%s\" now has one primary for all slots."
                    : "Keyspace \"%s\" now spreads its primaries over all nodes.",
                now->name);
+    } else if (before != NULL &&
+               keyspace_options_differences(&now->options, &before->options) != 0) {
+        record(update, CLUSTER_EVENT_KEYSPACE_CHANGED, NODE_NONE,
+               "The options of keyspace \"%s\" were changed.", now->name);
     }
 }
 

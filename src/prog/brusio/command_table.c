@@ -27,6 +27,10 @@
 #define BITS_PLACEMENT                                                                             \
     (OPTION_BIT(OPTION_STRATEGY) | OPTION_BIT(OPTION_REPLICATION_FACTOR) |                         \
      OPTION_BIT(OPTION_MIN_IN_SYNC) | OPTION_BIT(OPTION_PRIMARIES))
+#define BITS_STRONG                                                                                \
+    (BITS_PLACEMENT | OPTION_BIT(OPTION_PREFERRED_NODE) | OPTION_BIT(OPTION_PREFERRED_ZONE) |      \
+     OPTION_BIT(OPTION_PIPELINE_ORDER) | OPTION_BIT(OPTION_SIZE_LIMIT) |                           \
+     OPTION_BIT(OPTION_EVICTION))
 #define BITS_OPTIMISTIC                                                                            \
     (OPTION_BIT(OPTION_MODE) | OPTION_BIT(OPTION_FAMILY) | OPTION_BIT(OPTION_SIGNED) |             \
      OPTION_BIT(OPTION_RUMOR_K) | OPTION_BIT(OPTION_RUMOR) | OPTION_BIT(OPTION_ANTI_ENTROPY) |     \
@@ -263,22 +267,23 @@ static const struct command keyspaces[] = {
     {.name = "keyspaces create",
      .operands = "NAME",
      .summary = "create a keyspace",
-     .detail = "A strong keyspace takes --strategy, --replication-factor, --min-in-sync and\n"
-               "--primaries. An optimistic keyspace takes the other options, which cannot be\n"
+     .detail = "A strong keyspace takes the options from --strategy to --eviction.\n"
+               "An optimistic keyspace takes the other options, which cannot be\n"
                "changed later. A family, such as 'lists', is a namespace of channels, such as\n"
                "'lists/home'. A channel is created on first use.",
      .examples = "brusio keyspaces create orders --strategy consistent --min-in-sync 2\n"
                  "brusio keyspaces create carts --mode optimistic --retention 30d",
-     .options = OPTIONS_OF_CLIENT | BITS_PLACEMENT | BITS_OPTIMISTIC,
+     .options = OPTIONS_OF_CLIENT | BITS_STRONG | BITS_OPTIMISTIC,
      .words_min = 1,
      .words_max = 1,
      .connects = true,
      .run = keyspaces_create_command},
     {.name = "keyspaces change",
      .operands = "NAME",
-     .summary = "change a strong keyspace's replication",
-     .examples = "brusio keyspaces change orders --min-in-sync 2",
-     .options = OPTIONS_OF_CLIENT | BITS_PLACEMENT,
+     .summary = "change a strong keyspace's settings",
+     .examples = "brusio keyspaces change orders --min-in-sync 2\n"
+                 "brusio keyspaces change cache --size-limit 2GiB --eviction allkeys-lru",
+     .options = OPTIONS_OF_CLIENT | BITS_STRONG,
      .words_min = 1,
      .words_max = 1,
      .connects = true,

@@ -5,6 +5,7 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "front/http/admin/optimistic_fields.h"
+#include "front/http/admin/option_fields.h"
 #include "front/http/admin/placement_fields.h"
 #include "front/http/admin/placement_wait.h"
 #include "front/http/server/router.h"
@@ -27,6 +28,7 @@ static json_t *strong_json(const struct map_keyspace *held)
     members_put_number(object, "min_in_sync", keyspace->min_in_sync);
     members_put(object, "primaries", json_string(primaries_name(keyspace->primaries)));
     replica_counts_put(object, held);
+    option_fields_put(object, &keyspace->options);
     return object;
 }
 
@@ -181,8 +183,9 @@ static bool take_only(struct exchange *exchange, const json_t *fields, const cha
 static bool take_strong(struct exchange *exchange, const json_t *fields,
                         const struct cluster_map *map, struct change *change)
 {
-    static const char *const names[] = {"name",        "mode",     "strategy", "replication_factor",
-                                        "min_in_sync", "primaries"};
+    static const char *const names[] = {
+        "name",        "mode",      "strategy",        "replication_factor",
+        "min_in_sync", "primaries", OPTION_FIELD_NAMES};
     *change = (struct change){.kind = CHANGE_KEYSPACE_CREATE,
                               .strategy = STRATEGY_FULL,
                               .replication_factor = REPLICATION_FACTOR_DEFAULT};
@@ -194,7 +197,8 @@ static bool take_strong(struct exchange *exchange, const json_t *fields,
         !placement_take_strategy(exchange, fields, &change->strategy))
         return false;
     if (!placement_take_factor(exchange, fields, map, &change->replication_factor) ||
-        !placement_take_primaries(exchange, fields, change))
+        !placement_take_primaries(exchange, fields, change) ||
+        !option_fields_take(exchange, fields, map, change))
         return false;
     unsigned most = replicas_max(map, change->strategy, change->replication_factor);
     struct node_status status = host_status(exchange->front->host);
@@ -291,7 +295,7 @@ static bool take_changes(struct exchange *exchange, const json_t *fields,
                          struct change *placement, struct change *safety)
 {
     static const char *const names[] = {"strategy", "replication_factor", "min_in_sync",
-                                        "primaries"};
+                                        "primaries", OPTION_FIELD_NAMES};
     struct change blank = {.keyspace = keyspace->id, .strategy = keyspace->strategy};
     snprintf(blank.name, sizeof blank.name, "%s", keyspace->name);
     *placement = blank;
@@ -310,17 +314,19 @@ static bool take_changes(struct exchange *exchange, const json_t *fields,
     unsigned factor = placement->replication_factor;
     unsigned most =
         replicas_max(map, placement->strategy, factor > 0 ? factor : keyspace->replication_factor);
-    if (!placement_take_min_in_sync(exchange, fields, most, &safety->min_in_sync))
+    if (!placement_take_min_in_sync(exchange, fields, most, &safety->min_in_sync) ||
+        !option_fields_take(exchange, fields, map, safety))
         return false;
     if (members_have(fields, "strategy") || factor > 0 || placement->sets_primaries)
         placement->kind = CHANGE_STRATEGY;
-    if (safety->min_in_sync > 0)
+    if (safety->sets_options != 0)
+        safety->kind = CHANGE_KEYSPACE_OPTIONS;
+    else if (safety->min_in_sync > 0)
         safety->kind = CHANGE_MIN_IN_SYNC;
     if (placement->kind != CHANGE_NONE || safety->kind != CHANGE_NONE)
         return true;
     exchange_fail(exchange, 400, "invalid",
-                  "nothing to change: set \"strategy\", \"replication_factor\", \"min_in_sync\" or "
-                  "\"primaries\"");
+                  "nothing to change: set a field such as \"strategy\" or \"min_in_sync\"");
     return false;
 }
 

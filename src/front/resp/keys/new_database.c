@@ -44,6 +44,10 @@ static struct change next_change(const struct cluster_map *map, uint32_t number)
                             .min_in_sync = model->min_in_sync,
                             .sets_primaries = true,
                             .primaries = PRIMARIES_ONE};
+    // The size limit and the eviction policy are not inherited: the new database may be a queue.
+    change.sets_options = keyspace_options_differences(&model->options, &change.options) &
+                          ~(unsigned)(SETS_SIZE_LIMIT | SETS_EVICTION);
+    keyspace_options_set(&change.options, &model->options, change.sets_options);
     struct slice name = database_keyspace_name(number);
     memcpy(change.name, name.bytes, name.length);
     return change;

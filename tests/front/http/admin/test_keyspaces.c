@@ -7,11 +7,13 @@ TEST_WITH(test_keyspaces__are_listed, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces", "", NULL), 200);
-    assert_non_null(strstr(
-        t->body, "{\"name\":\"default\",\"id\":1,\"mode\":\"strong\",\"strategy\":\"full\","
-                 "\"replication_factor\":2,\"min_in_sync\":1,\"primaries\":\"spread\",\"copies\":3,"
-                 "\"copies_held\":2},"
-                 "{\"name\":\"team/notes\""));
+    assert_non_null(
+        strstr(t->body,
+               "{\"name\":\"default\",\"id\":1,\"mode\":\"strong\",\"strategy\":\"full\","
+               "\"replication_factor\":2,\"min_in_sync\":1,\"primaries\":\"spread\",\"copies\":3,"
+               "\"copies_held\":2,\"size_limit_bytes\":0,\"eviction\":\"noeviction\","
+               "\"pipeline_order\":\"connection\",\"preferred_node\":null,\"preferred_zone\":null},"
+               "{\"name\":\"team/notes\""));
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces/team%2Fnotes", "", NULL), 200);
     assert_non_null(strstr(t->body, "\"keyspace\":{\"name\":\"team/notes\",\"id\":2"));
     testbed_ask(t, "GET /v1/keyspaces/none", "", NULL);
@@ -195,6 +197,13 @@ TEST_WITH(test_keyspaces__refuse_bad_changes, testbed_setup, testbed_teardown)
         "{\"strategy\":\"none\"}",
         "{\"primaries\":\"two\"}",
         "{\"primaries\":1}",
+        "{\"size_limit_bytes\":-1}",
+        "{\"size_limit_bytes\":\"1mb\"}",
+        "{\"eviction\":\"lru\"}",
+        "{\"pipeline_order\":null}",
+        "{\"preferred_node\":9}",
+        "{\"preferred_node\":257}",
+        "{\"preferred_zone\":\"a b\"}",
         "{\"replication_factor\":true}"};
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         testbed_ask(t, "PATCH /v1/keyspaces/default", "", bad[i]);

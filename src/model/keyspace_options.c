@@ -1,0 +1,62 @@
+#include "model/keyspace_options.h"
+
+const char *const eviction_policy_names[EVICTION_POLICY_COUNT] = {"noeviction", "allkeys-lru",
+                                                                  "volatile-lru"};
+const char *const pipeline_order_names[PIPELINE_ORDER_COUNT] = {"connection", "slot"};
+
+unsigned keyspace_options_differences(const struct keyspace_options *a,
+                                      const struct keyspace_options *b)
+{
+    unsigned differences = 0;
+    if (a->size_limit_bytes != b->size_limit_bytes)
+        differences |= SETS_SIZE_LIMIT;
+    if (a->eviction != b->eviction)
+        differences |= SETS_EVICTION;
+    if (a->pipeline_order != b->pipeline_order)
+        differences |= SETS_PIPELINE_ORDER;
+    if (a->preferred_node != b->preferred_node)
+        differences |= SETS_PREFERRED_NODE;
+    if (strcmp(a->preferred_zone, b->preferred_zone) != 0)
+        differences |= SETS_PREFERRED_ZONE;
+    return differences;
+}
+
+bool keyspace_options_are_default(const struct keyspace_options *options)
+{
+    return keyspace_options_differences(options, &(struct keyspace_options){0}) == 0;
+}
+
+void keyspace_options_set(struct keyspace_options *to, const struct keyspace_options *from,
+                          unsigned which)
+{
+    if ((which & SETS_SIZE_LIMIT) != 0)
+        to->size_limit_bytes = from->size_limit_bytes;
+    if ((which & SETS_EVICTION) != 0)
+        to->eviction = from->eviction;
+    if ((which & SETS_PIPELINE_ORDER) != 0)
+        to->pipeline_order = from->pipeline_order;
+    if ((which & SETS_PREFERRED_NODE) != 0)
+        to->preferred_node = from->preferred_node;
+    if ((which & SETS_PREFERRED_ZONE) != 0)
+        memcpy(to->preferred_zone, from->preferred_zone, sizeof to->preferred_zone);
+}
+
+void keyspace_options_encode(struct buf *out, const struct keyspace_options *options)
+{
+    buf_append_varint(out, options->size_limit_bytes);
+    buf_append_varint(out, options->eviction);
+    buf_append_varint(out, options->pipeline_order);
+    buf_append_varint(out, options->preferred_node);
+    buf_append_counted(out, slice_of_text(options->preferred_zone));
+}
+
+void keyspace_options_decode(struct cursor *in, struct keyspace_options *out)
+{
+    *out = (struct keyspace_options){0};
+    out->size_limit_bytes = cursor_varint_max(in, SIZE_LIMIT_BYTES_MAX);
+    out->eviction = (enum eviction_policy)cursor_varint_max(in, EVICTION_POLICY_COUNT - 1);
+    out->pipeline_order = (enum pipeline_order)cursor_varint_max(in, PIPELINE_ORDER_COUNT - 1);
+    out->preferred_node = (node_id)cursor_varint_max(in, NODES_MAX);
+    if (!zone_copy(out->preferred_zone, cursor_counted(in)))
+        in->failed = true;
+}

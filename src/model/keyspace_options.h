@@ -1,0 +1,56 @@
+// The options of a strong keyspace that do not affect which nodes store it.
+//
+// Every default is zero. Any other value needs LEVEL_0_3.
+#ifndef BRUSIO_MODEL_KEYSPACE_OPTIONS_H
+#define BRUSIO_MODEL_KEYSPACE_OPTIONS_H
+
+#include "base/buf.h"
+#include "model/node_set.h"
+#include "model/zone.h"
+
+#define SIZE_LIMIT_BYTES_MAX (UINT64_C(1) << 49)
+
+// Which keys a keyspace deletes when it exceeds its size limit. If none qualify, it refuses writes.
+enum eviction_policy { EVICT_NOTHING, EVICT_ANY_KEY, EVICT_EXPIRING_KEYS, EVICTION_POLICY_COUNT };
+
+// Which commands of a Redis pipeline take effect in the order in which they were sent: all of
+// them, or only those for the same slot, as in Redis Cluster.
+enum pipeline_order { PIPELINE_ORDER_CONNECTION, PIPELINE_ORDER_SLOT, PIPELINE_ORDER_COUNT };
+
+struct keyspace_options {
+    uint64_t size_limit_bytes; // 0 if there is no limit
+    enum eviction_policy eviction;
+    enum pipeline_order pipeline_order;
+    // Where the primaries should run. The node takes precedence over the zone.
+    node_id preferred_node;                  // a member of the cluster, or NODE_NONE
+    char preferred_zone[ZONE_BYTES_MAX + 1]; // empty if there is none
+};
+
+// A change names the options that it sets with these bits.
+enum keyspace_option {
+    SETS_SIZE_LIMIT = 1 << 0,
+    SETS_EVICTION = 1 << 1,
+    SETS_PIPELINE_ORDER = 1 << 2,
+    SETS_PREFERRED_NODE = 1 << 3,
+    SETS_PREFERRED_ZONE = 1 << 4,
+    SETS_ALL_OPTIONS = (1 << 5) - 1
+};
+
+// The policies have the names of Redis: "noeviction", "allkeys-lru" and "volatile-lru".
+extern const char *const eviction_policy_names[EVICTION_POLICY_COUNT];
+extern const char *const pipeline_order_names[PIPELINE_ORDER_COUNT];
+
+// Returns the bits of the options that have different values in `a` and `b`.
+unsigned keyspace_options_differences(const struct keyspace_options *a,
+                                      const struct keyspace_options *b);
+bool keyspace_options_are_default(const struct keyspace_options *options);
+
+// Copies the options whose bits are in `which`.
+void keyspace_options_set(struct keyspace_options *to, const struct keyspace_options *from,
+                          unsigned which);
+
+void keyspace_options_encode(struct buf *out, const struct keyspace_options *options);
+// An invalid value fails the cursor.
+void keyspace_options_decode(struct cursor *in, struct keyspace_options *out);
+
+#endif
