@@ -240,7 +240,7 @@ brusio_folder(app_annotations_http src/app/annotations/http front_http app_annot
 
 brusio_folder(cli_util src/cli/util core_reconcile json)
 brusio_folder(cli_keyfile src/cli/keyfile cli_util redis_format)
-brusio_folder(cli_client src/cli/client cli_util PkgConfig::CURL)
+brusio_folder(cli_client src/cli/client cli_util redis_format PkgConfig::CURL)
 brusio_folder(cli_session src/cli/session cli_client)
 brusio_folder(cli_backup src/cli/backup cli_session cli_keyfile)
 brusio_folder(cli_commands src/cli/commands cli_backup PkgConfig::EDIT)

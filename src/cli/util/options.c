@@ -220,6 +220,13 @@ static enum err take_option(struct options *options, int count, char *const *arg
     return take_value(options, id, equals != NULL ? equals + 1 : arguments[++*at], detail);
 }
 
+// The arguments of a Redis command often start with one dash, as -1 and -inf do.
+static bool is_option(const struct options *options, const char *word)
+{
+    bool is_of_redis = options->word_count > 1 && strcmp(options->words[0], "call") == 0;
+    return word[0] == '-' && (is_of_redis ? word[1] == '-' : word[1] != '\0');
+}
+
 enum err options_parse(struct options *options, const struct option_specs *added, int count,
                        char *const *arguments, struct errmsg *detail)
 {
@@ -229,7 +236,7 @@ enum err options_parse(struct options *options, const struct option_specs *added
         const char *word = arguments[at];
         if (!options_over && strcmp(word, "--") == 0) {
             options_over = true;
-        } else if (!options_over && word[0] == '-' && word[1] != '\0') {
+        } else if (!options_over && is_option(options, word)) {
             enum err e = take_option(options, count, arguments, &at, detail);
             if (e != ERR_OK)
                 return e;

@@ -75,6 +75,12 @@ static const struct route own[] = {
      .body = BODY_RECORD,
      .allow = "POST",
      .handlers = {[METHOD_POST] = handle_txn}},
+    {.path = "/v1/call/",
+     .changer = ROLE_READ, // the Redis server checks each command
+     .untagged = true,
+     .body = BODY_COMMANDS,
+     .allow = "POST",
+     .handlers = {[METHOD_POST] = handle_call}},
     {.path = "/v1/collections/", .allow = "GET", .handlers = {[METHOD_GET] = handle_collection}},
     {.path = "/v1/values/",
      .changer = ROLE_READ, // the POST only reads

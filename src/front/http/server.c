@@ -32,6 +32,7 @@ enum {
     FIELDS_BYTES_MAX = 16 << 10,
     // It is parsed and read between two turns of the loop.
     DOCUMENT_BYTES_MAX = 1 << 20,
+    COMMANDS_BYTES_MAX = 32 << 20,
     // A byte of a JSON string may be written as six characters; then the names, quotes and blanks.
     JSON_BYTES_PER_BYTE = 6,
     JSON_BYTES_BESIDES = 16 << 10,
@@ -88,6 +89,7 @@ static size_t body_bytes_max(const struct exchange *exchange)
         [BODY_RECORD] = (value + KEY_BYTES_MAX) * JSON_BYTES_PER_BYTE + JSON_BYTES_BESIDES,
         [BODY_VALUE] = value,
         [BODY_ENTRIES] = value + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX,
+        [BODY_COMMANDS] = COMMANDS_BYTES_MAX,
         [BODY_UPLOAD] = FIELDS_BYTES_MAX, // applies only to a request that was refused
     };
     bool sends = exchange->method == METHOD_PUT || exchange->method == METHOD_POST ||
@@ -410,6 +412,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     server->front.compactor = config->compactor;
     server->front.is_guest = config->is_guest;
     server->front.guest_addresses = config->guest_addresses;
+    server->front.call_redis = config->call_redis;
     server->front.measure_context = config->measure_context;
     error = http_server_set_token(server, config->token, detail);
     if (error == ERR_OK)

@@ -7,6 +7,7 @@
 #include "front/resp/admin/redis_metrics.h"
 #include "front/resp/dispatch/client_loop.h"
 #include "front/resp/dispatch/client_memory.h"
+#include "front/resp/dispatch/http_client.h"
 #include "front/resp/dispatch/tables.h"
 #include "front/resp/dispatch/withdrawal.h"
 #include "front/resp/keys/batch.h"
@@ -74,7 +75,7 @@ static void expire_handshakes(struct resp_server *server)
         struct client *client = LIST_ITEM(at, struct client, link);
         next = at->next;
         if (resp->run_us >= client->profile.since_us + HANDSHAKE_TIMEOUT_US &&
-            !resp->net.ops->is_established(client->stream.socket))
+            !client_is_http(client) && !resp->net.ops->is_established(client->stream.socket))
             end_client(client, "it has not completed the TLS handshake in time");
     }
 }
@@ -123,6 +124,12 @@ static void accept_some(struct resp *resp, enum port_kind kind)
         else
             client_open(resp, kind, socket);
     }
+}
+
+enum err resp_server_call(struct resp_server *server, struct redis_call *call,
+                          struct errmsg *problem)
+{
+    return http_client_open(&server->resp, call, problem);
 }
 
 // --- running clients
@@ -379,5 +386,5 @@ void resp_server_close(struct resp_server *server)
 
 void resp_server_append_metrics(const struct resp_server *server, struct buf *out)
 {
-    redis_metrics_append(server != NULL ? &server->resp : NULL, out);
+    redis_metrics_append(&server->resp, out);
 }

@@ -17,6 +17,7 @@
 #ifndef BRUSIO_FRONT_RESP_SERVER_H
 #define BRUSIO_FRONT_RESP_SERVER_H
 
+#include "front/entry/redis_call.h"
 #include "host/host.h"
 #include "port/client_net.h"
 
@@ -63,7 +64,10 @@ void resp_server_close(struct resp_server *server);
 WARN_UNUSED enum err resp_server_set_token(struct resp_server *server, const char *token,
                                            struct errmsg *detail);
 
-// Accepts NULL for a node without a Redis port.
+// Runs the commands of an HTTP request, also on a node without Redis ports. See redis_call_start.
+WARN_UNUSED enum err resp_server_call(struct resp_server *server, struct redis_call *call,
+                                      struct errmsg *problem);
+
 void resp_server_append_metrics(const struct resp_server *server, struct buf *out);
 
 // Serves all ready clients for a bounded time, without blocking. Call it when `net` has

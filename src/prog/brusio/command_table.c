@@ -6,6 +6,7 @@
 #include "cli/backup/dump_commands.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_membership.h"
+#include "cli/commands/call_command.h"
 #include "cli/commands/compact_command.h"
 #include "cli/commands/demo.h"
 #include "cli/commands/keyspace_commands.h"
@@ -117,6 +118,20 @@ static const struct command keys[] = {
      .words_max = 1,
      .connects = true,
      .run = txn_command},
+    {.name = "call",
+     .operands = "COMMAND [ARGUMENT...]",
+     .summary = "run a Redis command",
+     .detail = "Needs no Redis port. Unless the output is a terminal, each element of the\n"
+               "reply is printed unchanged on its own line. An error reply makes the command\n"
+               "fail. Blocking commands such as BLPOP return at once. Put '--' before\n"
+               "arguments that start with '--'.",
+     .examples = "brusio call HSET user:1 name Ada\n"
+                 "brusio call LRANGE jobs 0 -1 --json",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY,
+     .words_min = 1,
+     .words_max = OPTION_WORDS_MAX - 1,
+     .connects = true,
+     .run = call_command},
     {.name = "list",
      .operands = "",
      .summary = "list keys in sorted order",

@@ -78,7 +78,7 @@ struct daemon {
     uint32_t level_spoken; // as `net` was told
     struct beacon *beacon; // NULL without --beacon
     struct http_server *http;
-    struct resp_server *redis; // NULL without --redis and --redis-cluster
+    struct resp_server *redis;
     struct client_tcp *redis_sockets;
     struct script_engine script_engine;
     struct host *host;
@@ -681,6 +681,12 @@ static void append_guest_addresses(void *context, struct buf *out)
     guest_service_append_addresses(daemon->guests, out);
 }
 
+static enum err call_redis(void *context, struct redis_call *call, struct errmsg *problem)
+{
+    const struct daemon *daemon = context;
+    return resp_server_call(daemon->redis, call, problem);
+}
+
 static enum err open_http(struct daemon *daemon, struct errmsg *detail)
 {
     struct http_server_config config = {.listen_address = daemon->options->http_listen,
@@ -691,6 +697,7 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
                                         .room_bytes = room_bytes,
                                         .compactor = store_logged_compactor(daemon->data),
                                         .guest_addresses = append_guest_addresses,
+                                        .call_redis = call_redis,
                                         .measure_context = daemon,
                                         .is_guest = daemon->options->is_guest,
                                         .routes = &annotation_routes};
@@ -746,8 +753,6 @@ static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
                                         .token = daemon->options->token,
                                         .host = daemon->host,
                                         .clock = clock_os_port(daemon->clock)};
-    if (config.listen_address == NULL && config.cluster_address == NULL)
-        return ERR_OK;
     enum err error = client_tcp_open(daemon->options->redis_tls ? &client_tls_ops : NULL,
                                      &daemon->redis_sockets, detail);
     if (error != ERR_OK)

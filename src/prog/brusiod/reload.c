@@ -14,7 +14,7 @@ void reload(const struct daemon_options *running, struct host *host, struct http
         error = certificate_load(fresh.https_certificate, fresh.https_key, &detail);
     if (error == ERR_OK)
         error = http_server_set_token(http, fresh.token, &detail);
-    if (error == ERR_OK && redis != NULL)
+    if (error == ERR_OK)
         error = resp_server_set_token(redis, fresh.token, &detail);
     if (error == ERR_OK) {
         struct node_config rates = {.sync_bytes_per_s = fresh.sync_bytes_per_s,

@@ -11,7 +11,7 @@
 #include "front/resp/server.h"
 
 // Reloads the settings and applies those that can change at run time. `running` holds the options
-// that the daemon started with. `redis` may be NULL.
+// that the daemon started with.
 void reload(const struct daemon_options *running, struct host *host, struct http_server *http,
             struct resp_server *redis);
 

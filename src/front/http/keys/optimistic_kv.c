@@ -9,7 +9,6 @@
 #include "front/http/server/target.h"
 
 #include <inttypes.h>
-#include <strings.h>
 
 // --- reading
 
@@ -125,24 +124,10 @@ static void respond_json(struct exchange *exchange, const struct reply *reply)
 }
 
 // Whether a header Accept names JSON itself, with or without parameters.
-static bool accepts_json(struct slice accept)
-{
-    static const char json[] = "application/json";
-    const size_t length = sizeof json - 1;
-    for (size_t i = 0; i + length <= accept.length; i++) {
-        bool begins = i == 0 || accept.bytes[i - 1] == ',' || accept.bytes[i - 1] == ' ';
-        bool ends = i + length == accept.length || accept.bytes[i + length] == ',' ||
-                    accept.bytes[i + length] == ';' || accept.bytes[i + length] == ' ';
-        if (begins && ends && strncasecmp((const char *)accept.bytes + i, json, length) == 0)
-            return true;
-    }
-    return false;
-}
-
 static bool take_format(struct exchange *exchange, bool *json)
 {
     struct slice text = exchange_argument(exchange, "format");
-    *json = text.bytes != NULL || accepts_json(exchange_header(exchange, "Accept"));
+    *json = text.bytes != NULL || exchange_names_json(exchange, "Accept");
     if (text.bytes == NULL || slice_equal(text, slice_of_text("json")))
         return true;
     exchange_fail(exchange, 400, "invalid",

@@ -129,6 +129,21 @@ struct slice exchange_cookie(const struct exchange *exchange, const char *name)
     return lookup(exchange, MHD_COOKIE_KIND, name);
 }
 
+bool exchange_names_json(const struct exchange *exchange, const char *header)
+{
+    struct slice types = exchange_header(exchange, header);
+    static const char json[] = "application/json";
+    const size_t length = sizeof json - 1;
+    for (size_t i = 0; i + length <= types.length; i++) {
+        bool begins = i == 0 || types.bytes[i - 1] == ',' || types.bytes[i - 1] == ' ';
+        bool ends = i + length == types.length || types.bytes[i + length] == ',' ||
+                    types.bytes[i + length] == ';' || types.bytes[i + length] == ' ';
+        if (begins && ends && strncasecmp((const char *)types.bytes + i, json, length) == 0)
+            return true;
+    }
+    return false;
+}
+
 static union ip_address peer_address(const struct exchange *exchange)
 {
     const union MHD_ConnectionInfo *info =
@@ -328,8 +343,7 @@ static void refuse(struct exchange *exchange)
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 
-// Returns whether the client may have given up and written elsewhere (rule 37).
-static bool is_outdated(const struct exchange *exchange)
+bool exchange_is_outdated(const struct exchange *exchange)
 {
     return exchange->caller->is_outdated ||
            (host_was_long_busy(exchange->front->host) && caller_has_hung_up(exchange->caller));
@@ -352,7 +366,7 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
                                         : access_narrow(&exchange->access, request, &room);
     if (allowed == NULL)
         refuse(exchange);
-    else if (is_outdated(exchange) && exchange->stream == NULL)
+    else if (exchange_is_outdated(exchange) && exchange->stream == NULL)
         on_reply(exchange, &(struct reply){.error = ERR_RETRY});
     else
         host_request(exchange->front->host, allowed, on_reply, exchange);

@@ -147,6 +147,12 @@ struct slice exchange_header(const struct exchange *exchange, const char *name);
 struct slice exchange_argument(const struct exchange *exchange, const char *name);
 struct slice exchange_cookie(const struct exchange *exchange, const char *name);
 
+// Returns whether a header such as Accept names the media type application/json.
+bool exchange_names_json(const struct exchange *exchange, const char *header);
+
+// Returns whether the client may have given up and written elsewhere (rule 37).
+bool exchange_is_outdated(const struct exchange *exchange);
+
 // Like exchange_header, but the header is absent unless the request came from a trusted proxy.
 struct slice exchange_proxy_header(const struct exchange *exchange, const char *name);
 

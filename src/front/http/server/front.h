@@ -18,6 +18,7 @@
 #include "front/status/event_log.h"
 #include "front/status/time_series.h"
 #include "front/entry/login_limiter.h"
+#include "front/entry/redis_call.h"
 #include "front/entry/refusals.h"
 #include "front/entry/trusted_proxies.h"
 #include "front/http/server/event_buffer.h"
@@ -111,7 +112,8 @@ struct front {
     front_room *room_bytes; // NULL: not known
     // As in http_server_config.
     void (*guest_addresses)(void *context, struct buf *out);
-    void *measure_context;      // of these three
+    redis_call_start *call_redis;
+    void *measure_context;      // of these four
     struct compactor compactor; // all zero if there is none
     uint64_t pauses;            // of this process, that callers have heard of
 };

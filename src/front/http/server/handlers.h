@@ -89,6 +89,9 @@ void handle_kv_list(struct exchange *exchange);
 // txn.c: conditions, reads and writes in one transaction.
 void handle_txn(struct exchange *exchange);
 
+// call.c: Redis commands.
+void handle_call(struct exchange *exchange);
+
 // collections.c: one page of a list, set, sorted set, hash or stream.
 void handle_collection(struct exchange *exchange);
 

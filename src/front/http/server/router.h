@@ -22,6 +22,7 @@ enum body_rule {
     BODY_RECORD,   // a key and a value in JSON, where a byte may take six characters
     BODY_VALUE,    // a value, raw
     BODY_ENTRIES,  // snapshot entries; one entry with the largest key and value fits
+    BODY_COMMANDS, // Redis commands
     BODY_UPLOAD,   // any length; the handler is called for each piece (upload.h)
     BODY_RULE_COUNT
 };

@@ -43,7 +43,7 @@ void client_filter_describe(struct buf *out, const struct client *client)
     client_address(client, true, peer);
     client_address(client, false, own);
     buf_append_format(out, "id=%" PRIu64 " addr=%s laddr=%s fd=%d", client->id, peer, own,
-                      client->resp->net.ops->descriptor(client->stream.socket));
+                      client->stream.ops->descriptor(client->stream.socket));
     append_field(out, "name", &client->profile.name);
     buf_append_format(out, " age=%" PRIu64 " idle=%" PRIu64 " flags=",
                       (now_us - client->profile.since_us) / 1000000,

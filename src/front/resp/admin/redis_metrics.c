@@ -27,7 +27,7 @@ static struct sample take_sample(const struct resp *resp)
 
 void redis_metrics_append(const struct resp *resp, struct buf *out)
 {
-    struct sample sample = resp != NULL ? take_sample(resp) : (struct sample){0};
+    struct sample sample = take_sample(resp);
     exposition_add(out, "brusio_redis_connected_clients", EXPOSITION_GAUGE,
                    "Open Redis connections.", (double)sample.connected);
     exposition_add(out, "brusio_redis_blocked_clients", EXPOSITION_GAUGE,

@@ -4,7 +4,6 @@
 
 #include "front/resp/connection/resp.h"
 
-// All values are 0 if `resp` is NULL.
 void redis_metrics_append(const struct resp *resp, struct buf *out);
 
 #endif

@@ -80,7 +80,7 @@ void client_then(struct client *client, client_step *step)
 static size_t pending_input(const struct client *client)
 {
     return client->stream.in.length - client->stream.taken +
-           client->resp->net.ops->unread(client->stream.socket);
+           client->stream.ops->unread(client->stream.socket);
 }
 
 void client_outdate(struct client *client)

@@ -58,6 +58,7 @@ enum closing {
 
 // The socket and the bytes in transit (client_socket.h).
 struct client_stream {
+    const struct client_net_ops *ops;
     void *socket; // owned; NULL after disconnecting
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
@@ -148,6 +149,12 @@ static inline bool client_must_log_in(const struct client *client)
 static inline bool client_finds_nodes(const struct client *client)
 {
     return client->port == PORT_CLUSTER;
+}
+
+// Whether the client stands for one HTTP request (dispatch/http_client.h).
+static inline bool client_is_http(const struct client *client)
+{
+    return client->stream.ops != client->resp->net.ops;
 }
 
 // Whether the client has an open transaction.

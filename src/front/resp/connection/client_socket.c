@@ -47,7 +47,7 @@ bool client_receive(struct client *client)
         return false;
     spares_borrow(&client->resp->spares, &client->stream.in);
     uint8_t *room = buf_extend(&client->stream.in, bytes);
-    struct socket_transfer got = client->resp->net.ops->receive(client->stream.socket, room, bytes);
+    struct socket_transfer got = client->stream.ops->receive(client->stream.socket, room, bytes);
     client->stream.in.length -= bytes - got.bytes;
     if (client->stream.in.length == 0)
         spares_return(&client->resp->spares, &client->stream.in);
@@ -96,7 +96,7 @@ void client_send(struct client *client)
     while (client->stream.writable && client->stream.sent < bytes->length) {
         struct slice unsent =
             slice_of(bytes->bytes + client->stream.sent, bytes->length - client->stream.sent);
-        struct socket_transfer gone = client->resp->net.ops->send(client->stream.socket, unsent);
+        struct socket_transfer gone = client->stream.ops->send(client->stream.socket, unsent);
         client->stream.writable = note_transfer(client, gone);
         client->stream.sent += gone.bytes;
         client->resp->sent_bytes += gone.bytes;
@@ -119,7 +119,7 @@ void client_send(struct client *client)
 static struct sockaddr_storage address_of(const struct client *client, bool is_peer)
 {
     struct sockaddr_storage address;
-    client->resp->net.ops->address(client->stream.socket, is_peer, &address);
+    client->stream.ops->address(client->stream.socket, is_peer, &address);
     return address;
 }
 

@@ -36,13 +36,14 @@ struct client_parts {
     struct watches watches;
 };
 
-void client_open(struct resp *resp, enum port_kind kind, void *socket)
+struct client *client_new(struct resp *resp, enum port_kind kind, const struct client_net_ops *ops,
+                          void *socket)
 {
-    struct resp_port *port = &resp->ports[kind];
     struct client_parts *parts = memory_zeroed(1, sizeof *parts);
     struct client *client = &parts->client;
     *client = (struct client){.resp = resp,
                               .port = kind,
+                              .stream.ops = ops,
                               .stream.socket = socket,
                               .meter = &parts->meter,
                               .subscriber = &parts->subscriber,
@@ -70,6 +71,13 @@ void client_open(struct resp *resp, enum port_kind kind, void *socket)
         client->task.questions[i].client = client;
     list_append(&resp->clients, &client->link);
     resp->client_count++;
+    return client;
+}
+
+void client_open(struct resp *resp, enum port_kind kind, void *socket)
+{
+    struct resp_port *port = &resp->ports[kind];
+    struct client *client = client_new(resp, kind, resp->net.ops, socket);
     if (port->stale_backlog > 0) {
         port->stale_backlog--;
         client_outdate(client);
@@ -81,7 +89,7 @@ void client_open(struct resp *resp, enum port_kind kind, void *socket)
 void client_end(struct client *client)
 {
     batch_cancel(client);
-    client->resp->net.ops->close(client->stream.socket);
+    client->stream.ops->close(client->stream.socket);
     client->stream.socket = NULL;
     client->resp->client_count--;
     client->resp->held_bytes -= client->profile.held;

@@ -11,6 +11,9 @@
 // Takes ownership of the socket. After client_end, the client frees itself once all requests that
 // it submitted with client_ask have been answered.
 void client_open(struct resp *resp, enum port_kind kind, void *socket);
+// Like client_open, for a socket that has no listener and reports no events.
+struct client *client_new(struct resp *resp, enum port_kind kind, const struct client_net_ops *ops,
+                          void *socket);
 void client_end(struct client *client);
 // Like client_end, but first sends the replies that are ready, which may hold popped elements.
 void client_shut_down(struct client *client);

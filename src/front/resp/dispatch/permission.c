@@ -88,11 +88,22 @@ static bool awaits_upgrade(const struct client *client, const struct command *co
     return map != NULL && !cluster_map_speaks(map, command->level);
 }
 
+static bool needs_connection(const struct command *command)
+{
+    static const char *const names[] = {"auth", "monitor", "client|reply", "client|tracking"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(command->name, names[i]) == 0)
+            return true;
+    return command->serve != NULL && (command->flags & SUBSCRIBER) != 0;
+}
+
 enum permission permission_check(const struct client *client, const struct command *command)
 {
     const struct permit *permit = &client->access.permit;
     if (client_is_subscriber(client) && (command->flags & SUBSCRIBER) == 0)
         return REFUSED_SUBSCRIBER;
+    if (client_is_http(client) && needs_connection(command))
+        return REFUSED_HTTP;
     if ((command->flags & NO_AUTH) != 0)
         return PERMITTED;
     if (client->port == PORT_SENTINEL)
@@ -134,6 +145,10 @@ void permission_refuse(struct client *client, const struct command *command,
     case REFUSED_PORT:
         writer_error(&client->out,
                      "ERR unknown command '%s': this is a Sentinel port, so ask it for the master",
+                     command->name);
+        break;
+    case REFUSED_HTTP:
+        writer_error(&client->out, "ERR '%s' is not available over HTTP: connect to a Redis port",
                      command->name);
         break;
     case REFUSED_ROLE:

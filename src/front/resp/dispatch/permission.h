@@ -12,6 +12,7 @@ enum permission {
     PERMITTED,
     REFUSED_SUBSCRIBER, // the client is in RESP2 subscriber mode
     REFUSED_PORT,       // the Sentinel port does not have the command
+    REFUSED_HTTP,       // the command needs a lasting connection
     REFUSED_ROLE,
     REFUSED_SCRIPTS,
     REFUSED_SCOPE,

@@ -127,10 +127,11 @@ void withdrawal_update(struct resp *resp)
     bool was_active = resp->is_withdrawn;
     resp->is_withdrawn = must_withdraw(resp);
     withdrawal->refuses_connections = resp->is_withdrawn && !stores_optimistic_database(resp);
-    if (resp->is_withdrawn && !was_active)
+    bool has_port = resp->ports[PORT_STANDALONE].is_open || resp->ports[PORT_CLUSTER].is_open;
+    if (has_port && resp->is_withdrawn && !was_active)
         log_line(LOG_WARNING, "disconnecting Redis clients, so that they use another node: this "
                               "node is cut off from the cluster or marked as down");
-    else if (was_active && !resp->is_withdrawn)
+    else if (has_port && was_active && !resp->is_withdrawn)
         log_line(LOG_INFO, "accepting Redis clients again");
     if (resp->is_withdrawn)
         dismiss_clients(resp, !was_active);

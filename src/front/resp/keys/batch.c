@@ -345,7 +345,7 @@ static void respond(struct client *client, unsigned place, const struct reply *r
         return;
     }
     while (batch->count > 0 && result_next(&in, &result)) {
-        if (result.kind == RESULT_BLOCKED)
+        if (result.kind == RESULT_BLOCKED && !client_is_http(client))
             keep_waiting(client, &result);
         else if (result.kind == RESULT_MISSING)
             buf_append_slice(&batch->missing, result.body);

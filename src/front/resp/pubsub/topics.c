@@ -169,7 +169,7 @@ bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice 
         return false;
     if (list_empty(&client->subscriber->subscriptions)) {
         // A subscriber may stop reading, because the limit on unread messages applies to it.
-        client->resp->net.ops->tolerate_pauses(client->stream.socket);
+        client->stream.ops->tolerate_pauses(client->stream.socket);
         client->subscriber->since_us = resp_now_us(client->resp);
     }
     struct topic *topic = (struct topic *)(uintptr_t)find_topic(topics, kind, name);

@@ -1,0 +1,65 @@
+#include "cli/client/call.h"
+
+#include "base/integer.h"
+#include "base/percent.h"
+#include "redis_format/resp.h"
+
+enum err call_send(struct client *client, const char *keyspace, struct slice commands,
+                   bool wants_json, struct answer *answer, struct errmsg *detail)
+{
+    struct buf path;
+    buf_init(&path, SIZE_MAX);
+    buf_append_slice(&path, slice_of_text("/v1/call/"));
+    percent_append(&path, slice_of_text(keyspace));
+    buf_append_u8(&path, 0);
+    const struct request request = {.method = METHOD_POST,
+                                    .path = (const char *)path.bytes,
+                                    .body = commands,
+                                    .content_type = "application/octet-stream",
+                                    .accepts_json = wants_json};
+    enum err error = client_ask(client, &request, answer, detail);
+    buf_release(&path);
+    return error;
+}
+
+enum err call_error_of(struct slice text, struct errmsg *detail)
+{
+    static const struct {
+        const char *prefix;
+        enum err error;
+    } codes[] = {{"TRYAGAIN", ERR_RETRY},
+                 {"CLUSTERDOWN", ERR_UNAVAILABLE},
+                 {"LOADING", ERR_UNAVAILABLE},
+                 {"NOPERM", ERR_FORBIDDEN},
+                 {"OOM", ERR_FULL},
+                 {"WRONGTYPE", ERR_TYPE},
+                 {"ERR outcome unknown", ERR_UNKNOWN}};
+    enum err error = ERR_INVALID;
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (slice_begins(text, slice_of_text(codes[i].prefix)))
+            error = codes[i].error;
+    return errmsg_set(detail, error, "%.*s", (int)text.length, (const char *)text.bytes);
+}
+
+static enum err read_reply(struct slice in, int64_t *number, struct errmsg *detail)
+{
+    struct resp_item reply;
+    bool is_complete = resp_read_item(&in, &reply) == RESP_COMPLETE;
+    if (is_complete && reply.type == RESP_ERROR)
+        return call_error_of(reply.text, detail);
+    if (!is_complete || (number != NULL && !integer_read(reply.text, number)))
+        return errmsg_set(detail, ERR_CORRUPT, "the reply to a Redis command is malformed");
+    return ERR_OK;
+}
+
+enum err call_run(struct client *client, const char *keyspace, struct slice command,
+                  int64_t *number, struct errmsg *detail)
+{
+    struct answer answer;
+    answer_init(&answer);
+    enum err error = call_send(client, keyspace, command, false, &answer, detail);
+    if (error == ERR_OK)
+        error = read_reply(buf_slice(&answer.body), number, detail);
+    answer_release(&answer);
+    return error;
+}
