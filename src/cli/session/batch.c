@@ -5,8 +5,7 @@
 
 #include <time.h>
 
-// ENTRIES_MAX is the number of writes that a node runs concurrently for one request.
-enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
+enum { ENTRIES_MAX = 512, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
 
 #define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX)
 // A value larger than this is sent in a request of its own.

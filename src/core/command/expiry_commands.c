@@ -92,6 +92,8 @@ static void report_expiry(struct call *call, uint64_t unit_ms, uint64_t base_ms)
         writer_integer(call->out, -2);
     else if (key.expiry_ms == 0)
         writer_integer(call->out, -1);
+    else if (key.expiry_ms < base_ms) // an import keeps the key
+        writer_integer(call->out, 0);
     else
         writer_integer(call->out, (int64_t)((key.expiry_ms - base_ms + unit_ms / 2) / unit_ms));
 }

@@ -48,7 +48,7 @@ bool expiry_time_parse_positive(struct call *call, size_t i, enum time_form form
 
 void expiry_time_set(struct txn *txn, struct key *key, int64_t at_ms)
 {
-    if (at_ms <= (int64_t)txn->setting.now_ms) {
+    if (at_ms <= 0 || key_time_has_passed(txn, (uint64_t)at_ms)) {
         (void)key_remove(txn, key);
         key_notify(txn, key, EVENT_DEL);
     } else {

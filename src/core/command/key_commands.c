@@ -169,7 +169,7 @@ static void restore_value(struct call *call, struct key *key, uint64_t expiry_ms
         call_error(call, "Bad data format");
     } else if (error != ERR_OK) {
         call_fail(call, error);
-    } else if (expiry_ms != 0 && expiry_ms <= call->txn->setting.now_ms) {
+    } else if (expiry_ms != 0 && key_time_has_passed(call->txn, expiry_ms)) {
         (void)key_remove(call->txn, key);
         if (existed)
             key_notify(call->txn, key, EVENT_DEL);

@@ -54,7 +54,8 @@ static void run_task(void *context, struct txn *txn, struct slice name)
         relocation_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_STAGING)
         staging_discard(txn, name);
-    else if (store_key_name(name).bytes[0] == SYSTEM_DONE)
+    else if (store_key_name(name).bytes[0] == SYSTEM_DONE ||
+             store_key_name(name).bytes[0] == SYSTEM_IMPORT)
         txn_remove(txn, name, slice_of(NULL, 0));
     else
         txn_fail(txn, ERR_INVALID);

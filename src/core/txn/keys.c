@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/txn/extent.h"
 #include "core/txn/idempotency.h"
+#include "core/txn/import_state.h"
 
 static struct slice name_of(const struct key *key)
 {
@@ -59,9 +60,15 @@ static bool is_flushed(struct txn *txn, const struct record *record)
     return record->stamp.counter < txn_flushed(txn).counter;
 }
 
-static bool is_expired(const struct txn *txn, const struct record *record)
+bool key_time_has_passed(struct txn *txn, uint64_t at_ms)
 {
-    return record->expiry_ms != 0 && record->expiry_ms <= txn->setting.now_ms;
+    struct import_state import;
+    return at_ms <= txn->setting.now_ms && !import_state_read(txn, &import);
+}
+
+static bool is_expired(struct txn *txn, const struct record *record)
+{
+    return record->expiry_ms != 0 && key_time_has_passed(txn, record->expiry_ms);
 }
 
 static void set_present(struct txn *txn, struct key *key, const struct record *record,

@@ -60,6 +60,10 @@ void key_discard(struct txn *txn, struct slice name, uint8_t event);
 // Deletes the record `name` if it has expired or was flushed.
 void key_collect(struct txn *txn, struct slice name);
 
+// Returns whether something with this expiry time has expired. Nothing expires while the keyspace
+// follows a Redis server (import_state.h).
+bool key_time_has_passed(struct txn *txn, uint64_t at_ms);
+
 // Returns whether a scanned record is a key that clients can see: not expired and not flushed.
 // `flushed` is the result of txn_flushed.
 static inline bool key_is_visible(const struct record *record, struct stamp flushed,

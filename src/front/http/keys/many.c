@@ -1,6 +1,7 @@
 // POST /v1/kv/<keyspace> writes many keys in one request, for imports and restores.
 //
-// Each key is a separate write. The writes run concurrently, so that they share disk syncs and
+// In a keyspace with one primary, a group of keys shares a transaction. Elsewhere each key is a
+// separate write. The writes run concurrently, so that they share disk syncs and
 // network round trips. Entries that have already expired are skipped.
 //
 // The chunks of a large collection must be sent in order, each after the reply to the previous one.
@@ -13,16 +14,16 @@
 
 #include <stdlib.h>
 
+enum { GROUP_ENTRIES_MAX = 128, GROUP_BYTES = 64 << 10 };
+
 struct work {
+    bool forms_groups;
     uint32_t keyspace;
     uint8_t channel_bytes[KEYSPACE_NAME_BYTES_MAX];
     struct slice channel;
     struct cursor in; // the entries of the body that have not been submitted
     uint64_t now_ms;
-    uint64_t written;
-    // The number of submitted entries that are a chunk of a large collection, but not its last
-    // chunk.
-    uint64_t unfinished;
+    uint64_t written;    // the keys whose last entry was submitted
     bool writing;        // write_more is running, so a reply callback must not call it recursively
     struct reply failed; // the reply to the first failed write; ERR_OK if none
 };
@@ -32,9 +33,7 @@ static void write_more(struct exchange *exchange);
 static void respond_write(struct exchange *exchange, const struct reply *reply)
 {
     struct work *work = exchange->work;
-    if (reply->error == ERR_OK)
-        work->written++;
-    else if (work->failed.error == ERR_OK)
+    if (reply->error != ERR_OK && work->failed.error == ERR_OK)
         work->failed = (struct reply){.error = reply->error, .awaited = reply->awaited};
     if (!work->writing)
         write_more(exchange);
@@ -45,38 +44,53 @@ static bool is_plain(const struct snapshot_entry *entry)
     return entry->type == VALUE_STRING && key_is_valid(entry->key);
 }
 
-static void load_entry(struct exchange *exchange, const struct snapshot_entry *entry)
+static bool has_expired(const struct work *work, const struct snapshot_entry *entry)
+{
+    return entry->expiry_ms != 0 && entry->expiry_ms <= work->now_ms;
+}
+
+// Consumes the further entries of the group that begins at `start`.
+static void extend_group(struct work *work, const uint8_t *start)
+{
+    struct cursor ahead = work->in;
+    struct snapshot_entry entry;
+    for (unsigned count = 1; count < GROUP_ENTRIES_MAX && snapshot_entry_next(&ahead, &entry) &&
+                             ahead.next - start <= GROUP_BYTES && !has_expired(work, &entry);
+         count++) {
+        work->in = ahead;
+        work->written += snapshot_entry_chunk(&entry).is_last;
+    }
+}
+
+static void write_next(struct exchange *exchange)
 {
     struct work *work = exchange->work;
-    struct buf value;
-    struct request request = load_request(work->keyspace, entry, &value);
-    work->unfinished += !snapshot_entry_chunk(entry).is_last;
+    const uint8_t *start = work->in.next;
+    struct snapshot_entry entry;
+    if (!snapshot_entry_next(&work->in, &entry) || has_expired(work, &entry))
+        return;
+    struct request request = {.kind = REQUEST_PUT,
+                              .keyspace = work->keyspace,
+                              .channel = work->channel,
+                              .key = entry.key,
+                              .value = entry.value,
+                              .item.expiry_ms = entry.expiry_ms,
+                              .now_ms = work->now_ms};
+    work->written += snapshot_entry_chunk(&entry).is_last;
+    if (work->forms_groups)
+        extend_group(work, start);
+    if (work->forms_groups || !is_plain(&entry))
+        request = load_request(work->keyspace, slice_of(start, (size_t)(work->in.next - start)));
     exchange_ask(exchange, &request, respond_write);
-    buf_release(&value);
 }
 
 static void write_more(struct exchange *exchange)
 {
     struct work *work = exchange->work;
-    struct snapshot_entry entry;
     work->writing = true;
     while (work->failed.error == ERR_OK && exchange->asked < EXCHANGE_ASKED_MAX &&
-           snapshot_entry_next(&work->in, &entry)) {
-        if (entry.expiry_ms != 0 && entry.expiry_ms <= work->now_ms)
-            continue;
-        if (!is_plain(&entry)) {
-            load_entry(exchange, &entry);
-            continue;
-        }
-        struct request request = {.kind = REQUEST_PUT,
-                                  .keyspace = work->keyspace,
-                                  .channel = work->channel,
-                                  .key = entry.key,
-                                  .value = entry.value,
-                                  .item.expiry_ms = entry.expiry_ms,
-                                  .now_ms = work->now_ms};
-        exchange_ask(exchange, &request, respond_write);
-    }
+           cursor_left(&work->in) > 0)
+        write_next(exchange);
     work->writing = false;
     if (exchange->asked > 0)
         return;
@@ -85,7 +99,7 @@ static void write_more(struct exchange *exchange)
         return;
     }
     json_t *answer = exchange_success();
-    members_put_number(answer, "written", work->written - work->unfinished);
+    members_put_number(answer, "written", work->written);
     exchange_answer(exchange, 200, answer);
 }
 
@@ -148,6 +162,9 @@ void handle_kv_post(struct exchange *exchange)
         return;
     struct work *work = memory_zeroed(1, sizeof *work);
     work->keyspace = keyspace;
+    work->forms_groups = named.strong != NULL && named.strong->keyspace.together &&
+                         keyspace_has_one_primary(&named.strong->keyspace) &&
+                         cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_3);
     if (named.strong == NULL && named.channel.length > 0) {
         CHECK(named.channel.length <= sizeof work->channel_bytes);
         memcpy(work->channel_bytes, named.channel.bytes, named.channel.length);
