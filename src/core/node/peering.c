@@ -388,12 +388,16 @@ static void keep_all(struct peering *peering)
     const struct cluster_map *map = &peering->agreement->map;
     if (map->next_keyspace_id == peering->kept_until)
         return;
+    uint32_t first_new = peering->kept_until;
     peering->kept_until = map->next_keyspace_id;
     recall_peers(peering);
     for (unsigned i = 0; i < map->optimistic_count; i++) {
         const struct optimistic_keyspace *optimistic = &map->optimistic[i];
         if (!optimistic->is_family && is_wanted(peering, optimistic, slice_of(NULL, 0)))
             keep_unasked(peering, optimistic, slice_of(NULL, 0));
+        // The channels that peers announced before this map arrived were ignored.
+        if (optimistic->is_family && optimistic->id >= first_new)
+            hello_tell_anew(&peering->gossip);
         if (optimistic->has_owner)
             keep_unasked(peering, optimistic, slice_of_text(CONTROL_CATALOG));
     }
@@ -458,7 +462,9 @@ void peering_on_map(struct peering *peering, struct effects *effects)
 
 void peering_tick(struct peering *peering, struct effects *effects, bool full)
 {
-    if (list_empty(&peering->gossip.replicas))
+    // A member without a replica must still ask its peers which channels exist.
+    bool seeks_channels = !peering->roams && peering->agreement->map.optimistic_count > 0;
+    if (list_empty(&peering->gossip.replicas) && !seeks_channels)
         return;
     begin(peering, effects);
     peering->gossip.room_low = full;

@@ -362,3 +362,26 @@ TEST(test_node_roaming__a_damaged_note_is_none)
     assert_true(noted(bench, 2, &remembered));
     node_bench_free(bench);
 }
+
+TEST(test_node_roaming__a_new_member_asks_for_the_channels)
+{
+    struct node_bench *bench = node_bench_new(1);
+    struct request request = creation("notes");
+    struct change family = *request.change;
+    family.optimistic.is_family = true;
+    request.change = &family;
+    assert_int_equal(node_bench_await(bench, node_bench_ask(bench, MEMBER, &request)), ERR_OK);
+    request = (struct request){.kind = REQUEST_PUT,
+                               .keyspace = keyspace_of(bench, MEMBER),
+                               .channel = slice_of_text("films"),
+                               .key = slice_of_text("k")};
+    assert_int_equal(node_bench_await(bench, node_bench_ask(bench, MEMBER, &request)), ERR_OK);
+    request.kind = REQUEST_READ;
+    for (unsigned number = 2; number <= BENCH_NODES_MAX; number++) {
+        node_bench_run(bench, MEETS_US);
+        node_bench_join(bench, number);
+        node_bench_run(bench, 3 * BENCH_SECOND);
+        assert_int_equal(node_bench_await(bench, node_bench_ask(bench, number, &request)), ERR_OK);
+    }
+    node_bench_free(bench);
+}
