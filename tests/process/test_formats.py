@@ -94,10 +94,11 @@ class OldDirectories(ArchiveTest):
     def expect_format(self, name: str, durability: str, **more: str) -> None:
         """All that was acknowledged is there, through each node, and the drill goes on until it is ended."""
         self.open_archive(name, durability)
-        failed = {node["node_id"]: node["status"] for node in self.nodes.client(1).nodes()}
-        self.assertEqual(failed, {1: "alive", 2: "alive", 3: "dead"})
+        cluster.wait_for("only node 3 is down",
+                         lambda: [node["status"] for node in self.nodes.client(1).nodes()] == ["alive", "alive", "dead"])
         self.recover_node(3, cluster=self.nodes)
         self.nodes.settle()
+        self.nodes.set_lease(cluster.LONG_LEASE_MS)
         values: dict[str, str | None] = {f"key-{number}": f"value-{number}" for number in range(4, 10)}
         values.update({"key-1": "again", "key-2": None, "key-3": "while-3-was-failed", "käse": "Bergkäse",
                        "large": "x" * 20000, **more})
