@@ -141,9 +141,8 @@ test("a muted author is hidden until unmuted", () =>
         await page.getByText("1 note by muted authors is hidden.").waitFor();
         assert.equal(await page.getByText("Buy my pills.").count(), 0);
         await page.getByRole("link", { name: "Muted", exact: true }).click();
-        await page.locator(".author").filter({ hasNotText: "(you)" }).click();
         await button(page, "Unmute").click();
-        await button(page, "Mute").waitFor();
+        await page.getByText("You have not muted anyone.").waitFor();
         await show(page, link);
         await page.getByText("Buy my pills.").waitFor();
     }));

@@ -125,6 +125,45 @@ test("a retry does not revive a note, and a new invitation does not strand one",
         await expectEverywhere("from the holiday");
     }));
 
+test("a request that gets no response is repeated after its deadline", () =>
+    withPhone("silent", async ({ page, expectEverywhere }) => {
+        let attempts = 0;
+        await page.clock.install();
+        await page.route("**/v1/annotations", (route) => ++attempts > 1 && route.continue());
+        await postOffline(page, "patient");
+        await until(() => attempts === 1);
+        await page.clock.fastForward("01:00");
+        await expectEverywhere("patient");
+    }));
+
+test("two tabs share one outbox", () =>
+    withPhone("tabs", async ({ page, address, network, expectEverywhere }) => {
+        const other = await page.context().newPage();
+        await other.goto(address);
+        await openThread(other, LINK);
+        network.fail(502);
+        await postOffline(page, "left");
+        await postOffline(other, "right");
+        await noteWith(page, "right").waitFor();
+        network.status = null;
+        await expectEverywhere("left", "right");
+    }));
+
+test("a full device shows new notes, and keeps the text that it cannot save", () =>
+    withPhone("full", async ({ page, send }) => {
+        await page.evaluate(() => {
+            IDBObjectStore.prototype.put = () => {
+                throw new DOMException("", "QuotaExceededError");
+            };
+        });
+        await send("POST", "", { channel: "full", link: LINK, text: "from the laptop" });
+        await noteWith(page, "from the laptop").waitFor();
+        await page.getByLabel("Your note").fill("a long review");
+        await button(page, "Post").click();
+        await page.getByText("Free some space and try again").waitFor();
+        assert.equal(await page.getByLabel("Your note").inputValue(), "a long review");
+    }));
+
 // The fixture has the IndexedDB records of a page of 0.2.0 that deleted, edited and added a note while offline.
 test("the copy and the unsent changes of 0.2.0 are taken over", () =>
     withPhone("films", async ({ page, address, person, send, expectEverywhere }) => {

@@ -69,11 +69,22 @@ function MuteButton({ author }) {
         <span class="quiet">${isMuted ? "This author's notes are hidden from lists and threads." : ""}</span></p>`;
 }
 
+/**
+ * @param {string} author
+ * @param {Annotation[]} notes
+ */
+const nameOf = (author, notes) => notes.find((note) => note.author === author)?.author_name;
+
 function MutedAuthors() {
-    const { muted } = useLinksContext();
+    const { muted, allNotes } = useLinksContext();
+    const { canMute } = useAccess();
+    /** @param {string} author */
+    const item = (author) =>
+        html`<li key=${author}><${Author} author=${author} name=${nameOf(author, allNotes)} />
+            ${canMute && html`<${MuteButton} author=${author} />`}</li>`;
     return html`<h1>Muted authors</h1>
         ${muted.length === 0 && html`<p>You have not muted anyone.</p>`}
-        <ul>${muted.map((author) => html`<li key=${author}><${Author} author=${author} /></li>`)}</ul>`;
+        <ul>${muted.map(item)}</ul>`;
 }
 
 function Unread() {
@@ -98,7 +109,7 @@ function Replies() {
 function Profile({ author }) {
     const { me, myName, canPost, allNotes } = useLinksContext();
     const { canMute } = useAccess();
-    const name = author === me ? myName : allNotes.find((note) => note.author === author)?.author_name;
+    const name = author === me ? myName : nameOf(author, allNotes);
     return html`<h1><${Author} author=${author} name=${name} isMe=${author === me} /></h1>
         <p class="address">${author}</p>
         <${Feed} filter=${{ author }} />
