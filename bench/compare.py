@@ -37,9 +37,10 @@ TRIALS = {"wide": 500, "huge": 16, "large": 10000}
 def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsync: bool = False,
           connections: int = servers.CONNECTIONS) -> Case:
     """Returns a case from batch.c. Redis gets one WAIT per pipeline that writes."""
-    groups = (COMMIT, SYNCED) if fsync else (INTERVAL, MEMORY) if kind in READS else (INTERVAL, FILE, MEMORY)
+    writes = kind not in READS
+    groups = (COMMIT, SYNCED) if fsync else (INTERVAL, FILE, MEMORY) if writes else (INTERVAL, MEMORY)
     trial = TRIALS.get(kind, 40 * connections * min(commands, 4))
-    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{int(place > 0 and kind not in READS)}",
+    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{int(place > 0 and writes)}",
                                     commands=commands, connections=connections, fill=FILLS.get(kind, ""),
                                     trial=max(trial, 10 * commands, 0 if kind in TRIALS else 200))
                        for place, group in enumerate(groups)])

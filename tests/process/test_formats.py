@@ -94,8 +94,8 @@ class OldDirectories(ArchiveTest):
     def expect_format(self, name: str, durability: str, **more: str) -> None:
         """All that was acknowledged is there, through each node, and the drill goes on until it is ended."""
         self.open_archive(name, durability)
-        cluster.wait_for("only node 3 is down",
-                         lambda: [node["status"] for node in self.nodes.client(1).nodes()] == ["alive", "alive", "dead"])
+        cluster.wait_for("only node 3 is down", lambda: [
+            node["status"] for node in self.nodes.client(1).nodes()] == ["alive", "alive", "dead"])
         self.recover_node(3, cluster=self.nodes)
         self.nodes.settle()
         self.nodes.set_lease(cluster.LONG_LEASE_MS)
