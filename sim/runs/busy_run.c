@@ -1,13 +1,11 @@
 #include "sim/runs/busy_run.h"
 
-#include "sim/runs/redis_call.h"
+#include "sim/runs/counter_load.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 enum {
     ROUNDS = 5,
-    THINK_US_MAX = 40 * 1000,
     STEP_US_LEAST = 60 * 1000,
     STEP_US_MOST = TIME_LIMIT_MS_DEFAULT * 1000,
     REPEATED_STEP_US = 1500 * 1000,
@@ -19,84 +17,15 @@ enum {
     DETECTION_MS_MAX = 4 * REPEATED_STEP_US / 1000
 };
 
-struct client {
-    struct run *run;
-    struct sim_node *node;
-    bool is_write;
-    uint64_t floor; // the counter was at least this when the request was sent
-};
-
 struct run {
     struct scripted_run script;
-    struct client clients[CLUSTER_SIM_NODES_MAX];
-    uint64_t highest;    // value of the counter in any reply
-    uint64_t increments; // that were sent
-    bool allows_errors;
-    bool has_ended;
+    struct counter_load load;
 };
-
-// --- clients
-
-static void send_request(void *context, void *argument);
-
-static void on_reply(void *context, const struct reply *reply)
-{
-    struct client *client = context;
-    struct run *run = client->run;
-    struct cluster_sim *cluster = &run->script.cluster;
-    struct result result;
-    enum err error = redis_call_result(reply, &result);
-    if (run->has_ended)
-        return;
-    if (error == ERR_OK) {
-        struct slice digits = redis_call_reply(result.body).value;
-        uint64_t value = digits.length > 0 ? strtoull((const char *)digits.bytes, NULL, 10) : 0;
-        if (value < client->floor + client->is_write || value > run->increments)
-            cluster_sim_violation(cluster, "the counter is %" PRIu64 ", which is stale or too high",
-                                  value);
-        run->highest = value > run->highest ? value : run->highest;
-    } else if (!run->allows_errors && client->node->state != SIM_NODE_DEAD) {
-        cluster_sim_violation(cluster, "a client of node %u got the error %s",
-                              client->node->index + 1, err_name(error));
-    }
-    uint64_t at_us =
-        scripted_run_now_us(&run->script) + 1 + rng_below(&run->script.rng, THINK_US_MAX);
-    timeline_add(cluster->timeline, at_us, send_request, client, NULL);
-}
-
-static void send_request(void *context, void *argument)
-{
-    struct client *client = context;
-    struct run *run = client->run;
-    (void)argument;
-    client->is_write = rng_one_in(&run->script.rng, 2);
-    client->floor = run->highest;
-    run->increments += client->is_write;
-    const struct request request = {.kind = REQUEST_RUN,
-                                    .slot = slot_of_key(slice_of_text("n")),
-                                    .run.for_primary = client->is_write};
-    redis_call_send(client->node, &request, on_reply, client, "%s n",
-                    client->is_write ? "incr" : "get");
-}
-
-// --- rounds
 
 static bool is_up(const struct run *run, const struct sim_node *node)
 {
     return cluster_map_node_of_store(cluster_sim_map(&run->script.cluster), node->store_id)
                ->state == NODE_UP;
-}
-
-static struct sim_node *choose_node(struct run *run)
-{
-    struct cluster_sim *cluster = &run->script.cluster;
-    const struct cluster_map *map = cluster_sim_map(cluster);
-    const struct map_node *primary = cluster_map_node(map, map->keyspaces[0].sets[0].primary);
-    struct sim_node *node = scripted_run_any_node(&run->script);
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        if (cluster->nodes[i].store_id == primary->store_id && rng_one_in(&run->script.rng, 2))
-            node = &cluster->nodes[i];
-    return node;
 }
 
 static struct sim_node *other_than(struct run *run, const struct sim_node *node)
@@ -128,7 +57,7 @@ static void run_calmly(struct run *run, struct sim_node *first, struct sim_node 
     struct scripted_run *script = &run->script;
     uint64_t epoch = cluster_sim_map(&script->cluster)->epoch;
     uint64_t most_us = rng_one_in(&script->rng, 2) ? STEP_US_MOST : 10 * STEP_US_LEAST;
-    run->allows_errors = false;
+    run->load.allows_errors = false;
     long_steps_plan(first, 1 + (unsigned)rng_below(&script->rng, 6), STEP_US_LEAST, most_us);
     long_steps_plan(second, 1 + (unsigned)rng_below(&script->rng, 3), STEP_US_LEAST, most_us);
     await_steps(run, first);
@@ -136,7 +65,7 @@ static void run_calmly(struct run *run, struct sim_node *first, struct sim_node 
     scripted_run_wait(script, 6000, 6000);
     if (cluster_sim_map(&script->cluster)->epoch != epoch)
         cluster_sim_violation(&script->cluster, "long steps have changed the cluster map");
-    run->allows_errors = true;
+    run->load.allows_errors = true;
 }
 
 static const char *run_healthy(struct run *run, struct sim_node *node)
@@ -183,7 +112,7 @@ static const char *run_stalled(struct run *run, struct sim_node *node)
     struct scripted_run *script = &run->script;
     uint64_t epoch = cluster_sim_map(&script->cluster)->epoch;
     uint64_t stall_us = STALL_US_LEAST + rng_below(&script->rng, STALL_US_MOST - STALL_US_LEAST);
-    run->allows_errors = false;
+    run->load.allows_errors = false;
     store_sim_set_sync(node->data, &(struct delay){.us_min = stall_us, .us_max = stall_us});
     for (uint64_t us = 0; us < stall_us + STALL_US_LEAST; us += POLL_MS * UINT64_C(1000)) {
         if (us == STALL_US_LEAST)
@@ -194,7 +123,7 @@ static const char *run_stalled(struct run *run, struct sim_node *node)
     }
     if (cluster_sim_map(&script->cluster)->epoch != epoch)
         cluster_sim_violation(&script->cluster, "a write stall has changed the cluster map");
-    run->allows_errors = true;
+    run->load.allows_errors = true;
     return "a write stall";
 }
 
@@ -206,18 +135,15 @@ void busy_run(uint64_t seed, bool traces, struct scripted_result *out)
     struct cluster_sim *cluster = &run->script.cluster;
     scripted_run_init(&run->script, seed, traces);
     scripted_run_form(&run->script, 5);
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        run->clients[i] = (struct client){.run = run, .node = &cluster->nodes[i]};
-        send_request(&run->clients[i], NULL);
-    }
-    run->allows_errors = true;
+    counter_load_start(&run->load, &run->script);
     out->fault = "no fault";
     for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++) {
         scripted_run_wait(&run->script, 6000, 7000);
-        out->fault = rounds[(seed + i) % (sizeof rounds / sizeof *rounds)](run, choose_node(run));
+        out->fault = rounds[(seed + i) % (sizeof rounds / sizeof *rounds)](
+            run, scripted_run_choose_victim(&run->script));
         scripted_run_repair(&run->script);
     }
-    run->has_ended = true;
+    run->load.has_ended = true;
     scripted_run_end(&run->script, out);
     free(run);
 }

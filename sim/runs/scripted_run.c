@@ -20,6 +20,18 @@ struct sim_node *scripted_run_any_node(struct scripted_run *run)
     return &run->cluster.nodes[rng_below(&run->rng, run->cluster.node_count)];
 }
 
+struct sim_node *scripted_run_choose_victim(struct scripted_run *run)
+{
+    struct cluster_sim *cluster = &run->cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    const struct map_node *primary = cluster_map_node(map, map->keyspaces[0].sets[0].primary);
+    struct sim_node *node = scripted_run_any_node(run);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].store_id == primary->store_id && rng_one_in(&run->rng, 2))
+            node = &cluster->nodes[i];
+    return node;
+}
+
 void scripted_run_start(struct sim_node *node)
 {
     if (node->state == SIM_NODE_DEAD && !sim_node_start(node))

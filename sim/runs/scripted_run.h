@@ -26,6 +26,8 @@ uint64_t scripted_run_now_us(const struct scripted_run *run);
 void scripted_run_wait(struct scripted_run *run, uint64_t least_ms, uint64_t most_ms);
 
 struct sim_node *scripted_run_any_node(struct scripted_run *run);
+// Returns the primary in half of the calls, and any node in the others.
+struct sim_node *scripted_run_choose_victim(struct scripted_run *run);
 // Starts the node if it is dead.
 void scripted_run_start(struct sim_node *node);
 // Stops a node in an orderly way, and returns when its process has ended.
