@@ -16,6 +16,7 @@
 #define BRUSIO_SIM_CLUSTER_SIM_NODE_H
 
 #include "base/list.h"
+#include "core/node/exit_notice.h"
 #include "host/host.h"
 #include "sim/cluster/long_step.h"
 #include "sim/ports/client_net_sim.h"
@@ -56,6 +57,7 @@ struct sim_node {
     uint64_t outdated_since_us;
     struct watcher_sim watcher;
     struct long_steps long_steps;
+    struct exit_notice notice; // of an earlier process (notifier_sim.h)
     uint64_t starts;
     struct store_position rolled_back_from; // of its data store before the last rollback
     bool roams;       // a roaming peer: it is in no map, and at times starts at another address

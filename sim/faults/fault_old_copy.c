@@ -4,6 +4,8 @@
 #include "core/node/watermark.h"
 #include "sim/faults/fault_parts.h"
 
+#include "sim/cluster/notifier_sim.h"
+
 enum { START_SPREAD_US = 500 * 1000, REPORT_US = 10 * 1000 * 1000 };
 
 void old_copy_take(struct old_copy *copy, const struct sim_node *node)
@@ -35,7 +37,7 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
         (stopped && !fault_may_end(faults, rng)))
         return false;
     if (stopped)
-        sim_node_crash(node);
+        notifier_sim_crash_at_random(node);
     old_copy_take(copy, node);
     event->from = UINT32_C(1) << node->index;
     fault_start(faults, node);
@@ -76,7 +78,7 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
         struct sim_node *other = &cluster->nodes[i];
         if (other == node || other->state == SIM_NODE_DEAD || rng_below(rng, 3) >= in_three)
             continue;
-        sim_node_crash(other);
+        notifier_sim_crash_at_random(other);
         fault_start_later(faults, other, rng_below(rng, START_SPREAD_US));
     }
 }
@@ -92,7 +94,7 @@ void fault_put_back_copy(struct fault_event *event)
         fault_most_vote_without(faults, node)) {
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
-            sim_node_crash(node);
+            notifier_sim_crash_at_random(node);
         struct watermark lost = saved_watermarks(*store_sim_durable(node->data, STORE_META)).own;
         node->rolled_back_from = watermark_position(&lost);
         sim_node_put_back(node, copy->data, copy->voter);

@@ -1,6 +1,7 @@
 #include "sim/faults/fault_parts.h"
 
 #include "base/check.h"
+#include "sim/cluster/notifier_sim.h"
 
 #include <inttypes.h>
 
@@ -81,7 +82,7 @@ static bool crash(struct faults *faults, const struct fault *fault, struct rng *
     struct sim_node *node = fault_node(faults, fault, rng);
     if (node->state == SIM_NODE_DEAD || !fault_may_end(faults, rng))
         return false;
-    sim_node_crash(node);
+    notifier_sim_crash_at_random(node);
     fault_start_later(faults, node, fault->lasts_us);
     return true;
 }
@@ -104,7 +105,7 @@ static bool crash_several(struct faults *faults, const struct fault *fault, stru
         if (power)
             sim_node_lose_power(node, false);
         else
-            sim_node_crash(node);
+            notifier_sim_crash_at_random(node);
         fault_start_later(faults, node, back_us);
         ended++;
     }

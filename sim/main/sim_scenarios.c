@@ -4,6 +4,7 @@
 #include "sim/main/sim_progress.h"
 #include "sim/runs/busy_run.h"
 #include "sim/runs/clock_run.h"
+#include "sim/runs/crash_run.h"
 #include "sim/runs/damage_run.h"
 #include "sim/runs/connection_run.h"
 #include "sim/runs/job_run.h"
@@ -99,6 +100,18 @@ static const struct sim_command connections = {
     .take = take,
 };
 
+static const struct sim_command crashes = {
+    .name = "crashes",
+    .usage = "Usage: brusio-sim crashes --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Processes crash, and their exit notices are prompt, late, repeated or lost. After a\n"
+             "prompt notice, writes must resume within 100 ms. No read may be stale.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
 static const struct sim_command busy = {
     .name = "busy",
     .usage = "Usage: brusio-sim busy --seeds A..B [--verbose] [--trace]\n"
@@ -184,6 +197,13 @@ static bool run_connections(uint64_t seed, bool traces, bool is_verbose)
     return report(seed, &result, is_verbose);
 }
 
+static bool run_crashes(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    crash_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_busy(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -240,6 +260,11 @@ int sim_jobs(int count, char **arguments)
 int sim_connections(int count, char **arguments)
 {
     return run_seeds(&connections, run_connections, count, arguments);
+}
+
+int sim_crashes(int count, char **arguments)
+{
+    return run_seeds(&crashes, run_crashes, count, arguments);
 }
 
 int sim_busy(int count, char **arguments)

@@ -1,6 +1,7 @@
 #include "sim/runs/connection_run.h"
 
 #include "base/check.h"
+#include "sim/cluster/notifier_sim.h"
 #include "sim/runs/redis_client.h"
 
 #include <inttypes.h>
@@ -267,7 +268,7 @@ static void check_and_flush(struct run *run)
 
 static void crash(struct run *run, struct sim_node *victim)
 {
-    sim_node_crash(victim);
+    notifier_sim_crash_at_random(victim);
     scripted_run_wait(&run->script, 0, 2000);
 }
 

@@ -1,6 +1,7 @@
 #include "sim/runs/job_run.h"
 
 #include "base/check.h"
+#include "sim/cluster/notifier_sim.h"
 #include "sim/runs/redis_client.h"
 
 #include <stdlib.h>
@@ -164,7 +165,7 @@ static const char *run_round(struct run *run)
     uint64_t fault_us = scripted_run_now_us(script);
     cluster_sim_trace(&script->cluster, "%s of node %u", names[fault], victim->index + 1);
     if (fault == CRASH)
-        sim_node_crash(victim);
+        notifier_sim_crash_at_random(victim);
     else if (fault != PAUSE)
         sim_node_shut_down(victim);
     else

@@ -32,6 +32,7 @@
     X(CLEAR_DELETED, "clear-deleted") /* what deleted keyspaces leave is removed */                \
     X(KNOWN_DATA, "known-data")       /* an older copy claims no data that others know it lacks */ \
     X(KNOWN_VOTES, "known-votes")     /* nor votes where it may have voted before */               \
+    X(EXIT_INCARNATION, "exit-incarnation") /* an exit notice applies to one process */            \
     X(KEEP_MINIMUM, "keep-minimum") /* a down replica stays in sync while too few others are up */ \
     X(NEWEST_COPY, "newest-copy")   /* a recovery continues from the newest complete copy */       \
     X(HALT_ON_ROLLBACK, "halt-on-rollback") /* proof of a missed rollback halts the cluster */     \

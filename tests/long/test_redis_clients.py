@@ -95,7 +95,7 @@ class ClientsTest(cluster.ClusterTest):
             cluster.wait_for("redis-cli goes on", lambda: type_until_done(before))
 
         go_on()
-        self.nodes.kill(1)
+        self.nodes.kill_silently(1)  # a node that was marked as down would disconnect the early subscriber
         self.nodes.spawn(1)
         # As soon as somebody listens, long before the node serves.
         listener = cluster.wait_for("node 1 takes a subscriber", lambda: self.subscriber("early"))

@@ -105,6 +105,19 @@ class Connections(seeds.SeedsTest):
             self.assertTrue(any(finding in run.stdout for run in runs), rule)
 
 
+class Crashes(seeds.SeedsTest):
+    command = ["crashes"]
+
+    def test_a_notice_ends_the_lease_of_its_process_at_once(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1..12")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_a_notice_that_hits_a_later_process_is_found(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1..10", "--break", "exit-incarnation")
+        self.assertIn("which is stale", run.stdout)
+
+
 class Busy(seeds.SeedsTest):
     command = ["busy"]
 

@@ -78,6 +78,18 @@ def pids_naming(text):
     return found
 
 
+def children_of(pid: int) -> list[int]:
+    found = []
+    for entry in filter(str.isdigit, os.listdir("/proc")):
+        try:
+            with open(f"/proc/{entry}/stat", "rb") as stream:
+                if int(stream.read().rsplit(b")", 1)[1].split()[1]) == pid:
+                    found.append(int(entry))
+        except (FileNotFoundError, ProcessLookupError, PermissionError):
+            continue
+    return found
+
+
 def end_by_force(pids):
     for pid in pids:
         try:
@@ -295,6 +307,17 @@ class Cluster:
     def kill(self, node):
         self.disconnect()
         self.succeed("cluster", "kill", str(node))
+
+    def pid(self, node: int) -> int:
+        self.learn()
+        return int(self.described[self.place(node)]["pid"])
+
+    def kill_silently(self, *nodes: int) -> None:
+        """Kills the nodes with their exit notifiers, as a machine failure does. A failover then waits for the lease."""
+        for node in nodes:
+            end_by_force(children_of(self.pid(node)))
+        for node in nodes:
+            self.kill(node)
 
     def restart(self, node):
         self.disconnect()

@@ -101,6 +101,9 @@ class Daemons(cluster.Cluster):
         self.set_lease(self.lease_ms)
         return self
 
+    def pid(self, node: int) -> int:
+        return int(self.processes[node].pid)
+
     def send(self, node, number):
         self.processes[node].send_signal(number)
 

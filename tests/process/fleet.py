@@ -61,8 +61,7 @@ class Fleet(daemons.Daemons):
         del self.processes[node]
 
     def destroy(self, *nodes):
-        for node in nodes:
-            self.kill(node)
+        self.kill_silently(*nodes)
         for node in nodes:
             shutil.rmtree(self.home(node))
 

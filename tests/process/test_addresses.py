@@ -84,8 +84,7 @@ class AddressesTest(cluster.ClusterTest):
         self.write_all({"before": "the move"}, movers)
         movers.await_voters()
         # Stopped in good order, the last one would go on alone.
-        for node in movers.numbers():
-            movers.kill(node)
+        movers.kill_silently(*movers.numbers())
         movers.renew()
         movers.tells = False
         for node in movers.numbers():
@@ -142,8 +141,7 @@ class AddressesTest(cluster.ClusterTest):
         self.write_all({"before": "the loss"}, equals)
         # The disk of the first one is not mounted, and another node is away.
         equals.await_voters()
-        for node in equals.numbers():
-            equals.kill(node)
+        equals.kill_silently(*equals.numbers())
         os.rename(equals.path("node-1"), equals.path("unmounted"))
         equals.spawn(1)
         equals.spawn(2)

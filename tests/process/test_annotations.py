@@ -264,8 +264,7 @@ class Annotations(unittest.TestCase):
         self.await_text(name, "before")
         path = f"/v1/annotations/{name}"
         # Each of the two machines is alone while its user writes.
-        for node in (1, 2):
-            network.kill(node)
+        network.kill_silently(1, 2)
         network.disconnect()
         self.ask(3, "PATCH", path, {"text": "said at node 3"})
         network.kill(3)
@@ -296,7 +295,7 @@ class Annotations(unittest.TestCase):
     def test_survive_a_restart(self):
         added = self.add(3, "kept", "durable")
         self.ask(3, "PUT", f"/v1/authors/{self.author(1)}/mute")
-        self.network.kill(3)
+        self.network.kill_silently(3)
         self.network.restart(3)
         self.assertEqual(self.one(3, added["id"])["text"], "durable")
         channels = {channel["name"]: channel for channel in self.ask(3, "GET", "/v1/channels")["channels"]}

@@ -272,6 +272,7 @@ class CommandLine(cluster.ClusterTest):
         self.fail_json(FAILED, "cluster", "kill", "2")
         self.assertEqual(self.run_json("cluster", "restart", "2")["state"], "running")
         self.cluster.learn()
+        self.cluster.settle()
         self.assertNotEqual(self.cluster.described[1]["pid"], old)
         for verb in ("kill", "restart"):
             for node in ("0", "4", "one"):

@@ -53,8 +53,7 @@ class DamagedStoresTest(damaged_nodes.DamagedNodesTest):
 
     def test_two_damaged_nodes_keep_the_last_copies(self) -> None:
         self.begin_with_keys("--strategy", "consistent", "--replication-factor", "2")
-        for node in (1, 2, 3):
-            self.nodes.kill(node)
+        self.nodes.kill_silently(1, 2, 3)
         header = self.store(2).read_bytes()[:damaged_nodes.PAGE_BYTES]
         self.nodes.launch(1)
         for node in (2, 3):
@@ -62,7 +61,7 @@ class DamagedStoresTest(damaged_nodes.DamagedNodesTest):
             self.nodes.launch(node)
         self.nodes.await_serving(1)
         shared = next(key for key in self.values if 1 not in self.nodes.client(1).replicas(key))
-        self.nodes.kill(3)
+        self.nodes.kill_silently(3)
         self.nodes.launch(3)
         self.await_log(3, "this node waits", count=2)
         self.assertGreaterEqual(self.nodes.client(1).get(shared).status, 500)

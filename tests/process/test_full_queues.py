@@ -78,7 +78,7 @@ class FullQueues(cluster.ClusterTest):
         self.fill(size, push_bytes)
         self.assertGreater(self.pushed * size, MIB)
         self.assert_all_running()
-        self.nodes.kill(1)
+        self.nodes.kill_silently(1)
         self.nodes.restart(1)
         self.drain(size, node=len(disk_mib))
         cluster.wait_for("there is space again", lambda: self.push(self.client(), size))

@@ -107,7 +107,7 @@ class Rollback(LastCopyTest):
             fleet.send(node, signal.SIGCONT)
         self.rewrite([1], "new")
         fleet.settle()
-        fleet.kill(3)
+        fleet.kill_silently(3)
         fleet.destroy(1, 2)
         for node in (1, 2):
             os.rename(fleet.home(f"{node}-copy"), fleet.home(node))

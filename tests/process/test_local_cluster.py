@@ -20,8 +20,7 @@ class LocalClusterTest(cluster.ClusterTest):
         """A cluster that holds a value, all of whose nodes were killed."""
         made = self.new_cluster(3)
         self.write_all({"kept": "value"}, cluster=made)
-        for node in made.numbers():
-            made.kill(node)
+        made.kill_silently(*made.numbers())
         return made
 
     def run_brusio(self, made: cluster.Cluster, status: int, *words: str,
@@ -51,7 +50,7 @@ class LocalClusterTest(cluster.ClusterTest):
         """Their processes and their data."""
         for node in nodes:
             if self.states(made)[node][0] == "running":
-                made.kill(node)
+                made.kill_silently(node)
             shutil.rmtree(os.path.join(made.directory, f"node-{node}"))
 
 
@@ -99,8 +98,7 @@ class Losses(LocalClusterTest):
         values = {f"key-{number}": "value" for number in range(12)}
         self.write_all(values, cluster=made)
         lost = [key for key in values if made.client(1).replicas(key) == [2]]
-        for node in (1, 2, 3):
-            made.kill(node)
+        made.kill_silently(1, 2, 3)
         self.lose(made, 2)
         told = self.run_brusio(made, FAILED, "cluster", "start").errors
         self.assertIn("recover-voters --accept-loss", self.run_brusio(made, UNAVAILABLE, "get", lost[0]).errors)

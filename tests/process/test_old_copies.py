@@ -87,8 +87,7 @@ class OldCopies(unittest.TestCase):
                 self.copy(old)
                 self.write(1, b"new")
                 cluster.wait_for("nothing is in flight", self.is_quiet)
-                for node in (1, 2, 3):
-                    self.fleet.kill(node)
+                self.fleet.kill_silently(1, 2, 3)
                 self.put_back(old)
                 self.fleet.launch(old, *self.words)
                 for node in {1, 2, 3} - {old}:

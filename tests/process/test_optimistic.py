@@ -381,7 +381,7 @@ class Restarts(OptimisticTest):
         for number in range(10):
             self.put(2, f"crash/{number}", b"before", "slow")
         self.put(2, "key", b"before", "slow-channels/crash")
-        self.cluster.kill(2)
+        self.cluster.kill_silently(2)
         self.cluster.restart(2)
         for number in range(10):
             self.assertEqual(self.read(2, f"crash/{number}", "slow").body, b"before")

@@ -112,8 +112,7 @@ class LostVoters(FleetTest):
         fleet = self.fleet
         fleet.begin(3)
         self.write_kept([1, 2, 3])
-        for node in (2, 3):
-            fleet.kill(node)
+        fleet.kill_silently(2, 3)
         fleet.stop_node(1)
         self.recovered(fleet.recover([2, 3], [1], "--yes"))
         fleet.start_node(1)

@@ -80,8 +80,7 @@ class AvailabilityTest(cluster.ClusterTest):
         self.assertEqual(self.run_command(self.connect(1), "MGET later counter"), [b"1", None])
 
         # The last node knows that nobody else serves, so it keeps explaining that to its clients.
-        self.nodes.kill(1)
-        self.nodes.kill(2)
+        self.nodes.kill_silently(1, 2)
         cluster.wait_for("the node has lost its lease", lambda: not self.nodes.serves(3))
         for command in "GET counter", "PUBLISH news lost":
             self.assertRaisesRegex(redis.ResponseError, "CLUSTERDOWN", self.run_command, bystander, command)

@@ -94,7 +94,7 @@ class QueueTest(cluster.ClusterTest):
         for _ in range(20):
             self.block(victim, "BRPOP jobs 0")
         waiting = self.block(other, "BRPOP jobs 0")
-        self.nodes.kill(victim)
+        self.nodes.kill_silently(victim)
         writer = self.client(self.primary)
         writer.lpush("jobs", "a", "b")
         self.assertEqual(waiting.read(), [b"*", b"$jobs", b"$a"])

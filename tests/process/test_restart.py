@@ -98,7 +98,7 @@ class Restarts(cluster.ClusterTest):
 
     def test_a_write_under_way_while_a_node_crashed_ends_when_it_is_back(self):
         self.expect(self.cluster.client(1).write("waiting", "before"), 200)
-        self.cluster.kill(3)
+        self.cluster.kill_silently(3)
         answers = []
 
         def write():

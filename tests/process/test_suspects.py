@@ -26,7 +26,7 @@ class Suspects(unittest.TestCase):
         return self.fleet.home(node, "data", "brusio.suspect")
 
     def lose_power(self, node):
-        self.fleet.kill(node)
+        self.fleet.kill_silently(node)
         with open(self.note(node), "w", encoding="utf-8"):
             pass
 

@@ -30,8 +30,7 @@ class WholeProduct(cluster.ClusterTest):
             feature.use(site)
         self.check_all(site, "first use")
 
-        for node in site.nodes:
-            site.cluster.kill(node)
+        site.cluster.kill_silently(*site.nodes)
         site.cluster.start()
         self.check_all(site, "crash")
 

@@ -64,9 +64,11 @@ static void see_member(struct coordinator *coordinator, const struct map_node *n
     struct member_seen *seen = &coordinator->seen[node->id];
     bool same_store = seen->store_id == node->store_id;
     bool same = same_store && seen->incarnation == node->incarnation && seen->state == node->state;
-    if (!same)
+    if (!same) {
+        coordinator->due.down &= ~node_bit(node->id);
         for (unsigned voter = 1; voter <= NODES_MAX; voter++)
             coordinator->lapsed[voter] &= ~node_bit(node->id);
+    }
     if (!same_store) {
         coordinator->falls[node->id] = 0;
         coordinator->held_until_us[node->id] = 0;
@@ -129,6 +131,13 @@ void coordinator_on_restarted(struct coordinator *coordinator, node_id member, u
         return;
     seen->heard_incarnation = incarnation;
     seen->restarted_us = now_us;
+}
+
+// A crash says nothing about the member's links, so it does not prolong the delay of note_fall.
+void coordinator_on_exited(struct coordinator *coordinator, node_id member)
+{
+    coordinator->heard_us[member] = 0;
+    coordinator->falls[member] = 0;
 }
 
 void coordinator_on_lapsed(struct coordinator *coordinator, node_id voter, node_set lapsed,

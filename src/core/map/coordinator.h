@@ -69,6 +69,9 @@ void coordinator_on_heard(struct coordinator *coordinator, node_id member, uint6
 void coordinator_on_restarted(struct coordinator *coordinator, node_id member, uint64_t incarnation,
                               uint64_t now_us);
 
+// The process that the map records for this member has died (rule 65).
+void coordinator_on_exited(struct coordinator *coordinator, node_id member);
+
 // A voter reports whom it has not heard for longer than a lease.
 void coordinator_on_lapsed(struct coordinator *coordinator, node_id voter, node_set lapsed,
                            uint64_t now_us);

@@ -28,7 +28,7 @@ bool grants_ask(struct grants *grants, node_id id, uint64_t now_us, uint32_t lea
     grants->heard_us[id] = now_us;
     if (RULE(WITHHOLD) && (grants->none || node_set_has(grants->withheld, id)))
         return false;
-    if (now_us < grants->refused_until_us[id])
+    if (now_us < grants->refused_until_us[id] || node_set_has(grants->exited, id))
         return false;
     grants->until_us[id] = now_us + lease_us(lease_ms);
     return true;
@@ -43,7 +43,7 @@ void grants_forgive(struct grants *grants, uint64_t since_us, uint64_t now_us)
 
 bool grants_ran_out(const struct grants *grants, node_id id, uint64_t now_us)
 {
-    return now_us > grants->until_us[id];
+    return now_us > grants->until_us[id] || node_set_has(grants->exited, id);
 }
 
 node_set grants_still_running(struct grants *grants, node_set nodes, uint64_t now_us,
@@ -68,6 +68,8 @@ void grants_on_map(struct grants *grants, const struct cluster_map *before,
         bool same = known != NULL && known->store_id == node->store_id &&
                     known->incarnation == node->incarnation;
         grants->refused_until_us[node->id] = 0;
+        if (!same || node->state == NODE_DOWN)
+            grants->exited &= ~node_bit(node->id);
         if (!same || (known->state == NODE_DOWN && node->state != NODE_DOWN))
             grants->heard_us[node->id] = now_us;
         else if (known->state != NODE_DOWN && node->state == NODE_DOWN)
@@ -77,6 +79,8 @@ void grants_on_map(struct grants *grants, const struct cluster_map *before,
 
 static uint64_t lapse_us(const struct grants *grants, const struct cluster_map *map, node_id id)
 {
+    if (node_set_has(grants->exited, id))
+        return 0;
     uint64_t heard_us = grants->heard_us[id];
     uint64_t until_us = grants->until_us[id];
     uint64_t silent_us = heard_us == 0 ? 0 : heard_us + lease_us(map->lease_ms);

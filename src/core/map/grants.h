@@ -18,6 +18,9 @@ struct grants {
     uint64_t heard_us[NODES_MAX + 1];         // asked last, or was newly named by a map
     uint64_t refused_until_us[NODES_MAX + 1]; // is to lose its lease: asked in vain until then
     node_set withheld;                        // restricted by the map that this voter accepted
+    // The members whose process, as the newest map records it, has died (rule 65). Their `until_us`
+    // stays, because it may cover the lease of a later process (invariant 2).
+    node_set exited;
     bool none; // the voters change by the map that this voter accepted
 };
 

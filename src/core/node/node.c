@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/executor/executor.h"
 #include "core/map/next_map.h"
+#include "core/node/exit_notice.h"
 #include "core/node/node_state.h"
 #include "core/node/optimistic_scrub.h"
 #include "core/node/readiness.h"
@@ -269,6 +270,10 @@ static void on_liveness(struct node *node, struct effects *effects, uint64_t pee
                         const struct message *message)
 {
     const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
+    if (message->kind == MESSAGE_EXITED) {
+        exit_notice_receive(&node->agreement, &node->coordinator, effects, &message->exited);
+        return;
+    }
     if (from == NULL || message->from_incarnation != from->incarnation)
         return;
     if (message->kind == MESSAGE_DAMAGE) {

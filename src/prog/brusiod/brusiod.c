@@ -24,6 +24,7 @@
 #include "prog/brusiod/daemon_metrics.h"
 #include "front/entry/client_tcp.h"
 #include "prog/brusiod/damaged_store.h"
+#include "prog/brusiod/exit_notifier.h"
 #include "front/http/server.h"
 #include "front/resp/server.h"
 #include "host/guest_host.h"
@@ -59,6 +60,7 @@ enum {
 
 struct daemon {
     const struct daemon_options *options;
+    struct exit_notifier *notifier;
     uv_loop_t loop;
     uv_async_t stores_ended;
     bool has_store_news; // a store has called notify while `polls_next` was set
@@ -441,6 +443,7 @@ static void end_turn(struct daemon *daemon)
 static void on_prepare(uv_prepare_t *handle)
 {
     struct daemon *daemon = handle->data;
+    exit_notifier_update(daemon->notifier, daemon->host, daemon->options);
     serve_clients(daemon);
     if (!daemon->options->roams && host_is_serving(daemon->host))
         author_key_follow_restore(daemon->options->data_directory, host_map(daemon->host),
@@ -855,13 +858,11 @@ static bool replace_damaged_data(const struct daemon_options *options)
 }
 
 // Returns the exit status, or STATUS_START_OVER.
-static int run(const struct daemon_options *options)
+static int run(const struct daemon_options *options, struct exit_notifier *notifier)
 {
-    log_set_level(options->log_level);
-    log_set_format(options->log_format);
     bool has_redis = options->redis_listen != NULL || options->redis_cluster_listen != NULL;
     raise_open_files(has_redis ? OPEN_FILES_ENOUGH_WITH_REDIS : OPEN_FILES_ENOUGH);
-    struct daemon daemon = {.options = options, .status = EXIT_SUCCESS};
+    struct daemon daemon = {.options = options, .notifier = notifier, .status = EXIT_SUCCESS};
     struct errmsg detail = {""};
     CHECK(uv_loop_init(&daemon.loop) == 0);
     enum err error = start(&daemon, &detail);
@@ -895,18 +896,32 @@ static void keep_freed_memory(void)
 #endif
 }
 
+static enum options_outcome read_options(int count, char **arguments, struct daemon_options *out)
+{
+    enum options_outcome outcome = daemon_options_read(count, arguments, out);
+    if (outcome == OPTIONS_RUN) {
+        log_set_level(out->log_level);
+        log_set_format(out->log_format);
+    }
+    return outcome;
+}
+
 int main(int count, char **arguments)
 {
     keep_freed_memory();
     struct daemon_options options;
     int status = EXIT_SUCCESS;
-    enum options_outcome outcome = daemon_options_read(count, arguments, &options);
-    while (outcome == OPTIONS_RUN && (status = run(&options)) == STATUS_START_OVER) {
+    struct exit_notifier notifier = {0};
+    enum options_outcome outcome = read_options(count, arguments, &options);
+    if (outcome == OPTIONS_RUN && !options.roams)
+        exit_notifier_start(&notifier, arguments);
+    while (outcome == OPTIONS_RUN && (status = run(&options, &notifier)) == STATUS_START_OVER) {
         // A reload may have changed the settings, for example to revoke a token.
         daemon_options_release(&options);
-        outcome = daemon_options_read(count, arguments, &options);
+        outcome = read_options(count, arguments, &options);
         options.init = false;
     }
+    exit_notifier_stop(&notifier);
     daemon_options_release(&options);
     return outcome == OPTIONS_BAD ? 2 : status;
 }

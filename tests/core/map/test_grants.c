@@ -207,3 +207,18 @@ TEST_WITH(test_grants__who_is_down_was_not_heard_before_the_start, open_grants, 
     assert_int_equal(grants.heard_us[2], START_US);
     assert_int_equal(grants.heard_us[3], 0);
 }
+
+// A restarted voter may have granted a lease to the next process, under a map that it has lost.
+TEST_WITH(test_grants__an_exit_ends_the_leases_of_one_process_only, open_grants, close_grants)
+{
+    grants.exited = node_bit(2);
+    assert_false(ask(2, START_US));
+    grants_on_map(&grants, &map, &next, START_US);
+    assert_true(grants_ran_out(&grants, 2, START_US));
+    assert_int_equal(grants_lapsed(&grants, &map, START_US), node_bit(2));
+
+    next.nodes[1].incarnation++;
+    grants_on_map(&grants, &map, &next, START_US);
+    assert_false(grants_ran_out(&grants, 2, START_US + LEASE_US));
+    assert_true(ask(2, START_US));
+}
