@@ -1,11 +1,12 @@
 // `brusio import`. It reads the file twice: the first pass checks every row and finds the repeated
 // keys, and the second pass writes. A file with an error therefore changes nothing. The snapshots
-// of a Redis server or cluster are first downloaded to a temporary file.
+// of a Redis server or cluster are first downloaded to a temporary file. With --compare, the
+// second pass only reads. With --follow, the server's replication stream comes after it.
 #include "cli/backup/dump_commands.h"
 
 #include "base/check.h"
-#include "cli/backup/import_databases.h"
-#include "cli/client/redis_snapshot.h"
+#include "cli/backup/follow_loop.h"
+#include "cli/backup/import_compare.h"
 #include "cli/client/redis_url.h"
 #include "cli/keyfile/append_only.h"
 #include "cli/keyfile/key_file.h"
@@ -31,19 +32,23 @@ struct import {
     const char *path;
     bool if_absent;
     bool dry_run;
+    bool follows;
+    bool compares;
 
     FILE *file;
     FILE *copy;     // a temporary copy of non-seekable input, such as a pipe; otherwise NULL
     off_t start;    // the offset at which the second pass begins
     uint64_t bytes; // the size of the input, measured in the first pass
     struct repeated_keys repeated;
-    bool is_snapshot;             // the input is an RDB file
-    struct redis_snapshot source; // describes a download, and has the defaults for a file
-    struct import_databases databases;
+    bool is_snapshot;                   // the input is an RDB file
+    struct redis_snapshot source;       // describes a download, and has the defaults for a file
+    struct import_databases *databases; // borrowed
+    struct follower follower;
     // An already expired entry for the file's first collection, empty key or long key. Writing it
     // tests whether the keyspace supports such keys, without storing anything (check_keyspace).
     struct buf probe;
 
+    struct key_report keyspace_warnings;
     struct key_reader reader; // reinitialized for each pass
     struct progress progress;
     struct worker_pool *pool;
@@ -51,6 +56,8 @@ struct import {
     uint64_t submitted;
     _Atomic uint64_t written;
     _Atomic uint64_t existing; // existing keys that --if-absent left unchanged
+    struct import_compare *compare;
+    uint64_t differences;
 };
 
 static uint64_t wall_clock_ms(void)
@@ -58,6 +65,12 @@ static uint64_t wall_clock_ms(void)
     struct timespec now;
     CHECK(clock_gettime(CLOCK_REALTIME, &now) == 0);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+// A key that is overdue in a snapshot may have its TTL extended by the replication stream.
+static uint64_t reading_time_ms(const struct import *import)
+{
+    return import->follows ? 0 : wall_clock_ms();
 }
 
 // --- the input
@@ -70,7 +83,10 @@ static enum err download_input(struct import *import, struct errmsg *detail)
     if (error != ERR_OK)
         return error;
     progress_init(&import->progress, &import->session->output, "bytes to download");
-    error = redis_snapshot_download(url, import->file, &import->progress, &import->source, detail);
+    error = import->follows ? redis_replica_open(url, import->file, &import->progress,
+                                                 &import->source, &import->follower.replica, detail)
+                            : redis_snapshot_download(url, import->file, &import->progress,
+                                                      &import->source, detail);
     progress_end(&import->progress);
     return error;
 }
@@ -78,7 +94,7 @@ static enum err download_input(struct import *import, struct errmsg *detail)
 static enum err open_input(struct import *import, struct errmsg *detail)
 {
     struct stat status;
-    if (redis_url_is_url(import->path) && access(import->path, F_OK) != 0)
+    if (import->follows || (redis_url_is_url(import->path) && access(import->path, F_OK) != 0))
         return download_input(import, detail);
     if (append_only_is_path(import->path))
         return append_only_refuse(detail);
@@ -108,6 +124,10 @@ static enum err read_input(struct import *import)
     if (import->is_snapshot && import->if_absent)
         return errmsg_set(&reader->problem, ERR_INVALID,
                           "--if-absent is not supported for Redis snapshots");
+    if (!import->is_snapshot && (import->compares || import->follows ||
+                                 options_have(&import->session->options, OPTION_REPLACE)))
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "--compare, --follow and --replace need a Redis snapshot");
     return import->is_snapshot ? rdb_file_read(reader, import->source.count)
                                : key_file_read(reader, import->path);
 }
@@ -131,8 +151,7 @@ static enum err note_key(void *context, struct key_reader *reader,
 {
     struct import *import = context;
     if (import->is_snapshot) { // an RDB file has no repeated keys
-        import->databases.is_wanted[entry->keyspace] =
-            import->source.database < 0 || import->source.database == entry->keyspace;
+        import->databases->is_wanted[entry->keyspace] = true;
         return ERR_OK;
     }
     bool is_special = entry->type != VALUE_STRING || !key_is_valid(entry->key);
@@ -149,7 +168,7 @@ static enum err note_key(void *context, struct key_reader *reader,
 static enum err check_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
-    key_reader_init(reader, import->file, wall_clock_ms(), note_key, import);
+    key_reader_init(reader, import->file, reading_time_ms(import), note_key, import);
     reader->input.copy = import->copy;
     enum err error = read_input(import);
     import->bytes = reader->input.bytes_read;
@@ -165,7 +184,7 @@ static enum err write_batch(void *context, struct client *client, const struct w
 {
     struct import *import = context;
     uint64_t written = 0;
-    const char *keyspace = import->is_snapshot ? import->databases.keyspaces[job->number]
+    const char *keyspace = import->is_snapshot ? import->databases->keyspaces[job->number]
                                                : session_keyspace(import->session);
     enum err error = batch_write(client, keyspace, job, &written, detail);
     if (error == ERR_OK)
@@ -180,6 +199,14 @@ static enum err write_batch(void *context, struct client *client, const struct w
     // know it yet. Retry on ERR_NOT_FOUND in that case.
     bool may_be_new = strcmp(keyspace, session_keyspace(import->session)) != 0;
     return error == ERR_NOT_FOUND && may_be_new ? ERR_RETRY : error;
+}
+
+static enum err load_batch(void *context, struct client *client, const struct worker_job *job,
+                           struct errmsg *detail)
+{
+    const struct import *import = context;
+    return follow_target_load(import->follower.targets[job->number], client, buf_slice(&job->value),
+                              detail);
 }
 
 static enum err write_if_absent(void *context, struct client *client, const struct worker_job *job,
@@ -216,7 +243,7 @@ static enum err check_absent(void *context, struct client *client, const struct 
 static bool submit(struct import *import, const struct snapshot_entry *entry)
 {
     bool ends_key = snapshot_entry_chunk(entry).is_last;
-    if (import->is_snapshot && import->databases.keyspaces[entry->keyspace] == NULL) {
+    if (import->is_snapshot && import->databases->keyspaces[entry->keyspace] == NULL) {
         key_report_add(&import->reader.report, KEY_WARNING_OTHER_DATABASE, 0, ends_key);
         return true;
     }
@@ -239,40 +266,54 @@ static bool submit(struct import *import, const struct snapshot_entry *entry)
     return worker_pool_submit(import->pool, &job);
 }
 
+static void show_progress(struct import *import)
+{
+    uint64_t read = import->reader.input.bytes_read;
+    progress_step(&import->progress, import->bytes > read ? import->bytes - read : 0);
+}
+
 static enum err import_entry(void *context, struct key_reader *reader,
                              const struct snapshot_entry *entry)
 {
     struct import *import = context;
-    uint64_t read = reader->input.bytes_read;
-    progress_step(&import->progress, import->bytes > read ? import->bytes - read : 0);
+    show_progress(import);
     if (!import->is_snapshot &&
         repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
         key_report_add(&reader->report, KEY_WARNING_REPEATED, reader->line,
                        snapshot_entry_chunk(entry).is_last);
     else if (interrupt_seen() || !submit(import, entry))
         return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
-    return ERR_OK;
+    return import->follows ? follower_apply(&import->follower, &reader->problem) : ERR_OK;
+}
+
+static enum err read_again(struct import *import, key_visit *visit)
+{
+    struct key_reader *reader = &import->reader;
+    FILE *file = import->copy != NULL ? import->copy : import->file;
+    progress_init(&import->progress, &import->session->output, "bytes");
+    reader->line = 0;
+    if (fseeko(file, import->start, SEEK_SET) != 0)
+        return errmsg_set(&reader->problem, ERR_IO, "cannot read %.300s a second time: %s",
+                          import->path, strerror(errno));
+    key_reader_init(reader, file, reading_time_ms(import), visit, import);
+    reader->report = import->keyspace_warnings;
+    enum err error = read_input(import);
+    key_reader_release(reader);
+    return error;
 }
 
 static enum err write_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
-    FILE *file = import->copy != NULL ? import->copy : import->file;
     worker_task *work = import->dry_run     ? check_absent
                         : import->if_absent ? write_if_absent
+                        : import->follows   ? load_batch
                                             : write_batch;
-    if (fseeko(file, import->start, SEEK_SET) != 0)
-        return errmsg_set(detail, ERR_IO, "cannot read %.300s a second time: %s", import->path,
-                          strerror(errno));
-    interrupt_init();
     enum err error = worker_pool_start(import->session, work, import, &import->pool, detail);
     if (error != ERR_OK)
         return error;
-    progress_init(&import->progress, &import->session->output, "bytes");
     batch_init(&import->batch, import->pool);
-    key_reader_init(reader, file, wall_clock_ms(), import_entry, import);
-    error = read_input(import);
-    key_reader_release(reader);
+    error = read_again(import, import_entry);
     batch_end(&import->batch); // worker_pool_finish reports a failure
 
     struct errmsg problem = {""};
@@ -286,12 +327,43 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     }
     if (error == ERR_OK)
         return ERR_OK;
+    if (import->follows)
+        return errmsg_set(detail, error, "%s", reader->problem.text);
     char outcome[sizeof problem.text / 4] = "No keys were imported.";
     if (!import->dry_run)
         snprintf(outcome, sizeof outcome,
                  "At least %" PRIu64 " keys were imported. It is safe to run the import again.",
                  (uint64_t)import->written);
     return describe_problem(import, error, outcome, detail);
+}
+
+static enum err compare_entry(void *context, struct key_reader *reader,
+                              const struct snapshot_entry *entry)
+{
+    struct import *import = context;
+    const char *keyspace = import->databases->keyspaces[entry->keyspace];
+    show_progress(import);
+    if (keyspace == NULL)
+        return ERR_OK;
+    import->written = import->submitted += snapshot_entry_chunk(entry).is_last;
+    return import_compare_add(import->compare, keyspace, entry, &reader->problem);
+}
+
+static enum err compare_file(struct import *import, struct errmsg *detail)
+{
+    struct key_reader *reader = &import->reader;
+    import->compare = import_compare_new(&import->session->client, &reader->report);
+    enum err error = read_again(import, compare_entry);
+    for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
+        if (import->databases->keyspaces[number] != NULL)
+            error = import_compare_finish(import->compare, import->databases->keyspaces[number],
+                                          &reader->problem);
+    progress_end(&import->progress);
+    import->differences = import_compare_differences(import->compare);
+    import_compare_free(import->compare);
+    return error == ERR_OK
+               ? ERR_OK
+               : describe_problem(import, error, "The comparison is incomplete.", detail);
 }
 
 // --- the report
@@ -306,7 +378,7 @@ static json_t *databases_json(const struct import_databases *databases)
     return array;
 }
 
-static void print_json(const struct import *import, struct buf *message)
+static void print_json(const struct import *import, const char *status, struct buf *message)
 {
     const struct key_report *report = &import->reader.report;
     json_t *object = json_object();
@@ -320,20 +392,24 @@ static void print_json(const struct import *import, struct buf *message)
         if (warning->kind == KEY_WARNING_IGNORED_FIELD)
             members_put(item, "field", json_string(warning->field));
         if (warning->names_key)
-            members_put(item, "key", json_string(warning->field));
+            members_put(item, key_warning_noun(warning), json_string(warning->field));
         members_put_number(item, "count", warning->count);
         if (warning->first_line != 0)
             members_put_number(item, "first_line", warning->first_line);
         members_put(item, "message", members_new_string("", buf_slice(message)));
         members_append(warnings, item);
     }
-    members_put(object, "status", json_string("success"));
+    members_put(object, "status", json_string(status));
     members_put_number(object, "keys", import->written);
     members_put_number(object, "existing", import->existing);
     members_put(object, "dry_run", json_boolean(import->dry_run));
     members_put(object, "warnings", warnings);
     if (import->is_snapshot)
-        members_put(object, "databases", databases_json(&import->databases));
+        members_put(object, "databases", databases_json(import->databases));
+    if (import->follows)
+        members_put_number(object, "commands", import->follower.commands);
+    if (import->compares)
+        members_put_number(object, "differences", import->differences);
     output_json(object);
 }
 
@@ -353,13 +429,23 @@ static void print_text(const struct import *import, struct buf *message)
         fprintf(stderr, "brusio: skipped %" PRIu64 " existing key%s\n", existing,
                 existing == 1 ? "" : "s");
     for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
-        if (import->databases.keyspaces[number] != NULL)
-            printf("database %u -> keyspace '%s'\n", number, import->databases.keyspaces[number]);
-    printf("%s %" PRIu64 " key%s\n", import->dry_run ? "would import" : "imported", written,
-           written == 1 ? "" : "s");
+        if (import->databases->keyspaces[number] != NULL)
+            printf("database %u -> keyspace '%s'\n", number, import->databases->keyspaces[number]);
+    printf("%s %" PRIu64 " key%s",
+           import->compares  ? "compared"
+           : import->dry_run ? "would import"
+                             : "imported",
+           written, written == 1 ? "" : "s");
+    if (import->compares)
+        printf(", and found %" PRIu64 " difference%s", import->differences,
+               import->differences == 1 ? "" : "s");
+    if (import->follower.commands > 0)
+        printf(", and applied %" PRIu64 " command%s", import->follower.commands,
+               import->follower.commands == 1 ? "" : "s");
+    putchar('\n');
 }
 
-static enum exit_code print_report(struct import *import)
+static void print_report(struct import *import, const char *status)
 {
     struct buf message;
     key_report_add(&import->reader.report, KEY_WARNING_EXPIRED, 0,
@@ -370,12 +456,13 @@ static enum exit_code print_report(struct import *import)
                    import->source.may_be_shard);
     buf_init(&message, MESSAGE_BYTES_MAX);
     if (import->session->output.json)
-        print_json(import, &message);
+        print_json(import, status, &message);
     else
         print_text(import, &message);
     buf_release(&message);
-    return session_finish(import->session);
 }
+
+// --- the command
 
 // Sends a batch that is empty or has expired. It writes nothing, but fails if the keyspace is
 // missing, if the API token cannot write, or if the keyspace does not support such an entry.
@@ -385,34 +472,114 @@ static enum err check_keyspace(struct session *session, struct slice entries, st
     return kv_put_many(&session->client, session_keyspace(session), entries, &written, detail);
 }
 
-enum exit_code import_command(struct session *session)
+static enum err prepare_databases(struct import *import, struct errmsg *detail)
+{
+    struct errmsg reason = {""};
+    enum err error = import_databases_prepare(import->databases, import->session,
+                                              import->source.database, &reason);
+    if (error == ERR_OK)
+        error = import_databases_warn(import->databases, import->session,
+                                      &import->keyspace_warnings, &reason);
+    if (error == ERR_OK && !import->dry_run && !import->follows)
+        error = import_databases_flush(import->databases, &import->session->client, &reason);
+    return error == ERR_OK
+               ? ERR_OK
+               : errmsg_set(detail, error, "%.480s\nNo keys were imported.", reason.text);
+}
+
+static enum err follow(struct import *import, struct errmsg *detail)
+{
+    struct follower *follower = &import->follower;
+    struct errmsg reason = {""};
+    follower->session = import->session;
+    follower->databases = import->databases;
+    follower->report = &import->reader.report;
+    enum err error = follower_begin(follower, &reason);
+    if (error == ERR_OK)
+        error = write_file(import, &reason);
+    if (error == ERR_OK) {
+        fclose(import->file);
+        import->file = NULL;
+        import->written = import->submitted;
+        print_report(import, "loaded");
+        error = follow_loop_run(follower, &reason);
+    }
+    interrupt_end();
+    // A keyspace that cannot be reached after an error resumes its expiry by itself.
+    enum err end_error = follower_end(follower, error == ERR_OK, error == ERR_OK ? &reason : NULL);
+    error = error != ERR_OK ? error : end_error;
+    return errmsg_set(detail, error, "%.440s\n%s", reason.text,
+                      error == ERR_MISMATCH
+                          ? "Starting over with a new snapshot."
+                          : "The copy is incomplete. To start over, use --replace.");
+}
+
+static enum err run(struct import *import, struct errmsg *detail)
+{
+    enum err error = open_input(import, detail);
+    if (error == ERR_OK && import->dry_run)
+        error = check_keyspace(import->session, slice_of_text(""), detail);
+    if (error == ERR_OK)
+        error = check_file(import, detail);
+    if (error == ERR_OK && import->probe.length > 0)
+        error = check_keyspace(import->session, buf_slice(&import->probe), detail);
+    if (error == ERR_OK && import->is_snapshot)
+        error = prepare_databases(import, detail);
+    if (error != ERR_OK)
+        return error;
+    if (import->compares)
+        return compare_file(import, detail);
+    interrupt_init();
+    return import->follows ? follow(import, detail) : write_file(import, detail);
+}
+
+// Returns false if the import must start over.
+static bool import_once(struct session *session, struct import_databases *databases,
+                        enum exit_code *code)
 {
     struct errmsg detail = {0};
     struct import import = {.session = session,
                             .path = session->words[0],
                             .source = {.count = 1, .database = -1},
+                            .databases = databases,
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
-                            .dry_run = options_have(&session->options, OPTION_DRY_RUN)};
+                            .dry_run = options_have(&session->options, OPTION_DRY_RUN),
+                            .follows = options_have(&session->options, OPTION_FOLLOW),
+                            .compares = options_have(&session->options, OPTION_COMPARE)};
     buf_init(&import.probe, SIZE_MAX);
-    enum err error = open_input(&import, &detail);
-    if (error == ERR_OK && import.dry_run)
-        error = check_keyspace(session, slice_of_text(""), &detail);
-    if (error == ERR_OK)
-        error = check_file(&import, &detail);
-    if (error == ERR_OK && import.probe.length > 0)
-        error = check_keyspace(session, buf_slice(&import.probe), &detail);
-    if (error == ERR_OK && import.is_snapshot)
-        error = import_databases_prepare(&import.databases, session, &detail);
-    if (error == ERR_OK)
-        error = write_file(&import, &detail);
+    enum err error = run(&import, &detail);
+    redis_replica_close(import.follower.replica);
     repeated_keys_release(&import.repeated);
     buf_release(&import.probe);
     if (import.copy != NULL)
         fclose(import.copy);
     if (import.file != NULL && import.file != stdin)
         fclose(import.file);
-    enum exit_code code =
-        error == ERR_OK ? print_report(&import) : session_fail(session, error, &detail);
-    import_databases_release(&import.databases);
+    if (error == ERR_OK)
+        print_report(&import, "success");
+    *code = error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
+    if (*code == EXIT_CODE_OK && import.differences > 0)
+        *code = EXIT_CODE_CONDITION;
+    return !import.follows || error != ERR_MISMATCH;
+}
+
+enum exit_code import_command(struct session *session)
+{
+    const struct options *options = &session->options;
+    struct import_databases databases = {0};
+    enum exit_code code = EXIT_CODE_OK;
+    bool follows = options_have(options, OPTION_FOLLOW);
+    bool compares = options_have(options, OPTION_COMPARE);
+    if (follows + compares + options_have(options, OPTION_DRY_RUN) > 1)
+        return session_usage(session, "give only one of --follow, --compare and --dry-run");
+    if (compares && options_have(options, OPTION_REPLACE))
+        return session_usage(session, "--compare changes nothing, so it does not take --replace");
+    if (follows && !redis_url_is_url(session->words[0]))
+        return session_usage(session, "--follow needs a URL such as redis://localhost:6379");
+    if (follows)
+        follow_loop_catch_signal();
+    while (!import_once(session, &databases, &code))
+        continue;
+    import_databases_release(&databases);
     return code;
 }

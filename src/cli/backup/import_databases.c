@@ -2,8 +2,11 @@
 
 #include "base/check.h"
 #include "cli/backup/cluster_settings.h"
+#include "cli/client/call.h"
 #include "cli/client/keyspace_list.h"
+#include "cli/session/key_pages.h"
 #include "model/database.h"
+#include "redis_format/resp.h"
 
 #include <stdlib.h>
 
@@ -36,46 +39,178 @@ static enum err create(struct client *client, const struct keyspace_list *list, 
         error = keyspace_create(client, name, &settings, NULL, &reason);
     if (error == ERR_OK)
         return ERR_OK;
-    return errmsg_set(detail, error, "cannot create the keyspace '%.40s': %.400s\n%s", name,
-                      reason.text, "No keys were imported.");
+    return errmsg_set(detail, error, "cannot create the keyspace '%.40s': %.400s", name,
+                      reason.text);
 }
 
-static enum err choose(struct session *session, struct keyspace_list *list, unsigned number,
-                       char **out, struct errmsg *detail)
+static bool is_given(const struct session *session, unsigned number)
 {
-    char name[sizeof "db4294967295"];
-    enum err error = list->count > 0 ? ERR_OK : keyspace_list_fetch(list, &session->client, detail);
-    if (error != ERR_OK)
-        return error;
+    return number == 0 || options_have(&session->options, OPTION_KEYSPACE);
+}
+
+static bool writes(const struct session *session)
+{
+    return !options_have(&session->options, OPTION_DRY_RUN) &&
+           !options_have(&session->options, OPTION_COMPARE);
+}
+
+// Returns the name of a database's keyspace, which the caller frees.
+static char *name_keyspace(const struct session *session, const struct keyspace_list *list,
+                           unsigned number)
+{
+    char fallback[sizeof "db4294967295"];
     const struct keyspace_entry *entry = find_selectable(list, number);
-    snprintf(name, sizeof name, "db%u", number);
-    const char *chosen = entry != NULL ? entry->name : name;
-    *out = memory_copy(chosen, strlen(chosen) + 1);
-    if (keyspace_list_find(list, chosen) != NULL || options_have(&session->options, OPTION_DRY_RUN))
-        return ERR_OK;
-    return create(&session->client, list, chosen, detail);
+    snprintf(fallback, sizeof fallback, "db%u", number);
+    const char *name = is_given(session, number) ? session_keyspace(session)
+                       : entry != NULL           ? entry->name
+                                                 : fallback;
+    return memory_copy(name, strlen(name) + 1);
+}
+
+static enum err choose(struct import_databases *databases, struct session *session, unsigned number,
+                       struct errmsg *detail)
+{
+    struct keyspace_list list;
+    keyspace_list_init(&list);
+    enum err error =
+        is_given(session, number) ? ERR_OK : keyspace_list_fetch(&list, &session->client, detail);
+    free(databases->keyspaces[number]);
+    const char *name = databases->keyspaces[number] = name_keyspace(session, &list, number);
+    if (error == ERR_OK && !is_given(session, number) && writes(session) &&
+        keyspace_list_find(&list, name) == NULL)
+        error = create(&session->client, &list, name, detail);
+    keyspace_list_release(&list);
+    return error;
+}
+
+static bool note_key(void *found, struct slice key)
+{
+    (void)key;
+    *(bool *)found = true;
+    return false;
+}
+
+static enum err find_key(struct client *client, const char *keyspace, bool *found,
+                         struct errmsg *detail)
+{
+    *found = false;
+    enum err error = key_pages_walk(client, keyspace, NULL, note_key, found, detail);
+    return error == ERR_NOT_FOUND || error == ERR_FORBIDDEN ? ERR_OK : error;
+}
+
+enum err import_databases_add(struct import_databases *databases, struct session *session,
+                              unsigned number, struct errmsg *detail)
+{
+    const struct options *options = &session->options;
+    enum err error = choose(databases, session, number, detail);
+    databases->is_replaced[number] = options_have(options, OPTION_REPLACE);
+    if (error != ERR_OK || databases->is_replaced[number] || options_have(options, OPTION_COMPARE))
+        return error;
+    error = find_key(&session->client, databases->keyspaces[number],
+                     &databases->has_old_keys[number], detail);
+    if (error == ERR_OK && databases->has_old_keys[number] && options_have(options, OPTION_FOLLOW))
+        return errmsg_set(
+            detail, ERR_EXISTS,
+            "cannot follow database %u: the keyspace '%.64s' is not empty; --replace deletes its keys",
+            number, databases->keyspaces[number]);
+    return error;
+}
+
+bool import_databases_include(const struct import_databases *databases, uint64_t number)
+{
+    return !databases->takes_one ||
+           (number < RDB_DATABASES_MAX && databases->keyspaces[number] != NULL);
+}
+
+static enum err confirm(const struct import_databases *databases, const struct session *session,
+                        struct errmsg *detail)
+{
+    struct buf names;
+    buf_init(&names, SIZE_MAX);
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
+        if (databases->is_replaced[number])
+            buf_append_format(&names, "%s'%s'", names.length > 0 ? ", " : "",
+                              databases->keyspaces[number]);
+    bool is_confirmed = names.length == 0 || !writes(session) ||
+                        session_confirm(session, "Delete every key of %.*s first?",
+                                        (int)names.length, (const char *)names.bytes);
+    buf_release(&names);
+    return is_confirmed ? ERR_OK : errmsg_set(detail, ERR_INVALID, "the import was canceled");
+}
+
+static int64_t first_wanted(const struct import_databases *databases)
+{
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
+        if (databases->is_wanted[number])
+            return number;
+    return 0;
 }
 
 enum err import_databases_prepare(struct import_databases *databases, struct session *session,
-                                  struct errmsg *detail)
+                                  int64_t only, struct errmsg *detail)
 {
-    const char *given = session_keyspace(session);
-    bool takes_one = options_have(&session->options, OPTION_KEYSPACE);
-    struct keyspace_list list;
     enum err error = ERR_OK;
+    bool is_repeated = databases->is_prepared;
+    if (databases->takes_one)
+        return ERR_OK;
+    if (only < 0 && options_have(&session->options, OPTION_KEYSPACE))
+        only = first_wanted(databases);
+    databases->takes_one = only >= 0;
+    databases->is_prepared = true;
+    for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
+        if ((only >= 0 ? number == only : databases->is_wanted[number]) &&
+            databases->keyspaces[number] == NULL)
+            error = import_databases_add(databases, session, number, detail);
+    return error == ERR_OK && !is_repeated ? confirm(databases, session, detail) : error;
+}
+
+enum err import_databases_flush(const struct import_databases *databases, struct client *client,
+                                struct errmsg *detail)
+{
+    struct buf command;
+    enum err error = ERR_OK;
+    buf_init(&command, SIZE_MAX);
+    resp_append_command(&command, (const char *const[]){"FLUSHDB"}, 1);
+    for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
+        if (databases->is_replaced[number])
+            error = call_run(client, databases->keyspaces[number], buf_slice(&command), 0, detail);
+    buf_release(&command);
+    return error;
+}
+
+// A database that had keys during a rehearsal may be empty now. Its keyspace is not emptied, because
+// it may just as well belong to another application.
+static enum err warn_of_unused(const struct import_databases *databases, struct session *session,
+                               struct key_report *report, struct errmsg *detail)
+{
+    struct keyspace_list list;
     keyspace_list_init(&list);
+    enum err error = keyspace_list_fetch(&list, &session->client, detail);
     for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++) {
-        if (!databases->is_wanted[number])
-            continue;
-        if (number == 0 || takes_one)
-            databases->keyspaces[number] = memory_copy(given, strlen(given) + 1);
-        else
-            error = choose(session, &list, number, &databases->keyspaces[number], detail);
-        if (takes_one)
-            break;
+        char *name = name_keyspace(session, &list, number);
+        bool has_keys = false;
+        if (databases->keyspaces[number] == NULL && keyspace_list_find(&list, name) != NULL)
+            error = find_key(&session->client, name, &has_keys, detail);
+        if (has_keys)
+            key_report_key(report, KEY_WARNING_UNUSED_KEYSPACE, slice_of_text(name));
+        free(name);
     }
     keyspace_list_release(&list);
     return error;
+}
+
+enum err import_databases_warn(const struct import_databases *databases, struct session *session,
+                               struct key_report *report, struct errmsg *detail)
+{
+    const option_set wants_equal =
+        OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE);
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
+        if (databases->has_old_keys[number])
+            key_report_key(report, KEY_WARNING_NOT_EMPTY,
+                           slice_of_text(databases->keyspaces[number]));
+    return databases->takes_one || (session->options.given & wants_equal) == 0
+               ? ERR_OK
+               : warn_of_unused(databases, session, report, detail);
 }
 
 void import_databases_release(struct import_databases *databases)

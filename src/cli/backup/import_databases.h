@@ -11,14 +11,38 @@
 
 // Maps Redis database numbers to keyspaces. A zeroed struct has no databases.
 struct import_databases {
-    bool is_wanted[RDB_DATABASES_MAX];  // set by the caller for each database that has keys
-    char *keyspaces[RDB_DATABASES_MAX]; // owned; NULL for a database that is not imported
+    bool is_wanted[RDB_DATABASES_MAX];    // set by the caller for each database that has keys
+    char *keyspaces[RDB_DATABASES_MAX];   // owned; NULL for a database that is not imported
+    bool is_replaced[RDB_DATABASES_MAX];  // the keyspace is emptied first
+    bool has_old_keys[RDB_DATABASES_MAX]; // the keyspace has keys that stay
+    bool takes_one;
+    bool is_prepared; // a further snapshot of the same server keeps the keyspaces
 };
 
-// Chooses the keyspace for each wanted Redis database, and stores its name in
-// `databases->keyspaces`. Creates the keyspaces that do not exist, unless this is a dry run.
+// Calls import_databases_add for each wanted database, or only for the database `only` unless that
+// is negative. On a terminal, it asks before --replace takes effect.
 WARN_UNUSED enum err import_databases_prepare(struct import_databases *databases,
-                                              struct session *session, struct errmsg *detail);
+                                              struct session *session, int64_t only,
+                                              struct errmsg *detail);
+
+// Chooses the keyspace of a database, and creates it unless the import writes nothing. With --follow
+// but without --replace, the keyspace must be empty.
+WARN_UNUSED enum err import_databases_add(struct import_databases *databases,
+                                          struct session *session, unsigned number,
+                                          struct errmsg *detail);
+
+// Returns whether the import covers a database, even if it has had no keys so far.
+bool import_databases_include(const struct import_databases *databases, uint64_t number);
+
+// Empties the keyspaces that are to be replaced.
+WARN_UNUSED enum err import_databases_flush(const struct import_databases *databases,
+                                            struct client *client, struct errmsg *detail);
+
+// Warns of the keyspaces in which keys of an earlier import may remain.
+WARN_UNUSED enum err import_databases_warn(const struct import_databases *databases,
+                                           struct session *session, struct key_report *report,
+                                           struct errmsg *detail);
+
 void import_databases_release(struct import_databases *databases);
 
 #endif

@@ -1,11 +1,10 @@
 #include "cli/client/call.h"
 
-#include "base/integer.h"
 #include "base/percent.h"
 #include "redis_format/resp.h"
 
 enum err call_send(struct client *client, const char *keyspace, struct slice commands,
-                   bool wants_json, struct answer *answer, struct errmsg *detail)
+                   unsigned flags, struct answer *answer, struct errmsg *detail)
 {
     struct buf path;
     buf_init(&path, SIZE_MAX);
@@ -16,7 +15,8 @@ enum err call_send(struct client *client, const char *keyspace, struct slice com
                                     .path = (const char *)path.bytes,
                                     .body = commands,
                                     .content_type = "application/octet-stream",
-                                    .accepts_json = wants_json};
+                                    .is_idempotent = (flags & CALL_IDEMPOTENT) != 0,
+                                    .accepts_json = (flags & CALL_JSON) != 0};
     enum err error = client_ask(client, &request, answer, detail);
     buf_release(&path);
     return error;
@@ -41,25 +41,22 @@ enum err call_error_of(struct slice text, struct errmsg *detail)
     return errmsg_set(detail, error, "%.*s", (int)text.length, (const char *)text.bytes);
 }
 
-static enum err read_reply(struct slice in, int64_t *number, struct errmsg *detail)
+static enum err read_reply(struct slice in, struct errmsg *detail)
 {
     struct resp_item reply;
-    bool is_complete = resp_read_item(&in, &reply) == RESP_COMPLETE;
-    if (is_complete && reply.type == RESP_ERROR)
-        return call_error_of(reply.text, detail);
-    if (!is_complete || (number != NULL && !integer_read(reply.text, number)))
+    if (resp_read_item(&in, &reply) != RESP_COMPLETE)
         return errmsg_set(detail, ERR_CORRUPT, "the reply to a Redis command is malformed");
-    return ERR_OK;
+    return reply.type == RESP_ERROR ? call_error_of(reply.text, detail) : ERR_OK;
 }
 
-enum err call_run(struct client *client, const char *keyspace, struct slice command,
-                  int64_t *number, struct errmsg *detail)
+enum err call_run(struct client *client, const char *keyspace, struct slice command, unsigned flags,
+                  struct errmsg *detail)
 {
     struct answer answer;
     answer_init(&answer);
-    enum err error = call_send(client, keyspace, command, false, &answer, detail);
+    enum err error = call_send(client, keyspace, command, flags, &answer, detail);
     if (error == ERR_OK)
-        error = read_reply(buf_slice(&answer.body), number, detail);
+        error = read_reply(buf_slice(&answer.body), detail);
     answer_release(&answer);
     return error;
 }

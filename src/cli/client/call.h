@@ -4,14 +4,18 @@
 
 #include "cli/client/client.h"
 
+enum call_flag {
+    CALL_JSON = 1 << 0,       // only for call_send
+    CALL_IDEMPOTENT = 1 << 1, // may be repeated at another node
+};
+
 // Sends commands in RESP. The body of `answer` gets their replies, in RESP or as a JSON document.
 WARN_UNUSED enum err call_send(struct client *client, const char *keyspace, struct slice commands,
-                               bool wants_json, struct answer *answer, struct errmsg *detail);
+                               unsigned flags, struct answer *answer, struct errmsg *detail);
 
 // Sends one command in RESP, and converts an error reply to its code, or else to ERR_INVALID.
-// `number` may be NULL, and gets the value of an integer reply.
 WARN_UNUSED enum err call_run(struct client *client, const char *keyspace, struct slice command,
-                              int64_t *number, struct errmsg *detail);
+                              unsigned flags, struct errmsg *detail);
 
 // Returns the code for the text of an error reply, and copies the text to `detail`.
 enum err call_error_of(struct slice text, struct errmsg *detail);

@@ -137,7 +137,7 @@ enum err client_send(struct client *client, const struct request *request, struc
                      struct errmsg *detail)
 {
     size_t count = client->target.endpoint_count;
-    bool changes = request->method != METHOD_GET;
+    bool changes = request->method != METHOD_GET && !request->is_idempotent;
     struct reading reading = {.client = client,
                               .patience_ms =
                                   request->take != NULL ? FEED_PATIENCE_MS : READ_PATIENCE_MS};

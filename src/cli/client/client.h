@@ -60,6 +60,7 @@ struct request {
     const char *content_type; // NULL for none
     const char *if_match;     // an ETag in quotes, "*", or NULL
     bool if_absent;           // If-None-Match: *
+    bool is_idempotent;       // safe to send again, like a GET
     bool accepts_json;        // Accept: application/json
     // Of an answer that goes on for as long as both sides want (a GET): is given its bytes as they
     // come, if the status is 200; NULL for all others.

@@ -110,7 +110,7 @@ enum exit_code call_command(struct session *session)
     answer_init(&answer);
     resp_append_command(&command, session->words, session->word_count);
     enum err error = call_send(&session->client, session_keyspace(session), buf_slice(&command),
-                               session->output.json, &answer, &detail);
+                               session->output.json ? CALL_JSON : 0, &answer, &detail);
     if (error == ERR_OK)
         error = session->output.json
                     ? print_json(buf_slice(&answer.body), &detail)

@@ -75,12 +75,19 @@ const char *key_warning_code(const struct key_warning *warning)
     return texts[warning->kind].code;
 }
 
+const char *key_warning_noun(const struct key_warning *warning)
+{
+    return warning->kind == KEY_WARNING_NOT_EMPTY || warning->kind == KEY_WARNING_UNUSED_KEYSPACE
+               ? "keyspace"
+               : "key";
+}
+
 // Appends the keys, rows or lines that a warning is about.
 static void append_subject(struct buf *out, const struct key_report *report,
                            const struct key_warning *warning)
 {
     if (warning->names_key)
-        buf_append_format(out, "key \"%s\": ", warning->field);
+        buf_append_format(out, "%s \"%s\": ", key_warning_noun(warning), warning->field);
     else if (warning->kind == KEY_WARNING_MISSING_SLOTS)
         buf_append_format(out, "%" PRIu64 " of the hash slots: ", warning->count);
     else if (warning->first_line == 0)

@@ -2,7 +2,7 @@
 //
 // The importer repeats a command whose outcome it does not know, and an old attempt may arrive at
 // any later time. Each command therefore names the import and a position, which counts the source's
-// commands. It changes keys only if both agree with the keyspace's record (core/txn/import_state.h).
+// commands. It changes keys only if both agree with the keyspace's record (import_state.h).
 #include "base/check.h"
 #include "core/command/context.h"
 #include "core/command/entries.h"

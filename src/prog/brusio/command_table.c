@@ -214,14 +214,20 @@ static const struct command files[] = {
                "not overwritten. An interrupted import is safe to repeat.\n"
                "It also reads a Redis snapshot: an RDB file, or the running server at the URL\n"
                "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. Each database keeps its\n"
-               "number. With --keyspace, only the first database is imported.",
+               "number. With --keyspace, only the first database is imported.\n"
+               "--replace first empties each keyspace that receives a database. --follow then\n"
+               "applies the server's writes and shows the lag. After Enter or SIGUSR1, it\n"
+               "finishes as soon as the writes have stopped. Name all nodes as endpoints, so\n"
+               "that it survives the failure of one. --compare reports the keys that differ\n"
+               "from a snapshot, and exits with 4 if there are any.",
      .examples = "brusio import dump.rdb\n"
-                 "brusio import redis://localhost:6379\n"
+                 "brusio import redis://localhost:6379 --follow --replace\n"
                  "brusio import keys.csv --dry-run\n"
                  "brusio import keys.jsonl --if-absent\n"
                  "consul kv export app/ | brusio import -",
-     .options =
-         OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT) | OPTION_BIT(OPTION_DRY_RUN),
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT) |
+                OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) |
+                OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

@@ -1,0 +1,229 @@
+#include "cli/backup/follower.h"
+
+#include "base/check.h"
+#include "base/integer.h"
+#include "cli/util/interrupt.h"
+#include "redis_format/resp.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+enum {
+    BATCH_COMMANDS = 512, // keeps a transaction on the primary within a few milliseconds
+    PENDING_BYTES_MAX = 1 << 30,
+    WORDS_MAX = 6, // enough for COPY with all options
+};
+
+// The first words of a command. The missing ones are empty.
+struct stream_command {
+    struct slice encoded;
+    struct slice words[WORDS_MAX];
+};
+
+// --- the keyspaces
+
+static enum err add_target(struct follower *follower, unsigned number, struct errmsg *detail)
+{
+    struct follow_target *target = follower->targets[number] = memory_new(sizeof *target);
+    if (number >= follower->database_end)
+        follower->database_end = number + 1;
+    enum err error = follow_target_begin(target, &follower->session->client,
+                                         follower->databases->keyspaces[number], detail);
+    if (follower->databases->is_replaced[number])
+        follow_target_queue_flush(target);
+    follower->databases->is_replaced[number] = true; // by any later snapshot
+    return error;
+}
+
+enum err follower_begin(struct follower *follower, struct errmsg *detail)
+{
+    enum err error = ERR_OK;
+    buf_init(&follower->pending, PENDING_BYTES_MAX);
+    for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
+        if (follower->databases->keyspaces[number] != NULL)
+            error = add_target(follower, number, detail);
+    return error == ERR_OK ? follower_apply(follower, detail) : error;
+}
+
+enum err follower_end(struct follower *follower, bool is_complete, struct errmsg *detail)
+{
+    enum err first = ERR_OK;
+    for (unsigned number = 0; number < follower->database_end; number++) {
+        struct follow_target *target = follower->targets[number];
+        struct errmsg reason = {""};
+        if (target == NULL)
+            continue;
+        enum err error = follow_target_end(target, &follower->session->client,
+                                           is_complete && first == ERR_OK, &reason);
+        if (first == ERR_OK && error != ERR_OK)
+            first = errmsg_set(detail, error, "cannot end the import into '%.64s': %.400s",
+                               target->keyspace, reason.text);
+        free(target);
+    }
+    buf_release(&follower->pending);
+    return first;
+}
+
+enum err follower_apply(struct follower *follower, struct errmsg *detail)
+{
+    enum err error = ERR_OK;
+    for (unsigned number = 0; number < follower->database_end && error == ERR_OK; number++)
+        if (follower->targets[number] != NULL)
+            error =
+                follow_target_apply(follower->targets[number], &follower->session->client, detail);
+    return error;
+}
+
+// Prepares the keyspace of a database that was empty at the time of the snapshot.
+static enum err add_database(struct follower *follower, unsigned number, struct errmsg *detail)
+{
+    uint64_t since_ms = interrupt_now_ms();
+    enum err error;
+    do
+        error = import_databases_add(follower->databases, follower->session, number, detail);
+    while (follow_retries(error, since_ms));
+    return error == ERR_OK ? add_target(follower, number, detail) : error;
+}
+
+// --- the commands
+
+static bool word_is(const struct stream_command *command, size_t i, const char *name)
+{
+    struct slice word = command->words[i];
+    return word.length == strlen(name) &&
+           strncasecmp((const char *)word.bytes, name, word.length) == 0;
+}
+
+// `names` ends with NULL.
+static bool is_among(const struct stream_command *command, const char *const *names)
+{
+    while (*names != NULL && !word_is(command, 0, *names))
+        names++;
+    return *names != NULL;
+}
+
+static bool names_imported(const struct follower *follower, struct slice word)
+{
+    uint64_t number = 0;
+    return integer_read_unsigned(word, &number) &&
+           import_databases_include(follower->databases, number);
+}
+
+// Returns whether the command moves keys between two databases, and changes one that is imported.
+static bool spans_databases(const struct follower *follower, const struct stream_command *command)
+{
+    const struct slice *words = command->words;
+    if (word_is(command, 0, "swapdb"))
+        return names_imported(follower, words[1]) || names_imported(follower, words[2]);
+    if (word_is(command, 0, "move"))
+        return import_databases_include(follower->databases, follower->selected) ||
+               names_imported(follower, words[2]);
+    for (size_t i = 3; i + 1 < WORDS_MAX && word_is(command, 0, "copy"); i++) {
+        uint64_t number = 0;
+        if (word_is(command, i, "db") && integer_read_unsigned(words[i + 1], &number))
+            return number != follower->selected && names_imported(follower, words[i + 1]);
+    }
+    return false;
+}
+
+// Applies everything before the command, so that the copy ends exactly there.
+static enum err refuse(struct follower *follower, const struct stream_command *command,
+                       const char *reason, struct errmsg *detail)
+{
+    enum err error = follower_apply(follower, detail);
+    return error != ERR_OK ? error
+                           : follow_refuse_command(command->encoded, ERR_INVALID, reason, detail);
+}
+
+static enum err take_write(struct follower *follower, const struct stream_command *command,
+                           struct errmsg *detail)
+{
+    static const char *const expiries[] = {"del", "unlink", "hdel", NULL};
+    uint64_t number = follower->selected;
+    if (number >= RDB_DATABASES_MAX)
+        return refuse(follower, command, "its database number is above 1023", detail);
+    enum err error = follower->targets[number] == NULL
+                         ? add_database(follower, (unsigned)number, detail)
+                         : ERR_OK;
+    if (error != ERR_OK)
+        return error;
+    struct follow_target *target = follower->targets[number];
+    follow_target_queue(target, command->encoded);
+    follower->commands++;
+    follower->writes += !is_among(command, expiries);
+    return target->queued_count < BATCH_COMMANDS
+               ? ERR_OK
+               : follow_target_apply(target, &follower->session->client, detail);
+}
+
+// The source's FLUSHALL must not empty keyspaces that the import does not use.
+static void flush_all(struct follower *follower)
+{
+    follower->commands++;
+    follower->writes++;
+    for (unsigned number = 0; number < follower->database_end; number++)
+        if (follower->targets[number] != NULL)
+            follow_target_queue_flush(follower->targets[number]);
+}
+
+static enum err take_command(struct follower *follower, const struct stream_command *command,
+                             struct errmsg *detail)
+{
+    static const char *const without_data[] = {"multi",   "exec",     "ping",   "replconf",
+                                               "publish", "spublish", "script", NULL};
+    if (is_among(command, without_data))
+        return ERR_OK;
+    if (word_is(command, 0, "select"))
+        return integer_read_unsigned(command->words[1], &follower->selected)
+                   ? ERR_OK
+                   : refuse(follower, command, "it is malformed", detail);
+    if (spans_databases(follower, command))
+        return refuse(follower, command, "commands cannot span databases", detail);
+    if (word_is(command, 0, "flushall"))
+        flush_all(follower);
+    else if (word_is(command, 0, "function"))
+        key_report_add(follower->report, KEY_WARNING_FUNCTION, 0, 1);
+    else if (!import_databases_include(follower->databases, follower->selected) ||
+             word_is(command, 0, "swapdb"))
+        key_report_add(follower->report, KEY_WARNING_OTHER_DATABASE, 0, 1);
+    else
+        return take_write(follower, command, detail);
+    return ERR_OK;
+}
+
+static enum resp_state read_command(struct slice *in, struct stream_command *out)
+{
+    struct resp_item item;
+    *out = (struct stream_command){0};
+    enum resp_state state = resp_read_value(in, &out->encoded);
+    struct slice words = out->encoded;
+    if (state != RESP_COMPLETE)
+        return state;
+    if (resp_read_item(&words, &item) != RESP_COMPLETE || item.count == 0)
+        return RESP_MALFORMED;
+    for (size_t i = 0; i < WORDS_MAX && resp_read_item(&words, &item) == RESP_COMPLETE; i++)
+        out->words[i] = item.text;
+    return RESP_COMPLETE;
+}
+
+enum err follower_step(struct follower *follower, struct errmsg *detail)
+{
+    enum err error = redis_replica_read(follower->replica, &follower->pending, detail);
+    struct slice in = buf_slice(&follower->pending);
+    enum resp_state state = RESP_COMPLETE;
+    for (struct stream_command command;
+         error == ERR_OK && (state = read_command(&in, &command)) == RESP_COMPLETE;)
+        error = take_command(follower, &command, detail);
+    if (error == ERR_OK)
+        error = follower_apply(follower, detail);
+    if (error != ERR_OK)
+        return error;
+    if (state == RESP_MALFORMED)
+        return errmsg_set(detail, ERR_INVALID,
+                          "the replication stream of the Redis server is malformed");
+    size_t applied = follower->pending.length - in.length;
+    buf_consume(&follower->pending, applied);
+    follower->position += applied;
+    redis_replica_acknowledge(follower->replica, follower->position);
+    return ERR_OK;
+}

@@ -1,0 +1,243 @@
+#include "cli/backup/import_compare.h"
+
+#include "base/check.h"
+#include "cli/client/values.h"
+#include "cli/session/key_pages.h"
+#include "redis_format/hyperloglog.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+// The parts of a stream's chunks (core/tree/stream.h).
+enum { PART_ENTRIES = 0, PART_GROUPS = 1, PART_PENDING = 3 };
+
+struct expected {
+    uint64_t digest;
+    uint64_t expiry_ms;
+};
+
+struct import_compare {
+    struct client *client;
+    struct key_report *report;
+    uint64_t differences;
+    uint64_t digest;   // of the chunks so far of the input's current key
+    struct buf hashes; // of all keys of the input, each with its keyspace
+
+    // The keys that are read with the next request.
+    const char *keyspace;
+    struct buf keys;
+    struct expected expected[VALUES_KEYS_MAX];
+    size_t count;
+    bool has_route; // see values_read
+};
+
+// --- digests, whose sum over a key's entries does not depend on the division into chunks
+
+static struct slice read_varints(struct cursor *in, unsigned count)
+{
+    const uint8_t *start = in->next;
+    for (unsigned i = 0; i < count; i++)
+        (void)cursor_varint(in);
+    return slice_of(start, (size_t)(in->next - start));
+}
+
+// Leaves out the numbers of groups and consumers, which depend on the order of their creation.
+static uint64_t digest_of_stream_item(const struct chunk_item *item)
+{
+    struct cursor key = cursor_of(item->key);
+    struct cursor value = cursor_of(item->value);
+    switch (item->part) {
+    case PART_ENTRIES:
+        return hash64(item->value, hash64(item->key, item->part));
+    case PART_GROUPS: // the name and the last delivered ID
+        (void)read_varints(&value, 1);
+        return hash64(read_varints(&value, 2), hash64(item->key, item->part));
+    case PART_PENDING: // the ID and the consumer's name
+        (void)cursor_u64_be(&key);
+        (void)read_varints(&value, 3);
+        return hash64(cursor_bytes(&value, cursor_left(&value)),
+                      hash64(cursor_bytes(&key, cursor_left(&key)), item->part));
+    case CHUNK_METADATA: // the last ID
+        return hash64(read_varints(&value, 2), item->part);
+    default:
+        return 0;
+    }
+}
+
+static uint64_t digest_of(const struct snapshot_entry *entry)
+{
+    if (entry->type == VALUE_STRING && hyperloglog_is_valid(entry->value)) {
+        struct hyperloglog counter = {0};
+        if (hyperloglog_merge(&counter, entry->value))
+            return hash64(slice_of(counter.registers, sizeof counter.registers), entry->expiry_ms);
+    }
+    if (entry->type != VALUE_STREAM)
+        return snapshot_entry_summand(entry).low;
+    struct cursor in = cursor_of(entry->value);
+    uint64_t sum = chunk_read_header(&in).is_last ? entry->expiry_ms : 0;
+    for (struct chunk_item item; chunk_next_item(&in, &item);)
+        sum += digest_of_stream_item(&item);
+    return sum;
+}
+
+// --- the keys of the input
+
+struct stored {
+    bool exists;
+    bool is_omitted;
+    uint64_t digest;
+};
+
+static void add_stored(struct stored *stored, struct slice entries, struct slice key)
+{
+    struct cursor in = cursor_of(entries);
+    for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);) {
+        if (!slice_equal(entry.key, key))
+            continue;
+        stored->exists = true;
+        stored->is_omitted = entry.type == VALUES_TYPE_OMITTED;
+        stored->digest += digest_of(&entry);
+    }
+}
+
+// A key that changes between two pages is left with a wrong digest.
+static enum err read_pages(const struct import_compare *compare, struct slice key,
+                           struct stored *out, struct errmsg *detail)
+{
+    struct buf cursor;
+    struct buf entries;
+    enum err error;
+    *out = (struct stored){0};
+    buf_init(&cursor, SIZE_MAX);
+    buf_init(&entries, SIZE_MAX);
+    do {
+        buf_clear(&entries);
+        error =
+            values_read_page(compare->client, compare->keyspace, key, &cursor, &entries, detail);
+        add_stored(out, buf_slice(&entries), key);
+    } while (error == ERR_OK && cursor.length > 0);
+    buf_release(&cursor);
+    buf_release(&entries);
+    return error == ERR_MISMATCH ? ERR_OK : error;
+}
+
+static void note_difference(struct import_compare *compare, enum key_warning_kind kind,
+                            struct slice key)
+{
+    compare->differences++;
+    key_report_key(compare->report, kind, key);
+}
+
+static enum err check_key(struct import_compare *compare, struct slice key,
+                          struct expected expected, struct stored stored, struct errmsg *detail)
+{
+    enum err error = stored.is_omitted ? read_pages(compare, key, &stored, detail) : ERR_OK;
+    bool has_expired = expected.expiry_ms != 0 && expected.expiry_ms / 1000 <= (uint64_t)time(NULL);
+    if (!stored.exists && !has_expired)
+        note_difference(compare, KEY_WARNING_MISSING, key);
+    else if (stored.exists && stored.digest != expected.digest)
+        note_difference(compare, KEY_WARNING_DIFFERENT, key);
+    return error;
+}
+
+static enum err check_queued(struct import_compare *compare, struct errmsg *detail)
+{
+    struct cursor unread = cursor_of(buf_slice(&compare->keys));
+    struct cursor unchecked = unread;
+    const struct expected *expected = compare->expected;
+    enum err error = ERR_OK;
+    while (error == ERR_OK && cursor_left(&unread) > 0) {
+        struct buf entries;
+        buf_init(&entries, SIZE_MAX);
+        error = values_read(compare->client, compare->keyspace, &unread, &compare->has_route,
+                            &entries, detail);
+        while (error == ERR_OK && unchecked.next < unread.next) {
+            struct slice key = cursor_counted(&unchecked);
+            struct stored stored = {0};
+            add_stored(&stored, buf_slice(&entries), key);
+            error = check_key(compare, key, *expected++, stored, detail);
+        }
+        buf_release(&entries);
+    }
+    buf_clear(&compare->keys);
+    compare->count = 0;
+    return error;
+}
+
+static uint64_t hash_of(const struct import_compare *compare, struct slice key)
+{
+    return hash64(key, hash64(slice_of_text(compare->keyspace), 0));
+}
+
+enum err import_compare_add(struct import_compare *compare, const char *keyspace,
+                            const struct snapshot_entry *entry, struct errmsg *detail)
+{
+    struct chunk_header chunk = snapshot_entry_chunk(entry);
+    bool is_due = keyspace != compare->keyspace || compare->count == VALUES_KEYS_MAX;
+    enum err error = is_due ? check_queued(compare, detail) : ERR_OK;
+    compare->keyspace = keyspace;
+    compare->digest = (chunk.position > 0 ? compare->digest : 0) + digest_of(entry);
+    if (error != ERR_OK || !chunk.is_last)
+        return error;
+    const struct expected expected = {compare->digest, entry->expiry_ms};
+    uint64_t hash = hash_of(compare, entry->key);
+    buf_append(&compare->hashes, &hash, sizeof hash);
+    if (!key_is_valid(entry->key)) // it does not fit in a URL
+        return check_key(compare, entry->key, expected, (struct stored){.is_omitted = true},
+                         detail);
+    buf_append_counted(&compare->keys, entry->key);
+    compare->expected[compare->count++] = expected;
+    return ERR_OK;
+}
+
+// --- the keys of the keyspace
+
+static int order_hashes(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(uint64_t));
+}
+
+static bool check_listed(void *context, struct slice key)
+{
+    struct import_compare *compare = context;
+    uint64_t hash = hash_of(compare, key);
+    size_t count = compare->hashes.length / sizeof hash;
+    if (count == 0 ||
+        bsearch(&hash, compare->hashes.bytes, count, sizeof hash, order_hashes) == NULL)
+        note_difference(compare, KEY_WARNING_EXTRA, key);
+    return true;
+}
+
+enum err import_compare_finish(struct import_compare *compare, const char *keyspace,
+                               struct errmsg *detail)
+{
+    enum err error = check_queued(compare, detail);
+    compare->keyspace = keyspace;
+    if (compare->hashes.length > 0)
+        qsort(compare->hashes.bytes, compare->hashes.length / sizeof(uint64_t), sizeof(uint64_t),
+              order_hashes);
+    return error == ERR_OK
+               ? key_pages_walk(compare->client, keyspace, NULL, check_listed, compare, detail)
+               : error;
+}
+
+struct import_compare *import_compare_new(struct client *client, struct key_report *report)
+{
+    struct import_compare *compare = memory_new(sizeof *compare);
+    *compare = (struct import_compare){.client = client, .report = report, .has_route = true};
+    buf_init(&compare->hashes, SIZE_MAX);
+    buf_init(&compare->keys, SIZE_MAX);
+    return compare;
+}
+
+void import_compare_free(struct import_compare *compare)
+{
+    buf_release(&compare->hashes);
+    buf_release(&compare->keys);
+    free(compare);
+}
+
+uint64_t import_compare_differences(const struct import_compare *compare)
+{
+    return compare->differences;
+}

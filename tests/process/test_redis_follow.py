@@ -1,0 +1,213 @@
+"""Moving in while a real Redis server runs: `brusio import` with --replace, --compare and --follow."""
+
+import contextlib
+import signal
+import tempfile
+import time
+import unittest
+from collections.abc import Iterator
+
+import redis  # type: ignore[import]
+
+import cluster
+import following
+import redis_servers
+import test_redis
+from test_redis_migration import contents, fill
+
+# Redis replicates most of these as other commands.
+REWRITTEN = ["SPOP set 3", "INCRBYFLOAT float 0.1", "HINCRBYFLOAT hash float 1.5", "SETEX session 9000 ada",
+             "GETEX number EX 8000", "EXPIRE list 7000", "BLMOVE list moved LEFT RIGHT 0", "BZPOPMIN zset 0",
+             "XADD stream MAXLEN ~ 150 * a b", "XREADGROUP GROUP idle three COUNT 4 STREAMS stream >",
+             "XAUTOCLAIM stream idle four 0 0 COUNT 2", "XREADGROUP GROUP busy one COUNT 2 NOACK STREAMS stream >",
+             "GETDEL compressed", "COPY hash copy DB 0", "RENAME copy renamed", "GEOADD places 9 45 milan",
+             "PUBLISH news hello", "EVAL redis.call('set','time',redis.call('time')[2]) 0"]
+
+
+class SourceTest(test_redis.RedisTest):
+    NODES = 1
+    cluster: cluster.Cluster
+
+    def setUp(self) -> None:
+        scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-redis-"))
+        self.source_port = redis_servers.start(self, scratch, "--enable-debug-command", "yes").port
+        self.url = f"redis://127.0.0.1:{self.source_port}"
+        self.source, self.target = self.clients(0)
+        self.target.flushall()
+
+    def clients(self, database: int) -> tuple[redis.Redis, redis.Redis]:
+        return (self.enterContext(redis.Redis(port=self.source_port, db=database)),
+                self.enterContext(redis.Redis(port=self.port(self.NODES), password=self.cluster.token, db=database)))
+
+    def follow(self, *words: str) -> following.Follower:
+        follower = following.Follower(self, self.cluster, *(words or [self.url]))
+        follower.await_report(status="following")
+        return follower
+
+    def warnings(self, *options: str, status: int = 0) -> list[tuple[str, str]]:
+        ran = self.cluster.command("import", self.url, "--json", *options)
+        self.assertEqual(ran.status, status, ran)
+        return sorted((each["code"], each.get("key", each.get("keyspace"))) for each in ran.json()["warnings"])
+
+
+class Snapshots(SourceTest):
+    def test_keys_of_a_rehearsal_are_reported_or_replaced(self) -> None:
+        other_source, other_target = self.clients(5)
+        self.source.mset({"kept": 1, "ended": 2})
+        other_source.set("job", 1)
+        self.assertEqual(self.warnings(), [])
+        self.source.delete("ended")
+        other_source.flushdb()
+        self.assertEqual(self.warnings(), [("not_empty", "default")])
+        self.assertIn("'default' is not empty", self.cluster.command("import", self.url, "--follow").errors)
+        self.warnings("--replace", "--dry-run")
+        self.assertEqual(self.target.dbsize(), 2)
+        self.assertEqual(self.warnings("--replace"), [("unused_keyspace", "db5")])
+        self.assertEqual((self.target.keys(), other_target.dbsize()), ([b"kept"], 1))
+        self.cluster.succeed("import", f"{self.url}/5", "--replace")
+        self.assertEqual((self.target.keys(), other_target.dbsize()), ([b"kept"], 0))
+
+    def test_a_comparison_names_each_difference(self) -> None:
+        fill(self.source, 1500)
+        self.source.mset({f"plain {number}": number for number in range(300)})
+        self.source.rpush("large", *[b"x" * 100_000] * 15)
+        self.source.pfadd("visitors", "ada")
+        self.warnings()
+        self.source.pfcount("visitors")
+        self.assertEqual(self.warnings("--compare"), [])
+        for command in ("DEL compressed", "SET new 1", "PERSIST zset", "LSET large 14 y", "XACK stream busy 1-1",
+                        "HSET hash 7 changed", "PFADD visitors bob"):
+            self.target.execute_command(*command.split())
+        different = [("different", key) for key in ("hash", "large", "stream", "visitors", "zset")]
+        self.assertEqual(self.warnings("--compare", status=4),
+                         [*different, ("extra", "new"), ("missing", "compressed")])
+
+
+class Following(SourceTest):
+    @contextlib.contextmanager
+    def disconnected(self) -> Iterator[None]:
+        """Drops the follower's connection, and refuses it until the block ends."""
+        self.source.execute_command("ACL", "SETUSER", "default", "-psync")
+        self.source.client_kill_filter(_type="slave")
+        yield
+        self.source.execute_command("ACL", "SETUSER", "default", "+psync")
+
+    def test_every_kind_of_write_arrives(self) -> None:
+        self.source.set("flushed", 1)
+        self.target.set("rehearsal", 1)
+        unrelated = self.clients(6)[1]
+        unrelated.set("unrelated", 1)
+        follower = self.follow(self.url, "--replace")
+        self.assertEqual(self.target.keys(), [b"flushed"])
+        self.source.flushall()
+        fill(self.source, 400)
+        for command in REWRITTEN:
+            self.source.execute_command(*command.split())
+        self.source.restore("restored", 9_000_000, self.source.dump("hash"))
+        self.source.set("large", b"x" * (1 << 20))
+        other_source, other_target = self.clients(7)
+        other_source.pipeline().incr("counter").incr("counter").execute()
+        follower.finish()
+        self.assertEqual(contents(self.target), contents(self.source))
+        self.assertEqual((other_target.get("counter"), unrelated.dbsize()), (b"2", 1))
+        self.assertEqual(self.warnings("--compare"), [("unused_keyspace", "db6")])
+
+    def test_only_the_source_expires_keys_until_the_end(self) -> None:
+        self.source.execute_command("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+        self.source.set("overdue", 1, px=1)
+        follower = self.follow()
+        with self.disconnected():
+            # The time does not advance within a script.
+            self.source.eval("redis.call('rpush', 'lock', 'a') redis.call('pexpire', 'lock', 200) "
+                             "redis.call('rpush', 'lock', 'b') redis.call('persist', 'lock')", 0)
+            overdue = time.time() + 0.5
+            cluster.wait_for("the first TTL has passed", lambda: time.time() > overdue)
+        self.assertEqual((self.target.get("overdue"), self.target.pttl("overdue")), (b"1", 0))
+        follower.finish()
+        self.assertEqual(self.target.lrange("lock", 0, -1), self.source.lrange("lock", 0, -1))
+        cluster.wait_for("the overdue key is deleted", lambda: self.target.keys() == [b"lock"])
+        self.assertEqual(self.source.info()["sync_full"], 1)
+
+    def test_it_starts_over_if_the_source_has_discarded_writes(self) -> None:
+        self.source.config_set("repl-backlog-size", 16384)
+        self.source.config_set("repl-diskless-sync", "no")
+        self.source.set("deleted", 1)
+        follower = self.follow()
+        with self.disconnected():
+            self.source.delete("deleted")
+            for _ in range(20):
+                self.source.append("text", "x" * 20000)
+        follower.finish()
+        self.assertEqual(contents(self.target), contents(self.source))
+        self.assertEqual([report.get("status") for report in follower.reports()].count("loaded"), 2)
+
+    def test_it_keeps_its_copy_if_the_source_is_replaced(self) -> None:
+        self.source.set("precious", 1)
+        follower = self.follow()
+        with self.disconnected():
+            self.source.flushall()
+            self.source.execute_command("DEBUG", "CHANGE-REPL-ID")
+        self.assertIn("restarted or replaced", follower.await_exit(succeeds=False)["message"])
+        self.assertEqual(self.target.keys(), [b"precious"])
+
+    def test_it_stops_at_a_command_that_it_cannot_apply(self) -> None:
+        for command in (("MOVE", "before", "3"), ("SET", "huge", "x" * (9 << 20)), ("LPUSH", "foreign", "x")):
+            self.source.flushall()
+            follower = self.follow(f"{self.url}/0", "--replace")
+            self.target.set("foreign", "string")
+            self.source.pipeline().incr("before").execute_command(*command).incr("after").execute()
+            self.assertIn(f'"{command[0]} {command[1]} ..."', follower.await_exit(succeeds=False)["message"])
+            self.assertEqual(self.target.mget("before", "after"), [b"1", None])
+
+    def test_an_interrupt_resumes_expiry(self) -> None:
+        follower = self.follow(f"{self.url}/0")
+        self.target.set("overdue", 1, pxat=1000)
+        self.assertTrue(self.target.exists("overdue"))
+        follower.process.send_signal(signal.SIGTERM)
+        self.assertIn("incomplete", follower.await_exit(succeeds=False)["message"])
+        self.assertFalse(self.target.exists("overdue"))
+
+    def test_repeated_and_late_requests_change_nothing(self) -> None:
+        increment = "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n"
+        entry = "\0\0\0\1n\0015"
+        for words in (("BEGIN", 1), ("LOAD", 1, 0, entry), ("APPLY", 1, 0, increment * 2), ("BEGIN", 1),
+                      ("APPLY", 1, 0, increment * 2), ("APPLY", 1, 1, increment), ("END", 2),
+                      ("APPLY", 1, 2, increment)):
+            self.target.execute_command("IMPORT", *words)
+        for words in (("LOAD", 1, 0, entry), ("APPLY", 1, 4, increment), ("APPLY", 2, 3, increment),
+                      ("APPLY", 1, 3, increment + "*1\r\n$4\r\nNOPE\r\n"), ("APPLY", 1, 3, increment + "*9")):
+            with self.assertRaises(redis.ResponseError):
+                self.target.execute_command("IMPORT", *words)
+        self.target.execute_command("IMPORT", "END", 1)
+        self.assertEqual(self.target.get("n"), b"8")
+
+
+class Failures(SourceTest):
+    NODES = 3
+
+    def test_nothing_is_applied_twice(self) -> None:
+        def count() -> None:
+            while not threads.stopping.wait(0.002):
+                self.source.rpush("log", self.source.incr("counter"))
+
+        self.source.set("counter", 0)
+        follower = self.follow()
+        self.cluster.set_lease(cluster.DEFAULT_LEASE_MS)
+        threads = cluster.Threads()
+        self.addCleanup(threads.stop)
+        threads.start(count)
+        for _ in range(2):
+            self.cluster.settle()
+            primary = self.cluster.client(1).ask("GET", "/nodes_for_key/counter").json()["primary"]
+            self.cluster.kill(primary)
+            self.source.client_kill_filter(_type="slave")
+            self.cluster.restart(primary)
+        threads.stop()
+        self.assertGreater(follower.finish()["commands"], 0)
+        self.cluster.set_lease(cluster.LONG_LEASE_MS)
+        self.cluster.settle()
+        self.assertEqual(self.warnings("--compare"), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
