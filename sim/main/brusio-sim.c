@@ -163,6 +163,7 @@ static const struct sim_command strong_command = {
         "       brusio-sim jobs          (see brusio-sim jobs --help)\n"
         "       brusio-sim connections   (see brusio-sim connections --help)\n"
         "       brusio-sim crashes       (see brusio-sim crashes --help)\n"
+        "       brusio-sim expiry        (see brusio-sim expiry --help)\n"
         "       brusio-sim busy          (see brusio-sim busy --help)\n"
         "       brusio-sim clocks        (see brusio-sim clocks --help)\n"
         "       brusio-sim sync          (see brusio-sim sync --help)\n"
@@ -422,7 +423,7 @@ int main(int count, char **arguments)
         {"guests", sim_guests},     {"liveness", sim_liveness},  {"commands", run_cluster},
         {"recovery", sim_recovery}, {"jobs", sim_jobs},          {"busy", sim_busy},
         {"crashes", sim_crashes},   {"clocks", sim_clocks},      {"connections", sim_connections},
-        {"damage", sim_damage}};
+        {"damage", sim_damage},     {"expiry", sim_expiry}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

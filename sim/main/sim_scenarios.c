@@ -7,6 +7,7 @@
 #include "sim/runs/crash_run.h"
 #include "sim/runs/damage_run.h"
 #include "sim/runs/connection_run.h"
+#include "sim/runs/expiry_run.h"
 #include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
 #include "sim/runs/recovery_run.h"
@@ -112,6 +113,18 @@ static const struct sim_command crashes = {
     .take = take,
 };
 
+static const struct sim_command expiry = {
+    .name = "expiry",
+    .usage = "Usage: brusio-sim expiry --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Clients change the TTLs of keys and hash fields while nodes crash, stop and pause.\n"
+             "Nothing may expire early or late, return, or stay in a store.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
 static const struct sim_command busy = {
     .name = "busy",
     .usage = "Usage: brusio-sim busy --seeds A..B [--verbose] [--trace]\n"
@@ -204,6 +217,13 @@ static bool run_crashes(uint64_t seed, bool traces, bool is_verbose)
     return report(seed, &result, is_verbose);
 }
 
+static bool run_expiry(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    expiry_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_busy(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -265,6 +285,11 @@ int sim_connections(int count, char **arguments)
 int sim_crashes(int count, char **arguments)
 {
     return run_seeds(&crashes, run_crashes, count, arguments);
+}
+
+int sim_expiry(int count, char **arguments)
+{
+    return run_seeds(&expiry, run_expiry, count, arguments);
 }
 
 int sim_busy(int count, char **arguments)

@@ -9,6 +9,7 @@ int sim_damage(int count, char **arguments);
 int sim_jobs(int count, char **arguments);
 int sim_connections(int count, char **arguments);
 int sim_crashes(int count, char **arguments);
+int sim_expiry(int count, char **arguments);
 int sim_busy(int count, char **arguments);
 int sim_clocks(int count, char **arguments);
 

@@ -15,6 +15,11 @@
 #define CHUNK_BYTES_MAX (CHUNK_ITEM_BYTES_MAX + 64)
 // The value of chunk_item.part for the item that holds the collection's metadata.
 #define CHUNK_METADATA 255
+// The value of chunk_item.part for the expiry time of a hash's field, which must come after the
+// field itself. The key is the field, and the value is a Unix time in milliseconds (8 bytes).
+#define CHUNK_FIELD_EXPIRY 1
+// The latest expiry time of a field, as in Redis.
+#define FIELD_EXPIRY_MS_MAX ((UINT64_C(1) << 46) - 1)
 
 struct chunk_header {
     bool is_last;
@@ -23,8 +28,8 @@ struct chunk_header {
     uint64_t seed;     // the seed of the hash function that orders the items, or 0
 };
 
-// An entry of one of the collection's trees (core/tree/collection.h). The index of a sorted set is
-// left out.
+// An entry of one of the collection's trees (core/tree/collection.h). The index of a sorted set and
+// the schedule of a hash are left out.
 struct chunk_item {
     uint8_t part; // index of the collection's tree that has the item, or CHUNK_METADATA
     struct slice key;

@@ -28,12 +28,13 @@ enum store_kind {
 // A record whose tag has the bit SYSTEM_SPANS concerns several slots and is stored in slot 0. A
 // keyspace cannot switch to one primary per slot until all such records are gone (rule 43).
 enum system_tag {
-    SYSTEM_DONE = 1,      // the result of a write that had an idempotency key
-    SYSTEM_GARBAGE = 2,   // pages of a collection that are to be deleted
-    SYSTEM_STAGING = 3,   // a collection that is being restored
-    SYSTEM_SCRIPT = 4,    // the body of a Lua script
-    SYSTEM_LIBRARY = 16,  // a library of Lua functions
-    SYSTEM_FUNCTION = 17, // the index entry of one function of a library
+    SYSTEM_DONE = 1,        // the result of a write that had an idempotency key
+    SYSTEM_GARBAGE = 2,     // pages of a collection that are to be deleted
+    SYSTEM_STAGING = 3,     // a collection that is being restored
+    SYSTEM_SCRIPT = 4,      // the body of a Lua script
+    SYSTEM_FIELD_TIMER = 8, // a hash whose fields expire
+    SYSTEM_LIBRARY = 16,    // a library of Lua functions
+    SYSTEM_FUNCTION = 17,   // the index entry of one function of a library
     SYSTEM_SPANS = 0x80,
     SYSTEM_IMPORT = SYSTEM_SPANS | 3,     // the keyspace follows a Redis server
     SYSTEM_RELOCATION = SYSTEM_SPANS | 2, // a renamed collection whose pages must move

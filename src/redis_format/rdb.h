@@ -38,7 +38,12 @@ enum rdb_type {
     RDB_FUNCTION_LIBRARY = 245, // not a key's value, but the code of a library of Lua functions
 };
 
-enum { RDB_VERSION_REDIS_5 = 9, RDB_VERSION_REDIS_7 = 10, RDB_VERSION_VALKEY_9 = 80 };
+enum {
+    RDB_VERSION_REDIS_5 = 9,
+    RDB_VERSION_REDIS_7 = 10,
+    RDB_VERSION_REDIS_7_4 = 12,
+    RDB_VERSION_VALKEY_9 = 80
+};
 
 struct rdb_reader {
     struct input input;

@@ -1,6 +1,6 @@
 #include "redis_format/rdb_items.h"
 
-void rdb_items_emit(struct rdb_items *items, uint8_t part)
+void rdb_items_visit(struct rdb_items *items, uint8_t part)
 {
     struct rdb_value *value = items->value;
     struct chunk_item item = {part, buf_slice(&items->key), buf_slice(&items->content)};
@@ -9,6 +9,11 @@ void rdb_items_emit(struct rdb_items *items, uint8_t part)
     value->item_count++;
     if (items->reader->error == ERR_OK && !value->is_too_large && value->visit != NULL)
         rdb_fail(items->reader, value->visit(value->context, &item));
+}
+
+void rdb_items_emit(struct rdb_items *items, uint8_t part)
+{
+    rdb_items_visit(items, part);
     buf_clear(&items->key);
     buf_clear(&items->content);
 }

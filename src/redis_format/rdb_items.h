@@ -17,6 +17,8 @@ struct rdb_items {
 // Passes the element in `items->key` and `items->content` to the caller's visit function, and
 // clears both buffers. `part` is the index of the tree that the element belongs to (chunk.h).
 void rdb_items_emit(struct rdb_items *items, uint8_t part);
+// Like rdb_items_emit, but keeps the buffers.
+void rdb_items_visit(struct rdb_items *items, uint8_t part);
 
 // Reads a ziplist, listpack or intset into `items->array`, and returns an iterator over it. If the
 // array exceeds the size limit, the iterator is empty.

@@ -36,8 +36,13 @@ static void emit_field(struct rdb_items *items, uint64_t expiry_ms)
         buf_clear(&items->content);
         return;
     }
-    items->value->has_field_ttls |= expiry_ms != 0;
-    rdb_items_emit(items, 0);
+    if (expiry_ms != 0) {
+        rdb_items_visit(items, 0);
+        buf_clear(&items->content);
+        buf_append_u64_be(&items->content,
+                          expiry_ms < FIELD_EXPIRY_MS_MAX ? expiry_ms : FIELD_EXPIRY_MS_MAX);
+    }
+    rdb_items_emit(items, expiry_ms != 0 ? CHUNK_FIELD_EXPIRY : 0);
 }
 
 static uint64_t parse_score(struct rdb_reader *reader, struct slice text)

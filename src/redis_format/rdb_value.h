@@ -20,11 +20,10 @@ struct rdb_value {
     // Set by rdb_value_read:
     enum value_type type; // the value's type; set before `visit` is first called
     uint64_t item_count;
-    bool is_module;      // the value belongs to a Redis module and was skipped
-    bool is_array;       // the value is a Redis 8.8 array and was skipped
-    bool is_too_large;   // an element was too large, so it and all later ones were skipped
-    bool has_field_ttls; // some hash fields had a TTL, which was dropped
-    bool has_producers;  // the stream's record of idempotent producers (IDMP) was skipped
+    bool is_module;     // the value belongs to a Redis module and was skipped
+    bool is_array;      // the value is a Redis 8.8 array and was skipped
+    bool is_too_large;  // an element was too large, so it and all later ones were skipped
+    bool has_producers; // the stream's record of idempotent producers (IDMP) was skipped
 };
 
 // Reads one value with the encoding `rdb_type`, and passes its elements to `value->visit`. Fails

@@ -85,6 +85,20 @@ class Jobs(seeds.SeedsTest):
         self.assertTrue(any("during a long step: job" in run.stdout for run in runs))
 
 
+class Expiry(seeds.SeedsTest):
+    command = ["expiry"]
+
+    def test_keys_and_fields_expire_on_time_and_for_good(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1..9")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_each_mutant_is_found(self) -> None:
+        for rule in "field-primary", "field-timer":
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 200))
+            self.assertTrue(any(run.returncode == 1 for run in runs), rule)
+
+
 class Connections(seeds.SeedsTest):
     command = ["connections"]
 

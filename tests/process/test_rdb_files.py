@@ -15,10 +15,9 @@ from test_redis_migration import EXPIRY_MS, contents, fill
 
 FOLDER = os.path.join(cluster.ROOT, "tests", "formats", "rdb")
 SIZE = 20
-FIELD_TTLS = [("field_ttl", "expiring hash"), ("field_ttl", "small expiring hash")]
 WARNINGS = {
-    "redis-6.2.6": [], "redis-7.4.7": FIELD_TTLS, "valkey-9.1.0": FIELD_TTLS,
-    "redis-8.8.0": [("array", "array"), *FIELD_TTLS, ("stream_producers", "producers")],
+    "redis-6.2.6": [], "redis-7.4.7": [], "valkey-9.1.0": [],
+    "redis-8.8.0": [("array", "array"), ("stream_producers", "producers")],
 }
 # Each server runs the commands that it knows.
 SETTINGS = ["CONFIG SET stream-node-max-entries 5", "CONFIG SET maxmemory-policy allkeys-lfu",
@@ -70,6 +69,9 @@ class RdbFileTest(test_redis.RedisTest):
                 imported, expected = contents(client), dict(filled)
                 self.assertEqual(client.pfcount("visitors"), SIZE)
                 del imported[b"visitors"], expected[b"visitors"]
+                for name in "expiring hash", "small expiring hash":
+                    self.assertEqual(client.execute_command("HPEXPIRETIME", name, "FIELDS", 2, "a", "b"),
+                                     [-1 if release.startswith("redis-6") else EXPIRY_MS, -1])
                 if release.startswith("redis-6"):  # it does not count added and deleted entries
                     self.assertEqual(imported.pop(b"stream")[0][:3], expected.pop(b"stream")[0][:3])
                 if release.startswith("redis-8"):

@@ -7,6 +7,11 @@
 static enum err print_item(void *context, const struct chunk_item *item)
 {
     struct buf *out = context;
+    if (item->part == CHUNK_FIELD_EXPIRY) {
+        struct cursor in = cursor_of(item->value);
+        buf_append_format(out, "until %u ", (unsigned)cursor_u64_be(&in));
+        return ERR_OK;
+    }
     if (item->key.length > 0) {
         buf_append_slice(out, item->key);
         buf_append_u8(out, '=');
@@ -24,8 +29,6 @@ static enum err read_payload(struct slice payload, struct buf *out)
     if (!rdb_payload_open(&reader, payload, 1000))
         return ERR_CORRUPT;
     rdb_value_read(&reader, rdb_read_little_endian(&reader, 1), &value);
-    if (value.has_field_ttls)
-        buf_append_slice(out, slice_of_text("(TTL)"));
     return reader.error;
 }
 
@@ -111,7 +114,7 @@ TEST(test_rdb__reads_every_integer_width_of_a_ziplist)
 TEST(test_rdb__leaves_out_expired_hash_fields)
 {
     expect(UNCHECKED("\30\1\0\0\0\0\0\0\0\3\0\1a\1x\1\1b\1y\107\320\1c\1z"), ERR_OK,
-           "a=x c=z (TTL)");
+           "a=x c=z until 2000 ");
     expect(UNCHECKED("\31\1\0\0\0\0\0\0\0\27\27\0\0\0\6\0\201a\2\201x\2\0\1\201b\2\201y\2\1\1\377"),
            ERR_OK, "a=x ");
     expect(UNCHECKED("\26\2\1a\1x\377\377\377\377\377\377\377\377\1b\1y\1\0\0\0\0\0\0\0"), ERR_OK,

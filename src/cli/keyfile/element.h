@@ -16,6 +16,7 @@ enum element_kind {
     ELEMENT_SET_MEMBER,
     ELEMENT_SCORED_MEMBER,
     ELEMENT_HASH_FIELD,
+    ELEMENT_FIELD_EXPIRY,
     ELEMENT_STREAM_ENTRY, // its second part holds the length-prefixed fields and values
     ELEMENT_STREAM_GROUP,
     ELEMENT_STREAM_CONSUMER,

@@ -151,6 +151,13 @@ static void convert_scored(struct conversion *item)
     item->out->parts[1] = slice_of(text, item->key.failed ? 0 : score_format(score, text));
 }
 
+static void convert_field_expiry(struct conversion *item)
+{
+    item->out->kind = ELEMENT_FIELD_EXPIRY;
+    item->out->parts[0] = rest_of(&item->key);
+    set_number(item, 1, cursor_u64_be(&item->value));
+}
+
 static bool convert(struct element_decoder *decoder, const struct chunk_item *from,
                     struct element *out)
 {
@@ -160,6 +167,8 @@ static bool convert(struct element_decoder *decoder, const struct chunk_item *fr
         *out = (struct element){ELEMENT_LIST_VALUE, {from->value}};
     else if (decoder->type == VALUE_SET)
         *out = (struct element){ELEMENT_SET_MEMBER, {from->key}};
+    else if (decoder->type == VALUE_HASH && from->part == CHUNK_FIELD_EXPIRY)
+        convert_field_expiry(&item);
     else if (decoder->type == VALUE_HASH)
         *out = (struct element){ELEMENT_HASH_FIELD, {from->key, from->value}};
     else if (decoder->type == VALUE_SORTED_SET)

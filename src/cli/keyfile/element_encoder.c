@@ -219,6 +219,17 @@ static void add_field(struct element_encoder *encoder, const struct slice *parts
     add_member(encoder, parts);
 }
 
+static void add_field_expiry(struct element_encoder *encoder, const struct slice *parts)
+{
+    uint64_t at_ms = 0;
+    require(encoder,
+            integer_read_unsigned(parts[1], &at_ms) && at_ms > 0 && at_ms <= FIELD_EXPIRY_MS_MAX,
+            "the expiry time of a field must be a positive Unix time in milliseconds, below 2^46");
+    buf_append_slice(&encoder->item_key, parts[0]);
+    buf_append_u64_be(&encoder->item_value, at_ms);
+    emit(encoder, CHUNK_FIELD_EXPIRY);
+}
+
 enum err element_encoder_add(struct element_encoder *encoder, const struct element *element)
 {
     static void (*const adders[ELEMENT_KINDS])(struct element_encoder *, const struct slice *) = {
@@ -226,7 +237,7 @@ enum err element_encoder_add(struct element_encoder *encoder, const struct eleme
         [ELEMENT_SCORED_MEMBER] = add_scored,     [ELEMENT_HASH_FIELD] = add_field,
         [ELEMENT_STREAM_ENTRY] = add_entry,       [ELEMENT_STREAM_GROUP] = add_group,
         [ELEMENT_STREAM_CONSUMER] = add_consumer, [ELEMENT_STREAM_PENDING] = add_pending,
-        [ELEMENT_STREAM_STATE] = set_state};
+        [ELEMENT_STREAM_STATE] = set_state,       [ELEMENT_FIELD_EXPIRY] = add_field_expiry};
     CHECK(encoder->is_open && element_forms[element->kind].type == encoder->chunker.entry.type);
     if (encoder->chunker.entry.type != VALUE_STREAM &&
         (element->parts[0].length > VALUE_BYTES_MAX || element->parts[1].length > VALUE_BYTES_MAX))

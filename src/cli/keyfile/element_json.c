@@ -111,7 +111,9 @@ static enum err malformed(const struct parser *parser)
                       "member%s \"%s%s%s\"%s",
                       value_type_name((uint8_t)parser->type), names[1] != NULL ? "s" : "", names[0],
                       names[1] != NULL ? "\" and \"" : "", names[1] != NULL ? names[1] : "",
-                      parser->type == VALUE_STREAM ? ", or the others that 'export' writes" : "");
+                      parser->type == VALUE_STREAM || parser->type == VALUE_HASH
+                          ? ", or the others that 'export' writes"
+                          : "");
 }
 
 // Removes the suffix from a name that ends in "_base64", and returns whether it did.
@@ -126,8 +128,12 @@ static bool take_suffix(struct buf *name)
 
 static enum err append_pair(void *context, const struct element *pair)
 {
-    buf_append_counted(context, pair->parts[0]);
-    buf_append_counted(context, pair->parts[1]);
+    struct parser *parser = context;
+    struct buf *words = &parser->values[parser->count - 1];
+    if (pair->kind != ELEMENT_HASH_FIELD)
+        return malformed(parser);
+    buf_append_counted(words, pair->parts[0]);
+    buf_append_counted(words, pair->parts[1]);
     return ERR_OK;
 }
 
@@ -152,7 +158,7 @@ static enum err read_member(struct parser *parser)
         &parser->tokens, is_base64 || is_fields ? &parser->scratch : value, parser->problem);
     struct slice text = buf_slice(&parser->scratch);
     if (error == ERR_OK && is_fields)
-        return read_array(text, VALUE_HASH, append_pair, value, parser->problem);
+        return read_array(text, VALUE_HASH, append_pair, parser, parser->problem);
     if (error == ERR_OK && is_base64 && base64_read_lenient(value, text) != ERR_OK)
         return errmsg_set(parser->problem, ERR_INVALID, "a member of an item is not Base64");
     return error;

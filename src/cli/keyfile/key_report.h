@@ -38,7 +38,6 @@
     X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")                                                \
     X(ARRAY, "array", "skipped because arrays are not supported")                                                                        \
     X(PRODUCERS, "stream_producers", "imported without the ids of its idempotent producers")                                             \
-    X(FIELD_TTL, "field_ttl", "imported without the TTLs of its hash fields")                                                            \
     X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")                                                 \
     X(MISSING_SLOTS, "missing_slots", "not imported because no Redis Cluster node serves them")                                          \
     X(UNKNOWN_SHARDS, "unknown_shards",                                                                                                  \

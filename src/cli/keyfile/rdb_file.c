@@ -111,8 +111,6 @@ static void finish_key(struct parser *parser)
     } else if (value->item_count == 0) {
         key_reader_warn(parser->reader, KEY_WARNING_EXPIRED); // all fields of a hash have expired
     } else if (value->type != VALUE_STRING) {
-        if (value->has_field_ttls)
-            warn_of_key(parser, KEY_WARNING_FIELD_TTL);
         if (value->has_producers)
             warn_of_key(parser, KEY_WARNING_PRODUCERS);
         rdb_fail(&parser->rdb, chunker_finish(&parser->chunker));

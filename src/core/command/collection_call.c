@@ -1,6 +1,7 @@
 #include "core/command/collection_call.h"
 
 #include "base/integer.h"
+#include "core/command/field_expiry.h"
 #include "core/command/glob.h"
 #include "core/command/slices.h"
 #include "core/tree/sorted_set.h"
@@ -9,7 +10,7 @@ enum { SCAN_DEFAULT_COUNT = 10 };
 
 bool call_open_collection(struct call *call, size_t i, enum value_type type, struct collection *out)
 {
-    return collection_open(call->txn, call_argument(call, i), type, out) ||
+    return field_expiry_open(call->txn, call_argument(call, i), type, out) ||
            call_fail(call, ERR_TYPE);
 }
 
@@ -41,7 +42,7 @@ void call_reply_size(struct call *call, enum value_type type)
     struct collection collection;
     if (!call_open_collection(call, 1, type, &collection))
         return;
-    writer_integer(call->out, (int64_t)tree_count(&collection.trees[0]));
+    writer_integer(call->out, (int64_t)hash_visible_count(&collection));
     collection_close(&collection);
 }
 
@@ -91,6 +92,7 @@ static struct slice member_at(const struct member_index *index, const struct tre
 }
 
 struct scan {
+    struct collection *collection;
     struct writer *out;
     const struct member_index *index;
     struct slice pattern;
@@ -133,7 +135,7 @@ static void write_if_matching(void *context, const struct tree_cursor *at)
 {
     struct scan *scan = context;
     struct slice member = member_at(scan->index, at);
-    if (!glob_matches(scan->pattern, member))
+    if (!glob_matches(scan->pattern, member) || hash_hides(scan->collection, at))
         return;
     writer_bytes(scan->out, member);
     scan->written++;
@@ -151,6 +153,7 @@ static void write_scan_step(struct scan *scan, struct collection *collection, ui
     struct writer elements;
     writer_init_nested(&elements, out);
     scan->out = &elements;
+    scan->collection = collection;
     uint64_t count = (uint64_t)scan->count;
     position = collection->type == VALUE_SORTED_SET
                    ? sorted_set_scan(collection, position, count, write_if_matching, scan)
@@ -188,9 +191,17 @@ void call_scan_members(struct call *call, const struct member_index *index)
 struct sample {
     struct call *call;
     const struct member_index *index;
-    struct tree *tree;
+    struct collection *collection;
     bool has_values;
 };
+
+static bool draw(const struct sample *sample, struct tree_cursor *at)
+{
+    while (tree_random(&sample->collection->trees[0], at))
+        if (!hash_hides(sample->collection, at) || !txn_work(sample->call->txn))
+            return true;
+    return false;
+}
 
 static void write_sampled(const struct sample *sample, const struct tree_cursor *at)
 {
@@ -207,8 +218,7 @@ static void draw_with_repetition(const struct sample *sample, uint64_t count)
     struct tree_cursor at;
     if (count > SAMPLE_DRAWS_MAX)
         txn_fail(sample->call->txn, ERR_TOO_LARGE);
-    for (; count > 0 && !sample->call->out->bytes.overflown && tree_random(sample->tree, &at);
-         count--)
+    for (; count > 0 && !sample->call->out->bytes.overflown && draw(sample, &at); count--)
         write_sampled(sample, &at);
 }
 
@@ -218,7 +228,7 @@ static void draw_distinct(const struct sample *sample, uint64_t count)
 {
     struct slices drawn = {.seed = rng_u64(sample->call->txn->setting.rng)};
     struct tree_cursor at;
-    while (drawn.count < count && tree_random(sample->tree, &at))
+    while (drawn.count < count && draw(sample, &at))
         if (slices_add(&drawn, tree_key(&at)))
             write_sampled(sample, &at);
     slices_release(&drawn);
@@ -228,9 +238,11 @@ static void draw_distinct(const struct sample *sample, uint64_t count)
 static void select_distinct(const struct sample *sample, uint64_t count)
 {
     struct tree_cursor at;
-    uint64_t left = tree_count(sample->tree);
-    for (bool more = tree_first(sample->tree, &at); more && count > 0; more = tree_next(&at)) {
-        if (rng_below(sample->call->txn->setting.rng, left--) < count) {
+    uint64_t left = hash_visible_count(sample->collection);
+    for (bool more = tree_first(&sample->collection->trees[0], &at); more && count > 0;
+         more = tree_next(&at)) {
+        if (!hash_hides(sample->collection, &at) &&
+            rng_below(sample->call->txn->setting.rng, left--) < count) {
             write_sampled(sample, &at);
             count--;
         }
@@ -242,7 +254,7 @@ static void select_distinct(const struct sample *sample, uint64_t count)
 static void write_sample(const struct sample *sample, int64_t wanted)
 {
     struct writer *out = sample->call->out;
-    uint64_t size = tree_count(sample->tree);
+    uint64_t size = hash_visible_count(sample->collection);
     uint64_t count = (uint64_t)(wanted < 0 ? -wanted : wanted);
     if (size == 0 || (wanted > 0 && count > size))
         count = size;
@@ -278,10 +290,10 @@ void call_random_members(struct call *call, const struct member_index *index)
     if ((has_count && !parse_sample(call, index, &wanted)) ||
         !call_open_collection(call, 1, index->type, &collection))
         return;
-    struct sample sample = {call, index, &collection.trees[0], call_count(call) == 4};
+    struct sample sample = {call, index, &collection, call_count(call) == 4};
     if (has_count)
         write_sample(&sample, wanted);
-    else if (tree_random(sample.tree, &at))
+    else if (draw(&sample, &at))
         writer_bytes(call->out, member_at(index, &at));
     else
         writer_null(call->out);

@@ -1,6 +1,7 @@
 #include "core/command/dump.h"
 
 #include "core/command/dump_stream.h"
+#include "core/tree/hash.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
 #include "redis_format/rdb_value.h"
@@ -9,10 +10,8 @@
 
 static void write_elements(struct txn *txn, const struct key *key, struct buf *out)
 {
-    static const uint8_t rdb_types[VALUE_TYPE_COUNT] = {[VALUE_LIST] = RDB_LIST,
-                                                        [VALUE_SET] = RDB_SET,
-                                                        [VALUE_SORTED_SET] = RDB_SORTED_SET,
-                                                        [VALUE_HASH] = RDB_HASH};
+    static const uint8_t rdb_types[VALUE_TYPE_COUNT] = {
+        [VALUE_LIST] = RDB_LIST, [VALUE_SET] = RDB_SET, [VALUE_SORTED_SET] = RDB_SORTED_SET};
     struct collection collection;
     struct tree *tree = &collection.trees[0];
     struct tree_cursor at;
@@ -24,27 +23,57 @@ static void write_elements(struct txn *txn, const struct key *key, struct buf *o
             rdb_append_string(out, sorted_set_member(&at));
             rdb_append_little_endian(out, rdb_score_to_bits(sorted_set_score(&at)), 8);
         }
-        if (key->type == VALUE_SET || key->type == VALUE_HASH)
+        if (key->type == VALUE_SET)
             rdb_append_string(out, tree_key(&at));
-        if (key->type == VALUE_LIST || key->type == VALUE_HASH)
+        if (key->type == VALUE_LIST)
             rdb_append_string(out, tree_value(&at));
     }
     collection_abandon(&collection);
 }
 
+// If any field has a TTL, each field is preceded by 0, or by 1 plus the distance of its expiry time
+// from the earliest one. Returns the oldest RDB version that has the chosen encoding.
+static uint64_t write_hash(struct txn *txn, const struct key *key, struct buf *out)
+{
+    struct collection hash;
+    struct tree_cursor at;
+    collection_open_head(txn, VALUE_HASH, key->value, &hash);
+    uint64_t earliest_ms = hash.field_times.next_ms;
+    buf_append_u8(out, earliest_ms != 0 ? RDB_HASH_TTL : RDB_HASH);
+    if (earliest_ms != 0)
+        rdb_append_little_endian(out, earliest_ms, 8);
+    rdb_append_length(out, hash_visible_count(&hash));
+    for (bool more = tree_first(&hash.trees[HASH_VALUES], &at); more && !out->overflown;
+         more = tree_next(&at)) {
+        if (hash_hides(&hash, &at))
+            continue;
+        uint64_t at_ms = hash_expiry(&hash, tree_key(&at));
+        if (earliest_ms != 0)
+            rdb_append_length(out, at_ms == 0 ? 0 : at_ms - earliest_ms + 1);
+        rdb_append_string(out, tree_key(&at));
+        rdb_append_string(out, tree_value(&at));
+    }
+    collection_abandon(&hash);
+    return earliest_ms != 0 ? RDB_VERSION_REDIS_7_4 : RDB_VERSION_REDIS_5;
+}
+
 void dump_write(struct txn *txn, const struct key *key, struct buf *out)
 {
+    uint64_t version = RDB_VERSION_REDIS_5;
     if (key->type == VALUE_STRING) {
         buf_append_u8(out, RDB_STRING);
         rdb_append_string(out, key->value);
     } else if (key->type == VALUE_STREAM) {
         dump_stream(txn, key->text, out);
+        version = RDB_VERSION_REDIS_7;
+    } else if (key->type == VALUE_HASH) {
+        version = write_hash(txn, key, out);
     } else if (value_type_is_collection(key->type)) {
         write_elements(txn, key, out);
     } else {
         txn_fail(txn, ERR_TYPE);
     }
-    rdb_payload_finish(out, key->type == VALUE_STREAM ? RDB_VERSION_REDIS_7 : RDB_VERSION_REDIS_5);
+    rdb_payload_finish(out, version);
     if (out->overflown)
         txn_fail(txn, ERR_TOO_LARGE);
 }
@@ -85,7 +114,8 @@ static enum err read_payload(struct restoration *restoration, struct slice paylo
 {
     struct rdb_value *value = &restoration->value;
     struct rdb_reader reader;
-    if (!rdb_payload_open(&reader, payload, restoration->txn->setting.now_ms))
+    // As in Redis, expired fields are restored too, and are then deleted with their event.
+    if (!rdb_payload_open(&reader, payload, 0))
         return ERR_CORRUPT;
     reader.expansion_left = 2 * (uint64_t)TXN_WRITTEN_BYTES_MAX;
     *value = (struct rdb_value){.visit = visit, .context = restoration};
@@ -93,8 +123,7 @@ static enum err read_payload(struct restoration *restoration, struct slice paylo
     if (reader.error == ERR_TOO_LARGE || (reader.error == ERR_OK && value->is_too_large))
         return ERR_TOO_LARGE;
     bool is_whole = reader.error == ERR_OK && reader.input.window.length == 0;
-    bool is_supported = !value->has_field_ttls && !value->has_producers;
-    return is_whole && value->item_count > 0 && is_supported ? ERR_OK : ERR_INVALID;
+    return is_whole && value->item_count > 0 && !value->has_producers ? ERR_OK : ERR_INVALID;
 }
 
 // The first pass over the payload only checks it, so that an error leaves the key unchanged.

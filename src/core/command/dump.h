@@ -1,6 +1,7 @@
 // DUMP and RESTORE of values of any type, in the format of Redis (redis_format/rdb.h).
 //
-// Redis 5 and later can restore the output of dump_write, except that a stream needs Redis 7.
+// Redis 5 and later can restore the output of dump_write, except that a stream needs Redis 7, and a
+// hash whose fields have TTLs needs Redis 7.4.
 #ifndef BRUSIO_CORE_COMMAND_DUMP_H
 #define BRUSIO_CORE_COMMAND_DUMP_H
 

@@ -64,7 +64,10 @@
     X(XGROUP_CREATECONSUMER, "xgroup-createconsumer", 't')                                         \
     X(XGROUP_DELCONSUMER, "xgroup-delconsumer", 't')                                               \
     X(GEORADIUSSTORE, "georadiusstore", 'z')                                                       \
-    X(GEOSEARCHSTORE, "geosearchstore", 'z')
+    X(GEOSEARCHSTORE, "geosearchstore", 'z')                                                       \
+    X(HEXPIRE, "hexpire", 'h')                                                                     \
+    X(HPERSIST, "hpersist", 'h')                                                                   \
+    X(HEXPIRED, "hexpired", 'h')
 
 enum event {
     EVENT_BEFORE_FIRST = KEY_EVENT_FIRST_FREE - 1,

@@ -12,7 +12,7 @@ enum time_form expiry_time_form(const struct call *call, size_t i)
     return TIME_NONE;
 }
 
-static bool refuse(struct call *call)
+bool expiry_time_refuse(struct call *call)
 {
     writer_error(call->out, "ERR invalid expire time in '%s' command", call->command->name);
     return false;
@@ -28,7 +28,7 @@ bool expiry_time_parse(struct call *call, size_t i, enum time_form form, int64_t
     int64_t base_ms = form == TIME_EX || form == TIME_PX ? (int64_t)start_ms : 0;
     if (__builtin_mul_overflow(*at_ms, unit_ms, at_ms) ||
         __builtin_add_overflow(*at_ms, base_ms, at_ms))
-        return refuse(call);
+        return expiry_time_refuse(call);
     return true;
 }
 
@@ -39,7 +39,7 @@ bool expiry_time_parse_positive(struct call *call, size_t i, enum time_form form
     if (!call_integer(call, i, &number))
         return false;
     if (number <= 0)
-        return refuse(call);
+        return expiry_time_refuse(call);
     if (!expiry_time_parse(call, i, form, &number))
         return false;
     *expiry_ms = expiry_time_clamp(number);

@@ -19,6 +19,9 @@ bool expiry_time_parse(struct call *call, size_t i, enum time_form form, int64_t
 bool expiry_time_parse_positive(struct call *call, size_t i, enum time_form form,
                                 uint64_t *expiry_ms);
 
+// Replies that the expiry time is invalid, and returns false.
+bool expiry_time_refuse(struct call *call);
+
 // Clamps a positive Unix time to the latest expiry time that a key can have.
 static inline uint64_t expiry_time_clamp(int64_t at_ms)
 {

@@ -1,7 +1,8 @@
-// Commands for hashes. A hash is one tree that maps fields to values.
+// Commands for hashes. Those that concern the TTLs of fields are in hash_expiry_commands.c.
 #include "base/integer.h"
 #include "core/command/collection_call.h"
 #include "core/tree/bulk.h"
+#include "core/tree/hash.h"
 #include "model/decimal.h"
 
 static void write_value(struct writer *out, const struct tree_cursor *at)
@@ -14,20 +15,28 @@ static const struct member_index fields = {VALUE_HASH, "withvalues", "novalues",
 // Finds the field in argument `i`.
 static bool find_field(struct call *call, struct collection *hash, size_t i, struct tree_cursor *at)
 {
-    return tree_find(&hash->trees[0], call_argument(call, i), at);
+    return hash_find(hash, call_argument(call, i), at);
 }
 
 // --- writing
 
-static struct slice field_argument(void *call, size_t index)
+struct assignment {
+    struct call *call;
+    struct collection *hash;
+};
+
+static struct slice field_argument(void *context, size_t index)
 {
-    return call_argument(call, 2 + 2 * index);
+    const struct assignment *assignment = context;
+    return call_argument(assignment->call, 2 + 2 * index);
 }
 
-static bool put_field(struct tree *hash, const struct bulk *names, size_t index)
+static bool put_field(struct tree *values, const struct bulk *names, size_t index)
 {
-    return tree_put(hash, field_argument(names->context, index),
-                    call_argument(names->context, 3 + 2 * index));
+    struct assignment *assignment = names->context;
+    (void)values;
+    return hash_put(assignment->hash, field_argument(assignment, index),
+                    call_argument(assignment->call, 3 + 2 * index), false);
 }
 
 static bool put_fields(struct call *call, int64_t *added)
@@ -37,7 +46,8 @@ static bool put_fields(struct call *call, int64_t *added)
         return call_arity_error(call);
     if (!call_open_collection(call, 1, VALUE_HASH, &hash))
         return false;
-    const struct bulk names = {call_count(call) / 2 - 1, field_argument, NULL, call};
+    struct assignment assignment = {call, &hash};
+    const struct bulk names = {call_count(call) / 2 - 1, field_argument, NULL, &assignment};
     *added = (int64_t)bulk_apply(&hash.trees[0], &names, put_field);
     close_and_notify(&hash, true, EVENT_HSET);
     return true;
@@ -64,7 +74,7 @@ static void hsetnx(struct call *call)
     if (!call_open_collection(call, 1, VALUE_HASH, &hash))
         return;
     bool is_added = !find_field(call, &hash, 2, &at) &&
-                    tree_put(&hash.trees[0], call_argument(call, 2), call_argument(call, 3));
+                    hash_put(&hash, call_argument(call, 2), call_argument(call, 3), false);
     close_and_notify(&hash, is_added, EVENT_HSET);
     writer_integer(call->out, is_added);
 }
@@ -76,7 +86,7 @@ static void hdel(struct call *call)
     if (!call_open_collection(call, 1, VALUE_HASH, &hash))
         return;
     for (size_t i = 2; i < call_count(call); i++)
-        removed += tree_remove(&hash.trees[0], call_argument(call, i));
+        removed += hash_remove(&hash, call_argument(call, i));
     close_and_notify(&hash, removed > 0, EVENT_HDEL);
     writer_integer(call->out, removed);
 }
@@ -96,7 +106,7 @@ static bool add_integer(struct call *call, struct collection *hash, int64_t incr
         return call_error(call, "hash value is not an integer");
     if (__builtin_add_overflow(sum, increment, &sum))
         return call_error(call, "increment or decrement would overflow");
-    tree_put(&hash->trees[0], call_argument(call, 2), slice_of(text, integer_write(sum, text)));
+    hash_put(hash, call_argument(call, 2), slice_of(text, integer_write(sum, text)), true);
     writer_integer(call->out, sum);
     return true;
 }
@@ -132,7 +142,7 @@ static bool add_decimal(struct call *call, struct collection *hash)
     buf_init(&sum, 2 * DECIMAL_WHOLE_MAX);
     bool is_added = decimal_add(current, call_argument(call, 3), &sum);
     if (is_added) {
-        tree_put(&hash->trees[0], call_argument(call, 2), buf_slice(&sum));
+        hash_put(hash, call_argument(call, 2), buf_slice(&sum), true);
         writer_bytes(call->out, buf_slice(&sum));
     } else if (is_decimal(current) || is_infinity(current)) {
         call_error(call, "increment would produce NaN or Infinity");
@@ -218,10 +228,12 @@ static void write_all(struct call *call, unsigned parts)
     if (!call_open_collection(call, 1, VALUE_HASH, &hash))
         return;
     if (parts == (FIELD | VALUE))
-        writer_map(call->out, tree_count(&hash.trees[0]));
+        writer_map(call->out, hash_visible_count(&hash));
     else
-        writer_array(call->out, tree_count(&hash.trees[0]));
+        writer_array(call->out, hash_visible_count(&hash));
     for (bool more = tree_first(&hash.trees[0], &at); more; more = tree_next(&at)) {
+        if (hash_hides(&hash, &at))
+            continue;
         if ((parts & FIELD) != 0)
             writer_bytes(call->out, tree_key(&at));
         if ((parts & VALUE) != 0)

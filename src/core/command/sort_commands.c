@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/score.h"
 #include "core/command/collection_call.h"
+#include "core/command/field_expiry.h"
 #include "core/command/slices.h"
 #include "core/tree/sorted_set.h"
 
@@ -77,9 +78,9 @@ static bool look_up_field(struct sort *sort, struct slice field, struct slice *o
 {
     struct collection hash;
     struct tree_cursor at;
-    if (!collection_open(sort->call->txn, buf_slice(&sort->key), VALUE_HASH, &hash))
+    if (!field_expiry_open(sort->call->txn, buf_slice(&sort->key), VALUE_HASH, &hash))
         return false;
-    bool is_found = tree_find(&hash.trees[0], field, &at);
+    bool is_found = hash_find(&hash, field, &at);
     buf_clear(&sort->value);
     if (is_found)
         buf_append_slice(&sort->value, tree_value(&at));

@@ -1,6 +1,7 @@
 #include "core/executor/collection_page.h"
 
 #include "base/score.h"
+#include "core/command/field_expiry.h"
 #include "core/command/stream_call.h"
 #include "core/tree/sorted_set.h"
 
@@ -45,6 +46,8 @@ static void add_item(void *context, const struct tree_cursor *at)
 {
     struct reader *reader = context;
     struct buf *out = &reader->items;
+    if (hash_hides(&reader->collection, at))
+        return;
     reader->count++;
     if (reader->collection.type == VALUE_SORTED_SET) {
         char score[SCORE_TEXT_BYTES_MAX];
@@ -97,7 +100,7 @@ static void write_page(struct txn *txn, const struct key *key, struct reader *re
     buf_append_u8(out, key->type);
     stamp_encode(out, key->stamp);
     buf_append_varint(out, key->expiry_ms);
-    buf_append_varint(out, tree_count(&reader->collection.trees[0]));
+    buf_append_varint(out, hash_visible_count(&reader->collection));
     buf_append_counted(out, more ? stream_id_format(reader->position, cursor) : slice_of(NULL, 0));
     buf_append_slice(out, buf_slice(&reader->items));
     if (reader->items.overflown || out->overflown)
@@ -117,7 +120,7 @@ enum err collection_page_run(struct txn *txn, const struct request *request)
         (cursor.length > 0 && !stream_id_parse(cursor, 0, &reader.position)))
         return ERR_INVALID;
     enum err outcome = ERR_OK;
-    if (!key_open(txn, text, &key))
+    if (!key_open_lazily(txn, text, &key) || !field_expiry_apply(txn, &key))
         outcome = ERR_NOT_FOUND;
     else if (!value_type_is_collection(key.type))
         outcome = ERR_TYPE;

@@ -5,6 +5,7 @@
 #include "core/executor/conditional.h"
 #include "core/executor/entry_page.h"
 #include "core/command/families.h"
+#include "core/command/field_expiry.h"
 #include "core/executor/load.h"
 #include "core/executor/runner.h"
 #include "core/tree/garbage.h"
@@ -54,6 +55,8 @@ static void run_task(void *context, struct txn *txn, struct slice name)
         relocation_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_STAGING)
         staging_discard(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER)
+        field_expiry_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_DONE ||
              store_key_name(name).bytes[0] == SYSTEM_IMPORT)
         txn_remove(txn, name, slice_of(NULL, 0));

@@ -36,7 +36,9 @@ bool chunk_reader_next(struct chunk_reader *reader, struct txn *txn, enum value_
     collection_open_head(txn, type, head, &collection);
     struct chunk_header header = {
         .position = reader->position, .series = hash64(head, 0), .seed = collection.pager.seed};
-    unsigned tree_count = type == VALUE_SORTED_SET ? 1 : collection.tree_count;
+    // The last tree of a sorted set, or of a hash with TTLs, is rebuilt from the others.
+    unsigned tree_count =
+        collection.tree_count - (type != VALUE_STREAM && collection.tree_count > 1);
     buf_init(&items, CHUNK_BYTES_MAX);
     if (reader->position == 0 && type == VALUE_STREAM) {
         chunk_append_item(&items, &(struct chunk_item){.part = CHUNK_METADATA,

@@ -4,6 +4,7 @@
 //   seed:u64                                 only if the type has a TREE_HASHED tree
 //   2*count+is_small:varint  root:counted    for each tree
 //   metadata
+//   trailer                                  only in a hash with TTLs (core/txn/field_timer.h)
 #include "core/tree/collection.h"
 
 #include "base/check.h"
@@ -28,6 +29,23 @@ static bool has_seed(const struct collection *collection)
     return layouts[collection->type].others == TREE_HASHED;
 }
 
+static void add_tree(struct collection *collection, enum tree_order order)
+{
+    struct tree *tree = &collection->trees[collection->tree_count];
+    *tree = (struct tree){.pager = &collection->pager, .order = order};
+    tree->is_small = collection->tree_count++ == 0 && order == TREE_HASHED;
+    buf_init(&tree->root_bytes, PAGE_BYTES_MAX);
+}
+
+void collection_add_expiry_trees(struct collection *hash)
+{
+    CHECK(hash->type == VALUE_HASH);
+    if (hash->tree_count > 1)
+        return;
+    add_tree(hash, TREE_HASHED);
+    add_tree(hash, TREE_SORTED);
+}
+
 static void init_empty(struct txn *txn, enum value_type type, struct collection *out)
 {
     CHECK(value_type_is_collection((uint8_t)type));
@@ -35,14 +53,10 @@ static void init_empty(struct txn *txn, enum value_type type, struct collection 
     out->replaces = false;
     out->expiry_ms = 0;
     out->pager = (struct pager){.txn = txn, .opened = txn_mark(txn)};
-    out->tree_count = layouts[type].tree_count;
-    for (unsigned i = 0; i < out->tree_count; i++) {
-        struct tree *tree = &out->trees[i];
-        *tree = (struct tree){.pager = &out->pager,
-                              .order = i == 0 ? layouts[type].first : layouts[type].others};
-        tree->is_small = i == 0 && tree->order == TREE_HASHED;
-        buf_init(&tree->root_bytes, PAGE_BYTES_MAX);
-    }
+    out->field_times = (struct field_times){0};
+    out->tree_count = 0;
+    for (unsigned i = 0; i < layouts[type].tree_count; i++)
+        add_tree(out, i == 0 ? layouts[type].first : layouts[type].others);
     buf_init(&out->metadata, COLLECTION_METADATA_BYTES_MAX);
 }
 
@@ -60,6 +74,11 @@ static bool decode_tree(struct cursor *in, struct tree *tree)
 
 void collection_decode(struct collection *collection, struct slice head)
 {
+    collection->field_times = field_times_of((uint8_t)collection->type, head);
+    if (field_times_due_ms(collection->field_times) != 0) {
+        collection_add_expiry_trees(collection);
+        head.length -= FIELD_TIMES_BYTES;
+    }
     struct cursor in = cursor_of(head);
     collection->pager.extent = extent_decode(&in);
     collection->pager.seed = has_seed(collection) ? cursor_u64_be(&in) : 0;
@@ -118,15 +137,19 @@ void collection_set_metadata(struct collection *collection, struct slice metadat
 
 void collection_encode(const struct collection *collection, struct buf *out)
 {
+    bool has_ttls = field_times_due_ms(collection->field_times) != 0;
+    unsigned tree_count = has_ttls ? collection->tree_count : layouts[collection->type].tree_count;
     extent_encode(out, &collection->pager.extent);
     if (has_seed(collection))
         buf_append_u64_be(out, collection->pager.seed);
-    for (unsigned i = 0; i < collection->tree_count; i++) {
+    for (unsigned i = 0; i < tree_count; i++) {
         const struct tree *tree = &collection->trees[i];
         buf_append_varint(out, 2 * tree->count + tree->is_small);
         buf_append_counted(out, buf_slice(&tree->root_bytes));
     }
     buf_append_slice(out, buf_slice(&collection->metadata));
+    if (has_ttls)
+        field_times_encode(out, collection->field_times);
 }
 
 static void write_head(struct collection *collection)

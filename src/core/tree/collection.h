@@ -7,7 +7,7 @@
 //   type         trees
 //   list         0: TREE_LIST    the elements, as values
 //   set          0: TREE_HASHED  the members, as keys
-//   hash         0: TREE_HASHED  field -> value
+//   hash         0: TREE_HASHED  field -> value;  1 and 2: the TTLs of fields, if any (hash.h)
 //   sorted set   0: TREE_SORTED  (score, member);  1: TREE_HASHED  member -> score
 //   stream       0 to 5: TREE_SORTED
 //
@@ -20,6 +20,7 @@
 #define BRUSIO_CORE_TREE_COLLECTION_H
 
 #include "core/tree/tree.h"
+#include "core/txn/field_timer.h"
 #include "core/txn/keys.h"
 #include "model/value_type.h"
 
@@ -36,6 +37,7 @@ struct collection {
     unsigned tree_count;
     struct tree trees[COLLECTION_TREES_MAX];
     struct buf metadata; // type-specific data stored in the key's value, such as a stream's last ID
+    struct field_times field_times; // zero, unless this is a hash whose fields have TTLs
 };
 
 // Opens the collection at a key. An absent key yields an empty collection, and `key.exists` is
@@ -54,6 +56,9 @@ void collection_open_new(struct txn *txn, struct slice text, enum value_type typ
 // read. `out->key` is not set.
 void collection_open_head(struct txn *txn, enum value_type type, struct slice head,
                           struct collection *out);
+
+// Gives a hash the two trees for the TTLs of its fields, unless it already has them.
+void collection_add_expiry_trees(struct collection *hash);
 
 // Replaces the type-specific metadata that is stored with the collection. This counts as a change,
 // so it can create a stream that has no entries.

@@ -47,22 +47,6 @@ static void advance(struct txn *txn, struct key *key, struct slice relocation)
     extent_follow_head(txn, &extent, name, name);
 }
 
-// Opens the user key whose store key is `name`, and copies the user key to `text`. Returns false if
-// the key does not exist.
-static bool open_head(struct txn *txn, struct slice name, struct buf *text, struct key *out)
-{
-    struct record record;
-    struct slice key;
-    struct slice value;
-    if (!store_key_is_valid(name) || store_key_kind(name) != RECORD_KEY)
-        return false;
-    key_collect(txn, name);
-    if (!txn_get(txn, name, &record) || !store_key_unpack(name, &record, &key, &value))
-        return false;
-    buf_append_slice(text, key);
-    return key_open(txn, buf_slice(text), out);
-}
-
 void relocation_step(struct txn *txn, struct slice name)
 {
     struct record record;
@@ -86,7 +70,7 @@ void relocation_step(struct txn *txn, struct slice name)
     // Every step of a background task must rewrite or remove the task's record (struct executor).
     txn_put(txn, name, &record);
     buf_init(&text, LONG_KEY_BYTES_MAX);
-    bool exists = open_head(txn, store_key_slice(&head), &text, &key);
+    bool exists = key_open_stored(txn, store_key_slice(&head), &text, &key);
     // Finish any pending deletion of the collection's pages first. That task has its own copy of
     // the pages' location, which would become wrong if pages moved.
     extent_garbage_name(&garbage, txn->setting.keyspace, &extent);

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/score.h"
+#include "core/tree/hash.h"
 #include "core/tree/sorted_set.h"
 
 bool staging_decode(struct slice value, struct staging *out)
@@ -79,6 +80,19 @@ static bool add_scored(struct collection *set, const struct chunk_item *item)
     return true;
 }
 
+static bool add_expiry(struct collection *hash, const struct chunk_item *item)
+{
+    _Static_assert(CHUNK_FIELD_EXPIRY == HASH_EXPIRIES, "a part is the index of a tree");
+    struct cursor in = cursor_of(item->value);
+    uint64_t at_ms = cursor_u64_be(&in);
+    struct tree_cursor at;
+    if (cursor_finish(&in) != ERR_OK || at_ms == 0 || at_ms > FIELD_EXPIRY_MS_MAX ||
+        !hash_find(hash, item->key, &at))
+        return false;
+    hash_set_expiry(hash, item->key, at_ms);
+    return true;
+}
+
 bool staging_add_item(struct collection *collection, const struct chunk_item *item)
 {
     if (collection->type == VALUE_STREAM && item->part == CHUNK_METADATA &&
@@ -86,6 +100,8 @@ bool staging_add_item(struct collection *collection, const struct chunk_item *it
         collection_set_metadata(collection, item->value);
         return true;
     }
+    if (collection->type == VALUE_HASH && item->part != HASH_VALUES)
+        return item->part == CHUNK_FIELD_EXPIRY && add_expiry(collection, item);
     if (item->part >= collection->tree_count)
         return false;
     struct tree *tree = &collection->trees[item->part];

@@ -1,6 +1,7 @@
 #include "core/tree/verify.h"
 
 #include "core/tree/garbage.h"
+#include "core/tree/hash.h"
 #include "core/tree/search.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
@@ -12,9 +13,10 @@ enum { PAGE_NAME_BYTES = STORE_KEY_PREFIX_BYTES + EXTENT_ID_BYTES + 8 };
 struct check {
     struct txn *txn;
     const char *violation;
-    struct buf owners;  // length-prefixed store keys of all records that own pages
-    struct buf stored;  // the store keys of all pages, in order
-    struct buf reached; // the store keys of the pages that are reachable from `owners`
+    struct buf owners;      // length-prefixed store keys of all records that own pages
+    struct buf stored;      // the store keys of all pages, in order
+    struct buf reached;     // the store keys of the pages that are reachable from `owners`
+    int64_t unowned_timers; // the timers of hashes that no head has accounted for
 };
 
 static void require(struct check *check, bool holds, const char *violation)
@@ -37,6 +39,7 @@ static bool list_record(void *context, struct slice name, const struct record *r
 {
     struct check *check = context;
     enum store_kind kind = store_key_kind(name);
+    check->unowned_timers += has_tag(name, SYSTEM_FIELD_TIMER);
     if (kind == RECORD_PAGE) {
         require(check, name.length == PAGE_NAME_BYTES, "a page has a malformed name");
         buf_append_slice(&check->stored, name);
@@ -177,6 +180,7 @@ static void check_collection(struct check *check, struct slice owner, enum value
         check_tree(check, &collection.trees[i]);
     if (type == VALUE_SORTED_SET)
         check_index(check, &collection);
+    require(check, hash_is_consistent(&collection), "the trees of a hash disagree");
     check_relocation(check, &collection.pager.extent, owner);
     (void)collection_close(&collection);
 }
@@ -200,11 +204,28 @@ static void check_string(struct check *check, struct slice owner, struct slice h
                     string.extent.end);
 }
 
+static void check_timer(struct check *check, struct slice head, struct field_times times)
+{
+    struct store_key name;
+    struct record timer;
+    uint64_t due_ms = field_times_due_ms(times);
+    if (due_ms == 0)
+        return;
+    field_timer_name(&name, head);
+    check->unowned_timers--;
+    require(check, txn_get(check->txn, store_key_slice(&name), &timer), "a hash has no timer");
+    require(check,
+            timer.expiry_ms <= due_ms ||
+                timer.expiry_ms <= check->txn->setting.now_ms + FIELD_TIMER_RETRY_MS,
+            "the timer of a hash is late");
+}
+
 static void check_head(struct check *check, struct slice name, const struct record *record)
 {
     struct slice key;
     struct slice head = slice_of(NULL, 0);
     require(check, store_key_unpack(name, record, &key, &head), "a long key is malformed");
+    check_timer(check, name, field_times_of(record->type, head));
     if (record->type == VALUE_PAGED_STRING)
         check_string(check, name, head);
     else
@@ -279,6 +300,7 @@ const char *verify_collections(struct txn *txn)
               compare_names);
     require(&check, slice_equal(buf_slice(&check.reached), buf_slice(&check.stored)),
             "a page is not reachable exactly once");
+    require(&check, check.unowned_timers == 0, "a timer belongs to no hash");
     buf_release(&check.owners);
     buf_release(&check.stored);
     buf_release(&check.reached);

@@ -59,6 +59,8 @@ const char *collection_encoding(struct txn *txn, const struct key *key)
     const struct tree *tree = &collection.trees[0];
     bool is_compact = tree->order == TREE_HASHED ? tree->is_small : tree->root.level == 0;
     (void)collection_close(&collection);
+    if (is_compact && field_times_due_ms(collection.field_times) != 0)
+        return "listpackex";
     return is_compact && key->type != VALUE_STREAM ? "listpack" : general[key->type];
 }
 

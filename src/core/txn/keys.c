@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/txn/extent.h"
+#include "core/txn/field_timer.h"
 #include "core/txn/idempotency.h"
 #include "core/txn/import_state.h"
 
@@ -44,6 +45,8 @@ static void detach_record(struct txn *txn, struct slice name, struct slice text,
 {
     if (old->repeatable || old->done.length > 0)
         idempotency_save_record(txn, name, text);
+    if (old->type == VALUE_HASH)
+        field_timer_follow(txn, name, &(struct record){.dead = true});
     txn_remove(txn, name, text);
 }
 
@@ -155,6 +158,8 @@ static void put_record(struct txn *txn, struct key *key, struct record record)
         record.done = idempotency_list(txn, name, &done);
     if (!old.dead && value_type_has_pages(old.type))
         free_pages(txn, name, &record);
+    if (old.type == VALUE_HASH || record.type == VALUE_HASH)
+        field_timer_follow(txn, name, &record);
     record.replaced = key->exists;
     if (store_key_is_long(name)) {
         buf_append_counted(&packed, key->text);
@@ -247,6 +252,20 @@ void key_collect(struct txn *txn, struct slice name)
         key_discard(txn, name, KEY_EVENT_FLUSHED);
     else if (is_expired(txn, &record))
         key_discard(txn, name, KEY_EVENT_EXPIRED);
+}
+
+bool key_open_stored(struct txn *txn, struct slice name, struct buf *text, struct key *out)
+{
+    struct record record;
+    struct slice key;
+    struct slice value;
+    if (!store_key_is_valid(name) || store_key_kind(name) != RECORD_KEY)
+        return false;
+    key_collect(txn, name);
+    if (!txn_get(txn, name, &record) || !store_key_unpack(name, &record, &key, &value))
+        return false;
+    buf_append_slice(text, key);
+    return key_open(txn, buf_slice(text), out);
 }
 
 // Returns the version counter of an absent key's remaining record, or 0 if it has none. Such a

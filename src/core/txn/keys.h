@@ -36,6 +36,8 @@ bool key_open(struct txn *txn, struct slice text, struct key *key);
 bool key_stat(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but treats a paged string like key_stat. See key_part.h.
 bool key_open_lazily(struct txn *txn, struct slice text, struct key *key);
+// Like key_open, for the key whose store key is `name`. The user's key is copied to `text`.
+bool key_open_stored(struct txn *txn, struct slice name, struct buf *text, struct key *out);
 
 // Writes an opened key. `value` may point into the key's old value. A long key and its value may
 // together have at most VALUE_BYTES_MAX bytes.

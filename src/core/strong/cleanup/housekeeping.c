@@ -83,7 +83,7 @@ static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struc
     if (shard_view_check_primary(cleanup->execution, shard) != ERR_OK)
         return SKIPPED;
     if (shard->has_down_member) {
-        if (is_key)
+        if (is_key || store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER)
             shard_want_shrink(cleanup->replication, shard, store_key_slot(name));
         return SKIPPED;
     }

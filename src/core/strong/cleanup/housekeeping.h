@@ -3,7 +3,7 @@
 //
 // Client requests take priority: housekeeping runs in bounded steps, and only while few writes are
 // uncommitted. A background task also waits while a replica is down, so that it never causes the
-// replica to be removed from the in-sync set.
+// replica to be removed from the in-sync set, unless it deletes the expired fields of a hash.
 #ifndef BRUSIO_CORE_STRONG_CLEANUP_HOUSEKEEPING_H
 #define BRUSIO_CORE_STRONG_CLEANUP_HOUSEKEEPING_H
 

@@ -188,6 +188,7 @@ static void info_cluster(struct buf *out, const struct client *client)
 struct lives {
     uint64_t now_ms;
     uint64_t most;
+    uint64_t visits;
     uint64_t count;
     uint64_t left_ms; // sum of the remaining TTLs
 };
@@ -197,11 +198,11 @@ static bool add_life(void *context, struct slice name, struct slice value)
     struct lives *lives = context;
     struct expiry expiry;
     (void)value;
-    if (expiry_parse(name, &expiry) && expiry.at_ms > lives->now_ms) {
+    if (expiry_parse(name, &expiry) && expiry.kind == RECORD_KEY && expiry.at_ms > lives->now_ms) {
         lives->count++;
         lives->left_ms += expiry.at_ms - lives->now_ms;
     }
-    return lives->count < lives->most;
+    return lives->count < lives->most && ++lives->visits < EXPIRIES_SEEN_MAX;
 }
 
 static void append_count(struct buf *out, const struct resp *resp, const struct database *database)
