@@ -234,6 +234,8 @@ static const char *run_round(struct run *run)
     struct sim_node *victim = scripted_run_any_node(script);
     uint64_t fault = rng_below(&script->rng, FAULT_COUNT);
     work(run, 3000);
+    replica_checks_scrub(&script->cluster);
+    work(run, 1000);
     cluster_sim_trace(&script->cluster, "%s of node %u", names[fault], victim->index + 1);
     if (fault == CRASH)
         sim_node_crash(victim);

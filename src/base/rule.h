@@ -13,6 +13,7 @@
     X(GREATEST_RECORD, "greatest-record") /* a new primary orders on the greatest record */        \
     X(KEEP_MARKS, "keep-marks")           /* what was in flight is so after a restart */           \
     X(DONE_ONCE, "done-once")             /* a write that is tried again is not done again */      \
+    X(EARLY_ENTRY, "early-entry")         /* an early entry of the expiry index is moved */        \
     X(FIELD_PRIMARY, "field-primary")     /* only the primary decides that a field expired */      \
     X(FIELD_TIMER, "field-timer")         /* a hash's timer follows its earliest field */          \
     X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \

@@ -28,6 +28,11 @@ void record_encode(struct buf *out, const struct record *record)
         buf_append_u64_be(out, record->operation.high);
         buf_append_u64_be(out, record->operation.low);
     }
+    // No flag is left for the extension, so it follows a 0, which is not a valid expiry time.
+    if (record->extended_ms != 0) {
+        buf_append_varint(out, 0);
+        buf_append_varint(out, record->extended_ms);
+    }
     if (record->expiry_ms != 0)
         buf_append_varint(out, record->expiry_ms);
     if (record->done.length > 0) {
@@ -55,7 +60,11 @@ enum err record_decode(struct slice bytes, struct record *out)
     }
     if ((flags & FLAG_EXPIRY) != 0) {
         record.expiry_ms = cursor_varint(&in);
-        in.failed |= record.expiry_ms == 0;
+        if (record.expiry_ms == 0) {
+            record.extended_ms = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
+            record.expiry_ms = cursor_varint(&in);
+            in.failed |= record.extended_ms == 0 || record.extended_ms >= record.expiry_ms;
+        }
     }
     if ((flags & FLAG_DONE) != 0) {
         uint8_t count = cursor_u8(&in);

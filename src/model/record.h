@@ -36,10 +36,12 @@ struct record {
     struct stamp stamp;
     struct operation_id operation;
     uint64_t expiry_ms; // UTC, 0 for never
-    bool replaced;      // there was a value before: what its writer is told if it asks again
-    bool dead;          // a death certificate: `value` is empty
-    uint8_t type;       // of the value; 0: a string. Others are kept and passed on, and not shown
-    bool repeatable;    // its client chose the operation's id, and may repeat it at any time
+    // By how much the TTL has grown since the record was entered in the expiry index.
+    uint32_t extended_ms;
+    bool replaced;   // there was a value before: what its writer is told if it asks again
+    bool dead;       // a death certificate: `value` is empty
+    uint8_t type;    // of the value; 0: a string. Others are kept and passed on, and not shown
+    bool repeatable; // its client chose the operation's id, and may repeat it at any time
 #ifdef BRUSIO_MUTANTS
     bool made_up;
 #endif

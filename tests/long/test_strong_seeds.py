@@ -94,7 +94,7 @@ class Expiry(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
-        for rule in "field-primary", "field-timer":
+        for rule in "early-entry", "field-primary", "field-timer":
             runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 200))
             self.assertTrue(any(run.returncode == 1 for run in runs), rule)
 

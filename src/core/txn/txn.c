@@ -295,7 +295,7 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
     else if (error != ERR_OK)
         txn_fail(txn, error);
     else
-        found.former = (struct txn_former){true, found.record.stamp, found.record.expiry_ms};
+        found.former = txn_former_of(&found.record);
     bool with_value = wants_value || is_copied_by_stat(&found.record);
     struct slice value = with_value ? found.record.value : slice_of(NULL, 0);
     count_read(txn, name.length + value.length);
@@ -425,6 +425,17 @@ static bool can_reuse(const struct entry *entry, const struct txn_write *write)
            (entry->is_in_arena || entry->capacity - length <= SPARE_BYTES);
 }
 
+// A key whose TTL grows keeps its entry in the expiry index until that entry is due (rule 40).
+static uint32_t extension_ms(const struct txn *txn, const struct txn_write *write)
+{
+    uint64_t indexed_ms = write->former.expiry_ms - write->former.extended_ms;
+    uint64_t expiry_ms = write->record.expiry_ms;
+    bool keeps_entry = indexed_ms > txn->setting.now_ms && expiry_ms >= write->former.expiry_ms &&
+                       expiry_ms - indexed_ms <= UINT32_MAX &&
+                       store_key_kind(write->name) == RECORD_KEY && txn->setting.level >= LEVEL_0_3;
+    return keeps_entry ? (uint32_t)(expiry_ms - indexed_ms) : 0;
+}
+
 static void replace(struct txn *txn, struct entry *old, const struct record *record,
                     struct slice long_key)
 {
@@ -432,6 +443,7 @@ static void replace(struct txn *txn, struct entry *old, const struct record *rec
     struct slice value = record->value;
     write.record = *record;
     write.record.stamp = txn->setting.stamp;
+    write.record.extended_ms = extension_ms(txn, &write);
     write.long_key = long_key;
     if (!admit(txn, old, &write))
         return;

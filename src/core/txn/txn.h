@@ -40,9 +40,18 @@ typedef bool txn_visit(void *context, struct slice name, const struct record *re
 // Describes the previous record of a key, which a write replaces.
 struct txn_former {
     bool exists;
+    uint32_t extended_ms;
     struct stamp stamp;
     uint64_t expiry_ms;
 };
+
+static inline struct txn_former txn_former_of(const struct record *record)
+{
+    return (struct txn_former){.exists = !record->dead,
+                               .extended_ms = record->extended_ms,
+                               .stamp = record->stamp,
+                               .expiry_ms = record->expiry_ms};
+}
 
 // One write of a transaction. A delete is a record with the flag `dead`.
 struct txn_write {

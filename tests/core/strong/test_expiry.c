@@ -67,6 +67,58 @@ TEST(test_expiry__a_read_of_an_expired_key_waits_for_the_commit_of_its_delete)
     bench_free(bench);
 }
 
+static struct strong_bench *new_extended_bench(void)
+{
+    struct strong_bench *bench = new_bench();
+    tick_at(bench, 1);
+    for (uint64_t ttl_ms = 2 * TTL_MS; ttl_ms <= 4 * TTL_MS; ttl_ms += TTL_MS)
+        assert_int_equal(scenario_result(bench, scenario_put_ttl(bench, P, KEY, "2", ttl_ms)),
+                         ERR_OK);
+    return bench;
+}
+
+static bool note_time(void *context, struct slice name, struct slice value)
+{
+    struct expiry expiry;
+    (void)value;
+    assert_true(expiry_parse(name, &expiry));
+    *(uint64_t *)context = expiry.at_ms - START_MS;
+    return false;
+}
+
+// Returns the time of a node's only index entry, relative to START_MS.
+static uint64_t indexed_ms(struct strong_bench *bench, node_id id)
+{
+    uint64_t at_ms = 0;
+    const struct store *store = strong_data(&bench->nodes[id]->strong);
+    assert_int_equal(scenario_stored(bench, id, STORE_EXPIRIES), 1);
+    assert_int_equal(store->ops->scan(store->self, STORE_EXPIRIES, slice_of(NULL, 0),
+                                      slice_of(NULL, 0), note_time, &at_ms),
+                     ERR_OK);
+    return at_ms;
+}
+
+TEST(test_expiry__a_growing_ttl_keeps_its_index_entry_until_that_is_due)
+{
+    struct strong_bench *bench = new_extended_bench();
+    assert_true(indexed_ms(bench, P) == TTL_MS && indexed_ms(bench, B) == TTL_MS);
+    tick_at(bench, 2 * TTL_MS);
+    bench_run(bench);
+    assert_true(indexed_ms(bench, P) == 4 * TTL_MS + 1 && shard_reads(bench, B, KEY, "2"));
+    tick_at(bench, 5 * TTL_MS);
+    bench_run(bench);
+    assert_true(is_empty(bench, P) && is_empty(bench, B));
+    bench_free(bench);
+}
+
+TEST(test_expiry__a_shrinking_ttl_moves_an_early_entry)
+{
+    struct strong_bench *bench = new_extended_bench();
+    assert_int_equal(scenario_result(bench, scenario_put_ttl(bench, P, KEY, "3", 10)), ERR_OK);
+    assert_true(indexed_ms(bench, P) == 11 && indexed_ms(bench, B) == 11);
+    bench_free(bench);
+}
+
 TEST(test_expiry__a_write_finds_an_expired_key_absent)
 {
     struct strong_bench *bench = new_bench();

@@ -1,6 +1,7 @@
 #include "core/strong/cleanup/housekeeping.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/strong/execution/shard_view.h"
 #include "core/txn/keys.h"
 #include "core/strong/storage/damage.h"
@@ -120,12 +121,17 @@ static enum progress take_entry(struct cleanup *cleanup, struct effects *effects
     if (!is_in_charge(cleanup, expiry))
         return SKIPPED;
     const struct tail_entry *entry = tail_find(&cleanup->storage->tail, name);
-    if (tail_former(&cleanup->storage->tail, entry, name).expiry_ms == expiry->at_ms)
+    struct txn_former record = tail_former(&cleanup->storage->tail, entry, name);
+    bool is_early =
+        record.extended_ms != 0 && expiry->at_ms < record.expiry_ms && RULE(EARLY_ENTRY);
+    if (record.expiry_ms == expiry->at_ms ||
+        (is_early && execution_is_due(cleanup->execution, record.expiry_ms)))
         return run_job(cleanup, shard, name, ticket);
-    // The record no longer has this expiry time. If a write to the record is pending, that write
-    // has already updated the expiry index. Otherwise the index entry is obsolete, so remove it.
+    // An early entry is moved, and any other is obsolete. If a write to the record is pending, it
+    // may have updated the index already, so the entry is left to a later pass.
     if (entry == NULL && damage_admit(cleanup->storage, name) == ERR_OK)
-        expiries_move_record(&cleanup->storage->expiries, effects, name, expiry->at_ms, 0);
+        expiries_move_record(&cleanup->storage->expiries, effects, name, expiry->at_ms,
+                             is_early ? record.expiry_ms : 0);
     return SKIPPED;
 }
 
@@ -325,6 +331,8 @@ static void step_all(struct cleanup *cleanup, struct effects *effects)
     uint64_t next_ms = cleanup->execution->time.now_ms + FULL_PASS_MS;
     bool is_busy = false;
     note_added(cleanup, effects);
+    if (cleanup->storage->expiries.scanned_ms < cleanup->execution->time.now_ms)
+        cleanup->storage->expiries.scanned_ms = cleanup->execution->time.now_ms;
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         uint32_t keyspace = map->keyspaces[i].keyspace.id;
         if (!expiries_has(&cleanup->storage->expiries, keyspace))

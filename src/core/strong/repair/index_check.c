@@ -18,16 +18,24 @@ void index_check_begin(struct index_check *check, uint32_t keyspace)
     record_scan_begin(&check->scan, keyspace, RECORD_KIND_COUNT - 1);
 }
 
+struct collector {
+    struct buf *records;
+    uint64_t scanned_ms; // early entries of the expiry index up to this time have probably moved
+};
+
 static bool collect(void *context, struct slice name, const struct record *record,
                     struct slice bytes)
 {
-    struct buf *records = context;
+    const struct collector *collector = context;
+    struct buf *records = collector->records;
+    uint64_t indexed_ms = record->expiry_ms - record->extended_ms;
     (void)bytes;
     if (records->length >= RECORDS_BYTES)
         return false;
     if (!record->dead && (store_key_kind(name) == RECORD_KEY || record->expiry_ms != 0)) {
         buf_append_counted(records, name);
-        buf_append_varint(records, record->expiry_ms);
+        buf_append_varint(records,
+                          indexed_ms > collector->scanned_ms ? indexed_ms : record->expiry_ms);
     }
     return true;
 }
@@ -79,12 +87,17 @@ static void restore(struct storage *storage, struct effects *effects, struct sli
     struct txn_former version =
         entry != NULL ? tail_queued_version(entry) : tail_former(&storage->tail, NULL, name);
     struct entries entries;
-    find_entries(storage, name, version.expiry_ms, &entries);
+    uint64_t indexed_ms = version.expiry_ms - version.extended_ms;
+    find_entries(storage, name, indexed_ms, &entries);
     if (!version.exists || are_stored(storage->data, &entries))
+        return;
+    // An early entry of the expiry index may have been moved.
+    find_entries(storage, name, version.expiry_ms, &entries);
+    if (are_stored(storage->data, &entries))
         return;
     if (store_key_kind(name) == RECORD_KEY)
         key_index_add(effects, name);
-    expiries_move_record(&storage->expiries, effects, name, 0, version.expiry_ms);
+    expiries_move_record(&storage->expiries, effects, name, 0, indexed_ms);
     (void)effects_token(effects, EFFECT_DATA);
     if (entry == NULL)
         integrity_report(&storage->integrity, INTEGRITY_REWRITTEN, store_key_keyspace(name),
@@ -108,8 +121,9 @@ static void fetch_entries(struct index_check *check, struct storage *storage, st
 bool index_check_step(struct index_check *check, struct storage *storage, struct effects *effects,
                       struct budget *budget)
 {
+    struct collector collector = {&check->records, storage->expiries.scanned_ms};
     const struct record_visitor visitor = {
-        .stored = collect, .skips_values = true, .context = &check->records};
+        .stored = collect, .skips_values = true, .context = &collector};
     struct entries entries;
     while (background_is_ready(&storage->background, check->ticket)) {
         for (struct cursor in = cursor_of(buf_slice(&check->records)); cursor_left(&in) > 0;) {

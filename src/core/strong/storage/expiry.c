@@ -108,24 +108,6 @@ enum err expiries_init(struct expiries *expiries, const struct store *store)
     return ERR_OK;
 }
 
-void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
-                   uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms)
-{
-    struct expiry_key name;
-    if (former_ms != 0 && former_ms != next_ms)
-        effects_remove(effects, EFFECT_DATA, STORE_EXPIRIES,
-                       expiry_key_make(&name, keyspace, former_ms, slot, key));
-    if (next_ms == 0)
-        return;
-    effects_put(effects, EFFECT_DATA, STORE_EXPIRIES,
-                expiry_key_make(&name, keyspace, next_ms, slot, key), slice_of(NULL, 0));
-    add_keyspace(expiries, keyspace);
-    if (next_ms < expiries->next_ms)
-        expiries->next_ms = next_ms;
-    if (next_ms < expiries->lowest_added_ms)
-        expiries->lowest_added_ms = next_ms;
-}
-
 static uint16_t position_of(struct slice name)
 {
     return (uint16_t)((unsigned)store_key_kind(name) * SLOTS + store_key_slot(name));
@@ -140,8 +122,31 @@ struct slice expiry_key_of_record(struct expiry_key *out, struct slice name, uin
 void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
                           uint64_t former_ms, uint64_t next_ms)
 {
-    if (former_ms == 0 && next_ms == 0)
+    struct expiry_key key;
+    if (former_ms != 0 && former_ms != next_ms)
+        effects_remove(effects, EFFECT_DATA, STORE_EXPIRIES,
+                       expiry_key_of_record(&key, name, former_ms));
+    if (next_ms == 0)
         return;
-    expiries_move(expiries, effects, store_key_keyspace(name), position_of(name),
-                  store_key_name(name), former_ms, next_ms);
+    effects_put(effects, EFFECT_DATA, STORE_EXPIRIES, expiry_key_of_record(&key, name, next_ms),
+                slice_of(NULL, 0));
+    add_keyspace(expiries, store_key_keyspace(name));
+    if (next_ms < expiries->next_ms)
+        expiries->next_ms = next_ms;
+    if (next_ms < expiries->lowest_added_ms)
+        expiries->lowest_added_ms = next_ms;
+}
+
+void expiries_on_write(struct expiries *expiries, struct effects *effects,
+                       const struct txn_write *write)
+{
+    const struct txn_former *former = &write->former;
+    uint64_t former_ms = former->expiry_ms - former->extended_ms;
+    uint64_t next_ms = write->record.expiry_ms - write->record.extended_ms;
+    bool is_unmoved = expiries->scanned_ms != 0 && former_ms > expiries->scanned_ms;
+    if (former_ms == next_ms && is_unmoved && write->record.expiry_ms >= former->expiry_ms)
+        return;
+    if (former->extended_ms != 0)
+        expiries_move_record(expiries, effects, write->name, former->expiry_ms, 0);
+    expiries_move_record(expiries, effects, write->name, former_ms, next_ms);
 }

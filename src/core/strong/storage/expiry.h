@@ -5,12 +5,16 @@
 // key. If a record is replaced while its own write is still queued, its entry can remain until the
 // old expiry time.
 //
+// A TTL that grows leaves the entry where it is, `record.extended_ms` before the expiry time. When
+// such an early entry is due, each node moves it to the expiry time.
+//
 // The slot field also encodes the record's kind (user key, page or system record), as it does in a
 // store key. housekeeping.c reads the index.
 #ifndef BRUSIO_CORE_STRONG_STORAGE_EXPIRY_H
 #define BRUSIO_CORE_STRONG_STORAGE_EXPIRY_H
 
 #include "core/effect/effects.h"
+#include "core/txn/txn.h"
 #include "model/cluster_map.h"
 
 #define EXPIRY_PREFIX_BYTES 14
@@ -21,6 +25,7 @@ struct expiries {
     unsigned count;
     uint64_t next_ms;         // time of the next scan for expired keys
     uint64_t lowest_added_ms; // of the entries that were added since housekeeping.c last reset it
+    uint64_t scanned_ms;      // housekeeping.c has moved no later entry; 0 until its first step
 };
 
 struct expiry_key {
@@ -46,11 +51,10 @@ void expiries_on_map(struct expiries *expiries, const struct cluster_map *map);
 bool expiries_has(const struct expiries *expiries, uint32_t keyspace);
 
 // Updates the expiry index for a record that is written or removed in the current write batch.
-// `former_ms` and `next_ms` are the old and new expiry times; 0 means no TTL or no record.
-void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
-                   uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms);
+void expiries_on_write(struct expiries *expiries, struct effects *effects,
+                       const struct txn_write *write);
 
-// Like expiries_move, for the record with the store key `name`.
+// Moves an entry of the record with the store key `name`. A time of 0 stands for no entry.
 void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
                           uint64_t former_ms, uint64_t next_ms);
 

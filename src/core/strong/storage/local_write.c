@@ -39,8 +39,7 @@ static void write_entry(struct storage *storage, struct effects *effects, struct
         effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
     else
         effects_put_shared(effects, EFFECT_DATA, STORE_RECORDS, write->name, entry->encoded);
-    expiries_move_record(&storage->expiries, effects, write->name, write->former.expiry_ms,
-                         write->record.expiry_ms);
+    expiries_on_write(&storage->expiries, effects, write);
     entry->token = effects->tokens[EFFECT_DATA] + 1;
 }
 

@@ -48,7 +48,8 @@ static bool visit_pair(void *context, struct slice name, struct slice bytes)
         step->is_stopped = !visitor->stored(visitor->context, name, &record, bytes);
     else if (!record.dead && tail_find(&step->storage->tail, name) == NULL)
         visitor->queued(visitor->context, name,
-                        &(struct txn_former){true, record.stamp, record.expiry_ms});
+                        &(struct txn_former){
+                            .exists = true, .stamp = record.stamp, .expiry_ms = record.expiry_ms});
     return !step->is_stopped;
 }
 

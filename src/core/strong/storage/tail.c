@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { HAS_FORMER = 1, HAS_LONG_KEY = 2, FLAGS_KNOWN = 3 };
+enum { HAS_FORMER = 1, HAS_LONG_KEY = 2, WAS_EXTENDED = 4, FLAGS_KNOWN = 7 };
 
 static struct tail_entry *entry_of(const struct table_node *node)
 {
@@ -160,7 +160,7 @@ struct txn_former tail_former(const struct tail *tail, const struct tail_entry *
     struct record record;
     if (tail_read(tail, entry, name, &record) != ERR_OK)
         return (struct txn_former){.exists = false};
-    return tail_version_of(&record);
+    return txn_former_of(&record);
 }
 
 struct store_scan {
@@ -208,6 +208,7 @@ enum err tail_scan(const struct tail *tail, struct slice first, struct slice end
 static void encode_before_record(struct buf *out, const struct txn_write *write, size_t length)
 {
     buf_append_u8(out, (uint8_t)((write->former.exists ? HAS_FORMER : 0) |
+                                 (write->former.extended_ms != 0 ? WAS_EXTENDED : 0) |
                                  (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
     buf_append_counted(out, write->name);
     buf_append_varint(out, length);
@@ -220,6 +221,8 @@ static void encode_after_record(struct buf *out, const struct txn_write *write)
         stamp_encode(out, write->former.stamp);
         buf_append_varint(out, write->former.expiry_ms);
     }
+    if (write->former.extended_ms != 0)
+        buf_append_varint(out, write->former.extended_ms);
     if (write->long_key.length > 0)
         buf_append_counted(out, write->long_key);
 }
@@ -249,6 +252,8 @@ bool tail_decode_write(struct cursor *in, struct txn_write *out)
         out->former.stamp = stamp_decode(in);
         out->former.expiry_ms = cursor_varint(in);
     }
+    if ((flags & WAS_EXTENDED) != 0)
+        out->former.extended_ms = (uint32_t)cursor_varint_max(in, UINT32_MAX);
     if ((flags & HAS_LONG_KEY) != 0)
         out->long_key = cursor_counted(in);
     in->failed |= flags > FLAGS_KNOWN || out->long_key.length > LONG_KEY_BYTES_MAX ||

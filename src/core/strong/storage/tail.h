@@ -79,16 +79,12 @@ void tail_on_durable(struct tail *tail, uint64_t token, struct progress_hook *pr
 // is NULL. Returns ERR_NOT_FOUND if the key is absent or deleted.
 WARN_UNUSED enum err tail_read(const struct tail *tail, const struct tail_entry *entry,
                                struct slice name, struct record *out);
-static inline struct txn_former tail_version_of(const struct record *record)
-{
-    return (struct txn_former){!record->dead, record->stamp, record->expiry_ms};
-}
 
 // Returns the version that the store has once it has applied all queued writes. A write in a batch
 // that is still open has not been queued.
 static inline struct txn_former tail_queued_version(const struct tail_entry *entry)
 {
-    return entry->token == UINT64_MAX ? entry->write.former : tail_version_of(&entry->write.record);
+    return entry->token == UINT64_MAX ? entry->write.former : txn_former_of(&entry->write.record);
 }
 
 // Like tail_read, but returns only whether the record exists, its version and its expiry time.

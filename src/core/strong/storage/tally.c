@@ -39,7 +39,7 @@ void tally_on_write(struct tally *tally, const struct txn_write *write)
 {
     if (!has_slot_of(tally, write->name) || !record_scan_has_passed(&tally->scan, write->name))
         return;
-    const struct txn_former next = tail_version_of(&write->record);
+    const struct txn_former next = txn_former_of(&write->record);
     tally_count(tally, write->name, &write->former, -1);
     tally_count(tally, write->name, &next, 1);
 }
