@@ -12,7 +12,7 @@ static enum err check_entry(void *context, struct key_reader *reader,
     (void)context;
     (void)reader;
     CHECK(entry->keyspace < RDB_DATABASES_MAX && entry->key.length <= LONG_KEY_BYTES_MAX &&
-          entry->type < VALUE_TYPE_COUNT);
+          (entry->type == VALUE_STRING || value_type_has_chunks(entry->type)));
     if (entry->type == VALUE_STRING)
         return ERR_OK;
     (void)chunk_read_header(&in);

@@ -204,15 +204,15 @@ static enum err read_flush(struct reading *reading)
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 
-// Puts the next chunk of the open collection, or a whole paged string, into `txn->output`. Returns
-// true if nothing more follows.
-static bool read_part(struct reading *reading, struct txn *txn)
+// Puts the next chunk of the open collection, or a whole paged string, into `txn->output`. `type`
+// is that of the backup entry. Returns true if nothing more follows.
+static bool read_part(struct reading *reading, struct txn *txn, uint8_t type)
 {
     struct open_collection *open = &reading->snapshot->collection;
     struct slice head = buf_slice(&open->head);
     const struct page_source source = {get_record, reading, reading->keyspace};
-    if (open->type != VALUE_PAGED_STRING)
-        return chunk_reader_next(&open->reader, txn, open->type, head, &txn->output);
+    if (type != VALUE_STRING)
+        return chunk_reader_next(&open->reader, txn, type, head, &txn->output);
     txn_fail(txn, paged_string_append(head, &source, &txn->output));
     return true;
 }
@@ -228,10 +228,11 @@ static enum err read_chunk(struct reading *reading)
                                           .source = reading,
                                           .keyspace = reading->keyspace,
                                           .reach = TXN_ALL_SLOTS});
-    open->is_open = !read_part(reading, &txn);
+    uint8_t type = chunk_reader_type(buf_slice(&open->key), open->type, buf_slice(&open->head));
+    open->is_open = !read_part(reading, &txn, type);
     snapshot_entry_append(&snapshot->bytes,
                           &(struct snapshot_entry){.keyspace = reading->keyspace,
-                                                   .type = value_type_visible(open->type),
+                                                   .type = type,
                                                    .expiry_ms = open->expiry_ms,
                                                    .key = buf_slice(&open->key),
                                                    .value = buf_slice(&txn.output)});

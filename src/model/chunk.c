@@ -1,5 +1,18 @@
 #include "model/chunk.h"
 
+#include "base/zeros.h"
+
+struct chunk_item chunk_piece(struct slice piece, uint64_t offset, bool is_last, uint8_t key[8])
+{
+    size_t first = 0;
+    size_t end = is_last ? piece.length : zeros_trim(piece).length;
+    while (first + 1 < end && piece.bytes[first] == 0)
+        first++;
+    put_be(key, 8, offset + first);
+    return (struct chunk_item){.key = slice_of(key, 8),
+                               .value = slice_of(piece.bytes + first, end - first)};
+}
+
 void chunk_append_header(struct buf *out, const struct chunk_header *header)
 {
     buf_append_u8(out, header->is_last);

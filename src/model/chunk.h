@@ -21,6 +21,10 @@
 // The latest expiry time of a field, as in Redis.
 #define FIELD_EXPIRY_MS_MAX ((UINT64_C(1) << 46) - 1)
 
+// A long string has one item for each piece of this size. The item's key is an offset (8 bytes),
+// and its value holds the bytes from there on. Bytes that no item covers are zeros.
+#define CHUNK_PIECE_BYTES 512000u
+
 struct chunk_header {
     bool is_last;
     uint64_t position; // the number of items in the earlier chunks of the collection
@@ -35,6 +39,10 @@ struct chunk_item {
     struct slice key;
     struct slice value;
 };
+
+// Returns the item for the piece of a long string at `offset`, without the zeros at its ends. The
+// string's last byte is always kept. The result points into `piece` and `key`.
+struct chunk_item chunk_piece(struct slice piece, uint64_t offset, bool is_last, uint8_t key[8]);
 
 void chunk_append_header(struct buf *out, const struct chunk_header *header);
 void chunk_append_item(struct buf *out, const struct chunk_item *item);

@@ -10,6 +10,11 @@
 
 #define KEY_BYTES_MAX 480
 #define VALUE_BYTES_MAX (8u << 20)
+// A string that is written in parts, such as a bitmap, can take several records.
+#define STRING_BYTES_MAX (512u << 20)
+// The limit on the bytes of a string that one command returns. It leaves room in a transaction and
+// in a reply, which may both have 256 MiB.
+#define STRING_READ_BYTES_MAX (250u << 20)
 // Of operations that clients may repeat, a record remembers so many that it replaced.
 #define RECORD_DONE_MAX 16
 #define DONE_OPERATION_BYTES 37

@@ -38,8 +38,8 @@ struct hash128 snapshot_entry_hash(const struct snapshot_entry *entry)
 struct chunk_header snapshot_entry_chunk(const struct snapshot_entry *entry)
 {
     struct cursor in = cursor_of(entry->value);
-    return value_type_is_collection(entry->type) ? chunk_read_header(&in)
-                                                 : (struct chunk_header){.is_last = true};
+    return value_type_has_chunks(entry->type) ? chunk_read_header(&in)
+                                              : (struct chunk_header){.is_last = true};
 }
 
 struct hash128 snapshot_entry_summand(const struct snapshot_entry *entry)
@@ -49,7 +49,7 @@ struct hash128 snapshot_entry_summand(const struct snapshot_entry *entry)
     struct cursor in = cursor_of(entry->value);
     struct hash128 sum = {0};
     struct chunk_item item;
-    if (!value_type_is_collection(entry->type))
+    if (!value_type_has_chunks(entry->type))
         return snapshot_entry_hash(entry);
     uint64_t seed = snapshot_entry_hash(&key).low;
     for (uint64_t position = chunk_read_header(&in).position; chunk_next_item(&in, &item);

@@ -1,6 +1,6 @@
 // One key of a strong keyspace as a backup stores it: the value, type and expiry time, without the
-// version or the node that wrote it. A collection becomes one or more consecutive entries, whose
-// values are chunks (chunk.h).
+// version or the node that wrote it. A collection or a long string becomes one or more consecutive
+// entries, whose values are chunks (chunk.h).
 //
 // The decoder accepts any bytes, and sets the cursor's `failed` flag if they are malformed.
 #ifndef BRUSIO_MODEL_SNAPSHOT_ENTRY_H
@@ -34,7 +34,8 @@ void snapshot_entry_append(struct buf *out, const struct snapshot_entry *entry);
 // Returns whether this release can restore the entry.
 static inline bool snapshot_entry_is_known(const struct snapshot_entry *entry)
 {
-    return entry->type < VALUE_TYPE_COUNT || entry->type == SNAPSHOT_LIBRARY;
+    return entry->type == VALUE_STRING || value_type_has_chunks(entry->type) ||
+           entry->type == SNAPSHOT_LIBRARY;
 }
 
 // Decodes the next backup entry. Returns false at the end, or with `in->failed` set for malformed

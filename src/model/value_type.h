@@ -12,7 +12,9 @@ enum value_type {
     VALUE_SORTED_SET,
     VALUE_HASH,
     VALUE_STREAM,
-    VALUE_TYPE_COUNT
+    VALUE_TYPE_COUNT,
+    // Only in backup entries: a string that does not fit into one record, as chunks (chunk.h).
+    VALUE_LONG_STRING = 66
 };
 
 // The record of a string that is stored in pages (core/txn/paged_string.h).
@@ -32,6 +34,12 @@ static inline bool value_type_is_collection(uint8_t type)
     return type != VALUE_STRING && type < VALUE_TYPE_COUNT;
 }
 
+// Returns whether a backup entry of this type holds a chunk.
+static inline bool value_type_has_chunks(uint8_t type)
+{
+    return value_type_is_collection(type) || type == VALUE_LONG_STRING;
+}
+
 // Returns whether the record's value is a head, which refers to pages.
 static inline bool value_type_has_pages(uint8_t type)
 {
@@ -42,6 +50,8 @@ static inline bool value_type_has_pages(uint8_t type)
 static inline const char *value_type_name(uint8_t type)
 {
     static const char *const names[] = {"string", "list", "set", "zset", "hash", "stream"};
+    if (type == VALUE_LONG_STRING)
+        return "long-string";
     type = value_type_visible(type);
     return type < VALUE_TYPE_COUNT ? names[type] : "unknown";
 }

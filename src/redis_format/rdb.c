@@ -14,7 +14,7 @@ enum {
     STRING_COMPRESSED = 0xc3,
 
     LZF_LITERALS_MAX = 32,
-    SKIP_BYTES = 64 << 10,
+    STEP_BYTES = 64 << 10,
     VERSION_BYTES = 2,
     CHECKSUM_BYTES = 8,
 };
@@ -109,7 +109,7 @@ static void skip_oversized(struct rdb_reader *reader, uint64_t length, struct bu
 {
     out->overflown = true;
     while (length > 0 && reader->error == ERR_OK)
-        length -= rdb_read_bytes(reader, length < SKIP_BYTES ? length : SKIP_BYTES).length;
+        length -= rdb_read_bytes(reader, length < STEP_BYTES ? length : STEP_BYTES).length;
 }
 
 // Decompresses LZF, which consists of literal runs and back-references of up to 8 KiB.
@@ -147,6 +147,13 @@ static void read_compressed(struct rdb_reader *reader, struct buf *out)
     }
 }
 
+// Reads in steps, so that the input's buffer does not grow to the size of the string.
+static void read_plain(struct rdb_reader *reader, uint64_t length, struct buf *out)
+{
+    for (uint64_t left = length; left > 0 && reader->error == ERR_OK; left = length - out->length)
+        buf_append_slice(out, rdb_read_bytes(reader, left < STEP_BYTES ? left : STEP_BYTES));
+}
+
 void rdb_read_string(struct rdb_reader *reader, struct buf *out)
 {
     uint64_t first = rdb_read_little_endian(reader, 1);
@@ -164,7 +171,7 @@ void rdb_read_string(struct rdb_reader *reader, struct buf *out)
         if (length > out->max)
             skip_oversized(reader, length, out);
         else
-            buf_append_slice(out, rdb_read_bytes(reader, length));
+            read_plain(reader, length, out);
     }
 }
 

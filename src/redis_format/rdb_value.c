@@ -60,6 +60,38 @@ static void read_string(struct rdb_items *items, uint64_t rdb_type)
     rdb_items_emit(items, 0);
 }
 
+static void emit_pieces(struct rdb_items *items, struct slice string)
+{
+    uint8_t key[8];
+    items->value->type = VALUE_LONG_STRING;
+    for (size_t offset = 0; offset < string.length; offset += CHUNK_PIECE_BYTES) {
+        bool is_last = string.length - offset <= CHUNK_PIECE_BYTES;
+        size_t length = is_last ? string.length - offset : CHUNK_PIECE_BYTES;
+        struct chunk_item item =
+            chunk_piece(slice_of(string.bytes + offset, length), offset, is_last, key);
+        buf_append_slice(&items->key, item.key);
+        buf_append_slice(&items->content, item.value);
+        rdb_items_emit(items, 0);
+    }
+}
+
+// Reads the value of a string key, which may be longer than an element of a collection.
+static void read_whole_string(struct rdb_items *items, uint64_t rdb_type)
+{
+    struct buf string;
+    (void)rdb_type;
+    buf_init(&string, STRING_BYTES_MAX);
+    rdb_read_string(items->reader, &string);
+    if (string.length > VALUE_BYTES_MAX) {
+        emit_pieces(items, buf_slice(&string));
+        buf_release(&string);
+        return;
+    }
+    buf_release(&items->content);
+    items->content = string;
+    rdb_items_emit(items, 0);
+}
+
 static void read_strings(struct rdb_items *items, uint64_t rdb_type)
 {
     for (uint64_t left = rdb_read_length(items->reader); left > 0 && items->reader->error == ERR_OK;
@@ -192,7 +224,7 @@ static void read_module(struct rdb_items *items, uint64_t rdb_type)
 static const struct encoding *encoding_of(uint64_t rdb_type)
 {
     static const struct encoding encodings[] = {
-        [RDB_STRING] = {read_string, VALUE_STRING, PACKING_NONE},
+        [RDB_STRING] = {read_whole_string, VALUE_STRING, PACKING_NONE},
         [RDB_MODULE] = {read_module, VALUE_STRING, PACKING_NONE},
         [RDB_LIST] = {read_strings, VALUE_LIST, PACKING_NONE},
         [RDB_LIST_ZIPLIST] = {read_packed, VALUE_LIST, PACKING_ZIPLIST},

@@ -1,7 +1,7 @@
 // Reads a value in any RDB encoding of Redis 6 to 8 or Valkey as a series of items (chunk.h).
 //
-// It keeps one element or one packed array in memory, and the pending entries of one consumer
-// group. It does not look for duplicate members.
+// It keeps one string, one element or one packed array in memory, and the pending entries of
+// one consumer group. It does not look for duplicate members.
 #ifndef BRUSIO_REDIS_FORMAT_RDB_VALUE_H
 #define BRUSIO_REDIS_FORMAT_RDB_VALUE_H
 
@@ -10,7 +10,8 @@
 #include "model/value_type.h"
 
 // Receives each element of a value. `item` is valid only during the call. A string is delivered as
-// the value of a single item. Returning an error fails the reader with that error.
+// the value of a single item, unless its type is VALUE_LONG_STRING. Returning an error fails the
+// reader with that error.
 typedef enum err rdb_visit(void *context, const struct chunk_item *item);
 
 struct rdb_value {

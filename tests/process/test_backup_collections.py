@@ -73,6 +73,24 @@ class CollectionBackupTest(test_redis.RedisTest):
         value = bytes(3998) + b"across" + bytes(1_000_000 - 4005) + b"\x01"
         self.assertEqual(self.client.mget(b"bitmap", LONG_KEY), [value, value])
 
+    def test_backups_and_exports_hold_a_string_of_more_than_one_record(self) -> None:
+        dense = bytes(range(256)) * 5000
+        self.client.setrange("bitmap", 511_999, dense)
+        self.client.setbit("bitmap", 8 * 9_000_000 - 1, 0)
+        self.client.expireat("bitmap", 4_000_000_000)
+        self.client.setbit(LONG_KEY, 2 ** 26 - 1, 1)
+        self.client.rename("bitmap", "moved")
+        digest = self.digest(self.cluster)
+        for save, load, suffix in (("backup", "restore", ""), ("export", "import", ".jsonl"),
+                                   ("export", "import", ".csv"), ("export", "import", ".resp")):
+            with self.subTest(save + suffix):
+                self.cluster.succeed(save, self.path + suffix, "--keyspace", "default")
+                self.client.flushdb()
+                self.cluster.succeed(load, self.path + suffix, "--keyspace", "default")
+                self.assertEqual(self.digest(self.cluster), digest)
+        self.assertTrue(self.client.get("moved") == (bytes(511_999) + dense).ljust(9_000_000, b"\0"))
+        self.assertEqual(self.client.bitpos(LONG_KEY, 1), 2 ** 26 - 1)
+
     def test_replace_deletes_collections_and_long_keys_that_the_backup_lacks(self) -> None:
         fill(self.client, 20)
         self.cluster.succeed("backup", self.path, "--keyspace", "default")

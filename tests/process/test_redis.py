@@ -104,7 +104,7 @@ class CommandsTest(RedisTest):
         with self.assertRaisesRegex(redis.ResponseError, "^increment or decrement would overflow$"):
             client.incr("place")
         with self.assertRaisesRegex(redis.ResponseError, "^string exceeds maximum allowed size"):
-            client.setrange("place", VALUE_BYTES_MAX, b"x")
+            client.setrange("place", 512 << 20, b"x")
         self.assertEqual(client.setrange("placeless", 5, b""), 0)
         self.assertEqual(client.exists("placeless"), 0)
 

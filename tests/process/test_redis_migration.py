@@ -116,7 +116,7 @@ class MigrationTest(test_redis.RedisTest):
 
     def test_a_refused_restore_changes_nothing(self) -> None:
         self.target.set("key", "old")
-        self.source.set("large", b"x" * (9 << 20))
+        self.source.rpush("large", b"x" * (9 << 20))
         for payload in (unchecked(b"\x01\x02\x01a"), unchecked(b"\x02\x00"), unchecked(b"\x02\x02\x01a\x01a"),
                         self.source.dump("large")):
             with self.assertRaises(redis.ResponseError):
@@ -136,16 +136,23 @@ class MigrationTest(test_redis.RedisTest):
         self.assertEqual(contents(self.target), contents(self.source))
         self.assertEqual(contents(target), contents(source))
 
+    def test_a_long_bitmap_is_imported_and_restored(self) -> None:
+        self.source.setrange("bitmap", 511_990, b"across two pieces")
+        self.source.setbit("bitmap", 70_000_000, 1)
+        self.assertEqual(self.cluster.succeed("--json", "import", self.save()).json()["warnings"], [])
+        self.target.restore("restored", 0, self.source.dump("bitmap"))
+        self.source.restore("returned", 0, self.target.dump("restored"))
+        self.assertTrue(self.target.get("bitmap") == self.source.get("bitmap") == self.source.get("returned"))
+
     def test_an_import_names_what_it_skips(self) -> None:
-        self.source.mset({"kept": 1, "huge": b"x" * (9 << 20), "k" * 70000: 1})
+        self.source.mset({"kept": 1, "k" * 70000: 1})
         self.source.rpush("huge element", *range(LARGE), b"x" * (9 << 20))
         self.source.execute_command("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)")
         self.clients(2)[0].set("elsewhere", 1)
         report = self.cluster.succeed("--json", "import", "-", "--keyspace", "default",
                                       standard_input=pathlib.Path(self.save()).read_bytes()).json()
         self.assertEqual(sorted((warning["code"], warning.get("key", "")) for warning in report["warnings"]),
-                         [("function", ""), ("long_key", ""), ("other_database", ""), ("too_large", "huge"),
-                          ("too_large", "huge element")])
+                         [("function", ""), ("long_key", ""), ("other_database", ""), ("too_large", "huge element")])
         self.assertEqual((report["keys"], self.target.keys()), (1, [b"kept"]))
 
     def test_a_damaged_file_changes_nothing(self) -> None:

@@ -12,4 +12,5 @@ const struct element_form element_forms[ELEMENT_KINDS] = {
     [ELEMENT_STREAM_PENDING] = {VALUE_STREAM,
                                 {"group", "consumer", "id", "delivered_ms", "deliveries"}},
     [ELEMENT_STREAM_STATE] = {VALUE_STREAM, {"last_id", "max_deleted_id", "entries_added"}},
+    [ELEMENT_STRING_PIECE] = {VALUE_LONG_STRING, {"offset", "value"}},
 };

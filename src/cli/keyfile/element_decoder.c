@@ -23,7 +23,7 @@ void element_decoder_open(struct element_decoder *decoder, const struct snapshot
     decoder->type = (enum value_type)entry->type;
     decoder->in = cursor_of(entry->value);
     decoder->header = chunk_read_header(&decoder->in);
-    decoder->in.failed |= !value_type_is_collection(entry->type);
+    decoder->in.failed |= !value_type_has_chunks(entry->type);
     if (decoder->header.position > 0)
         return;
     decoder->has_entries = false;
@@ -158,6 +158,13 @@ static void convert_field_expiry(struct conversion *item)
     set_number(item, 1, cursor_u64_be(&item->value));
 }
 
+static void convert_piece(struct conversion *item)
+{
+    item->out->kind = ELEMENT_STRING_PIECE;
+    set_number(item, 0, cursor_u64_be(&item->key));
+    item->out->parts[1] = rest_of(&item->value);
+}
+
 static bool convert(struct element_decoder *decoder, const struct chunk_item *from,
                     struct element *out)
 {
@@ -173,6 +180,8 @@ static bool convert(struct element_decoder *decoder, const struct chunk_item *fr
         *out = (struct element){ELEMENT_HASH_FIELD, {from->key, from->value}};
     else if (decoder->type == VALUE_SORTED_SET)
         convert_scored(&item);
+    else if (decoder->type == VALUE_LONG_STRING)
+        convert_piece(&item);
     else
         is_element = convert_stream_item(&item, from->part);
     decoder->in.failed |= item.key.failed || item.value.failed;

@@ -230,6 +230,17 @@ static void add_field_expiry(struct element_encoder *encoder, const struct slice
     emit(encoder, CHUNK_FIELD_EXPIRY);
 }
 
+static void add_piece(struct element_encoder *encoder, const struct slice *parts)
+{
+    uint64_t offset = 0;
+    require(encoder,
+            integer_read_unsigned(parts[0], &offset) &&
+                offset <= STRING_BYTES_MAX - parts[1].length,
+            "an offset must be a whole number, and a string may have at most 512 MiB");
+    buf_append_u64_be(&encoder->item_key, offset);
+    add_value(encoder, parts + 1);
+}
+
 enum err element_encoder_add(struct element_encoder *encoder, const struct element *element)
 {
     static void (*const adders[ELEMENT_KINDS])(struct element_encoder *, const struct slice *) = {
@@ -237,7 +248,8 @@ enum err element_encoder_add(struct element_encoder *encoder, const struct eleme
         [ELEMENT_SCORED_MEMBER] = add_scored,     [ELEMENT_HASH_FIELD] = add_field,
         [ELEMENT_STREAM_ENTRY] = add_entry,       [ELEMENT_STREAM_GROUP] = add_group,
         [ELEMENT_STREAM_CONSUMER] = add_consumer, [ELEMENT_STREAM_PENDING] = add_pending,
-        [ELEMENT_STREAM_STATE] = set_state,       [ELEMENT_FIELD_EXPIRY] = add_field_expiry};
+        [ELEMENT_STREAM_STATE] = set_state,       [ELEMENT_FIELD_EXPIRY] = add_field_expiry,
+        [ELEMENT_STRING_PIECE] = add_piece};
     CHECK(encoder->is_open && element_forms[element->kind].type == encoder->chunker.entry.type);
     if (encoder->chunker.entry.type != VALUE_STREAM &&
         (element->parts[0].length > VALUE_BYTES_MAX || element->parts[1].length > VALUE_BYTES_MAX))

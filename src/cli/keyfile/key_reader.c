@@ -141,7 +141,8 @@ static enum value_type collection_type(struct slice name)
     for (enum value_type type = VALUE_LIST; type < VALUE_TYPE_COUNT; type++)
         if (csv_is_named(name, value_type_name((uint8_t)type)))
             return type;
-    return VALUE_STRING;
+    return slice_equal(name, slice_of_text(value_type_name(VALUE_LONG_STRING))) ? VALUE_LONG_STRING
+                                                                                : VALUE_STRING;
 }
 
 // Removes `suffix` from the end of `text` if it is there.

@@ -7,8 +7,7 @@
 
 #include <stdlib.h>
 
-// Redis accepts offsets below this limit. Writing beyond VALUE_BYTES_MAX fails the transaction.
-#define OFFSET_END (INT64_C(1) << 32)
+#define OFFSET_END (INT64_C(8) * STRING_BYTES_MAX)
 
 // BITCOUNT and BITPOS read the string in parts of this size.
 enum { SCAN_BITS = 8 * 16 * PAGED_STRING_PAGE_BYTES };
@@ -249,18 +248,22 @@ static void combine(struct buf *result, enum bit_operation operation, struct sli
         memset(result->bytes + i, 0, result->length - i);
 }
 
-static bool combine_sources(struct call *call, enum bit_operation operation, struct buf *result)
+// Computes the part of the result from `offset` on that fits into `part`.
+static bool combine_sources(struct call *call, enum bit_operation operation, uint64_t offset,
+                            struct buf *part)
 {
     struct key source;
     struct txn_mark mark = txn_mark(call->txn);
     size_t processed_bytes = 0;
+    buf_clear(part);
     for (size_t i = 3; i < call_count(call); i++) {
-        if (!call_open(call, i, VALUE_STRING, &source))
+        if (!call_open_parts(call, i, &source))
             return false;
-        combine(result, i == 3 && operation == BIT_AND ? BIT_OR : operation, source.value);
+        struct slice bytes = key_read_part(call->txn, &source, offset, part->max);
+        combine(part, i == 3 && operation == BIT_AND ? BIT_OR : operation, bytes);
         // Limit the total bytes processed here. The transaction's own read limit counts each key
         // only once, but BITOP can name the same key many times.
-        processed_bytes += operation == BIT_AND ? result->length : source.value.length;
+        processed_bytes += operation == BIT_AND ? part->length : bytes.length;
         if (processed_bytes > TXN_READ_BYTES_MAX)
             txn_fail(call->txn, ERR_TOO_LARGE);
         (void)txn_evict(call->txn, mark);
@@ -268,17 +271,33 @@ static bool combine_sources(struct call *call, enum bit_operation operation, str
     return true;
 }
 
-static void store_result(struct call *call, struct slice result)
+// The destination may be a source, so it is replaced only after the last part.
+static void store_in_pages(struct call *call, enum bit_operation operation, struct buf *part,
+                           struct key *destination)
+{
+    struct paged_string result = key_new_paged(call->txn, destination);
+    struct txn_mark mark = txn_mark(call->txn);
+    do {
+        paged_string_write(call->txn, &result, result.length, buf_slice(part));
+        (void)txn_evict(call->txn, mark);
+    } while (part->length == part->max && combine_sources(call, operation, result.length, part));
+    key_put_paged(call->txn, destination, &result, 0);
+}
+
+// `part` holds the first part of the result.
+static void store_result(struct call *call, enum bit_operation operation, struct buf *part)
 {
     struct key destination;
     (void)key_stat(call->txn, call_argument(call, 2), &destination);
-    if (result.length > 0) {
-        key_put_in_parts(call->txn, &destination, result, 0);
-        key_notify(call->txn, &destination, EVENT_SET);
-    } else if (key_remove(call->txn, &destination)) {
+    if (paged_string_is_wanted(call->txn, part->length))
+        store_in_pages(call, operation, part, &destination);
+    else if (part->length > 0)
+        key_put(call->txn, &destination, VALUE_STRING, buf_slice(part), 0);
+    else if (key_remove(call->txn, &destination))
         key_notify(call->txn, &destination, EVENT_DEL);
-    }
-    writer_integer(call->out, (int64_t)result.length);
+    if (destination.exists)
+        key_notify(call->txn, &destination, EVENT_SET);
+    writer_integer(call->out, (int64_t)destination.value.length);
 }
 
 static void bitop(struct call *call)
@@ -293,8 +312,8 @@ static void bitop(struct call *call)
         call_syntax_error(call);
     else if (operation == BIT_NOT && call_count(call) != 4)
         call_error(call, "BITOP NOT must be called with a single source key.");
-    else if (combine_sources(call, operation, &result))
-        store_result(call, buf_slice(&result));
+    else if (combine_sources(call, operation, 0, &result))
+        store_result(call, operation, &result);
     buf_release(&result);
 }
 

@@ -4,6 +4,7 @@
 #include "core/tree/hash.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
+#include "core/txn/key_part.h"
 #include "redis_format/rdb_value.h"
 
 // --- DUMP
@@ -62,7 +63,7 @@ void dump_write(struct txn *txn, const struct key *key, struct buf *out)
     uint64_t version = RDB_VERSION_REDIS_5;
     if (key->type == VALUE_STRING) {
         buf_append_u8(out, RDB_STRING);
-        rdb_append_string(out, key->value);
+        rdb_append_string(out, key_read_part(txn, key, 0, key->value.length));
     } else if (key->type == VALUE_STREAM) {
         dump_stream(txn, key->text, out);
         version = RDB_VERSION_REDIS_7;
@@ -87,6 +88,7 @@ struct restoration {
     struct rdb_value value;
     uint64_t bytes;
     struct collection collection;
+    struct paged_string string;
 };
 
 static enum err measure_item(void *context, const struct chunk_item *item)
@@ -104,6 +106,8 @@ static enum err store_item(void *context, const struct chunk_item *item)
     struct txn *txn = restoration->txn;
     if (restoration->value.type == VALUE_STRING)
         key_put(txn, restoration->key, VALUE_STRING, item->value, restoration->expiry_ms);
+    else if (restoration->value.type == VALUE_LONG_STRING)
+        staging_add_piece(txn, &restoration->string, item);
     else if (!staging_add_item(&restoration->collection, item))
         txn_fail(txn, ERR_INVALID);
     return txn->error;
@@ -135,6 +139,12 @@ enum err dump_restore(struct txn *txn, struct key *key, struct slice payload, ui
         return error;
     if (restoration.value.type == VALUE_STRING)
         return read_payload(&restoration, payload, store_item);
+    if (restoration.value.type == VALUE_LONG_STRING) {
+        restoration.string = key_new_paged(txn, key);
+        error = read_payload(&restoration, payload, store_item);
+        key_put_paged(txn, key, &restoration.string, expiry_ms);
+        return error;
+    }
     collection_open_new(txn, key->text, restoration.value.type, &restoration.collection);
     restoration.collection.expiry_ms = expiry_ms;
     error = read_payload(&restoration, payload, store_item);

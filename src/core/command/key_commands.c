@@ -46,8 +46,8 @@ static void rename_key(struct call *call, bool replaces)
 {
     struct key source;
     struct key target;
-    (void)key_open(call->txn, call_argument(call, 1), &source);
-    (void)key_open(call->txn, call_argument(call, 2), &target);
+    (void)key_open_lazily(call->txn, call_argument(call, 1), &source);
+    (void)key_open_lazily(call->txn, call_argument(call, 2), &target);
     if (!source.exists) {
         call_error(call, "no such key");
         return;
@@ -99,8 +99,8 @@ static void copy(struct call *call)
     bool replaces = false;
     if (!parse_copy_options(call, &replaces))
         return;
-    (void)key_open(call->txn, call_argument(call, 1), &source);
-    (void)key_open(call->txn, call_argument(call, 2), &target);
+    (void)key_open_lazily(call->txn, call_argument(call, 1), &source);
+    (void)key_open_lazily(call->txn, call_argument(call, 2), &target);
     bool copies = source.exists && (replaces || !target.exists);
     if (copies) {
         values_copy(call->txn, &source, &target);
@@ -114,7 +114,7 @@ static void copy(struct call *call)
 // Opens the key in argument `i`. Replies with null and returns false if it does not exist.
 static bool open_existing(struct call *call, size_t i, struct key *key)
 {
-    if (!key_open(call->txn, call_argument(call, i), key))
+    if (!key_open_lazily(call->txn, call_argument(call, i), key))
         writer_null(call->out);
     return key->exists;
 }
@@ -189,7 +189,7 @@ static void restore(struct call *call)
     uint64_t expiry_ms = 0;
     if (!parse_restore_options(call, &replaces, &form))
         return;
-    if (key_open(call->txn, call_argument(call, 1), &key) && !replaces) {
+    if (key_open_lazily(call->txn, call_argument(call, 1), &key) && !replaces) {
         writer_error(call->out, "BUSYKEY Target key name already exists.");
         return;
     }

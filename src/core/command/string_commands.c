@@ -386,8 +386,10 @@ static void incrbyfloat(struct call *call)
 static void overwrite(struct call *call, struct key *key, uint64_t offset, struct slice bytes,
                       enum event event)
 {
-    if (!check_length(call, offset + bytes.length))
+    if (offset + bytes.length > STRING_BYTES_MAX) {
+        call_error(call, "string exceeds maximum allowed size (proto-max-bulk-len)");
         return;
+    }
     key_write_part(call->txn, key, offset, bytes);
     key_notify(call->txn, key, (uint8_t)event);
     writer_integer(call->out, (int64_t)key->value.length);

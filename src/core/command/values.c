@@ -17,7 +17,8 @@ static bool is_collection(struct txn *txn, const struct key *key)
 
 void values_move(struct txn *txn, struct key *source, struct key *target)
 {
-    if (is_collection(txn, source)) {
+    // Release 0.2.0 expects the pages of a string in the slot of its key.
+    if (is_collection(txn, source) || (source->is_paged && txn->setting.level >= LEVEL_0_3)) {
         collection_rename(txn, source, target);
         return;
     }
@@ -30,7 +31,7 @@ void values_copy(struct txn *txn, const struct key *source, struct key *target)
     if (is_collection(txn, source))
         collection_copy(txn, source, target);
     else if (source->is_paged)
-        key_put_in_parts(txn, target, source->value, source->expiry_ms);
+        key_copy_paged(txn, source, target);
     else
         key_put(txn, target, VALUE_STRING, source->value, source->expiry_ms);
 }
@@ -40,6 +41,8 @@ const char *value_encoding(struct txn *txn, const struct key *key)
     int64_t number = 0;
     if (is_collection(txn, key))
         return collection_encoding(txn, key);
+    if (key->is_paged)
+        return "raw";
     if (integer_read(key->value, &number))
         return "int";
     return key->value.length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";

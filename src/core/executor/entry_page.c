@@ -1,11 +1,12 @@
 #include "core/executor/entry_page.h"
 
 #include "core/tree/chunk_reader.h"
+#include "core/txn/key_part.h"
 #include "model/snapshot_entry.h"
 
 // No more chunks of a collection are added to a page of results once it has reached
-// PAGE_FULL_BYTES.
-enum { PAGE_FULL_BYTES = 1 << 20, PLACE_BYTES_MAX = 256 };
+// PAGE_FULL_BYTES. The chunks of a sparse bitmap are tiny, so the reads are limited too.
+enum { PAGE_FULL_BYTES = 1 << 20, PAGE_READS_MAX = 8192, PLACE_BYTES_MAX = 256 };
 
 // The contents of a cursor.
 struct place {
@@ -44,10 +45,15 @@ static struct place read_place(struct cursor *in)
     return place;
 }
 
+static uint8_t entry_type(const struct key *key)
+{
+    return chunk_reader_type(key->text, key_stored_type(key), key->head);
+}
+
 static void append_entry(struct buf *out, const struct key *key, struct slice value)
 {
     const struct snapshot_entry entry = {
-        .type = key->type, .expiry_ms = key->expiry_ms, .key = key->text, .value = value};
+        .type = entry_type(key), .expiry_ms = key->expiry_ms, .key = key->text, .value = value};
     snapshot_entry_append(out, &entry);
 }
 
@@ -58,10 +64,10 @@ static bool append_chunks(struct txn *txn, const struct key *key, struct chunk_r
     struct buf chunk;
     bool is_last = false;
     buf_init(&chunk, CHUNK_BYTES_MAX);
-    while (!is_last && out->length < PAGE_FULL_BYTES) {
+    while (!is_last && out->length < PAGE_FULL_BYTES && txn->reads < PAGE_READS_MAX) {
         uint64_t position = reader->position;
         buf_clear(&chunk);
-        is_last = chunk_reader_next(reader, txn, (enum value_type)key->type, key->value, &chunk);
+        is_last = chunk_reader_next(reader, txn, entry_type(key), key->head, &chunk);
         append_entry(out, key, buf_slice(&chunk));
         if (!is_last && reader->position == position)
             txn_fail(txn, ERR_INVALID); // the cursor names a tree that this type does not have
@@ -77,8 +83,8 @@ static void write_page(struct txn *txn, const struct key *key, struct place *pla
     buf_init(&entries, RUN_REPLY_BYTES_MAX);
     buf_init(&cursor, PLACE_BYTES_MAX);
     place->stamp = key->stamp;
-    if (key->exists && !value_type_is_collection(key->type))
-        append_entry(&entries, key, key->value);
+    if (key->exists && !value_type_has_chunks(entry_type(key)))
+        append_entry(&entries, key, key_read_part(txn, key, 0, key->value.length));
     else if (key->exists && append_chunks(txn, key, &place->reader, &entries))
         append_place(&cursor, place);
     buf_append_counted(&txn->output, buf_slice(&cursor));
@@ -96,7 +102,7 @@ enum err entry_page_run(struct txn *txn, const struct request *request)
     struct place place = continues ? read_place(&in) : (struct place){0};
     if (cursor_finish(&in) != ERR_OK || text.length > LONG_KEY_BYTES_MAX)
         return ERR_INVALID;
-    bool exists = key_open(txn, text, &key);
+    bool exists = key_open_lazily(txn, text, &key);
     bool has_changed = continues && (!exists || stamp_compare(key.stamp, place.stamp) != 0);
     if (!has_changed)
         write_page(txn, &key, &place);

@@ -28,11 +28,45 @@ static bool read_tree(struct chunk_reader *reader, struct tree *tree, uint64_t f
     return true;
 }
 
+uint8_t chunk_reader_type(struct slice key, uint8_t stored_type, struct slice head)
+{
+    bool is_long = stored_type == VALUE_PAGED_STRING &&
+                   paged_string_is_long(key, paged_string_listed_bytes(stored_type, head));
+    return is_long ? VALUE_LONG_STRING : value_type_visible(stored_type);
+}
+
+static bool read_piece(struct chunk_reader *reader, struct txn *txn, struct slice head,
+                       struct buf *out)
+{
+    struct paged_string string;
+    struct txn_mark mark = txn_mark(txn);
+    uint8_t key[8];
+    uint64_t offset = reader->position * CHUNK_PIECE_BYTES;
+    if (!paged_string_decode(head, &string) || offset >= string.length) {
+        txn_fail(txn, ERR_INVALID);
+        return true;
+    }
+    const struct chunk_header header = {.is_last = string.length - offset <= CHUNK_PIECE_BYTES,
+                                        .position = reader->position++,
+                                        .series = hash64(head, 0)};
+    struct slice piece = paged_string_read(
+        txn, &string, offset, header.is_last ? string.length - offset : CHUNK_PIECE_BYTES);
+    if (txn->error != ERR_OK)
+        return true;
+    const struct chunk_item item = chunk_piece(piece, offset, header.is_last, key);
+    chunk_append_header(out, &header);
+    chunk_append_item(out, &item);
+    (void)txn_evict(txn, mark);
+    return header.is_last;
+}
+
 bool chunk_reader_next(struct chunk_reader *reader, struct txn *txn, enum value_type type,
                        struct slice head, struct buf *out)
 {
     struct collection collection;
     struct buf items;
+    if (type == VALUE_LONG_STRING)
+        return read_piece(reader, txn, head, out);
     collection_open_head(txn, type, head, &collection);
     struct chunk_header header = {
         .position = reader->position, .series = hash64(head, 0), .seed = collection.pager.seed};

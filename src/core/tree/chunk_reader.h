@@ -1,4 +1,4 @@
-// Reads a collection as a series of chunks (model/chunk.h), one chunk at a time.
+// Reads a collection or a long string as a series of chunks (model/chunk.h), one chunk at a time.
 #ifndef BRUSIO_CORE_TREE_CHUNK_READER_H
 #define BRUSIO_CORE_TREE_CHUNK_READER_H
 
@@ -15,6 +15,9 @@ struct chunk_reader {
     unsigned tree;
     struct tree_bookmark bookmark;
 };
+
+// Returns the type of the backup entries for a key whose record has this type and value.
+uint8_t chunk_reader_type(struct slice key, uint8_t stored_type, struct slice head);
 
 // Appends the next chunk of a collection to `out`. `head` is the value of the collection's key.
 // Returns true if this was the last chunk, or if the transaction has failed.

@@ -79,7 +79,8 @@ void collection_decode(struct collection *collection, struct slice head);
 
 // --- Operations on an opened key that exists and holds a collection
 
-// Moves the value and the TTL of `from` to a different key, in constant time.
+// Moves the value and the TTL of `from` to a different key, in constant time. It also accepts a
+// paged string.
 void collection_rename(struct txn *txn, struct key *from, struct key *to);
 // Copies the value and the TTL of `from` to a different key. A collection that
 // exceeds the limit on a transaction's size fails the transaction with ERR_TOO_LARGE.

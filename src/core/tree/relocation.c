@@ -26,7 +26,7 @@ static void move_pages(struct txn *txn, struct extent *extent)
 static void advance(struct txn *txn, struct key *key, struct slice relocation)
 {
     struct slice name = store_key_slice(&key->name);
-    struct cursor in = cursor_of(key->value);
+    struct cursor in = cursor_of(key->head);
     struct extent extent = extent_decode(&in);
     struct buf head;
     if (!extent_is_relocating(&extent) && extent.slot != store_key_slot(name)) {
@@ -40,7 +40,7 @@ static void advance(struct txn *txn, struct key *key, struct slice relocation)
     buf_init(&head, VALUE_BYTES_MAX);
     extent_encode(&head, &extent);
     buf_append_slice(&head, cursor_bytes(&in, cursor_left(&in)));
-    key_put(txn, key, key->type, buf_slice(&head), key->expiry_ms);
+    key_put(txn, key, key_stored_type(key), buf_slice(&head), key->expiry_ms);
     key_notify(txn, key, KEY_EVENT_SILENT);
     buf_release(&head);
     txn_remove(txn, relocation, slice_of(NULL, 0));

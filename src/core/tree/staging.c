@@ -4,15 +4,15 @@
 #include "base/score.h"
 #include "core/tree/hash.h"
 #include "core/tree/sorted_set.h"
+#include "core/txn/key_part.h"
 
 bool staging_decode(struct slice value, struct staging *out)
 {
     struct cursor in = cursor_of(value);
-    uint8_t type = cursor_u8(&in);
-    out->type = type;
+    out->type = cursor_u8(&in);
     out->position = cursor_varint(&in);
     out->head = cursor_bytes(&in, cursor_left(&in));
-    return !in.failed && value_type_is_collection(type);
+    return !in.failed && value_type_has_pages(out->type);
 }
 
 static bool read_staging(struct txn *txn, struct slice name, struct staging *out)
@@ -30,36 +30,46 @@ void staging_discard(struct txn *txn, struct slice name)
     struct staging staging;
     if (!read_staging(txn, name, &staging))
         return;
-    struct extent extent = extent_of_value((uint8_t)staging.type, staging.head);
+    struct extent extent = extent_of_value(staging.type, staging.head);
     if (extent.end != 0)
         extent_discard(txn, &extent);
     txn_remove(txn, name, slice_of(NULL, 0));
 }
 
-static void make_name(struct store_key *out, const struct collection *collection, uint64_t series)
+// The arrival of one chunk.
+struct arrival {
+    struct txn *txn;
+    struct slice key;
+    uint8_t type;
+    uint64_t expiry_ms;
+    struct chunk_header header; // its position advances with each item
+    struct cursor items;
+    struct slice head;    // the value that the earlier chunks have built; empty for the first
+    struct buf next_head; // the value after this chunk, unless that is the last
+};
+
+static void make_name(struct store_key *out, const struct arrival *arrival)
 {
-    struct hash128 hash = hash128(collection->key.text, series + collection->type);
+    struct hash128 hash = hash128(arrival->key, arrival->header.series + arrival->type);
     uint8_t name[1 + sizeof hash] = {SYSTEM_STAGING};
     for (unsigned i = 0; i < sizeof hash.low; i++) {
         name[1 + i] = (uint8_t)(hash.high >> 8 * i);
         name[1 + sizeof hash.low + i] = (uint8_t)(hash.low >> 8 * i);
     }
-    store_key_of(out, collection->pager.txn->setting.keyspace, RECORD_SYSTEM,
-                 collection->pager.key_slot, slice_of(name, sizeof name));
+    store_key_of(out, arrival->txn->setting.keyspace, RECORD_SYSTEM, slot_of_key(arrival->key),
+                 slice_of(name, sizeof name));
 }
 
-// Saves the state of a collection that is being received in chunks. After the last chunk, the
-// record keeps only the position, so that a resent chunk is still recognized.
-static void write_staging(struct collection *collection, struct slice name, uint64_t position,
-                          bool is_complete)
+// Saves the state of a value that is being received in chunks. After the last chunk, the record
+// keeps only the position, so that a resent chunk is still recognized.
+static void write_staging(const struct arrival *arrival, struct slice name)
 {
-    struct txn *txn = collection->pager.txn;
+    struct txn *txn = arrival->txn;
     struct buf value;
     buf_init(&value, VALUE_BYTES_MAX);
-    buf_append_u8(&value, (uint8_t)collection->type);
-    buf_append_varint(&value, position);
-    if (!is_complete)
-        collection_encode(collection, &value);
+    buf_append_u8(&value, arrival->type);
+    buf_append_varint(&value, arrival->header.position);
+    buf_append_slice(&value, buf_slice(&arrival->next_head));
     txn_put(txn, name,
             &(struct record){.value = buf_slice(&value),
                              .expiry_ms = txn->setting.now_ms + txn->setting.doubt_ms +
@@ -115,62 +125,110 @@ bool staging_add_item(struct collection *collection, const struct chunk_item *it
            tree_put(tree, item->key, item->value);
 }
 
-// Adds all items of a chunk to the collection, and returns their number.
-static uint64_t add_items(struct collection *collection, struct cursor *in)
+void staging_add_piece(struct txn *txn, struct paged_string *string, const struct chunk_item *item)
 {
-    struct chunk_item item;
-    uint64_t count = 0;
-    for (; !pager_has_failed(&collection->pager) && chunk_next_item(in, &item); count++)
-        in->failed = !staging_add_item(collection, &item);
-    if (in->failed)
-        txn_fail(collection->pager.txn, ERR_INVALID);
-    return count;
+    struct cursor in = cursor_of(item->key);
+    uint64_t offset = cursor_u64_be(&in);
+    if (cursor_finish(&in) != ERR_OK || item->part != 0 || offset > STRING_BYTES_MAX ||
+        item->value.length > STRING_BYTES_MAX - offset)
+        txn_fail(txn, ERR_INVALID);
+    else
+        paged_string_write(txn, string, offset, item->value);
 }
 
-// Loads the partly received collection for a chunk that starts at `position`. Returns false if the
-// chunk was already added, or if an earlier chunk is missing, which also fails the transaction.
-static bool resume(struct collection *collection, struct slice name, uint64_t position)
+static bool next_item(struct arrival *arrival, struct chunk_item *out)
 {
-    struct txn *txn = collection->pager.txn;
+    bool has_item = arrival->txn->error == ERR_OK && chunk_next_item(&arrival->items, out);
+    if (arrival->items.failed)
+        txn_fail(arrival->txn, ERR_INVALID);
+    arrival->header.position += has_item;
+    return has_item;
+}
+
+static void add_to_collection(struct arrival *arrival)
+{
+    struct collection collection;
+    struct chunk_item item;
+    collection_open_new(arrival->txn, arrival->key, arrival->type, &collection);
+    collection.expiry_ms = arrival->expiry_ms;
+    // Reuse the hash seed of the source collection. The items then arrive in the order of the new
+    // tree, which makes inserting them much faster.
+    if (arrival->header.seed != 0)
+        collection.pager.seed = arrival->header.seed;
+    if (arrival->head.length > 0)
+        collection_decode(&collection, arrival->head);
+    while (next_item(arrival, &item))
+        if (!staging_add_item(&collection, &item))
+            txn_fail(arrival->txn, ERR_INVALID);
+    if (arrival->header.is_last) {
+        (void)collection_close(&collection);
+        return;
+    }
+    collection_encode(&collection, &arrival->next_head);
+    collection_abandon(&collection);
+}
+
+static void add_to_string(struct arrival *arrival)
+{
+    struct txn *txn = arrival->txn;
+    struct key key;
+    struct chunk_item item;
+    if (txn->setting.level < LEVEL_0_3)
+        txn_fail(txn, ERR_NOT_YET);
+    (void)key_stat(txn, arrival->key, &key);
+    struct paged_string string = key_new_paged(txn, &key);
+    if (arrival->head.length > 0 && !paged_string_decode(arrival->head, &string))
+        txn_fail(txn, ERR_CORRUPT);
+    while (next_item(arrival, &item))
+        staging_add_piece(txn, &string, &item);
+    if (arrival->header.is_last)
+        key_put_paged(txn, &key, &string, arrival->expiry_ms);
+    else
+        paged_string_encode(&arrival->next_head, &string);
+}
+
+// Loads the partly received value. Returns false if the chunk was already added, or if an earlier
+// chunk is missing, which also fails the transaction.
+static bool resume(struct arrival *arrival, struct slice name)
+{
     struct staging staging;
-    bool exists = read_staging(txn, name, &staging);
-    if (exists && position < staging.position)
+    bool exists = read_staging(arrival->txn, name, &staging);
+    if (exists && arrival->header.position < staging.position)
         return false;
-    if (!exists || position > staging.position || staging.head.length == 0) {
-        txn_fail(txn, ERR_MISMATCH);
+    if (!exists || arrival->header.position > staging.position || staging.head.length == 0 ||
+        staging.type != arrival->type) {
+        txn_fail(arrival->txn, ERR_MISMATCH);
         return false;
     }
-    collection_decode(collection, staging.head);
+    arrival->head = staging.head;
     return true;
 }
 
 void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64_t expiry_ms,
                  struct slice chunk)
 {
-    struct cursor in = cursor_of(chunk);
-    struct chunk_header header = chunk_read_header(&in);
-    struct collection collection;
+    struct arrival arrival = {.txn = txn,
+                              .key = key,
+                              .type =
+                                  type == VALUE_LONG_STRING ? VALUE_PAGED_STRING : (uint8_t)type,
+                              .expiry_ms = expiry_ms,
+                              .items = cursor_of(chunk)};
     struct store_key staged;
-    bool is_whole = header.position == 0 && header.is_last;
-    collection_open_new(txn, key, type, &collection);
-    collection.expiry_ms = expiry_ms;
-    // Reuse the hash seed of the source collection. The items then arrive in the order of the new
-    // tree, which makes inserting them much faster.
-    if (header.seed != 0)
-        collection.pager.seed = header.seed;
-    make_name(&staged, &collection, header.series);
+    arrival.header = chunk_read_header(&arrival.items);
+    bool is_first = arrival.header.position == 0;
+    bool is_whole = is_first && arrival.header.is_last;
+    make_name(&staged, &arrival);
     struct slice name = store_key_slice(&staged);
-    if (header.position == 0 && !is_whole)
+    if (is_first && !is_whole)
         staging_discard(txn, name);
-    if (header.position > 0 && !resume(&collection, name, header.position)) {
-        collection_abandon(&collection);
+    if (!is_first && !resume(&arrival, name))
         return;
-    }
-    uint64_t position = header.position + add_items(&collection, &in);
-    if (!is_whole)
-        write_staging(&collection, name, position, header.is_last);
-    if (header.is_last)
-        (void)collection_close(&collection);
+    buf_init(&arrival.next_head, VALUE_BYTES_MAX);
+    if (type == VALUE_LONG_STRING)
+        add_to_string(&arrival);
     else
-        collection_abandon(&collection);
+        add_to_collection(&arrival);
+    if (!is_whole)
+        write_staging(&arrival, name);
+    buf_release(&arrival.next_head);
 }

@@ -1,4 +1,5 @@
 // Builds a collection of any size from a series of chunks (model/chunk.h), one per transaction.
+// A long string is built in the same way.
 //
 // Until the last chunk arrives, the partial collection is kept in a temporary "staging" record and
 // the key is unchanged. The last chunk replaces the key's value atomically. If no chunk arrives for
@@ -15,7 +16,7 @@
 
 // A decoded staging record: the state of a collection that is being received in chunks.
 struct staging {
-    enum value_type type;
+    uint8_t type;      // as in the record that it becomes
     uint64_t position; // the number of items received so far
     struct slice head; // the encoded partial collection (borrowed); empty after the last chunk
 };
@@ -31,6 +32,9 @@ void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64
 // Adds one item to an open collection. Returns false if the item is a duplicate or is not valid for
 // the collection's type.
 bool staging_add_item(struct collection *collection, const struct chunk_item *item);
+
+// Writes one item of a long string. Fails the transaction with ERR_INVALID if it is malformed.
+void staging_add_piece(struct txn *txn, struct paged_string *string, const struct chunk_item *item);
 
 // Deletes a partly received collection: the staging record `name` and its pages.
 void staging_discard(struct txn *txn, struct slice name);

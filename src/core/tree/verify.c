@@ -199,9 +199,13 @@ static void check_string(struct check *check, struct slice owner, struct slice h
 {
     struct paged_string string;
     require(check, paged_string_decode(head, &string), "a paged string is malformed");
-    if (!has_stopped(check))
-        reach_range(check, &string.extent, store_key_slot(owner), EXTENT_NUMBER_FIRST,
-                    string.extent.end);
+    if (has_stopped(check))
+        return;
+    const struct extent *extent = &string.extent;
+    reach_range(check, extent, extent->slot, EXTENT_NUMBER_FIRST, extent->end);
+    if (extent_is_relocating(extent))
+        reach_range(check, extent, extent->old_slot, extent->old_first, extent->old_end);
+    check_relocation(check, extent, owner);
 }
 
 static void check_timer(struct check *check, struct slice head, struct field_times times)
@@ -236,7 +240,11 @@ static void check_staging(struct check *check, struct slice name, const struct r
 {
     struct staging staging;
     require(check, staging_decode(record->value, &staging), "a staging record is malformed");
-    if (!has_stopped(check) && staging.head.length > 0)
+    if (has_stopped(check) || staging.head.length == 0)
+        return;
+    if (staging.type == VALUE_PAGED_STRING)
+        check_string(check, name, staging.head);
+    else
         check_collection(check, name, staging.type, staging.head);
 }
 

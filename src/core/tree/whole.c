@@ -6,8 +6,8 @@ enum { SIZE_SAMPLES = 16, ENTRY_OVERHEAD_BYTES = 4 };
 
 void collection_rename(struct txn *txn, struct key *from, struct key *to)
 {
-    struct extent extent = extent_of_value(from->type, from->value);
-    key_put(txn, to, from->type, from->value, from->expiry_ms);
+    struct extent extent = extent_of_value(key_stored_type(from), from->head);
+    key_put(txn, to, key_stored_type(from), from->head, from->expiry_ms);
     extent_follow_head(txn, &extent, store_key_slice(&from->name), store_key_slice(&to->name));
     (void)key_detach(txn, from);
 }

@@ -1,7 +1,5 @@
 #include "core/txn/key_part.h"
 
-enum { LENGTH_BYTES_MAX = 3 }; // of the varint in front of a long key
-
 struct slice key_read_part(struct txn *txn, const struct key *key, uint64_t offset, uint64_t length)
 {
     if (offset >= key->value.length)
@@ -12,28 +10,27 @@ struct slice key_read_part(struct txn *txn, const struct key *key, uint64_t offs
                          : slice_of(key->value.bytes + offset, length);
 }
 
-// A restore writes the string as one record, so it must fit into one together with a long key.
 static bool check_length(struct txn *txn, const struct key *key, uint64_t length)
 {
-    if (store_key_is_long(store_key_slice(&key->name)))
-        length += key->text.length + LENGTH_BYTES_MAX;
-    if (length > VALUE_BYTES_MAX)
+    if (length > STRING_BYTES_MAX ||
+        (txn->setting.level < LEVEL_0_3 && paged_string_is_long(key->text, length)))
         txn_fail(txn, ERR_TOO_LARGE);
     return txn->error == ERR_OK;
 }
 
-static struct paged_string new_paged(struct txn *txn, const struct key *key, struct slice value)
+struct paged_string key_new_paged(struct txn *txn, const struct key *key)
 {
     struct paged_string string;
     paged_string_create(txn, store_key_slot(store_key_slice(&key->name)), &string);
-    paged_string_write(txn, &string, 0, value);
     return string;
 }
 
-static void put_head(struct txn *txn, struct key *key, const struct paged_string *string,
-                     uint64_t expiry_ms)
+void key_put_paged(struct txn *txn, struct key *key, const struct paged_string *string,
+                   uint64_t expiry_ms)
 {
     struct buf head;
+    if (!check_length(txn, key, string->length))
+        return;
     buf_init(&head, PAGED_STRING_HEAD_BYTES_MAX);
     paged_string_encode(&head, string);
     key_put(txn, key, VALUE_PAGED_STRING, buf_slice(&head), expiry_ms);
@@ -66,17 +63,21 @@ void key_write_part(struct txn *txn, struct key *key, uint64_t offset, struct sl
         rewrite_whole(txn, key, offset, bytes);
         return;
     }
-    struct paged_string string = key->is_paged ? key->paged : new_paged(txn, key, key->value);
+    struct paged_string string = key->is_paged ? key->paged : key_new_paged(txn, key);
+    if (!key->is_paged)
+        paged_string_write(txn, &string, 0, key->value);
     paged_string_write(txn, &string, offset, bytes);
-    put_head(txn, key, &string, key->expiry_ms);
+    key_put_paged(txn, key, &string, key->expiry_ms);
 }
 
-void key_put_in_parts(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms)
+void key_copy_paged(struct txn *txn, const struct key *from, struct key *to)
 {
-    if (!paged_string_is_wanted(txn, value.length)) {
-        key_put(txn, key, VALUE_STRING, value, expiry_ms);
-    } else if (check_length(txn, key, value.length)) {
-        struct paged_string string = new_paged(txn, key, value);
-        put_head(txn, key, &string, expiry_ms);
+    enum { STEP_BYTES = 64 * PAGED_STRING_PAGE_BYTES };
+    struct paged_string copy = key_new_paged(txn, to);
+    struct txn_mark mark = txn_mark(txn);
+    for (size_t offset = 0; offset < from->paged.length; offset += STEP_BYTES) {
+        paged_string_write(txn, &copy, offset, key_read_part(txn, from, offset, STEP_BYTES));
+        (void)txn_evict(txn, mark);
     }
+    key_put_paged(txn, to, &copy, from->expiry_ms);
 }

@@ -17,7 +17,13 @@ struct slice key_read_part(struct txn *txn, const struct key *key, uint64_t offs
 // `offset`. Afterwards, `key` is as if it had been opened with key_open_lazily.
 void key_write_part(struct txn *txn, struct key *key, uint64_t offset, struct slice bytes);
 
-// Replaces a value of any type with a string that is probably read in parts, such as a bitmap.
-void key_put_in_parts(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms);
+// Returns an empty string for a key of any type. The caller fills it with paged_string_write, and
+// the key keeps its old value until key_put_paged.
+struct paged_string key_new_paged(struct txn *txn, const struct key *key);
+void key_put_paged(struct txn *txn, struct key *key, const struct paged_string *string,
+                   uint64_t expiry_ms);
+
+// Copies a paged string and its TTL to a different key of any type.
+void key_copy_paged(struct txn *txn, const struct key *from, struct key *to);
 
 #endif

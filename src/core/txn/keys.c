@@ -18,7 +18,7 @@ static void set_absent(struct key *key)
     key->type = 0;
     key->expiry_ms = 0;
     key->stamp = (struct stamp){0};
-    key->value = slice_of(NULL, 0);
+    key->value = key->head = slice_of(NULL, 0);
 }
 
 // Frees the pages of the collection in the record `name`, unless `successor`, the record that
@@ -87,6 +87,7 @@ static void set_present(struct txn *txn, struct key *key, const struct record *r
     key->type = value_type_visible(record->type);
     key->expiry_ms = record->expiry_ms;
     key->stamp = record->stamp;
+    key->head = value;
     key->value = key->is_paged ? (struct slice){.length = key->paged.length} : value;
 }
 
@@ -265,7 +266,7 @@ bool key_open_stored(struct txn *txn, struct slice name, struct buf *text, struc
     if (!txn_get(txn, name, &record) || !store_key_unpack(name, &record, &key, &value))
         return false;
     buf_append_slice(text, key);
-    return key_open(txn, buf_slice(text), out);
+    return key_open_lazily(txn, buf_slice(text), out);
 }
 
 // Returns the version counter of an absent key's remaining record, or 0 if it has none. Such a

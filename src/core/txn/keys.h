@@ -27,8 +27,15 @@ struct key {
     struct slice value; // valid until the key is written or the transaction ends
     bool is_paged;      // the value is a string that is stored as `paged` describes
     struct paged_string paged;
+    struct slice head; // the stored value; it differs from `value` only for a paged string
     struct store_key name;
 };
+
+// Returns the type that belongs to `key->head`.
+static inline uint8_t key_stored_type(const struct key *key)
+{
+    return key->is_paged ? VALUE_PAGED_STRING : key->type;
+}
 
 // Reads a key and returns whether it exists.
 bool key_open(struct txn *txn, struct slice text, struct key *key);
@@ -36,7 +43,7 @@ bool key_open(struct txn *txn, struct slice text, struct key *key);
 bool key_stat(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but treats a paged string like key_stat. See key_part.h.
 bool key_open_lazily(struct txn *txn, struct slice text, struct key *key);
-// Like key_open, for the key whose store key is `name`. The user's key is copied to `text`.
+// Like key_open_lazily, for the store key `name`. The user's key is copied to `text`.
 bool key_open_stored(struct txn *txn, struct slice name, struct buf *text, struct key *out);
 
 // Writes an opened key. `value` may point into the key's old value. A long key and its value may

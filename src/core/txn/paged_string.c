@@ -1,6 +1,7 @@
 #include "core/txn/paged_string.h"
 
 #include "base/check.h"
+#include "base/zeros.h"
 
 // A string of up to this many pages is cheaper to rewrite than to read page by page.
 enum { WHOLE_PAGES_MAX = 4 };
@@ -19,6 +20,12 @@ static size_t new_page_bytes(const struct txn *txn)
 bool paged_string_is_wanted(const struct txn *txn, size_t length)
 {
     return length > WHOLE_PAGES_MAX * new_page_bytes(txn);
+}
+
+bool paged_string_is_long(struct slice key, uint64_t length)
+{
+    enum { LENGTH_BYTES_MAX = 3 }; // of the varint in front of a long key
+    return length + (key_is_valid(key) ? 0 : LENGTH_BYTES_MAX + key.length) > VALUE_BYTES_MAX;
 }
 
 void paged_string_create(struct txn *txn, uint16_t slot, struct paged_string *out)
@@ -45,10 +52,10 @@ bool paged_string_decode(struct slice head, struct paged_string *out)
 {
     struct cursor in = cursor_of(head);
     out->extent = extent_decode(&in);
-    out->length = (size_t)cursor_varint_max(&in, VALUE_BYTES_MAX);
+    out->length = (size_t)cursor_varint_max(&in, STRING_BYTES_MAX);
     out->page_bytes = (size_t)cursor_varint_max(&in, PAGED_STRING_PAGE_BYTES);
     return cursor_finish(&in) == ERR_OK && out->page_bytes > 0 &&
-           out->extent.end == extent_end(out) && !extent_is_relocating(&out->extent);
+           out->extent.end == extent_end(out);
 }
 
 size_t paged_string_listed_bytes(uint8_t type, struct slice value)
@@ -119,6 +126,8 @@ static enum err read_page(void *context, struct slice name, struct record *out)
 struct slice paged_string_read(struct txn *txn, const struct paged_string *string, size_t offset,
                                size_t length)
 {
+    if (length > STRING_READ_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
     uint8_t *bytes = txn_allocate(txn, length);
     struct reader reader = {txn, txn_mark(txn)};
     const struct page_source source = {read_page, &reader, txn->setting.keyspace};
@@ -137,8 +146,7 @@ static void write_page(struct txn *txn, struct slice name, size_t start, struct 
     size_t length = former.length > end ? smaller(former.length, sizeof page) : end;
     copy_padded(former, 0, length, page);
     memcpy(page + start, bytes.bytes, bytes.length);
-    while (length > 0 && page[length - 1] == 0)
-        length--;
+    length = zeros_trim(slice_of(page, length)).length;
     if (length == 0)
         txn_remove(txn, name, slice_of(NULL, 0));
     else if (!slice_equal(former, slice_of(page, length)))
@@ -149,6 +157,7 @@ void paged_string_write(struct txn *txn, struct paged_string *string, size_t off
                         struct slice bytes)
 {
     struct store_key name;
+    struct txn_mark mark = txn_mark(txn);
     if (offset + bytes.length > string->length)
         string->length = offset + bytes.length;
     string->extent.end = extent_end(string);
@@ -157,5 +166,6 @@ void paged_string_write(struct txn *txn, struct paged_string *string, size_t off
         step = smaller(string->page_bytes - start, bytes.length - done);
         write_page(txn, page_name(&name, txn->setting.keyspace, string, offset + done), start,
                    slice_of(bytes.bytes + done, step));
+        (void)txn_evict(txn, mark);
     }
 }

@@ -10,7 +10,7 @@
 // Invariants
 //  1. The bytes from `i * page_bytes` on are in the page with the number EXTENT_NUMBER_FIRST + i.
 //  2. A page may be shorter than `page_bytes`, or absent. The missing bytes are zeros.
-//  3. The pages are in the slot of the key, and the string never becomes shorter.
+//  3. The string never becomes shorter.
 #ifndef BRUSIO_CORE_TXN_PAGED_STRING_H
 #define BRUSIO_CORE_TXN_PAGED_STRING_H
 
@@ -29,6 +29,9 @@ struct paged_string {
 
 // Returns whether a string of this length should be paged.
 bool paged_string_is_wanted(const struct txn *txn, size_t length);
+
+// Returns whether a string of this length does not fit into one record under the user's key `key`.
+bool paged_string_is_long(struct slice key, uint64_t length);
 
 // Initializes an empty string for a key in `slot`.
 void paged_string_create(struct txn *txn, uint16_t slot, struct paged_string *out);

@@ -1,20 +1,26 @@
 #include "core/txn/requests.h"
 
 #include "core/txn/idempotency.h"
+#include "core/txn/key_part.h"
 #include "core/txn/key_write.h"
 
 static struct reply read_key(struct txn *txn, const struct request *request)
 {
     struct key key;
-    if (!key_open(txn, request->key, &key)) {
-        bool watches = request->item.condition == CONDITION_ABSENT;
+    bool watches = request->item.condition == CONDITION_ABSENT;
+    if (!key_open_lazily(txn, request->key, &key))
         return (struct reply){.error = ERR_NOT_FOUND,
                               .stamp = watches ? key_watermark(txn, &key) : (struct stamp){0}};
-    }
-    return (struct reply){.error = key.type == 0 ? ERR_OK : ERR_TYPE,
-                          .stamp = key.stamp,
-                          .value = key.type == 0 ? key.value : slice_of(NULL, 0),
-                          .expiry_ms = key.expiry_ms};
+    struct reply reply = {.stamp = key.stamp, .expiry_ms = key.expiry_ms};
+    if (key.type != VALUE_STRING)
+        reply.error = ERR_TYPE;
+    else if (watches && key.is_paged)
+        return reply; // WATCH needs only the version
+    else if (key.value.length > STRING_READ_BYTES_MAX)
+        reply.error = ERR_TOO_LARGE;
+    else
+        reply.value = key_read_part(txn, &key, 0, key.value.length);
+    return reply;
 }
 
 static bool condition_holds(const struct item_request *item, const struct key *key)

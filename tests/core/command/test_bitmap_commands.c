@@ -18,7 +18,7 @@ COMMAND_TEST(test_bitmap_commands__set_count_and_find_bits)
 COMMAND_TEST(test_bitmap_commands__refuse_offsets_beyond_the_limits)
 {
     EXPECT("setbit k 4294967296 1", "-ERR bit offset is not an integer or out of range");
-    EXPECT("setbit k 67108864 1", "-ERR the command exceeds a size limit...");
+    EXPECT("bitfield k set u8 4294967295 1", "-ERR the command exceeds a size limit...");
     EXPECT("bitfield k set u8 #9223372036854775807 1", "-ERR bit offset is not an integer...");
     assert_int_equal(fixture.source.writes, 0);
 }

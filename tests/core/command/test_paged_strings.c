@@ -27,7 +27,7 @@ COMMAND_TEST(test_paged_strings__the_cost_of_a_part_does_not_depend_on_the_lengt
     EXPECT("setbit zeros 7999999 0", ":0");
     assert_int_equal(pages(), 0);
     EXPECT("bitop not ones zeros", ":1000000");
-    EXPECT("rename ones k", "+OK");
+    expect_cheap("rename ones k", "+OK");
     expect_cheap("setbit k 4000000 0", ":1");
     expect_cheap("getbit k 4000000", ":0");
     expect_cheap("bitfield k incrby u8 31996 1", "[:0]");
@@ -44,6 +44,34 @@ COMMAND_TEST(test_paged_strings__the_cost_of_a_part_does_not_depend_on_the_lengt
     fixture.source.txn.setting.now_ms += 100000;
     memory_source_run_due(&fixture.source, &fixture.executor);
     assert_int_equal(pages(), 0);
+}
+
+COMMAND_TEST(test_paged_strings__a_bitmap_grows_to_512_mib_once_all_nodes_allow_it)
+{
+    fixture.source.txn.setting.level = LEVEL_0_2;
+    EXPECT("setbit k 67108864 1", "-ERR the command exceeds a size limit...");
+    fixture.source.txn.setting.level = LEVEL_0_3;
+    expect_cheap("setbit k 4294967295 1", ":0");
+    expect_cheap("rename k other", "+OK");
+    expect_cheap("object encoding other", "raw");
+    expect_cheap("bitpos other 1 -2", ":4294967295");
+    expect_cheap("get other", "-ERR the command exceeds a size limit...");
+    EXPECT("append other x", "-ERR string exceeds maximum allowed size...");
+    verify();
+}
+
+COMMAND_TEST(test_paged_strings__bitop_and_copy_work_in_parts)
+{
+    EXPECT("setrange a 8388607 AB", ":8388609");
+    EXPECT("setrange b 8388607 '   '", ":8388610");
+    EXPECT("setrange b 16777215 z", ":16777216");
+    EXPECT("bitop or a a b", ":16777216");
+    EXPECT("copy a c", ":1");
+    EXPECT("getrange c 8388607 8388609", "ab ");
+    EXPECT("bitcount c", ":12");
+    EXPECT("bitop and c c missing", ":16777216");
+    EXPECT("bitcount c", ":0");
+    verify();
 }
 
 COMMAND_TEST(test_paged_strings__a_long_whole_string_is_split_when_it_changes)

@@ -36,7 +36,7 @@ COMMAND_TEST(test_string_commands__errors_change_nothing)
     EXPECT("incr empty", "-ERR value is not an integer or out of range");
     EXPECT("incrbyfloat empty 1", "-ERR value is not a valid float");
     EXPECT("incrbyfloat n -inf", "-ERR increment would produce NaN or Infinity");
-    EXPECT("setrange n 8388608 x", "-ERR string exceeds maximum allowed size...");
+    EXPECT("setrange n 536870912 x", "-ERR string exceeds maximum allowed size...");
     EXPECT("setex n 0 x", "-ERR invalid expire time in 'setex' command");
     EXPECT("mset a 1 b", "-ERR wrong number of arguments for 'mset' command");
     assert_int_equal(fixture.source.writes, writes);

@@ -128,7 +128,8 @@ static bool read_key(struct reader *reader, struct slice name, struct range_entr
     out->expiry_ms = record.expiry_ms;
     if (reader->query.with_values && record.type == VALUE_STRING)
         out->value = value;
-    if (reader->query.with_values && record.type == VALUE_PAGED_STRING)
+    if (reader->query.with_values && record.type == VALUE_PAGED_STRING &&
+        out->value_bytes <= VALUE_BYTES_MAX)
         return assemble(reader, value, out);
     return true;
 }

@@ -26,6 +26,10 @@ static void respond_get(struct exchange *exchange, const struct reply *reply)
     else if (reply->error == ERR_TYPE)
         exchange_fail(exchange, 409, "type",
                       "the key holds a collection: read it from /v1/collections/<keyspace>/<key>");
+    else if (reply->error == ERR_TOO_LARGE)
+        exchange_fail(exchange, 413, err_name(ERR_TOO_LARGE),
+                      "the string exceeds %u MiB: read it in parts with the Redis command GETRANGE",
+                      STRING_READ_BYTES_MAX >> 20);
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else if (conditions_check_read(exchange, reply->stamp, 0))

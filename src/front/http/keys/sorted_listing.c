@@ -38,7 +38,7 @@ static void append_key(struct buf *out, const struct range_entry *entry, bool wi
     if (entry->expiry_ms != 0)
         buf_append_format(out, ",\"ttl_ms\":%" PRIu64,
                           entry->expiry_ms > now_ms ? entry->expiry_ms - now_ms : 0);
-    if (with_value && entry->type == VALUE_STRING) {
+    if (with_value && entry->type == VALUE_STRING && entry->value_bytes <= VALUE_BYTES_MAX) {
         json_append_raw(out, ",");
         json_append_bytes(out, "value", entry->value);
     }

@@ -3,7 +3,8 @@
 // Each key is a separate read, so the result is not a snapshot. The reads run one at a time,
 // because the reply to a read does not say which key was read. A key that holds a collection
 // is returned with the type TYPE_COLLECTION and no value. With `collections=small`, a collection
-// that fits into one page of POST /v1/values is returned whole instead.
+// that fits into one page of POST /v1/values is returned whole instead. A string of more than
+// VALUE_BYTES_MAX bytes is treated like a collection.
 #include "base/check.h"
 #include "base/percent.h"
 #include "core/executor/entry_page.h"
@@ -76,15 +77,16 @@ static void ask_for_page(struct exchange *exchange, struct work *work)
 static void respond_read(struct exchange *exchange, const struct reply *reply)
 {
     struct work *work = exchange->work;
-    if (reply->error == ERR_TYPE && work->wants_collections) {
+    bool has_chunks = reply->error == ERR_TYPE || reply->error == ERR_TOO_LARGE ||
+                      reply->value.length > VALUE_BYTES_MAX;
+    if (has_chunks && work->wants_collections) {
         work->needs_page = true;
-    } else if (reply->error == ERR_TYPE) {
+    } else if (has_chunks) {
         omit_collection(work);
     } else if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
         exchange_fail_reply(exchange, reply);
         return;
-    }
-    if (reply->error == ERR_OK) {
+    } else if (reply->error == ERR_OK) {
         const struct snapshot_entry entry = {
             .key = work->request.key, .value = reply->value, .expiry_ms = reply->expiry_ms};
         snapshot_entry_append(&work->response, &entry);

@@ -141,7 +141,8 @@ static void refuse(struct exchange *exchange, struct stamp present)
 static void on_read(struct exchange *exchange, const struct reply *reply)
 {
     struct checked_write *checked_write = exchange->work;
-    bool exists = reply->error == ERR_OK || reply->error == ERR_TYPE;
+    bool exists =
+        reply->error == ERR_OK || reply->error == ERR_TYPE || reply->error == ERR_TOO_LARGE;
     if (!exists && reply->error != ERR_NOT_FOUND) {
         checked_write->respond(exchange, reply);
         return;

@@ -37,11 +37,14 @@ static void respond(struct client *client, unsigned place, const struct reply *r
 {
     struct each *each = client->task.work;
     struct found *found = &each->found[place];
-    bool is_collection = reply->error == ERR_TYPE;
+    // The key exists, but holds a collection or a string that is too long to be returned.
+    bool lacks_value =
+        reply->error == ERR_TYPE ||
+        (reply->error == ERR_TOO_LARGE && !each->wants_values && !stamp_is_zero(reply->stamp));
     found->is_there = reply->error == ERR_OK && (each->kind == REQUEST_READ || reply->existed);
-    each->count += found->is_there || is_collection;
+    each->count += found->is_there || lacks_value;
     each->value_bytes += each->wants_values ? reply->value.length : 0;
-    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && !is_collection)
+    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && !lacks_value)
         each->error = each->error == ERR_UNKNOWN ? ERR_UNKNOWN : reply->error;
     else if (each->value_bytes > ANSWER_BYTES_MAX)
         each->error = ERR_TOO_LARGE;
