@@ -373,7 +373,7 @@ class CommandsTest(RedisTest):
         client = self.new_client(2)
         info = client.info()
         self.assertEqual((info["role"], info["loading"], info["cluster_enabled"]), ("master", 0, 0))
-        self.assertGreaterEqual(info["redis_version"], "7.2")
+        self.assertGreaterEqual(info["redis_version"], "7.4")
         self.assertEqual(client.execute_command("WAIT", 1, 0), NODES - 1)
         client.client_setname("monitor")
         self.assertIn("monitor", [listed["name"] for listed in client.client_list()])

@@ -1,4 +1,4 @@
-// The `redis` library. The error messages are those of Redis 7.2.
+// The `redis` library. The error messages are those of Redis 7.4.
 #include "adapter/lua/libraries.h"
 #include "adapter/lua/registration.h"
 #include "adapter/lua/replies.h"
@@ -182,7 +182,7 @@ static int log_message(lua_State *lua)
         return raise_error(lua, "ERR First argument must be a number (log level).");
     int64_t level = number_truncate(lua_tonumber(lua, 1));
     if (level < LEVEL_DEBUG || level > LEVEL_WARNING)
-        return raise_error(lua, "ERR Invalid debug level.");
+        return raise_error(lua, "ERR Invalid log level.");
     char message[LOG_BYTES_MAX + 1];
     join_message(lua, message);
     meter_charge(lua, levels[level] == LOG_DEBUG ? COMMAND_STEPS : LOG_STEPS);
@@ -232,14 +232,14 @@ static void push_library(lua_State *lua, const luaL_Reg *functions)
                      {"LOG_NOTICE", LEVEL_NOTICE},        {"LOG_WARNING", LEVEL_WARNING},
                      {"REPL_NONE", REPLICATE_NONE},       {"REPL_AOF", REPLICATE_AOF},
                      {"REPL_REPLICA", REPLICATE_REPLICA}, {"REPL_SLAVE", REPLICATE_REPLICA},
-                     {"REPL_ALL", REPLICATE_ALL},         {"REDIS_VERSION_NUM", 0x070204}};
+                     {"REPL_ALL", REPLICATE_ALL},         {"REDIS_VERSION_NUM", 0x070400}};
     lua_newtable(lua);
     luaL_register(lua, NULL, functions);
     for (size_t i = 0; i < sizeof constants / sizeof *constants; i++) {
         lua_pushinteger(lua, constants[i].value);
         lua_setfield(lua, -2, constants[i].name);
     }
-    lua_pushliteral(lua, "7.2.4");
+    lua_pushliteral(lua, "7.4.0");
     lua_setfield(lua, -2, "REDIS_VERSION");
 }
 

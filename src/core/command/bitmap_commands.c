@@ -162,26 +162,25 @@ static uint64_t find_bit(struct txn *txn, const struct key *key, uint64_t start,
     return end;
 }
 
-// BITCOUNT and BITPOS validate their range arguments only if the key exists, as in Redis 7.2.
+static bool read_bitcount_range(struct call *call, struct range *range)
+{
+    size_t count = call_count(call);
+    if (count == 3 || count > 5)
+        return call_syntax_error(call);
+    return count == 2 || (call_integer(call, 2, &range->first) &&
+                          call_integer(call, 3, &range->last) && read_unit(call, 4, range));
+}
+
 static void bitcount(struct call *call)
 {
     struct range range = {.last = -1};
     struct key key;
     uint64_t start = 0;
     uint64_t end = 0;
-    if (!call_open_parts(call, 1, &key))
+    if (!read_bitcount_range(call, &range) || !call_open_parts(call, 1, &key))
         return;
-    if (key.exists && (call_count(call) == 3 || call_count(call) > 5)) {
-        call_syntax_error(call);
-        return;
-    }
-    if (key.exists && call_count(call) > 2 &&
-        (!call_integer(call, 2, &range.first) || !call_integer(call, 3, &range.last)))
-        return;
-    bool is_empty = !key.exists || (range.first < 0 && range.first > range.last);
-    if (!is_empty && !read_unit(call, 4, &range))
-        return;
-    is_empty = is_empty || !resolve(range, key.value.length, &start, &end);
+    bool is_empty = (range.first < 0 && range.first > range.last) ||
+                    !resolve(range, key.value.length, &start, &end);
     writer_integer(call->out, is_empty ? 0 : (int64_t)count_bits(call->txn, &key, start, end));
 }
 
@@ -202,7 +201,7 @@ static void bitpos(struct call *call)
     uint64_t end = 0;
     if (!call_integer(call, 2, &bit) ||
         !call_integer_in(call, 2, 0, 1, "The bit argument must be 1 or 0.", &bit) ||
-        !call_open_parts(call, 1, &key) || (key.exists && !read_bitpos_range(call, &range)))
+        !read_bitpos_range(call, &range) || !call_open_parts(call, 1, &key))
         return;
     if (!resolve(range, key.value.length, &start, &end)) {
         writer_integer(call->out, !key.exists && bit == 0 ? 0 : -1);

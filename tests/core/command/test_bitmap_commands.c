@@ -13,6 +13,8 @@ COMMAND_TEST(test_bitmap_commands__set_count_and_find_bits)
     EXPECT("bitpos k 1 1", ":1001");
     EXPECT("bitpos k 0 7 7 bit", ":-1");
     EXPECT("bitpos missing 0", ":0");
+    EXPECT("bitpos missing 0 x", "-ERR value is not an integer...");
+    EXPECT("bitcount missing 1", "-ERR syntax error");
 }
 
 COMMAND_TEST(test_bitmap_commands__refuse_offsets_beyond_the_limits)

@@ -26,13 +26,13 @@ static void info_server(struct buf *out, const struct client *client)
     const struct resp *resp = client->resp;
     uint64_t seconds = (resp_now_us(resp) - resp->began_us) / 1000000;
     buf_append_format(out,
-                      "redis_version:" REDIS_VERSION "\r\nredis_mode:%s\r\n"
+                      "redis_version:%s\r\nredis_mode:%s\r\n"
                       "server_name:brusio\r\nos:Linux\r\narch_bits:64\r\nmultiplexing_api:epoll\r\n"
                       "process_id:%d\r\nrun_id:%016" PRIx64 "%024" PRIx64 "\r\ntcp_port:%u\r\n"
                       "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\n",
-                      roles_mode(client), (int)getpid(), host_store_id(resp->host),
-                      host_status(resp->host).incarnation, resp->ports[client->port].port, seconds,
-                      seconds / 86400);
+                      resp_redis_version(resp), roles_mode(client), (int)getpid(),
+                      host_store_id(resp->host), host_status(resp->host).incarnation,
+                      resp->ports[client->port].port, seconds, seconds / 86400);
 }
 
 static void info_clients(struct buf *out, const struct client *client)

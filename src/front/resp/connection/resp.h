@@ -16,10 +16,6 @@
 #include "host/host.h"
 #include "port/client_net.h"
 
-// The Redis version that INFO and HELLO report. Clients use it to detect features, and some require
-// Redis 7.
-#define REDIS_VERSION "7.2.4"
-
 // Throughput over the last second, or over a longer period if the server was idle.
 struct throughput {
     uint64_t since_us; // when the three totals below were sampled
@@ -138,6 +134,10 @@ void resp_update_throughput(struct resp *resp);
 // Returns the current Unix time. This is the local clock, unless a majority of the cluster's clocks
 // contradicts it (core/gossip/clocks.h).
 uint64_t resp_utc_ms(const struct resp *resp);
+
+// Returns the Redis version that INFO and HELLO report. Clients use it to detect features, so it
+// stays that of the previous release until a rolling upgrade is complete.
+const char *resp_redis_version(const struct resp *resp);
 
 // Submits a request to the node and ignores the reply.
 void resp_send(struct resp *resp, const struct request *request);

@@ -28,7 +28,7 @@ FAMILY = Family(
         Command(f"BITFIELD_RO <string> [{GET}] [{GET} | {WRITE}]"),
     ],
     differences=[
-        Difference("The arguments are checked before the key", "^BIT(COUNT|POS)", redis="-ERR",
-                   brusio="':(0|-1)'|WRONGTYPE", since=(7, 4)),
+        Difference("The arguments are checked before the key", "^BIT(COUNT|POS)", brusio="-ERR",
+                   redis="':(0|-1)'|WRONGTYPE", until=(7, 4)),
     ],
 )

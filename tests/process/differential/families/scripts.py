@@ -97,6 +97,6 @@ FAMILY = Family(
         Difference(IN_MULTI, "^SCRIPT EXISTS", mode="multi"),
         Difference(IN_MULTI, "^EVALSHA", redis="NOSCRIPT", mode="multi"),
         Difference(IN_MULTI, "^EVALSHA", brusio="NOSCRIPT", mode="multi"),
-        Difference("The error was reworded", "", redis="Invalid log level", brusio="Invalid debug level", since=(7, 4)),
+        Difference("The error was reworded", "", redis="Invalid debug level", brusio="Invalid log level", until=(7, 4)),
     ],
 )
