@@ -109,10 +109,10 @@ enum err import_databases_add(struct import_databases *databases, struct session
     error = find_key(&session->client, databases->keyspaces[number],
                      &databases->has_old_keys[number], detail);
     if (error == ERR_OK && databases->has_old_keys[number] && options_have(options, OPTION_FOLLOW))
-        return errmsg_set(
-            detail, ERR_EXISTS,
-            "cannot follow database %u: the keyspace '%.64s' is not empty; --replace deletes its keys",
-            number, databases->keyspaces[number]);
+        return errmsg_set(detail, ERR_EXISTS,
+                          "cannot follow database %u: the keyspace '%.64s' is not empty; "
+                          "--replace deletes its keys",
+                          number, databases->keyspaces[number]);
     return error;
 }
 
@@ -178,8 +178,8 @@ enum err import_databases_flush(const struct import_databases *databases, struct
     return error;
 }
 
-// A database that had keys during a rehearsal may be empty now. Its keyspace is not emptied, because
-// it may just as well belong to another application.
+// A database that had keys during a rehearsal may be empty now. Its keyspace is not emptied,
+// because it may just as well belong to another application.
 static enum err warn_of_unused(const struct import_databases *databases, struct session *session,
                                struct key_report *report, struct errmsg *detail)
 {

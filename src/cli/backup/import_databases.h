@@ -25,8 +25,8 @@ WARN_UNUSED enum err import_databases_prepare(struct import_databases *databases
                                               struct session *session, int64_t only,
                                               struct errmsg *detail);
 
-// Chooses the keyspace of a database, and creates it unless the import writes nothing. With --follow
-// but without --replace, the keyspace must be empty.
+// Chooses the keyspace of a database, and creates it unless the import writes nothing. With
+// --follow but without --replace, the keyspace must be empty.
 WARN_UNUSED enum err import_databases_add(struct import_databases *databases,
                                           struct session *session, unsigned number,
                                           struct errmsg *detail);

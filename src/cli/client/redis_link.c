@@ -11,7 +11,8 @@
 
 enum {
     CONNECT_TIMEOUT_S = 10,
-    // A server sends a newline every second while it prepares a snapshot, and later a PING every ten.
+    // A server sends a newline every second while it prepares a snapshot, and later a PING every
+    // ten.
     SILENCE_TIMEOUT_MS = 60 * 1000,
     POLL_MS = 100,
     RECEIVE_BYTES = 64 << 10,

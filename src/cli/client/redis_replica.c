@@ -169,9 +169,9 @@ static enum err resume(struct redis_replica *replica)
         return error;
     const char *id = replied_id(link, "+FULLRESYNC ");
     if (id != NULL && memcmp(id, replica->id, ID_BYTES) == 0)
-        return redis_link_fail(
-            link, ERR_MISMATCH,
-            "it has discarded writes while the connection was down; a larger repl-backlog-size avoids that");
+        return redis_link_fail(link, ERR_MISMATCH,
+                               "it has discarded writes while the connection was down; "
+                               "a larger repl-backlog-size avoids that");
     if (id != NULL)
         return redis_link_fail(
             link, ERR_FOREIGN,

@@ -10,47 +10,48 @@
 
 // Each kind of import warning is X(name, code, message). The code appears in the JSON output. The
 // message of IGNORED_FIELD is printed after the field's name.
-#define KEY_WARNINGS(X)                                                                                                                  \
-    X(IGNORED_FIELD, "ignored_field", "was not imported")                                                                                \
-    X(MORE_FIELDS, "more_ignored_fields", "more fields were not imported than can be listed")                                            \
-    X(REPEATED, "repeated_key", "skipped because a later row has the same key")                                                          \
-    X(EXPIRED, "expired", "skipped because the key has already expired")                                                                 \
-    X(NULL_VALUE, "null_value", "skipped because the value is null")                                                                     \
-    X(ZERO_TTL, "zero_ttl", "a TTL of 0 was read as no expiry")                                                                          \
-    X(NOT_DATA, "not_data", "skipped as a title, a comment or a repeated header")                                                        \
-    X(TOTAL_ROW, "total_row", "the row was read as a key, but may be a spreadsheet's total")                                             \
-    X(JSON_VALUE, "json_value", "the value is an object or array and was read as its JSON text")                                         \
-    X(BASE64_KEY, "base64_key", "both the key and the value were decoded from Base64")                                                   \
-    X(CONSUL, "consul", "read as Consul output: the value was decoded from Base64")                                                      \
-    X(ETCD, "etcd", "read as etcd output: the key and the value were decoded from Base64")                                               \
-    X(NO_VALUE, "no_value", "the row has no value, which Consul and etcd use for an empty value")                                        \
-    X(PARTIAL, "partial_listing", "etcd returned only some of the keys; run it without --limit")                                         \
-    X(CELL_COUNT, "cell_count", "the row and the header have different numbers of cells")                                                \
-    X(SPACES_REMOVED, "spaces_removed", "spaces around an unquoted cell were removed")                                                   \
-    X(SPACES_KEPT, "spaces_kept", "spaces around an unquoted cell were kept")                                                            \
-    X(GUARD_REMOVED, "apostrophe_removed", "a leading apostrophe was removed as a formula guard")                                        \
-    X(GUARD_KEPT, "apostrophe_kept", "a leading apostrophe was kept; it may be a formula guard")                                         \
-    X(QUOTES_REMOVED, "quotes_removed", "the quotes around a tab-separated cell were removed")                                           \
-    X(QUOTES_KEPT, "quotes_kept", "the quotes were kept because text follows the closing one")                                           \
-    X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded")                                       \
-    X(TOO_LARGE, "too_large", "skipped because its value or one of its elements exceeds 8 MiB")                                          \
-    X(LONG_KEY, "long_key", "skipped because the key exceeds 64 KiB")                                                                    \
-    X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")                                                \
-    X(ARRAY, "array", "skipped because arrays are not supported")                                                                        \
-    X(PRODUCERS, "stream_producers", "imported without the ids of its idempotent producers")                                             \
-    X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")                                                 \
-    X(MISSING_SLOTS, "missing_slots", "not imported because no Redis Cluster node serves them")                                          \
-    X(UNKNOWN_SHARDS, "unknown_shards",                                                                                                  \
-      "the server refused CLUSTER NODES; if it is part of a Redis Cluster, only its own shard "                                          \
-      "was imported")                                                                                                                    \
-    X(NOT_EMPTY, "not_empty",                                                                                                            \
-      "it was not empty, so keys that Redis has deleted may remain; --replace deletes them")                                             \
-    X(UNUSED_KEYSPACE, "unused_keyspace",                                                                                                \
-      "it has keys, but its database is empty in the snapshot; if they are from a rehearsal, run 'brusio call FLUSHDB --keyspace NAME'") \
-    X(MISSING, "missing", "missing from Brusio")                                                                                         \
-    X(EXTRA, "extra", "only in Brusio")                                                                                                  \
-    X(DIFFERENT, "different", "the type, value or expiry time differs")                                                                  \
-    X(FUNCTION, "function", "skipped; load the function library with FUNCTION LOAD")                                                     \
+#define KEY_WARNINGS(X)                                                                            \
+    X(IGNORED_FIELD, "ignored_field", "was not imported")                                          \
+    X(MORE_FIELDS, "more_ignored_fields", "more fields were not imported than can be listed")      \
+    X(REPEATED, "repeated_key", "skipped because a later row has the same key")                    \
+    X(EXPIRED, "expired", "skipped because the key has already expired")                           \
+    X(NULL_VALUE, "null_value", "skipped because the value is null")                               \
+    X(ZERO_TTL, "zero_ttl", "a TTL of 0 was read as no expiry")                                    \
+    X(NOT_DATA, "not_data", "skipped as a title, a comment or a repeated header")                  \
+    X(TOTAL_ROW, "total_row", "the row was read as a key, but may be a spreadsheet's total")       \
+    X(JSON_VALUE, "json_value", "the value is an object or array and was read as its JSON text")   \
+    X(BASE64_KEY, "base64_key", "both the key and the value were decoded from Base64")             \
+    X(CONSUL, "consul", "read as Consul output: the value was decoded from Base64")                \
+    X(ETCD, "etcd", "read as etcd output: the key and the value were decoded from Base64")         \
+    X(NO_VALUE, "no_value", "the row has no value, which Consul and etcd use for an empty value")  \
+    X(PARTIAL, "partial_listing", "etcd returned only some of the keys; run it without --limit")   \
+    X(CELL_COUNT, "cell_count", "the row and the header have different numbers of cells")          \
+    X(SPACES_REMOVED, "spaces_removed", "spaces around an unquoted cell were removed")             \
+    X(SPACES_KEPT, "spaces_kept", "spaces around an unquoted cell were kept")                      \
+    X(GUARD_REMOVED, "apostrophe_removed", "a leading apostrophe was removed as a formula guard")  \
+    X(GUARD_KEPT, "apostrophe_kept", "a leading apostrophe was kept; it may be a formula guard")   \
+    X(QUOTES_REMOVED, "quotes_removed", "the quotes around a tab-separated cell were removed")     \
+    X(QUOTES_KEPT, "quotes_kept", "the quotes were kept because text follows the closing one")     \
+    X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded") \
+    X(TOO_LARGE, "too_large", "skipped because its value or one of its elements exceeds 8 MiB")    \
+    X(LONG_KEY, "long_key", "skipped because the key exceeds 64 KiB")                              \
+    X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")          \
+    X(ARRAY, "array", "skipped because arrays are not supported")                                  \
+    X(PRODUCERS, "stream_producers", "imported without the ids of its idempotent producers")       \
+    X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")           \
+    X(MISSING_SLOTS, "missing_slots", "not imported because no Redis Cluster node serves them")    \
+    X(UNKNOWN_SHARDS, "unknown_shards",                                                            \
+      "the server refused CLUSTER NODES; if it is part of a Redis Cluster, only its own shard "    \
+      "was imported")                                                                              \
+    X(NOT_EMPTY, "not_empty",                                                                      \
+      "it was not empty, so keys that Redis has deleted may remain; --replace deletes them")       \
+    X(UNUSED_KEYSPACE, "unused_keyspace",                                                          \
+      "it has keys, but its database is empty in the snapshot; if they are from a rehearsal, "     \
+      "run 'brusio call FLUSHDB --keyspace NAME'")                                                 \
+    X(MISSING, "missing", "missing from Brusio")                                                   \
+    X(EXTRA, "extra", "only in Brusio")                                                            \
+    X(DIFFERENT, "different", "the type, value or expiry time differs")                            \
+    X(FUNCTION, "function", "skipped; load the function library with FUNCTION LOAD")               \
     X(MODULE_DATA, "module_data", "skipped because a Redis module's own data is not supported")
 
 enum key_warning_kind {
