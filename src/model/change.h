@@ -22,6 +22,7 @@ enum change_kind {
     CHANGE_COUNTERS,          // epoch, next_keyspace_id: raises the map's values to at least these
     CHANGE_TIME_LIMIT,        // time_limit_ms
     CHANGE_KEYSPACE_OPTIONS,  // keyspace, options, and min_in_sync unless it is 0
+    CHANGE_REGROUP,           // keyspace: merges its scattered slots into few shards
     CHANGE_KIND_COUNT
 };
 

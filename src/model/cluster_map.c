@@ -141,13 +141,19 @@ bool replica_set_equal(const struct replica_set *a, const struct replica_set *b)
 {
     return a->in_sync == b->in_sync && a->joining == b->joining && a->target == b->target &&
            a->join_epoch == b->join_epoch && a->primary == b->primary &&
-           a->target_primary == b->target_primary;
+           a->target_primary == b->target_primary && a->replaced == b->replaced &&
+           a->stand_ins == b->stand_ins;
 }
 
 static uint64_t replica_set_hash(const struct replica_set *set)
 {
-    uint64_t words[5] = {set->in_sync, set->joining, set->target, set->join_epoch,
-                         (uint64_t)set->primary << 8 | set->target_primary};
+    uint64_t words[] = {set->in_sync,
+                        set->joining,
+                        set->target,
+                        set->replaced,
+                        set->stand_ins,
+                        set->join_epoch,
+                        (uint64_t)set->primary << 8 | set->target_primary};
     return hash64(slice_of(words, sizeof words), 0);
 }
 
@@ -179,7 +185,8 @@ static uint16_t intern_one(struct interning *interning, const struct replica_set
         interning->sets =
             memory_resize(interning->sets, interning->capacity * sizeof *interning->sets);
     }
-    interning->sets[interning->count++] = *set;
+    interning->sets[interning->count] = *set;
+    interning->sets[interning->count++].unchanged_since = 0;
     interning->buckets[at] = (uint16_t)interning->count;
     return (uint16_t)(interning->count - 1);
 }
@@ -238,7 +245,9 @@ static bool set_is_valid(const struct cluster_map *map, const struct replica_set
         set->primary == NODE_NONE ? serving == 0 : node_set_has(serving, set->primary);
     return set->in_sync != 0 && (named & ~members) == 0 && (set->in_sync & set->joining) == 0 &&
            (set->joining == 0) == (set->join_epoch == 0) && set->join_epoch <= map->epoch &&
-           set->target_primary <= NODES_MAX && primary_fits;
+           set->target_primary <= NODES_MAX && primary_fits &&
+           (set->stand_ins & ~set->target) == 0 &&
+           (set->replaced & (set->target | ~members)) == 0 && set->unchanged_since < map->epoch;
 }
 
 static bool keyspace_is_valid(const struct cluster_map *map, unsigned index, node_set members,

@@ -16,6 +16,7 @@
 //  7. The level is one that each node knows.
 //  8. Names and sums of permits are unique.
 //  9. A keyspace whose slots are together has one set.
+// 10. Stand-ins are targets, and replaced nodes are members that are not.
 #ifndef BRUSIO_MODEL_CLUSTER_MAP_H
 #define BRUSIO_MODEL_CLUSTER_MAP_H
 
@@ -121,6 +122,11 @@ struct replica_set {
     uint64_t join_epoch; // the epoch whose map began these joins: their join id; 0 without joiners
     node_id primary;     // orders writes; NODE_NONE when no in-sync node is live
     node_id target_primary;
+    node_set replaced;  // nodes that become targets again when they return from a long outage
+    node_set stand_ins; // the targets that store the slot only until then
+    // The earlier epoch since which the shard is unchanged, or 0 if it begins with this map. Sets
+    // that differ only in this field are equal, and map_keyspace_intern resets it.
+    uint64_t unchanged_since;
 };
 
 struct map_keyspace {
@@ -128,6 +134,7 @@ struct map_keyspace {
     struct replica_set *sets; // owned, distinct
     uint16_t set_count;       // 1 to SLOTS
     uint16_t *set_of_slot;    // owned, SLOTS entries below set_count
+    bool is_grouped;          // the last placement formed few replica groups; needs LEVEL_0_3
 };
 
 struct cluster_map {
@@ -199,6 +206,21 @@ static inline const struct replica_set *map_keyspace_slot(const struct map_keysp
                                                           uint16_t slot)
 {
     return &keyspace->sets[keyspace->set_of_slot[slot]];
+}
+
+// Returns the epoch in which the shard with this replica set began to number its batches.
+static inline uint64_t cluster_map_shard_epoch(const struct cluster_map *map,
+                                               const struct replica_set *set)
+{
+    return set->unchanged_since != 0 ? set->unchanged_since : map->epoch;
+}
+
+// Returns whether regrouping would give the keyspace fewer shards.
+static inline bool cluster_map_is_scattered(const struct cluster_map *map,
+                                            const struct map_keyspace *keyspace)
+{
+    return keyspace->keyspace.strategy == STRATEGY_CONSISTENT && !keyspace->is_grouped &&
+           keyspace->set_count > map->node_count;
 }
 
 // Writes each slot's set to `out` (SLOTS entries).

@@ -72,6 +72,16 @@ static void encode_keyspace(struct buf *out, const struct map_keyspace *keyspace
     }
 }
 
+static void encode_keyspace_extension(struct buf *out, const struct map_keyspace *keyspace)
+{
+    buf_append_varint(out, keyspace->is_grouped);
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        buf_append_varint(out, keyspace->sets[i].replaced);
+        buf_append_varint(out, keyspace->sets[i].stand_ins);
+        buf_append_varint(out, keyspace->sets[i].unchanged_since);
+    }
+}
+
 void cluster_map_encode(struct buf *out, const struct cluster_map *map)
 {
     buf_append_u8(out, MAP_FORMAT);
@@ -93,8 +103,11 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
             encode_restarts(out, &map->nodes[i]);
     }
     buf_append_u8(out, map->keyspace_count);
-    for (unsigned i = 0; i < map->keyspace_count; i++)
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
         encode_keyspace(out, &map->keyspaces[i]);
+        if (cluster_map_speaks(map, LEVEL_0_3))
+            encode_keyspace_extension(out, &map->keyspaces[i]);
+    }
     buf_append_u8(out, map->optimistic_count);
     for (unsigned i = 0; i < map->optimistic_count; i++)
         optimistic_keyspace_encode(out, &map->optimistic[i]);
@@ -177,7 +190,17 @@ static void decode_runs(struct cursor *in, struct map_keyspace *out)
     in->failed |= used != out->set_count;
 }
 
-static void decode_keyspace(struct cursor *in, struct map_keyspace *out)
+static void decode_keyspace_extension(struct cursor *in, struct map_keyspace *out)
+{
+    out->is_grouped = cursor_varint_max(in, 1) == 1;
+    for (unsigned i = 0; i < out->set_count && !in->failed; i++) {
+        out->sets[i].replaced = cursor_varint(in);
+        out->sets[i].stand_ins = cursor_varint(in);
+        out->sets[i].unchanged_since = cursor_varint(in);
+    }
+}
+
+static void decode_keyspace(struct cursor *in, uint32_t level, struct map_keyspace *out)
 {
     keyspace_decode(in, &out->keyspace);
     out->set_count = (uint16_t)cursor_varint_max(in, SLOTS);
@@ -190,6 +213,8 @@ static void decode_keyspace(struct cursor *in, struct map_keyspace *out)
     for (unsigned i = 0; i < out->set_count && !in->failed; i++)
         decode_set(in, &out->sets[i]);
     decode_runs(in, out);
+    if (level >= LEVEL_0_3)
+        decode_keyspace_extension(in, out);
     in->failed = in->failed || !map_keyspace_sets_are_distinct(out);
 }
 
@@ -243,7 +268,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     unsigned keyspaces = cursor_u8(&in);
     in.failed |= keyspaces > KEYSPACES_MAX;
     for (unsigned i = 0; i < keyspaces && !in.failed; i++)
-        decode_keyspace(&in, &out->keyspaces[out->keyspace_count++]);
+        decode_keyspace(&in, out->level, &out->keyspaces[out->keyspace_count++]);
     unsigned optimistic = format >= MAP_FORMAT_KEYS ? cursor_u8(&in) : 0;
     in.failed |= optimistic > OPTIMISTIC_MAX;
     for (unsigned i = 0; i < optimistic && !in.failed; i++)

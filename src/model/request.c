@@ -91,6 +91,8 @@ enum level request_level(const struct request *request)
         return LEVEL_0_3;
     if (request->kind == REQUEST_CHANGE && request->change->sets_options != 0)
         return LEVEL_0_3;
+    if (request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_REGROUP)
+        return LEVEL_0_3;
     return LEVEL_OLDEST;
 }
 

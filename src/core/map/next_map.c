@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "core/map/next_members.h"
 #include "core/map/next_slots.h"
+#include "core/map/next_targets.h"
 #include "core/map/suspects.h"
 #include "model/stamp.h"
 
@@ -82,13 +83,13 @@ static bool may_be_together(const struct map_keyspace *keyspace)
 static void fill_keyspace(const struct cluster_map *map, struct map_keyspace *created)
 {
     struct replica_set *slots = memory_zeroed(SLOTS, sizeof *slots);
-    next_slots_place(map, &created->keyspace, slots);
+    next_targets_place(map, created, false, slots);
     node_set live = cluster_map_live(map);
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         node_set live_targets = slots[slot].target & live;
         slots[slot].in_sync = live_targets != 0 ? live_targets : slots[slot].target;
     }
-    next_slots_choose_primaries(&created->keyspace, live, slots);
+    next_slots_choose_primaries(map, &created->keyspace, slots);
     map_keyspace_intern(created, slots);
     free(slots);
     created->keyspace.together = may_be_together(created);
@@ -137,6 +138,8 @@ static void set_options(struct cluster_map *map, const struct change *change,
         if (change->min_in_sync > 0)
             keyspace->min_in_sync = change->min_in_sync;
         keyspace_options_set(&keyspace->options, &change->options, change->sets_options);
+        progress->placed[index] |=
+            (change->sets_options & (SETS_PREFERRED_NODE | SETS_PREFERRED_ZONE)) != 0;
         return;
     }
     keyspace->strategy = change->strategy;
@@ -145,6 +148,13 @@ static void set_options(struct cluster_map *map, const struct change *change,
     if (change->sets_primaries)
         keyspace->primaries = change->primaries;
     progress->placed[index] = true;
+}
+
+static void regroup(const struct cluster_map *map, uint32_t keyspace, struct progress *progress)
+{
+    unsigned index = keyspace_index(map, keyspace);
+    if (cluster_map_speaks(map, LEVEL_0_3) && cluster_map_is_scattered(map, &map->keyspaces[index]))
+        progress->placed[index] = progress->regrouped[index] = true;
 }
 
 // A node that joins later may get the number of a removed node, and must not inherit its role.
@@ -267,6 +277,8 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
         progress->changed = true;
     } else if (change->kind == CHANGE_PERMIT_MAKE || change->kind == CHANGE_PERMIT_REVOKE) {
         change_permits(map, change, progress);
+    } else if (change->kind == CHANGE_REGROUP) {
+        regroup(map, change->keyspace, progress);
     } else {
         set_options(map, change, progress);
     }
@@ -286,15 +298,16 @@ static bool parts(struct keyspace *keyspace, const struct wants *wants)
 }
 
 // Returns whether the keyspace has changed. `needs_placement` recomputes its desired replica sets.
-static bool step_slots(struct slots_step *step, struct map_keyspace *keyspace, bool needs_placement)
+static bool step_slots(const struct slots_step *step, struct map_keyspace *keyspace,
+                       bool needs_placement, bool regroups)
 {
     if (!needs_placement && next_slots_are_stable(step, keyspace))
         return false;
     struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
     map_keyspace_expand(keyspace, slots);
     if (needs_placement)
-        next_slots_place(step->map, &keyspace->keyspace, slots);
-    bool changed = next_slots_compute(step, keyspace->keyspace.id, slots) || needs_placement;
+        next_targets_place(step->map, keyspace, regroups, slots);
+    bool changed = next_slots_compute(step, keyspace, slots) || needs_placement;
     if (changed)
         map_keyspace_intern(keyspace, slots);
     free(slots);
@@ -332,15 +345,15 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
                                   progress.holders | (progress.restarted & ~progress.suspects),
                               .suspects = progress.suspects,
                               .trusted = progress.trusted,
-                              .restarted = progress.restarted,
-                              .moves_left = MOVES_PER_MAP_MAX};
+                              .restarted = progress.restarted};
     for (unsigned i = 0; i < out->keyspace_count; i++) {
         if (out->keyspaces[i].keyspace.id >= base->next_keyspace_id) {
             fill_keyspace(out, &out->keyspaces[i]);
             continue;
         }
         progress.placed[i] |= parts(&out->keyspaces[i].keyspace, wants);
-        progress.changed |= step_slots(&step, &out->keyspaces[i], progress.placed[i]);
+        progress.changed |=
+            step_slots(&step, &out->keyspaces[i], progress.placed[i], progress.regrouped[i]);
         if (!out->keyspaces[i].keyspace.together && may_be_together(&out->keyspaces[i])) {
             out->keyspaces[i].keyspace.together = true;
             progress.changed = true;
@@ -521,6 +534,8 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
     case CHANGE_MIN_IN_SYNC:
     case CHANGE_KEYSPACE_OPTIONS:
         return keyspace != NULL && has_options(&keyspace->keyspace, change);
+    case CHANGE_REGROUP:
+        return keyspace != NULL && !cluster_map_is_scattered(map, keyspace);
     case CHANGE_NONE:
     case CHANGE_KIND_COUNT:
         break;

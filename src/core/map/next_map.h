@@ -11,21 +11,18 @@
 //
 // What a step does, slot by slot
 //  1. joiners that are not live targets stop joining; reported ones are promoted;
-//  2. where a record waits to commit, nodes that are not live leave the list (lazy shrink); once
-//     they left many lists, they leave as many more with each such step. They stay while
-//     fewer than `min_in_sync` replicas are live;
+//  2. in a shard where a record waits to commit, nodes that are not live leave the list (lazy
+//     shrink, rule 17). They stay while fewer than `min_in_sync` replicas are live;
 //  3. when all targets are live and in sync, others leave the list;
-//  4. live targets that are not in sync begin to join, at most MOVES_PER_MAP_MAX at a time, all of
-//     one slot by one join id: others wait until these have ended;
+//  4. live targets that are not in sync begin to join, all of one slot by one join id: others wait
+//     until these have ended;
 //  5. the primary is the wished one if it can be, else the one that was, else any live in-sync
-//     node. Of a keyspace with one primary it is the same in all slots, as long as some live node
-//     is in sync in all.
+//     node, preferred ones first. Of a keyspace with one primary it is the same in all slots, as
+//     long as some live node is in sync in all.
 #ifndef BRUSIO_CORE_MAP_NEXT_MAP_H
 #define BRUSIO_CORE_MAP_NEXT_MAP_H
 
 #include "core/map/wants.h"
-
-#define MOVES_PER_MAP_MAX 8192
 
 // The first map of a new cluster: one node, which is the only voter, and keyspace `default`.
 // `lease_ms` 0 stands for the usual length. Gives into `out`, which must be empty.

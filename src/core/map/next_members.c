@@ -246,7 +246,7 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             const struct replica_set *set = &map->keyspaces[i].sets[j];
-            if (node_set_has(set->in_sync | set->joining | set->target, id) ||
+            if (node_set_has(set->in_sync | set->joining | set->target | set->replaced, id) ||
                 set->target_primary == id)
                 return true;
         }

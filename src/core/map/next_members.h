@@ -21,6 +21,7 @@ struct progress {
     node_set changed_nodes;     // nodes whose failure drill starts or ends in this cluster map
     uint64_t changed_keyspaces; // keyspaces changed in this cluster map, one bit per index
     bool placed[KEYSPACES_MAX]; // keyspaces whose placement must be recomputed
+    bool regrouped[KEYSPACES_MAX]; // those of them that an operator asks to regroup
 };
 
 // Adds a node with the lowest free id.

@@ -3,63 +3,41 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/map/prefixes.h"
-#include "core/map/zone_placement.h"
+#include "core/map/primary_placement.h"
 
 #include <stdlib.h>
 
-void next_slots_place(const struct cluster_map *map, const struct keyspace *keyspace,
-                      struct replica_set *slots)
-{
-    struct placement *before = memory_zeroed(1, sizeof *before);
-    struct placement *after = memory_zeroed(1, sizeof *after);
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        before->target[slot] = slots[slot].target;
-        before->primary[slot] = slots[slot].target_primary;
-    }
-    node_set settlers = cluster_map_settlers(map);
-    bool whole = keyspace_has_one_primary(keyspace) || keyspace->together;
-    enum strategy strategy = whole ? STRATEGY_FULL : keyspace->strategy;
-    struct zones zones;
-    zones_init(&zones, map, settlers != 0 ? settlers : cluster_map_members(map));
-    if (strategy != STRATEGY_FULL && zone_placement_is_needed(&zones, keyspace->replication_factor))
-        zone_placement_compute(&zones, keyspace->replication_factor, before, after);
-    else
-        placement_compute(strategy, keyspace->replication_factor, zones.nodes, before, after);
-    node_id one = after->primary[0];
-    if (node_set_has(after->target[0], before->primary[0]))
-        one = before->primary[0];
-    else if (node_set_has(after->target[0], slots[0].primary))
-        one = slots[0].primary; // it took over in a failover, so a second handover gains nothing
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        slots[slot].target = after->target[slot];
-        slots[slot].target_primary = whole ? one : after->primary[slot];
-    }
-    free(before);
-    free(after);
-}
-
-static node_id choose_primary(const struct replica_set *set, node_set live, unsigned slot)
+// The choice does not depend on the slot, so a shard fails over as a whole. `turn` spreads the
+// shards of different nodes and keyspaces over the candidates.
+static node_id choose_primary(const struct replica_set *set, node_set live,
+                              struct primary_preference preference, unsigned turn)
 {
     node_set candidates = set->in_sync & live;
     if (node_set_has(candidates, set->target_primary))
         return set->target_primary;
+    candidates = primary_preference_narrow(preference, candidates);
     if (node_set_has(candidates, set->primary))
         return set->primary;
     return candidates == 0 ? NODE_NONE
-                           : node_set_nth(candidates, slot % node_set_count(candidates));
+                           : node_set_nth(candidates, turn % node_set_count(candidates));
 }
 
-bool next_slots_choose_primaries(const struct keyspace *keyspace, node_set live,
+bool next_slots_choose_primaries(const struct cluster_map *map, const struct keyspace *keyspace,
                                  struct replica_set *slots)
 {
+    node_set live = cluster_map_live(map);
+    struct primary_preference preference = primary_preference_of(map, keyspace);
     // Who may have all slots; nobody for a while, perhaps, where lists differ.
     struct replica_set all = slots[0];
     for (unsigned slot = 0; slot < SLOTS; slot++)
         all.in_sync &= slots[slot].in_sync;
-    node_id one = keyspace_has_one_primary(keyspace) ? choose_primary(&all, live, 0) : NODE_NONE;
+    node_id one =
+        keyspace_has_one_primary(keyspace) ? choose_primary(&all, live, preference, 0) : NODE_NONE;
     bool changed = false;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
-        node_id primary = one != NODE_NONE ? one : choose_primary(&slots[slot], live, slot);
+        unsigned turn = keyspace->id + slots[slot].target_primary;
+        node_id primary =
+            one != NODE_NONE ? one : choose_primary(&slots[slot], live, preference, turn);
         changed |= slots[slot].primary != primary;
         slots[slot].primary = primary;
     }
@@ -96,13 +74,11 @@ static node_set reported(const struct slots_step *step, uint32_t keyspace,
     return nodes & set->joining;
 }
 
-static void begin_joins(struct slots_step *step, struct replica_set *set, node_set live)
+static void begin_joins(const struct slots_step *step, struct replica_set *set, node_set live)
 {
     node_set missing = set->target & live & ~set->in_sync;
-    unsigned count = node_set_count(missing);
-    if (count == 0 || set->joining != 0 || (set->in_sync & live) == 0 || step->moves_left < count)
+    if (missing == 0 || set->joining != 0 || (set->in_sync & live) == 0)
         return;
-    step->moves_left -= count;
     set->joining = missing;
     set->join_epoch = step->map->epoch;
 }
@@ -142,8 +118,8 @@ node_set next_slots_retained(const struct cluster_map *map, const struct keyspac
 }
 
 // `slot` is SLOTS where all share one set, and do each step together.
-static void step_slot(struct slots_step *step, uint32_t keyspace, unsigned slot, node_set live,
-                      bool shrink, struct replica_set *set)
+static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned slot,
+                      node_set live, bool shrink, struct replica_set *set)
 {
     node_set promoted = set->joining != 0 ? reported(step, keyspace, set, slot) : 0;
     settle_doubt(step, keyspace, slot, live, set);
@@ -169,37 +145,62 @@ static void step_slot(struct slots_step *step, uint32_t keyspace, unsigned slot,
     begin_joins(step, set, live);
 }
 
-// In how many slots someone who should hold them is neither live nor listed.
-static unsigned dropped_count(const struct replica_set *slots, node_set live)
+// Returns the down nodes that have already left the in-sync sets of SHRINKS_ONE_BY_ONE shards.
+static node_set often_dropped(const struct map_keyspace *keyspace, node_set live)
 {
-    unsigned count = 0;
-    for (unsigned slot = 0; slot < SLOTS; slot++)
-        count += (slots[slot].target & ~live & ~slots[slot].in_sync) != 0;
-    return count;
+    unsigned drops[NODES_MAX + 1] = {0};
+    node_set nodes = 0;
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        node_set dropped = keyspace->sets[i].target & ~keyspace->sets[i].in_sync & ~live;
+        for (; dropped != 0; dropped &= dropped - 1)
+            if (++drops[node_set_first(dropped)] == SHRINKS_ONE_BY_ONE)
+                nodes |= node_bit(node_set_first(dropped));
+    }
+    return nodes;
 }
 
-static bool step_together(struct slots_step *step, uint32_t keyspace, struct replica_set *slots)
+// Returns for each replica set of the keyspace whether it is to drop its down members. The caller
+// frees the result. A shard that nobody has written is never reduced to a single copy.
+static bool *choose_shrinks(const struct slots_step *step, const struct map_keyspace *keyspace)
+{
+    const struct slot_set *asked = shrinks_of(step->wants, keyspace->keyspace.id);
+    node_set live = cluster_map_live(step->map);
+    node_set dropped = asked != NULL ? often_dropped(keyspace, live) : 0;
+    bool *shrinks = memory_new(keyspace->set_count * sizeof *shrinks);
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        node_set in_sync = keyspace->sets[i].in_sync;
+        // Lists that are to become one wait for nobody.
+        shrinks[i] = keyspace_has_one_primary(&keyspace->keyspace) ||
+                     ((in_sync & dropped) != 0 && node_set_count(in_sync & step->holders) > 1);
+    }
+    for (unsigned slot = 0; asked != NULL && slot_set_find(asked, &slot); slot++)
+        shrinks[keyspace->set_of_slot[slot]] = true;
+    return shrinks;
+}
+
+static bool step_together(const struct slots_step *step, const struct keyspace *keyspace,
+                          struct replica_set *slots)
 {
     node_set live = cluster_map_live(step->map);
     struct replica_set set = slots[0];
-    step_slot(step, keyspace, SLOTS, live, shrinks_of(step->wants, keyspace) != NULL, &set);
-    set.primary = choose_primary(&set, live, 0);
+    step_slot(step, keyspace->id, SLOTS, live, shrinks_of(step->wants, keyspace->id) != NULL, &set);
+    set.primary = choose_primary(&set, live, primary_preference_of(step->map, keyspace), 0);
     bool changed = !replica_set_equal(&set, &slots[0]);
     for (unsigned slot = 0; slot < SLOTS && changed; slot++)
         slots[slot] = set;
     return changed;
 }
 
-// Without learners and suspects, all slots of a replica set take the same step, unless they need a
-// new primary. One slot can therefore show that none of them changes.
-static bool is_stable(struct slots_step step, uint32_t keyspace, node_set live, bool may_shrink,
-                      const struct replica_set *set)
+// Without learners and suspects, all slots of a replica set take the same step. One slot can
+// therefore show that none of them changes.
+static bool is_stable(const struct slots_step *step, const struct keyspace *keyspace, node_set live,
+                      bool may_shrink, const struct replica_set *set)
 {
-    if (set->joining != 0 || (set->in_sync & step.suspects) != 0)
+    if (set->joining != 0 || (set->in_sync & step->suspects) != 0)
         return false;
     struct replica_set next = *set;
-    step_slot(&step, keyspace, 0, live, may_shrink, &next);
-    next.primary = choose_primary(&next, live, 0);
+    step_slot(step, keyspace->id, 0, live, may_shrink, &next);
+    next.primary = choose_primary(&next, live, primary_preference_of(step->map, keyspace), 0);
     return replica_set_equal(&next, set);
 }
 
@@ -212,32 +213,24 @@ bool next_slots_are_stable(const struct slots_step *step, const struct map_keysp
     // Replica sets that must agree on one primary depend on each other.
     bool are_stable = !gathers || keyspace->set_count == 1;
     for (unsigned i = 0; are_stable && i < keyspace->set_count; i++)
-        are_stable = is_stable(*step, placed->id, live, may_shrink, &keyspace->sets[i]);
+        are_stable = is_stable(step, placed, live, may_shrink, &keyspace->sets[i]);
     return are_stable;
 }
 
-bool next_slots_compute(struct slots_step *step, uint32_t keyspace, struct replica_set *slots)
+bool next_slots_compute(const struct slots_step *step, const struct map_keyspace *keyspace,
+                        struct replica_set *slots)
 {
-    const struct keyspace *placed = &cluster_map_keyspace(step->map, keyspace)->keyspace;
+    const struct keyspace *placed = &keyspace->keyspace;
     if (placed->together)
-        return step_together(step, keyspace, slots);
+        return step_together(step, placed, slots);
     node_set live = cluster_map_live(step->map);
-    const struct slot_set *shrinks = shrinks_of(step->wants, keyspace);
-    // Lists that are to become one wait for nobody.
-    bool gathers = keyspace_has_one_primary(placed);
-    // Each map that shrinks costs a takeover: once many slots had to, as many others do with them.
-    unsigned dropped = shrinks != NULL ? dropped_count(slots, live) : 0;
-    unsigned more = dropped >= SHRINK_ONE_BY_ONE ? dropped : 0;
+    bool *shrinks = choose_shrinks(step, keyspace);
     bool changed = false;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct replica_set before = slots[slot];
-        bool shrink = gathers || (shrinks != NULL && slot_set_has(shrinks, slot));
-        if (!shrink && more > 0 && (before.in_sync & ~live) != 0) {
-            shrink = true;
-            more--;
-        }
-        step_slot(step, keyspace, slot, live, shrink, &slots[slot]);
+        step_slot(step, placed->id, slot, live, shrinks[keyspace->set_of_slot[slot]], &slots[slot]);
         changed |= !replica_set_equal(&before, &slots[slot]);
     }
-    return next_slots_choose_primaries(placed, live, slots) || changed;
+    free(shrinks);
+    return next_slots_choose_primaries(step->map, placed, slots) || changed;
 }

@@ -5,24 +5,24 @@
 
 #include "core/map/wants.h"
 
-// So many slots are shrunk only because a record waits to commit there; from then on each map
-// shrinks as many more as have been.
-#define SHRINK_ONE_BY_ONE 1024
+// Once a down node has left the in-sync sets of this many shards of a keyspace, the next shrink
+// also removes it from the shards that nobody has written (rule 17).
+#define SHRINKS_ONE_BY_ONE 2
 
 struct slots_step {
     const struct cluster_map *map; // the next one: nodes and epoch are already what they will be
     const struct wants *wants;
-    node_set was_live;   // by the map before
-    node_set spared;     // not restricted by this step
-    node_set holders;    // surely have what they should
-    node_set suspects;   // admitted in this map, perhaps without all that they should have
-    node_set trusted;    // those of them that count by an operator's word
-    node_set restarted;  // nodes admitted anew: what they were joining begins again
-    unsigned moves_left; // joins that may still begin in this map
+    node_set was_live;  // by the map before
+    node_set spared;    // not restricted by this step
+    node_set holders;   // surely have what they should
+    node_set suspects;  // admitted in this map, perhaps without all that they should have
+    node_set trusted;   // those of them that count by an operator's word
+    node_set restarted; // nodes admitted anew: what they were joining begins again
 };
 
-// Changes `slots` (SLOTS entries); true when anything changed.
-bool next_slots_compute(struct slots_step *step, uint32_t keyspace, struct replica_set *slots);
+// Changes `slots` (SLOTS entries), which began as those of `keyspace`; true when anything changed.
+bool next_slots_compute(const struct slots_step *step, const struct map_keyspace *keyspace,
+                        struct replica_set *slots);
 
 // Returns true only if next_slots_compute would change no slot of the keyspace. It examines each
 // distinct replica set once, which is much cheaper than examining every slot.
@@ -33,13 +33,8 @@ bool next_slots_are_stable(const struct slots_step *step, const struct map_keysp
 node_set next_slots_retained(const struct cluster_map *map, const struct keyspace *keyspace,
                              node_set in_sync);
 
-// Computes the targets of a keyspace anew, for those that may be given slots, from the targets that
-// `slots` (SLOTS entries) has.
-void next_slots_place(const struct cluster_map *map, const struct keyspace *keyspace,
-                      struct replica_set *slots);
-
 // Chooses primaries as step 5 of next_map.h says; true when one is another than before.
-bool next_slots_choose_primaries(const struct keyspace *keyspace, node_set live,
+bool next_slots_choose_primaries(const struct cluster_map *map, const struct keyspace *keyspace,
                                  struct replica_set *slots);
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/map/copy_ages.h"
 #include "core/map/map_step.h"
 #include "core/map/next_slots.h"
+#include "core/map/next_targets.h"
 #include "core/map/voters.h"
 #include "model/stamp.h"
 
@@ -222,10 +223,9 @@ static void recover_keyspace(const struct recovery_request *request, struct reco
 {
     struct cluster_map *map = &out->map;
     node_set members = cluster_map_members(map);
-    node_set live = cluster_map_live(map);
     struct best_copy *best = find_best_copies(request, map, map->keyspaces[index].keyspace.id);
     map_keyspace_expand(&map->keyspaces[index], slots);
-    next_slots_place(map, &map->keyspaces[index].keyspace, slots);
+    next_targets_place(map, &map->keyspaces[index], false, slots);
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct replica_set *set = &slots[slot];
         set->in_sync &= members;
@@ -235,7 +235,7 @@ static void recover_keyspace(const struct recovery_request *request, struct reco
         set->join_epoch = 0;
     }
     free(best);
-    next_slots_choose_primaries(&map->keyspaces[index].keyspace, live, slots);
+    next_slots_choose_primaries(map, &map->keyspaces[index].keyspace, slots);
     map_keyspace_intern(&map->keyspaces[index], slots);
     map->keyspaces[index].keyspace.together &= map->keyspaces[index].set_count == 1;
 }

@@ -87,7 +87,7 @@ static node_id choose_replica(const struct rollback_choice *choice, node_set in_
     return node_set_first(in_sync);
 }
 
-static void resolve_keyspace(const struct rollback_choice *choice, node_set live,
+static void resolve_keyspace(const struct rollback_choice *choice, const struct cluster_map *map,
                              struct map_keyspace *keyspace)
 {
     struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
@@ -97,7 +97,7 @@ static void resolve_keyspace(const struct rollback_choice *choice, node_set live
         slots[slot].joining = 0;
         slots[slot].join_epoch = 0;
     }
-    next_slots_choose_primaries(&keyspace->keyspace, live, slots);
+    next_slots_choose_primaries(map, &keyspace->keyspace, slots);
     map_keyspace_intern(keyspace, slots);
     free(slots);
 }
@@ -121,7 +121,7 @@ enum err rollback_resolve(const struct cluster_map *map, const struct rollback_c
         node->repaired_incarnation = running > node->incarnation ? running : node->incarnation;
     }
     for (unsigned i = 0; i < out->keyspace_count; i++)
-        resolve_keyspace(choice, cluster_map_live(out), &out->keyspaces[i]);
+        resolve_keyspace(choice, out, &out->keyspaces[i]);
     CHECK(cluster_map_check(out) == ERR_OK);
     return ERR_OK;
 }

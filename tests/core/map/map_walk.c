@@ -74,29 +74,21 @@ static bool was_reported(const struct map_walk *walk, uint32_t keyspace, uint64_
     return false;
 }
 
-static bool shrink_is_wished(const struct map_walk *walk, uint32_t keyspace, unsigned slot)
+// Marks the replica sets of `before` that may lose a member that is not live: those with a slot for
+// which that is wished, and all of them if enough shards have lost one already.
+static void find_shrinks(const struct map_walk *walk, const struct map_keyspace *before,
+                         bool *may_shrink)
 {
-    for (unsigned i = 0; i < walk->wants.shrink_count; i++)
-        if (walk->wants.shrinks[i].keyspace == keyspace &&
-            slot_set_has(&walk->wants.shrinks[i].slots, slot))
-            return true;
-    return false;
-}
-
-// Whether so many lists lost a member that is not live that others may lose it beside them.
-static bool many_are_dropped(const struct map_walk *walk, uint32_t keyspace)
-{
-    const struct map_keyspace *before = cluster_map_keyspace(&walk->map, keyspace);
-    const struct map_keyspace *after = cluster_map_keyspace(&walk->next, keyspace);
     node_set live = cluster_map_live(&walk->next);
-    unsigned dropped = 0;
-    bool wished = false;
-    for (unsigned i = 0; i < walk->wants.shrink_count; i++)
-        wished |= walk->wants.shrinks[i].keyspace == keyspace;
-    for (unsigned slot = 0; slot < SLOTS; slot++)
-        dropped += (map_keyspace_slot(after, (uint16_t)slot)->target & ~live &
-                    ~map_keyspace_slot(before, (uint16_t)slot)->in_sync) != 0;
-    return wished && dropped >= SHRINK_ONE_BY_ONE;
+    unsigned shrunk = 0;
+    for (unsigned i = 0; i < before->set_count; i++)
+        shrunk += (before->sets[i].target & ~live & ~before->sets[i].in_sync) != 0;
+    for (unsigned i = 0; i < walk->wants.shrink_count; i++) {
+        const struct want_shrink *shrink = &walk->wants.shrinks[i];
+        for (unsigned slot = 0; shrink->keyspace == before->keyspace.id && slot < SLOTS; slot++)
+            may_shrink[before->set_of_slot[slot]] |=
+                shrunk >= SHRINKS_ONE_BY_ONE || slot_set_has(&shrink->slots, slot);
+    }
 }
 
 static node_set same_processes(const struct map_walk *walk)
@@ -112,10 +104,10 @@ static node_set same_processes(const struct map_walk *walk)
 }
 
 // What the wishes say of one slot, apart from what map_step_check says of any. `same` is what
-// same_processes gives, `many` what many_are_dropped says of its keyspace.
+// same_processes gives, `may_shrink` what find_shrinks says of its shard.
 static void assert_slot_explained(const struct map_walk *walk, uint32_t keyspace, unsigned slot,
                                   const struct replica_set *before, const struct replica_set *after,
-                                  node_set same, bool many)
+                                  node_set same, bool may_shrink)
 {
     node_set live = cluster_map_live(&walk->next);
     node_set promoted = after->in_sync & ~before->in_sync;
@@ -124,8 +116,7 @@ static void assert_slot_explained(const struct map_walk *walk, uint32_t keyspace
         assert_true(was_reported(walk, keyspace, before->join_epoch, id, slot));
     // Lazy shrink: one that is not live goes only when a record waits, or all targets are here.
     bool all_here = (after->target & ~(after->in_sync & live)) == 0;
-    assert_true((dropped & ~live) == 0 || all_here || shrink_is_wished(walk, keyspace, slot) ||
-                many);
+    assert_true((dropped & ~live) == 0 || all_here || may_shrink);
     assert_true((dropped & live) == 0 || all_here);
     assert_true((dropped & after->target & live) == 0);
     assert_int_equal(after->joining & ~(live & after->target), 0);
@@ -136,22 +127,19 @@ static void assert_slot_explained(const struct map_walk *walk, uint32_t keyspace
         assert_int_equal(after->primary, after->target_primary);
 }
 
-// Gives the number of joins that began.
-static unsigned assert_keyspace_explained(const struct map_walk *walk,
-                                          const struct map_keyspace *after)
+static void assert_keyspace_explained(const struct map_walk *walk, const struct map_keyspace *after)
 {
     const struct map_keyspace *before = cluster_map_keyspace(&walk->map, after->keyspace.id);
-    unsigned begun = 0;
     node_set same = same_processes(walk);
-    bool many = before != NULL && many_are_dropped(walk, after->keyspace.id);
+    bool may_shrink[SLOTS] = {false};
+    if (before != NULL)
+        find_shrinks(walk, before, may_shrink);
     for (unsigned slot = 0; before != NULL && slot < SLOTS; slot++) {
         const struct replica_set *set = map_keyspace_slot(after, (uint16_t)slot);
         assert_slot_explained(walk, after->keyspace.id, slot,
-                              map_keyspace_slot(before, (uint16_t)slot), set, same, many);
-        if (set->join_epoch == walk->next.epoch)
-            begun += node_set_count(set->joining);
+                              map_keyspace_slot(before, (uint16_t)slot), set, same,
+                              may_shrink[before->set_of_slot[slot]]);
     }
-    return begun;
 }
 
 // Who is taken for dead loses its lease in a step that waits for nobody else but those whom an
@@ -187,14 +175,12 @@ static void assert_votes_explained(const struct map_walk *walk)
 static void assert_explained(const struct map_walk *walk)
 {
     const struct cluster_map *next = &walk->next;
-    unsigned begun = 0;
     assert_int_equal(cluster_map_check(next), ERR_OK);
     assert_int_equal(map_step_check(&walk->map, next), ERR_OK);
     assert_votes_explained(walk);
     assert_down_alone(walk);
     for (unsigned i = 0; i < next->keyspace_count; i++)
-        begun += assert_keyspace_explained(walk, &next->keyspaces[i]);
-    assert_in_range(begun, 0, MOVES_PER_MAP_MAX);
+        assert_keyspace_explained(walk, &next->keyspaces[i]);
 }
 
 // False when there is no next map.

@@ -1,7 +1,7 @@
 // Walks from map to map by the policy, and judges every step.
 //
-// Promise: a step asserts that the next map is valid and a legal step, that a naive reading of the
-// wishes explains what it did to every slot, and that it keeps MOVES_PER_MAP_MAX.
+// Promise: a step asserts that the next map is valid and a legal step, and that a naive reading of
+// the wishes explains what it did to every slot.
 #ifndef BRUSIO_TESTS_CORE_MAP_MAP_WALK_H
 #define BRUSIO_TESTS_CORE_MAP_MAP_WALK_H
 

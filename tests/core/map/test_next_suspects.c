@@ -6,7 +6,7 @@
 #include "map_fixture.h"
 #include "testing.h"
 
-enum { A = 1, B = 2, C = 3, SHRINK_FIRST = 1000 };
+enum { A = 1, B = 2, C = 3 };
 
 struct bench {
     struct cluster_map map;
@@ -148,41 +148,12 @@ static void want_shrink(struct bench *bench, unsigned first, unsigned count)
     wants_add_shrink(&bench->wants, bench->map.keyspaces[0].keyspace.id, &slots);
 }
 
-static unsigned listing(const struct cluster_map *map, node_id id)
-{
-    unsigned count = 0;
-    for (unsigned slot = 0; slot < SLOTS; slot++)
-        count += node_set_has(set_of(map, slot)->in_sync, id);
-    return count;
-}
-
 static void go_on(struct bench *bench)
 {
     cluster_map_release(&bench->map);
     bench->map = bench->next;
     cluster_map_init(&bench->next);
     wants_clear(&bench->wants);
-}
-
-// Few writes cost few slots; many writes soon cost no more maps.
-TEST_WITH(test_next_suspects__lists_shrink_one_by_one_and_then_faster, open_bench, close_bench)
-{
-    struct bench *bench = *state;
-    bench->map.nodes[C - 1].state = NODE_DOWN;
-    want_shrink(bench, SHRINK_FIRST, SHRINK_ONE_BY_ONE - 1);
-    assert_true(step(bench));
-    assert_int_equal(listing(&bench->next, C), SLOTS - SHRINK_ONE_BY_ONE + 1);
-    go_on(bench);
-    want_shrink(bench, 0, 1);
-    assert_true(step(bench));
-    assert_int_equal(listing(&bench->next, C), SLOTS - SHRINK_ONE_BY_ONE);
-    go_on(bench);
-    want_shrink(bench, 5, 1);
-    assert_true(step(bench));
-    assert_int_equal(listing(&bench->next, C), SLOTS - 2 * SHRINK_ONE_BY_ONE - 1);
-    assert_false(node_set_has(set_of(&bench->next, 5)->in_sync, C));
-    go_on(bench);
-    assert_false(step(bench));
 }
 
 // Who wished to drop a member is failed itself in the map that recovers that member: both stay, for

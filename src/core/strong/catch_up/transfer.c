@@ -1,7 +1,6 @@
 #include "core/strong/catch_up/transfer.h"
 
 #include "base/rule.h"
-#include "core/map/next_slots.h"
 
 enum { SYMBOLS_FEW = 512 };
 
@@ -149,13 +148,12 @@ static void begin_listing(struct transfer *transfer)
     transfer->phase = TRANSFER_LISTING;
 }
 
-// Each slot is known to differ if the digests have said so, or if so few were taken from this node
-// that each was written (rule 17). A changed record counts twice: the old version and the new one.
+// Each slot is known to differ if the digests have said so. A changed record counts twice: the old
+// version and the new one.
 static void open_range(struct transfer *transfer, struct effects *effects)
 {
     size_t least = 2 * sync_range_slot_count(&transfer->range);
-    if ((digests_are_kept(transfer->peer->catch_up->local) && transfer->expected < least) ||
-        slot_set_count(&transfer->peer->slots) <= SHRINK_ONE_BY_ONE)
+    if (digests_are_kept(transfer->peer->catch_up->local) && transfer->expected < least)
         transfer->expected = least;
     ask(transfer, effects, TRANSFER_OPENING);
 }

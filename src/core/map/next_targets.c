@@ -1,0 +1,162 @@
+#include "core/map/next_targets.h"
+
+#include "base/check.h"
+#include "core/map/placement.h"
+#include "core/map/primary_placement.h"
+
+#include <stdlib.h>
+
+static unsigned replicas_on(const struct keyspace *keyspace, node_set nodes)
+{
+    unsigned count = node_set_count(nodes);
+    return keyspace->strategy == STRATEGY_FULL || keyspace->replication_factor > count
+               ? count
+               : keyspace->replication_factor;
+}
+
+static void place_together(const struct cluster_map *map, const struct keyspace *keyspace,
+                           node_set nodes, struct replica_set *slots)
+{
+    node_set eligible = primary_preference_narrow(primary_preference_of(map, keyspace), nodes);
+    node_id primary = node_set_first(eligible);
+    if (node_set_has(eligible, slots[0].target_primary))
+        primary = slots[0].target_primary;
+    else if (node_set_has(eligible, slots[0].primary))
+        primary = slots[0].primary; // it took over in a failover, so a handover gains nothing
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        slots[slot].target = nodes;
+        slots[slot].target_primary = primary;
+        slots[slot].stand_ins = slots[slot].replaced = 0;
+    }
+}
+
+// --- homes
+
+// Returns the replaced nodes that keep their home slots.
+static node_set expected_back(const struct cluster_map *map, const struct keyspace *keyspace)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].replaced && !map->nodes[i].leaving && !map->nodes[i].awaits_zone)
+            nodes |= node_bit(map->nodes[i].id);
+    return keyspace->strategy == STRATEGY_CONSISTENT && cluster_map_speaks(map, LEVEL_0_3) ? nodes
+                                                                                           : 0;
+}
+
+// If a replaced node has left for good, the stand-ins are the cheapest successors.
+static node_set previous_home(const struct replica_set *set, node_set nodes)
+{
+    node_set temporary = (set->replaced & ~nodes) == 0 ? set->stand_ins : 0;
+    return (set->target & ~temporary) | (set->replaced & nodes);
+}
+
+// Sets each slot's `target` to its home on `nodes`, and `stand_ins` to its other previous targets.
+static void place_homes(const struct cluster_map *map, struct map_keyspace *keyspace,
+                        node_set nodes, bool regroups, struct replica_set *slots)
+{
+    node_set *homes = memory_new(SLOTS * sizeof *homes);
+    node_id *primaries = memory_new(SLOTS * sizeof *primaries);
+    struct zones zones;
+    zones_init(&zones, map, nodes);
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        homes[slot] = previous_home(&slots[slot], nodes);
+        primaries[slot] = slots[slot].target_primary;
+    }
+    enum placement_result result =
+        placement_update(&zones, replicas_on(&keyspace->keyspace, nodes), regroups, homes);
+    primary_placement_update(homes, primary_preference_of(map, &keyspace->keyspace),
+                             result != PLACEMENT_UNCHANGED, primaries);
+    if (result != PLACEMENT_UNCHANGED)
+        keyspace->is_grouped = result == PLACEMENT_GROUPED && cluster_map_speaks(map, LEVEL_0_3);
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        slots[slot].stand_ins = slots[slot].target & ~homes[slot];
+        slots[slot].target = homes[slot];
+        slots[slot].target_primary = primaries[slot];
+    }
+    free(homes);
+    free(primaries);
+}
+
+// --- stand-ins
+
+struct stand_in_search {
+    struct zones zones; // of the nodes that can store slots now
+    unsigned replicas;
+    unsigned shard_slots;         // the usual size of a shard, rounded up
+    unsigned load[NODES_MAX + 1]; // the slots that each node is to store
+};
+
+static void add_load(struct stand_in_search *search, node_set nodes)
+{
+    for (; nodes != 0; nodes &= nodes - 1)
+        search->load[node_set_first(nodes)]++;
+}
+
+// Adds the least loaded `candidates` to `target`, as far as they are needed and the zones allow.
+static node_set fill_up(const struct stand_in_search *search, node_set target, node_set candidates)
+{
+    unsigned zone_limit = zones_even_share(&search->zones, search->replicas);
+    candidates &= search->zones.nodes & ~target;
+    while (candidates != 0 && node_set_count(target) < search->replicas) {
+        node_id best = node_set_first(candidates);
+        for (node_id id = best; id != NODE_NONE; id = node_set_after(candidates, id))
+            best = search->load[id] < search->load[best] ? id : best;
+        candidates &= ~node_bit(best);
+        if (node_set_count(target & search->zones.of[best]) < zone_limit)
+            target |= node_bit(best);
+    }
+    return target;
+}
+
+// Chooses the stand-ins for the shard that begins at `first`, and keeps the previous ones if it
+// can. A shard that is larger than usual is divided, so that no stand-in gets too much.
+static void replace_in_shard(struct stand_in_search *search, struct replica_set *slots,
+                             unsigned first)
+{
+    const struct replica_set home = slots[first];
+    node_set target = fill_up(search, home.target & search->zones.nodes, home.stand_ins);
+    target = fill_up(search, target, search->zones.nodes);
+    CHECK(node_set_count(target) == search->replicas);
+    for (unsigned slot = first, left = search->shard_slots; slot < SLOTS && left > 0; slot++) {
+        struct replica_set *set = &slots[slot];
+        if (set->replaced != home.replaced || set->target != home.target ||
+            set->target_primary != home.target_primary || set->stand_ins != home.stand_ins)
+            continue;
+        set->target = target;
+        set->stand_ins = target & ~home.target;
+        add_load(search, set->stand_ins & ~home.stand_ins);
+        left--;
+    }
+}
+
+static void place_stand_ins(const struct cluster_map *map, const struct keyspace *keyspace,
+                            node_set available, node_set replaced, struct replica_set *slots)
+{
+    struct stand_in_search search = {.replicas = replicas_on(keyspace, available),
+                                     .shard_slots =
+                                         SLOTS / node_set_count(available | replaced) + 1};
+    zones_init(&search.zones, map, available);
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        slots[slot].replaced = slots[slot].target & ~available;
+        if (slots[slot].replaced == 0)
+            slots[slot].stand_ins = 0;
+        add_load(&search, slots[slot].target | slots[slot].stand_ins);
+    }
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        if ((slots[slot].target & ~available) != 0)
+            replace_in_shard(&search, slots, slot);
+}
+
+void next_targets_place(const struct cluster_map *map, struct map_keyspace *keyspace, bool regroups,
+                        struct replica_set *slots)
+{
+    node_set settlers = cluster_map_settlers(map);
+    node_set available = settlers != 0 ? settlers : cluster_map_members(map);
+    if (keyspace_has_one_primary(&keyspace->keyspace) || keyspace->keyspace.together) {
+        place_together(map, &keyspace->keyspace, available, slots);
+        return;
+    }
+    node_set replaced = expected_back(map, &keyspace->keyspace);
+    place_homes(map, keyspace, available | replaced, regroups, slots);
+    place_stand_ins(map, &keyspace->keyspace, available, replaced, slots);
+}

@@ -1,0 +1,135 @@
+// How the shards of a keyspace pass through failures, repairs and changes of its options.
+#include "core/map/map_step.h"
+#include "core/map/next_map.h"
+#include "core/map/shares.h"
+#include "map_fixture.h"
+#include "map_walk.h"
+#include "testing.h"
+
+enum { NODES = 9, VICTIM = 5 };
+
+static struct replica_set saved[SLOTS];
+
+// Creates a keyspace on nine nodes in three zones, and saves its slots.
+static struct map_keyspace *begin(struct map_walk *walk, enum strategy strategy,
+                                  enum primaries primaries)
+{
+    fixture_map(&walk->map, NODES, VOTERS_MAX);
+    walk->map.level = LEVEL_0_3;
+    for (unsigned i = 0; i < NODES; i++) {
+        walk->map.nodes[i].level = LEVEL_0_3;
+        walk->map.nodes[i].zone[0] = "abc"[i % 3];
+    }
+    assert_true(map_walk_change(walk, &(struct change){.kind = CHANGE_KEYSPACE_CREATE,
+                                                       .name = "sharded",
+                                                       .strategy = strategy,
+                                                       .primaries = primaries,
+                                                       .replication_factor = 3,
+                                                       .min_in_sync = 1}));
+    map_keyspace_expand(&walk->map.keyspaces[0], saved);
+    return &walk->map.keyspaces[0];
+}
+
+static void decide(struct map_walk *walk, struct wants_fate fate)
+{
+    wants_clear(&walk->wants);
+    walk->wants.fate = fate;
+    assert_true(map_walk_step(walk));
+}
+
+static void settle(struct map_walk *walk)
+{
+    do {
+        wants_clear(&walk->wants);
+        map_walk_want_promotes(walk);
+    } while (map_walk_step(walk));
+}
+
+static struct shares shares_of(const struct map_walk *walk)
+{
+    struct shares shares;
+    shares_count(&shares, &walk->map);
+    return shares;
+}
+
+// Asks for the shrink that a write to the first slot that still lists the victim would need.
+static void shrink_one_slot(struct map_walk *walk)
+{
+    uint16_t slot = 0;
+    while (!node_set_has(map_keyspace_slot(&walk->map.keyspaces[0], slot)->in_sync, VICTIM))
+        slot++;
+    wants_clear(&walk->wants);
+    slot_set_clear(&walk->slots);
+    slot_set_add(&walk->slots, slot);
+    wants_add_shrink(&walk->wants, 0, &walk->slots);
+    assert_true(map_walk_step(walk));
+}
+
+TEST_WITH(test_next_shards__fail_over_and_shrink_as_wholes, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    const struct map_keyspace *keyspace = begin(walk, STRATEGY_FULL, PRIMARIES_SPREAD);
+    decide(walk, (struct wants_fate){.down = node_bit(VICTIM)});
+    const unsigned shards_listing_victim[] = {NODES, NODES - 1, NODES - 2, 0};
+    for (unsigned shrinks = 0; shrinks < 4; shrinks++) {
+        if (shrinks > 0)
+            shrink_one_slot(walk);
+        assert_int_equal(keyspace->set_count, NODES);
+        assert_int_equal(shares_of(walk).in_sync[VICTIM] / (SLOTS / NODES),
+                         shards_listing_victim[shrinks]);
+    }
+}
+
+static void replace(struct map_walk *walk, node_set nodes)
+{
+    decide(walk, (struct wants_fate){.down = nodes});
+    decide(walk, (struct wants_fate){.repair = nodes});
+    settle(walk);
+}
+
+TEST_WITH(test_next_shards__replaced_nodes_get_their_own_slots_back, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    const struct map_keyspace *keyspace = begin(walk, STRATEGY_CONSISTENT, PRIMARIES_SPREAD);
+    replace(walk, node_bit(VICTIM));
+    struct shares shares = shares_of(walk);
+    assert_int_equal(shares.in_sync[2] + shares.in_sync[8], SLOTS); // the rest of its zone
+    assert_in_range(shares.in_sync[2], SLOTS * 4 / 10, SLOTS * 6 / 10);
+    replace(walk, node_bit(2) | node_bit(8));
+    assert_int_equal(keyspace->set_count, NODES);
+    for (unsigned i = 0; i < NODES; i++)
+        assert_int_equal(node_set_count(keyspace->sets[i].in_sync & cluster_map_live(&walk->map)),
+                         3);
+    decide(walk, (struct wants_fate){.up = fixture_nodes(NODES)});
+    settle(walk);
+    for (uint16_t slot = 0; slot < SLOTS; slot++)
+        assert_true(replica_set_equal(map_keyspace_slot(keyspace, slot), &saved[slot]));
+}
+
+TEST_WITH(test_next_shards__a_replaced_node_can_be_removed, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    begin(walk, STRATEGY_CONSISTENT, PRIMARIES_SPREAD);
+    replace(walk, node_bit(VICTIM));
+    assert_true(map_walk_change(walk, &(struct change){.kind = CHANGE_REMOVE, .node = VICTIM}));
+    assert_in_range(shares_of(walk).moves_left, 0, SLOTS / NODES); // the stand-ins keep their data
+    settle(walk);
+    assert_null(cluster_map_node(&walk->map, VICTIM));
+}
+
+TEST_WITH(test_next_shards__the_primary_stays_in_the_preferred_zone, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    const struct map_keyspace *keyspace = begin(walk, STRATEGY_FULL, PRIMARIES_ONE);
+    const struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
+                                  .sets_options = SETS_PREFERRED_NODE | SETS_PREFERRED_ZONE,
+                                  .options = {.preferred_node = VICTIM, .preferred_zone = "c"}};
+    assert_true(map_walk_change(walk, &change));
+    assert_int_equal(keyspace->sets[0].primary, VICTIM);
+    decide(walk, (struct wants_fate){.down = node_bit(VICTIM)});
+    assert_int_equal(keyspace->sets[0].primary, 3);
+    decide(walk, (struct wants_fate){.repair = node_bit(VICTIM)});
+    decide(walk, (struct wants_fate){.up = node_bit(VICTIM)});
+    settle(walk);
+    assert_int_equal(keyspace->sets[0].primary, VICTIM);
+}
