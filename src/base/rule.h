@@ -22,6 +22,7 @@
     X(HOLD_READS, "hold-reads")           /* a reply waits for the records that it read */         \
     X(ASK_LEARNERS, "ask-learners")       /* a takeover collects the learners' tails too */        \
     X(SYNC_IN_STEP, "sync-in-step")       /* a catch-up answer applies at exactly its batch */     \
+    X(SHARD_EPOCH, "shard-epoch")         /* a shard takes no message from before it began */      \
     X(JOIN_ID, "join-id")                 /* a promotion is of this very join */                   \
     X(LEASE, "lease")                     /* a node serves only while it holds a lease */          \
     X(LEASE_RAN_OUT, "lease-ran-out")     /* restricted only when the grants have run out */       \

@@ -1,5 +1,6 @@
 #include "core/map/map_step.h"
 
+#include "core/map/shard_epochs.h"
 #include "model/request.h"
 
 // An id and a store stay together: another store under an old id would inherit what the old one
@@ -151,7 +152,7 @@ enum err map_step_check(const struct cluster_map *base, const struct cluster_map
                       (next->lease_ms >= LEASE_MS_LEAST && next->lease_ms <= LEASE_MS_MOST);
     bool legal = same_cluster && lease_fits && cluster_map_check(next) == ERR_OK &&
                  nodes_follow(base, next) && none_is_lost(base, next) && keyspaces_follow(&step) &&
-                 optimistic_follow(base, next);
+                 optimistic_follow(base, next) && shard_epochs_are_legal(base, next);
     return legal ? ERR_OK : ERR_ILLEGAL;
 }
 

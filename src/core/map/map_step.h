@@ -16,7 +16,8 @@
 //     live one stays (so that no list becomes empty, and none is left to nodes that may miss
 //     writes);
 //  5. keyspace ids are not reused; `default` is never deleted;
-//  6. the level does not sink.
+//  6. the level does not sink;
+//  7. only unchanged shards continue (shard_epochs.h).
 WARN_UNUSED enum err map_step_check(const struct cluster_map *base, const struct cluster_map *next);
 
 // The nodes that the step restricts: from which it takes liveness or serving that they may still

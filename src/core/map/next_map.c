@@ -7,6 +7,7 @@
 #include "core/map/next_members.h"
 #include "core/map/next_slots.h"
 #include "core/map/next_targets.h"
+#include "core/map/shard_epochs.h"
 #include "core/map/suspects.h"
 #include "model/stamp.h"
 
@@ -361,6 +362,8 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     }
     if (!progress.changed || out->epoch > STAMP_EPOCH_MAX)
         cluster_map_release(out);
+    else
+        shard_epochs_assign(base, out);
     return out->epoch != 0;
 }
 

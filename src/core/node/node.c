@@ -444,7 +444,8 @@ static void on_strong(struct node *node, struct effects *effects, uint64_t peer,
         note_tail_want(node, peer, message->epoch);
         return;
     }
-    const struct map_node *from = is_current ? ordered_sender(node, peer, message) : NULL;
+    bool is_valid = is_current || strong_admits_other_epoch(&node->strong, message);
+    const struct map_node *from = is_valid ? ordered_sender(node, peer, message) : NULL;
     if (from != NULL)
         strong_on_message(&node->strong, effects, from->id, message);
 }

@@ -9,6 +9,7 @@
 #include "core/strong/execution/fast_read.h"
 #include "core/strong/execution/reads.h"
 #include "core/strong/replication/commits.h"
+#include "core/strong/replication/continuation.h"
 #include "core/strong/replication/failover.h"
 #include "core/strong/replication/follow.h"
 #include "core/strong/replication/primary.h"
@@ -65,6 +66,7 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
     comparison_on_map(&strong->comparison);
     scrub_on_map(&strong->scrub, effects);
     failover_begin(&strong->replication, effects);
+    continuation_ask_again(&strong->replication, effects);
     execute_unblock_all(&strong->execution);
     execute_waiting(&strong->execution, effects);
 }
@@ -75,10 +77,11 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     const struct identity *identity = &strong->local.agreement->identity;
     const struct map_node *node = cluster_map_node_of_store(map, identity->store_id);
     bool named = node != NULL && node->incarnation == identity->incarnation;
+    bool is_live = named && node->state == NODE_UP && !strong->failed;
     execute_restart_reads(&strong->execution, effects);
-    replication_end_epoch(&strong->replication, effects);
+    replication_end_epoch(&strong->replication, effects, is_live);
     strong->local.self = named ? node->id : NODE_NONE;
-    strong->local.live = named && node->state == NODE_UP && !strong->failed;
+    strong->local.live = is_live;
     listings_reset(&strong->listings, &strong->replication);
     follow_on_map(&strong->replication);
     slot_pasts_on_map(&strong->storage.pasts, map,
@@ -279,6 +282,11 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     default:
         break;
     }
+}
+
+bool strong_admits_other_epoch(struct strong *strong, const struct message *message)
+{
+    return continuation_admits(&strong->replication, message);
 }
 
 void strong_on_message(struct strong *strong, struct effects *effects, node_id from,

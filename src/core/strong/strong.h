@@ -49,7 +49,11 @@ void strong_on_map(struct strong *strong, struct effects *effects);
 void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
                         const struct message_prefix_want *want);
 
-// A message of strong keyspaces, of the current epoch, between the incarnations that the map names.
+// Returns whether a message of another epoch belongs to a shard that has continued since (rule 66).
+bool strong_admits_other_epoch(struct strong *strong, const struct message *message);
+
+// A message of strong keyspaces, of the current or an admitted epoch, between the incarnations that
+// the map names.
 void strong_on_message(struct strong *strong, struct effects *effects, node_id from,
                        const struct message *message);
 

@@ -80,6 +80,31 @@ TEST_WITH(test_next_shards__fail_over_and_shrink_as_wholes, map_walk_open, map_w
     }
 }
 
+TEST_WITH(test_next_shards__only_unaffected_shards_continue, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    const struct map_keyspace *keyspace = begin(walk, STRATEGY_CONSISTENT, PRIMARIES_SPREAD);
+    uint64_t created = walk->map.epoch;
+    decide(walk, (struct wants_fate){.down = node_bit(VICTIM)});
+    struct want_admit restart = map_walk_admit(FIXTURE_STORE_ID(1), 2);
+    restart.level = LEVEL_0_3;
+    assert_true(map_walk_join(walk, &restart));
+    for (unsigned i = 0; i < NODES; i++) {
+        bool is_affected = (keyspace->sets[i].in_sync & (node_bit(1) | node_bit(VICTIM))) != 0;
+        assert_int_equal(keyspace->sets[i].unchanged_since, is_affected ? 0 : created);
+    }
+    // Acceptors refuse to continue a shard that has lost a slot, or one that has gained it.
+    for (unsigned claimed = NODES - 3; claimed < NODES; claimed++) {
+        cluster_map_copy(&walk->next, &walk->map);
+        walk->next.epoch++;
+        fixture_set_slot(&walk->next, 0, SLOTS - 1, &keyspace->sets[NODES - 2]);
+        walk->next.keyspaces[0].sets[claimed].unchanged_since = created;
+        assert_int_equal(map_step_check(&walk->map, &walk->next),
+                         claimed == NODES - 3 ? ERR_OK : ERR_ILLEGAL);
+        cluster_map_release(&walk->next);
+    }
+}
+
 static void replace(struct map_walk *walk, node_set nodes)
 {
     decide(walk, (struct wants_fate){.down = nodes});

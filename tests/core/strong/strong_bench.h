@@ -3,8 +3,8 @@
 //
 // Promise: what a node sends waits in the queue of its pair, where the test delivers, loses or
 // takes it out; what it writes waits until bench_durable. A message whose epoch is not the
-// receiver's newest is dropped on delivery, as core/node does. Every message goes through its
-// encoding.
+// receiver's newest is dropped on delivery unless its shard admits it, as in core/node. Every
+// message goes through its encoding.
 //
 // It does not keep the order of links: the test is the network. Nobody asks for maps, promotions or
 // leases.

@@ -50,7 +50,8 @@ void bench_hand(struct strong_bench *bench, node_id from, node_id to, struct ben
     struct bench_node *node = bench->nodes[to];
     struct message decoded;
     assert_int_equal(message_decode(buf_slice(&message->bytes), &decoded), ERR_OK);
-    if (decoded.epoch == node->agreement.map.epoch) {
+    if (decoded.epoch == node->agreement.map.epoch ||
+        strong_admits_other_epoch(&node->strong, &decoded)) {
         strong_on_message(&node->strong, effects_at(&node->effects, bench->now_us), from, &decoded);
         bench_absorb(bench, to);
     }

@@ -17,8 +17,12 @@ static struct reply reply_of(const struct record *record)
 
 uint64_t fast_read_watermark(const struct execution *execution, uint32_t keyspace, struct slice key)
 {
-    uint64_t epoch_start =
-        stamp_make(local_epoch(execution->local), 0, execution->local->self).counter;
+    // The primary may still be writing in any epoch since the shard began (rule 66).
+    const struct local_node *local = execution->local;
+    const struct replica_set *set = local_slot(local, keyspace, slot_of_key(key));
+    uint64_t epoch =
+        set != NULL ? cluster_map_shard_epoch(&local->agreement->map, set) : local_epoch(local);
+    uint64_t epoch_start = stamp_make(epoch, 0, local->self).counter;
     uint64_t deleted = slot_pasts_key_deleted(&execution->storage->pasts, keyspace, key);
     return deleted > epoch_start ? deleted : epoch_start;
 }

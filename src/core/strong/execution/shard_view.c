@@ -225,7 +225,7 @@ enum err shard_view_check_primary(const struct execution *execution, const struc
     if (!shard->is_primary || execution->replication->draining ||
         (!agreement->releasing && !agreement_serves(agreement)))
         return ERR_RETRY;
-    return !execution->replication->ready || agreement->releasing ||
+    return !shard_takes_writes(shard) || agreement->releasing ||
                    execution->replication->settle_us != 0 || shard_view_needs_new_epoch(execution)
                ? ERR_BUSY
                : ERR_OK;

@@ -14,6 +14,37 @@ static struct shard *next_shard(const struct replication *replication, const str
     return link != &replication->shards.all ? LIST_ITEM(link, struct shard, link) : NULL;
 }
 
+// Returns whether the shard may be waiting for a takeover by `primary`.
+static bool awaits_takeover(const struct shard *shard, node_id primary)
+{
+    return shard->set->primary == primary && shard->applied == 0;
+}
+
+// Returns the live followers of the shards that this node has to take over.
+static node_set followers_to_ask(const struct replication *replication)
+{
+    const struct local_node *local = replication->local;
+    const struct cluster_map *map = &local->agreement->map;
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            const struct replica_set *set = &map->keyspaces[i].sets[j];
+            if (local_is_primary(local, set) && !replication_has_taken_over(replication, set))
+                nodes |= set->in_sync | set->joining;
+        }
+    }
+    return nodes & cluster_map_live(map) & ~node_bit(local->self);
+}
+
+// A coordinator of release 0.2.0 shrinks only the slots that the request names.
+static void want_shrinks(struct replication *replication, const struct shard *shard)
+{
+    for (struct list *link = shard->queue.entries.next; link != &shard->queue.entries;
+         link = link->next)
+        shard_want_shrink(replication, shard,
+                          store_key_slot(LIST_ITEM(link, struct tail_entry, link)->write.name));
+}
+
 static void start_batches(struct replication *replication, struct effects *effects,
                           struct shard *shard)
 {
@@ -26,19 +57,18 @@ static void start_batches(struct replication *replication, struct effects *effec
     }
     shard_finish_batch(replication, effects, shard, 1, true, &shard->receipts);
     primary_send(replication, effects, shard, shard->followers);
-    for (struct list *link = shard->queue.entries.next;
-         shard->has_down_member && link != &shard->queue.entries; link = link->next)
-        shard_want_shrink(replication, shard,
-                          store_key_slot(LIST_ITEM(link, struct tail_entry, link)->write.name));
+    if (shard->has_down_member)
+        want_shrinks(replication, shard);
 }
 
 static void finish(struct replication *replication, struct effects *effects)
 {
     CHECK(replication->local->live && !replication->ready && replication->takeover_wanted == 0);
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
-        if (shard->is_primary)
+        if (awaits_takeover(shard, replication->local->self))
             start_batches(replication, effects, shard);
     replication->ready = true;
+    replication->ready_epoch = local_epoch(replication->local);
     replication->wants_changed = true;
     replication->has_advanced = true;
     effects_wake(effects, effects->now_us);
@@ -48,8 +78,7 @@ void failover_begin(struct replication *replication, struct effects *effects)
 {
     replication->takeover_us = effects->now_us;
     replication->takeover_sent_us = 0;
-    replication->takeover_wanted =
-        replication->local->live && RULE(TAKEOVER) ? local_peers(replication->local) : 0;
+    replication->takeover_wanted = RULE(TAKEOVER) ? followers_to_ask(replication) : 0;
     if (!RULE(ASK_LEARNERS))
         replication->takeover_wanted &= ~local_learners(replication->local);
     if (replication->local->live && replication->takeover_wanted == 0)
@@ -80,12 +109,12 @@ void failover_on_tail_want(struct replication *replication, struct effects *effe
     struct rope writes;
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
         for (struct list *link = shard->receipts.next;
-             shard->set->primary == from && link != &shard->receipts; link = link->next)
+             awaits_takeover(shard, from) && link != &shard->receipts; link = link->next)
             receipt_encode(receipts, &LIST_ITEM(link, struct receipt, link)->data);
     rope_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
         for (struct list *link = shard->queue.entries.next;
-             shard->set->primary == from && link != &shard->queue.entries; link = link->next) {
+             awaits_takeover(shard, from) && link != &shard->queue.entries; link = link->next) {
             progress_count(replication->local->progress);
             tail_encode_entry(&writes, LIST_ITEM(link, struct tail_entry, link));
         }
@@ -100,7 +129,7 @@ void failover_on_tail_want(struct replication *replication, struct effects *effe
 static struct shard *own_shard(struct replication *replication, uint32_t keyspace, uint16_t slot)
 {
     struct shard *shard = shard_of(replication, keyspace, slot);
-    return shard != NULL && shard->is_primary ? shard : NULL;
+    return shard != NULL && awaits_takeover(shard, replication->local->self) ? shard : NULL;
 }
 
 static void merge_write(struct replication *replication, struct effects *effects,
@@ -142,7 +171,7 @@ static void merge_receipts(struct replication *replication, struct effects *effe
             shard_add_receipt(replication, shard, &data, 1);
     }
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
-        if (shard->is_primary)
+        if (awaits_takeover(shard, replication->local->self))
             receipts_persist(&replication->intents, effects, local_gateway(replication->local),
                              &shard->receipts, shard->receipts.next);
 }
@@ -180,8 +209,7 @@ bool failover_is_drained(struct replication *replication, struct effects *effect
 {
     bool is_drained = replication->ready && replication->storage->tail.uncommitted == 0;
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;) {
-        node_set uninformed =
-            shard->is_primary && replication->ready ? uninformed_followers(shard) : 0;
+        node_set uninformed = shard_takes_writes(shard) ? uninformed_followers(shard) : 0;
         is_drained = is_drained && uninformed == 0;
         if (may_ask && uninformed != 0)
             primary_probe(replication, effects, shard, uninformed);

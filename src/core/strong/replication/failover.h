@@ -1,4 +1,4 @@
-// Primary failover. After each change of the cluster map, a primary first completes the uncommitted
+// Primary failover. When a cluster map changes a shard, its primary first completes the uncommitted
 // writes (the "takeover", rule 18). Before a planned stop, it waits until all replicas know that
 // its writes are committed (the "drain", rule 34).
 //

@@ -68,6 +68,14 @@ void held_on_commit(struct replication *replication, struct effects *effects, st
     }
 }
 
+static bool can_continue(const struct held *held)
+{
+    for (size_t i = 0; i < held->count; i++)
+        if (!held->dependencies[i].shard->is_continued)
+            return false;
+    return true;
+}
+
 void held_abandon(struct replication *replication, struct effects *effects)
 {
     struct list all;
@@ -75,7 +83,11 @@ void held_abandon(struct replication *replication, struct effects *effects)
     list_init(&all);
     for (link = replication->shards.all.next; link != &replication->shards.all; link = link->next)
         list_move_all(&all, &LIST_ITEM(link, struct shard, link)->held);
-    while ((link = list_take_first(&all)) != NULL)
-        end_held(replication, effects, LIST_ITEM(link, struct held, link),
-                 &(struct reply){.error = ERR_UNDECIDED});
+    while ((link = list_take_first(&all)) != NULL) {
+        struct held *held = LIST_ITEM(link, struct held, link);
+        if (can_continue(held))
+            list_append(&held->dependencies[held->count - 1].shard->held, link);
+        else
+            end_held(replication, effects, held, &(struct reply){.error = ERR_UNDECIDED});
+    }
 }

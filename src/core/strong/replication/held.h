@@ -19,8 +19,9 @@ struct dependency {
 void held_add(struct replication *replication, struct effects *effects, uint64_t handle,
               const struct reply *reply, const struct dependency *dependencies, size_t count);
 void held_on_commit(struct replication *replication, struct effects *effects, struct shard *shard);
-// Replaces every reply that waits for a commit with ERR_UNDECIDED, so that the nodes that forwarded
-// the requests retry them. If `effects` is NULL, as at shutdown, the replies are only freed.
+// Replaces every reply that waits for a shard that is not continued with ERR_UNDECIDED, so that the
+// nodes that forwarded the requests retry them. If `effects` is NULL, as at shutdown, the replies
+// are only freed.
 void held_abandon(struct replication *replication, struct effects *effects);
 
 #endif

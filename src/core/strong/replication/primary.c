@@ -34,7 +34,7 @@ static struct list *receipts_after(struct shard *shard, uint64_t number)
 
 void primary_seal(struct replication *replication, struct effects *effects, struct shard *shard)
 {
-    if (!shard->is_primary || shard->applied == 0 || shard_newest_batch(shard) <= shard->applied)
+    if (!shard_takes_writes(shard) || shard_newest_batch(shard) <= shard->applied)
         return;
     // At most one batch is open.
     CHECK(shard_newest_batch(shard) == shard->applied + 1);
@@ -118,7 +118,7 @@ void primary_send_open_batches(struct replication *replication, struct effects *
     struct list *active = &replication->shards.active;
     for (struct list *link = active->next; link != active; link = link->next) {
         struct shard *shard = LIST_ITEM(link, struct shard, active_link);
-        if (shard->keyspace == keyspace && shard->is_primary && replication->ready)
+        if (shard->keyspace == keyspace && shard_takes_writes(shard))
             primary_send(replication, effects, shard, shard->followers);
     }
 }
@@ -192,9 +192,8 @@ void primary_on_batch_ack(struct replication *replication, struct effects *effec
                           const struct message_batch_ack *ack)
 {
     struct shard *shard = shard_of_message(replication, ack->keyspace, ack->slot);
-    if (shard == NULL || !shard->is_primary || !replication->ready ||
-        !node_set_has(shard->followers, from) || ack->applied > shard->applied ||
-        ack->durable > ack->applied)
+    if (shard == NULL || !shard_takes_writes(shard) || !node_set_has(shard->followers, from) ||
+        ack->applied > shard->applied || ack->durable > ack->applied)
         return;
     struct follower *follower = &shard->progress[from];
     bool is_news = ack->durable > follower->acknowledged;

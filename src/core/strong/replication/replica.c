@@ -26,6 +26,12 @@ void replica_acknowledge(struct replication *replication, struct effects *effect
     send_ack(replication, effects, shard, false, 0);
 }
 
+void replica_report_gap(struct replication *replication, struct effects *effects,
+                        const struct shard *shard, uint64_t round)
+{
+    send_ack(replication, effects, shard, true, round);
+}
+
 // Returns the shard if this node replicates it and `from` is its primary.
 static struct shard *followed_shard(struct replication *replication, node_id from,
                                     uint64_t keyspace, uint64_t slot)

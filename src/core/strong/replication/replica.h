@@ -13,5 +13,8 @@ void replica_on_commit(struct replication *replication, struct effects *effects,
 // Reports this node's progress to the primary, which answers with any commit that was missed.
 void replica_acknowledge(struct replication *replication, struct effects *effects,
                          const struct shard *shard);
+// Also asks for the batches that the primary has sent in `round` and that this node lacks.
+void replica_report_gap(struct replication *replication, struct effects *effects,
+                        const struct shard *shard, uint64_t round);
 
 #endif

@@ -1,6 +1,7 @@
 #include "core/strong/replication/replication.h"
 
 #include "base/check.h"
+#include "core/strong/replication/continuation.h"
 #include "core/strong/replication/failover.h"
 #include "core/strong/replication/held.h"
 #include "core/strong/replication/primary.h"
@@ -24,6 +25,7 @@ enum err replication_init(struct replication *replication, struct storage *stora
 
 void replication_release(struct replication *replication)
 {
+    continuation_begin(replication, false);
     held_abandon(replication, NULL);
     shards_discard(replication);
     receipts_release(&replication->receipts);
@@ -33,11 +35,15 @@ void replication_release(struct replication *replication)
     recent_release(&replication->commits);
 }
 
-void replication_end_epoch(struct replication *replication, struct effects *effects)
+void replication_end_epoch(struct replication *replication, struct effects *effects, bool is_live)
 {
     struct list *all = &replication->shards.all;
-    for (struct list *link = all->next; link != all; link = link->next)
-        primary_seal(replication, effects, LIST_ITEM(link, struct shard, link));
+    continuation_begin(replication, is_live);
+    for (struct list *link = all->next; link != all; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, link);
+        if (!shard->is_continued)
+            primary_seal(replication, effects, shard);
+    }
     held_abandon(replication, effects);
     shards_discard(replication);
     replication->sequence = 0;
@@ -127,7 +133,7 @@ bool replication_has_finished_writes(const struct replication *replication)
     const struct list *active = &replication->shards.active;
     for (const struct list *link = active->next; link != active; link = link->next) {
         const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
-        if (shard->is_primary && replication->ready && !list_empty(&shard->queue.entries))
+        if (shard_takes_writes(shard) && !list_empty(&shard->queue.entries))
             return false;
     }
     return true;

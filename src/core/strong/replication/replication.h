@@ -33,6 +33,7 @@ struct replication {
 
     node_set takeover_wanted; // peers whose uncommitted records are still to come
     bool ready;               // the takeover is done, or nothing was to be taken over
+    uint64_t ready_epoch;     // the last epoch in which `ready` was set
     uint64_t takeover_us;     // when it began
     uint64_t takeover_sent_us;
 
@@ -57,10 +58,18 @@ struct replication {
 WARN_UNUSED enum err replication_init(struct replication *replication, struct storage *storage);
 void replication_release(struct replication *replication);
 
-// Must be called first when the cluster map changes. The open batches are written as if they had
-// been sealed just before. The held requests are retried by their gateways, and find their
-// receipts.
-void replication_end_epoch(struct replication *replication, struct effects *effects);
+// Must be called first when the cluster map changes. `is_live` is this node's state in the new map.
+// In the shards that do not continue, the open batches are written as if they had been sealed just
+// before. Their held requests are retried by their gateways, and find their receipts.
+void replication_end_epoch(struct replication *replication, struct effects *effects, bool is_live);
+
+// Returns whether this node has completed a takeover since the shard of `set` began.
+static inline bool replication_has_taken_over(const struct replication *replication,
+                                              const struct replica_set *set)
+{
+    return replication->ready ||
+           (set->unchanged_since != 0 && set->unchanged_since <= replication->ready_epoch);
+}
 
 void replication_on_durable(struct replication *replication, struct effects *effects);
 // Turns the writes of this event loop iteration into one batch per shard.

@@ -39,6 +39,7 @@ static void free_shard(struct replication *replication, struct shard *shard)
         intents_add_stale(&replication->intents, batch->intent);
         free_batch(batch);
     }
+    list_remove(&shard->link);
     list_remove(&shard->active_link);
     buf_release(&shard->intent);
     buf_release(&shard->commits);
@@ -46,15 +47,32 @@ static void free_shard(struct replication *replication, struct shard *shard)
     free(shard);
 }
 
+// Returns the entry of `by_set` for a slot.
+static struct shard **index_entry(struct replication *replication,
+                                  const struct map_keyspace *placement, unsigned slot)
+{
+    const struct cluster_map *map = &replication->local->agreement->map;
+    struct shard ***by_set = &replication->shards.by_set[placement - map->keyspaces];
+    if (*by_set == NULL)
+        *by_set = (struct shard **)memory_zeroed(placement->set_count, sizeof(struct shard *));
+    return &(*by_set)[placement->set_of_slot[slot]];
+}
+
 void shards_discard(struct replication *replication)
 {
     struct shards *shards = &replication->shards;
-    struct list *link;
-    while ((link = list_take_first(&shards->all)) != NULL)
-        free_shard(replication, LIST_ITEM(link, struct shard, link));
+    struct list *next;
     for (unsigned i = 0; i < KEYSPACES_MAX; i++) {
         free((void *)shards->by_set[i]);
         shards->by_set[i] = NULL;
+    }
+    for (struct list *link = shards->all.next; link != &shards->all; link = next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, link);
+        next = link->next;
+        if (shard->is_continued)
+            *index_entry(replication, shard->placement, shard->slot) = shard;
+        else
+            free_shard(replication, shard);
     }
 }
 
@@ -83,6 +101,7 @@ static struct shard *new_shard(struct replication *replication,
     shard->slot = slot;
     shard->placement = placement;
     shard->set = set;
+    shard->epoch = cluster_map_shard_epoch(&replication->local->agreement->map, set);
     shard->is_primary = local_is_primary(replication->local, set);
     shard->followers = members & live & ~node_bit(replication->local->self);
     shard->absent = journal_absent(set, live);
@@ -95,7 +114,7 @@ static struct shard *new_shard(struct replication *replication,
         shard->progress = memory_zeroed(NODES_MAX + 1, sizeof *shard->progress);
         // Recovery at the start of the epoch found no uncommitted records in this shard, or it
         // would have created the shard. Batch 1 is therefore empty and counts as committed.
-        if (replication->ready)
+        if (replication_has_taken_over(replication, set))
             shard->applied = shard->durable = shard->committed = shard->announced = 1;
     }
     list_init(&shard->active_link);
@@ -117,10 +136,7 @@ struct shard *shard_of(struct replication *replication, uint32_t keyspace, unsig
     const struct map_keyspace *placement = cluster_map_keyspace(map, keyspace);
     if (placement == NULL || slot >= SLOTS)
         return NULL;
-    struct shard ***by_set = &replication->shards.by_set[placement - map->keyspaces];
-    if (*by_set == NULL)
-        *by_set = (struct shard **)memory_zeroed(placement->set_count, sizeof(struct shard *));
-    struct shard **shard = &(*by_set)[placement->set_of_slot[slot]];
+    struct shard **shard = index_entry(replication, placement, slot);
     if (*shard == NULL)
         *shard = new_shard(replication, placement, (uint16_t)slot);
     return *shard;
@@ -356,7 +372,7 @@ void shards_place(struct replication *replication, struct effects *effects)
     for (struct list *link = replication->shards.all.next; link != &replication->shards.all;
          link = link->next) {
         struct shard *shard = LIST_ITEM(link, struct shard, link);
-        if (!list_empty(&shard->queue.entries))
+        if (!shard->is_continued && !list_empty(&shard->queue.entries))
             shard_finish_batch(replication, effects, shard, 1, false, &shard->receipts);
     }
 }

@@ -11,7 +11,8 @@
 //  4. Each in-sync replica's store therefore holds the result of a prefix of the same sequence of
 //     transactions, and nothing is ever rolled back.
 //
-// Shards are created on first use, and a new cluster map discards all of them.
+// Shards are created on first use, and a new cluster map discards those that it affects. For the
+// others, "epoch" above means all epochs since the shard began (rule 66).
 #ifndef BRUSIO_CORE_STRONG_REPLICATION_SHARD_H
 #define BRUSIO_CORE_STRONG_REPLICATION_SHARD_H
 
@@ -51,6 +52,8 @@ struct shard {
     uint16_t slot; // one of the shard's slots; messages identify the shard by it
     const struct map_keyspace *placement;
     const struct replica_set *set;
+    uint64_t epoch;    // in which the shard began
+    bool is_continued; // this struct was kept from the previous cluster map
     bool is_primary;
     node_set followers;   // the other live replicas, both in sync and catching up
     node_set absent;      // the replicas that do not receive its writes (journal.h)
@@ -66,6 +69,8 @@ struct shard {
     uint64_t refused_bytes; // the growth of a batch that this replica had no room for, or 0
     uint64_t touched_us;
     bool may_part;
+    bool has_dropped_message; // a message arrived before the cluster map of its epoch
+    uint64_t dropped_round;   // the `round` of the last such batch
 
     struct tail_queue queue; // the uncommitted records, ordered by batch
     struct list receipts;    // saved replies to writes (struct receipt), ordered by batch
@@ -89,7 +94,7 @@ struct shards {
 };
 
 void shards_init(struct shards *shards);
-// Frees all shards when the cluster map changes. Their uncommitted records and saved replies move
+// Frees the shards that are not continued. Their uncommitted records and saved replies move
 // to the `unplaced` lists, and their write intents are scheduled for removal. No reply may still be
 // waiting for a commit.
 void shards_discard(struct replication *replication);
@@ -126,6 +131,12 @@ bool shard_has(const struct shard *shard, struct slice name);
 
 // Returns the number of the newest batch that has an uncommitted record, or 0 if there is none.
 uint64_t shard_newest_batch(const struct shard *shard);
+
+// Returns whether this node is the shard's primary, and has completed its takeover (rule 18).
+static inline bool shard_takes_writes(const struct shard *shard)
+{
+    return shard->is_primary && shard->applied > 0;
+}
 
 void shard_activate(struct replication *replication, struct shard *shard);
 

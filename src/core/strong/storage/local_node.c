@@ -35,19 +35,6 @@ bool local_serves(const struct local_node *local, uint32_t keyspace, uint16_t sl
            local_is_in_sync(local, keyspace, slot);
 }
 
-node_set local_peers(const struct local_node *local)
-{
-    const struct cluster_map *map = &local->agreement->map;
-    node_set peers = 0;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
-            const struct replica_set *set = &map->keyspaces[i].sets[j];
-            if (local_is_primary(local, set))
-                peers |= set->in_sync | set->joining;
-        }
-    return peers & cluster_map_live(map) & ~node_bit(local->self);
-}
-
 node_set local_learners(const struct local_node *local)
 {
     const struct cluster_map *map = &local->agreement->map;

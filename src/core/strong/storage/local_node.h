@@ -25,9 +25,6 @@ bool local_is_primary(const struct local_node *local, const struct replica_set *
 // Returns whether the map lists this node in the slot's in-sync set, even if as down.
 bool local_is_in_sync(const struct local_node *local, uint32_t keyspace, unsigned slot);
 
-// The live replicas of the slots that this node is the primary of.
-node_set local_peers(const struct local_node *local);
-
 // The learners of all slots.
 node_set local_learners(const struct local_node *local);
 // This process, as the gateway of its own clients.

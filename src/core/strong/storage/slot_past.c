@@ -52,7 +52,7 @@ void slot_pasts_on_map(struct slot_pasts *pasts, const struct cluster_map *map, 
             if (!node_set_has(set->in_sync, self))
                 past->since[slot] = 0;
             else if (past->since[slot] == 0)
-                past->since[slot] = (uint32_t)map->epoch;
+                past->since[slot] = (uint32_t)cluster_map_shard_epoch(map, set);
         }
     }
 }
