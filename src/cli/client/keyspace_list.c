@@ -71,6 +71,7 @@ static void decode_entry(struct keyspace_entry *entry, const json_t *object)
                                 .min_in_sync = members_number(object, "min_in_sync"),
                                 .copies = copies_of(object),
                                 .is_family = json_is_true(json_object_get(object, "family")),
+                                .is_scattered = json_is_true(json_object_get(object, "scattered")),
                                 .is_signed = json_is_true(json_object_get(object, "signed")),
                                 .primary = members_number(object, "primary"),
                                 .retention_ms = members_number(object, "retention_ms")};
@@ -186,12 +187,14 @@ enum err keyspace_create(struct client *client, const char *name,
     return e;
 }
 
-// Gives "/v1/keyspaces/<name>" with a closing NUL; to be released in any case.
-static enum err make_path(struct buf *path, const char *name, struct errmsg *detail)
+// Gives "<prefix><name><suffix>" with a closing NUL; to be released in any case.
+static enum err make_path(struct buf *path, const char *prefix, const char *name,
+                          const char *suffix, struct errmsg *detail)
 {
     buf_init(path, KEYSPACE_PATH_BYTES_MAX);
-    buf_append_slice(path, slice_of_text("/v1/keyspaces/"));
+    buf_append_slice(path, slice_of_text(prefix));
     percent_append(path, slice_of_text(name));
+    buf_append_slice(path, slice_of_text(suffix));
     buf_append_u8(path, 0);
     return name[0] != '\0' && !path->overflown
                ? ERR_OK
@@ -205,7 +208,7 @@ enum err keyspace_change(struct client *client, const char *name,
 {
     struct buf path;
     json_t *body = encode_settings(settings);
-    enum err e = make_path(&path, name, detail);
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "", detail);
     if (e == ERR_OK)
         e = ask_for_copies(client, METHOD_PATCH, (const char *)path.bytes, body, copies, detail);
     json_decref(body);
@@ -213,10 +216,32 @@ enum err keyspace_change(struct client *client, const char *name,
     return e;
 }
 
+enum err keyspace_plan_regroup(struct client *client, const char *name, json_t **plan,
+                               struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = make_path(&path, "/v1/cluster/plan?regroup=", name, "", detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, plan, detail);
+    buf_release(&path);
+    return e;
+}
+
+enum err keyspace_regroup(struct client *client, const char *name, struct copies *copies,
+                          struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "/regroup", detail);
+    if (e == ERR_OK)
+        e = ask_for_copies(client, METHOD_POST, (const char *)path.bytes, NULL, copies, detail);
+    buf_release(&path);
+    return e;
+}
+
 enum err keyspace_delete(struct client *client, const char *name, struct errmsg *detail)
 {
     struct buf path;
-    enum err e = make_path(&path, name, detail);
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "", detail);
     if (e == ERR_OK)
         e = client_ask_json(client, METHOD_DELETE, (const char *)path.bytes, NULL, NULL, detail);
     buf_release(&path);
@@ -228,7 +253,7 @@ enum err keyspace_channels(struct client *client, const char *name, json_t **cha
 {
     struct buf path;
     json_t *answer = NULL;
-    enum err e = make_path(&path, name, detail);
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "", detail);
     if (e == ERR_OK)
         e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, &answer, detail);
     *channels = json_incref(json_object_get(json_object_get(answer, "keyspace"), "channels"));

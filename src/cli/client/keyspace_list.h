@@ -29,6 +29,7 @@ struct keyspace_entry {
     uint64_t replication_factor; // 0 when it does not apply
     uint64_t min_in_sync;
     struct copies copies;
+    bool is_scattered;
     // Of an optimistic one:
     bool is_family;
     bool is_signed;
@@ -88,6 +89,11 @@ WARN_UNUSED enum err keyspace_create(struct client *client, const char *name,
 WARN_UNUSED enum err keyspace_change(struct client *client, const char *name,
                                      const struct keyspace_settings *settings,
                                      struct copies *copies, struct errmsg *detail);
+// Predicts a regrouping. The caller owns `*plan`, the response of /v1/cluster/plan.
+WARN_UNUSED enum err keyspace_plan_regroup(struct client *client, const char *name, json_t **plan,
+                                           struct errmsg *detail);
+WARN_UNUSED enum err keyspace_regroup(struct client *client, const char *name,
+                                      struct copies *copies, struct errmsg *detail);
 // With all that is in it.
 WARN_UNUSED enum err keyspace_delete(struct client *client, const char *name,
                                      struct errmsg *detail);

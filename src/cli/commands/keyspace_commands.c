@@ -61,6 +61,12 @@ static void print_list(const struct session *session, const struct keyspace_list
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
+    for (size_t i = 0; i < list->count; i++)
+        if (list->entries[i].is_scattered)
+            fprintf(stderr,
+                    "brusio: many small shards slow down writes; "
+                    "run 'brusio keyspaces regroup %s'\n",
+                    list->entries[i].name);
 }
 
 // What the server answered, as it is.
@@ -180,6 +186,34 @@ enum exit_code keyspaces_change_command(struct session *session)
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
     json_decref(settings.options);
     return finish(session, e, "changed", &copies, &detail);
+}
+
+enum exit_code keyspaces_regroup_command(struct session *session)
+{
+    const char *name = session->words[0];
+    struct errmsg detail = {0};
+    struct copies copies = {0};
+    json_t *plan = NULL;
+    enum err e = keyspace_plan_regroup(&session->client, name, &plan, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    const char *sentence = json_string_value(json_object_get(plan, "sentence"));
+    bool is_possible = json_is_true(json_object_get(plan, "possible"));
+    bool proceeds = is_possible && !options_have(&session->options, OPTION_DRY_RUN);
+    if (session->output.json && !proceeds)
+        output_json(json_incref(plan));
+    else if (!session->output.json && !is_possible)
+        printf("keyspace %s needs no regrouping\n", name);
+    else if (!session->output.json && sentence != NULL)
+        puts(sentence);
+    json_decref(plan);
+    if (!proceeds)
+        return session_finish(session);
+    fflush(stdout);
+    if (!session_confirm(session, "regroup keyspace %s?", name))
+        return EXIT_CODE_FAILED;
+    e = keyspace_regroup(&session->client, name, &copies, &detail);
+    return finish(session, e, "regrouped", &copies, &detail);
 }
 
 // --- deleting

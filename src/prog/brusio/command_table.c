@@ -309,6 +309,18 @@ static const struct command keyspaces[] = {
      .words_max = 1,
      .connects = true,
      .run = keyspaces_change_command},
+    {.name = "keyspaces regroup",
+     .operands = "NAME",
+     .summary = "merge a keyspace's many small shards",
+     .detail = "Gives a sharded keyspace about one shard per node, which makes writes cheaper.\n"
+               "Keyspaces from before release 0.3.0 need this once. The command first prints how\n"
+               "much data will be copied. Reads and writes continue meanwhile.",
+     .examples = "brusio keyspaces regroup default --dry-run",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_DRY_RUN),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = keyspaces_regroup_command},
     {.name = "keyspaces delete",
      .operands = "NAME",
      .summary = "delete a keyspace and all its keys",

@@ -44,19 +44,40 @@ static json_t *fields_of(const struct exchange *exchange)
     return fields;
 }
 
-static bool take_strategy(struct exchange *exchange, struct plan *plan)
+// Returns the strong keyspace that a query parameter names, or NULL after responding with an error.
+static const struct keyspace *take_keyspace(struct exchange *exchange, const char *parameter)
 {
-    struct slice name = exchange_argument(exchange, "keyspace");
+    struct slice name = exchange_argument(exchange, parameter);
     struct named named;
     if (!target_named(exchange, name.length > 0 ? name : slice_of_text(KEYSPACE_DEFAULT), &named))
-        return false;
+        return NULL;
     if (named.strong == NULL) {
         exchange_fail(exchange, 409, "illegal",
                       "the settings of an optimistic keyspace cannot be changed; create a new "
                       "keyspace");
+        return NULL;
+    }
+    return &named.strong->keyspace;
+}
+
+static bool take_regroup(struct exchange *exchange, struct plan *plan)
+{
+    const struct keyspace *keyspace = take_keyspace(exchange, "regroup");
+    if (keyspace == NULL)
+        return false;
+    if (!cluster_map_speaks(plan->map, LEVEL_0_3)) {
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
         return false;
     }
-    const struct keyspace *keyspace = &named.strong->keyspace;
+    plan->change = (struct change){.kind = CHANGE_REGROUP, .keyspace = keyspace->id};
+    return true;
+}
+
+static bool take_strategy(struct exchange *exchange, struct plan *plan)
+{
+    const struct keyspace *keyspace = take_keyspace(exchange, "keyspace");
+    if (keyspace == NULL)
+        return false;
     plan->change = (struct change){.kind = CHANGE_STRATEGY, .keyspace = keyspace->id};
     json_t *fields = fields_of(exchange);
     bool good =
@@ -78,11 +99,12 @@ static bool has(const struct exchange *exchange, const char *name)
 static bool take_plan(struct exchange *exchange, struct plan *plan)
 {
     int given = has(exchange, "fail") + has(exchange, "recover") + has(exchange, "remove") +
-                has(exchange, "add") + has(exchange, "strategy");
+                has(exchange, "add") + has(exchange, "regroup") + has(exchange, "strategy");
     if (given != 1) {
         exchange_fail(exchange, 400, "invalid",
-                      "pass exactly one of fail=<node>, recover=<node>, remove=<node>, add=1 "
-                      "and strategy=<name>; strategy also takes keyspace and replication_factor");
+                      "pass exactly one of fail=<node>, recover=<node>, remove=<node>, add=1, "
+                      "regroup=<keyspace> and strategy=<name>; strategy also takes keyspace "
+                      "and replication_factor");
         return false;
     }
     if (has(exchange, "fail"))
@@ -91,10 +113,27 @@ static bool take_plan(struct exchange *exchange, struct plan *plan)
         return take_node(exchange, "recover", CHANGE_RECOVER, plan);
     if (has(exchange, "remove"))
         return take_node(exchange, "remove", CHANGE_REMOVE, plan);
+    if (has(exchange, "regroup"))
+        return take_regroup(exchange, plan);
     return has(exchange, "add") || take_strategy(exchange, plan);
 }
 
 // --- building the response
+
+// Returns the number of shards that remain when all slots have reached their targets.
+static unsigned count_final_shards(const struct map_keyspace *keyspace)
+{
+    const struct replica_set *sets = keyspace->sets;
+    unsigned count = 0;
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        unsigned first = 0;
+        while (sets[first].target != sets[i].target ||
+               sets[first].target_primary != sets[i].target_primary)
+            first++;
+        count += first == i;
+    }
+    return count;
+}
 
 static void append_change(struct buf *out, const struct plan *plan)
 {
@@ -121,6 +160,10 @@ static void append_change(struct buf *out, const struct plan *plan)
         buf_append_format(out, "With this placement of keyspace \"%s\", ", keyspace->keyspace.name);
         replica_counts_append_text(out, keyspace);
         buf_append_format(out, ".");
+    } else if (change->kind == CHANGE_REGROUP) {
+        buf_append_format(out, "Keyspace \"%s\" will have %u shards instead of %u.",
+                          keyspace->keyspace.name, count_final_shards(keyspace),
+                          cluster_map_keyspace(plan->map, change->keyspace)->set_count);
     } else {
         buf_append_format(out,
                           "The new node will copy its share of the data from the other nodes.");
@@ -133,6 +176,11 @@ static void append_moves(struct buf *out, const struct plan *plan)
     unsigned percent = (unsigned)(plan->dry_run.moves * 100 / all);
     if (plan->dry_run.moves == 0)
         buf_append_format(out, " No data has to move.");
+    else if (plan->change.kind == CHANGE_REGROUP)
+        buf_append_format(out,
+                          " The nodes will copy %u%% of the keyspace's size, counted without "
+                          "replicas, while reads and writes continue.",
+                          (unsigned)((plan->dry_run.moves * 100 + SLOTS - 1) / SLOTS));
     else if (percent == 0)
         buf_append_format(out, " Less than 1%% of the data will be copied.");
     else

@@ -16,7 +16,7 @@
 
 // --- showing
 
-static json_t *strong_json(const struct map_keyspace *held)
+static json_t *strong_json(const struct cluster_map *map, const struct map_keyspace *held)
 {
     const struct keyspace *keyspace = &held->keyspace;
     json_t *object = json_object();
@@ -28,6 +28,8 @@ static json_t *strong_json(const struct map_keyspace *held)
     members_put_number(object, "min_in_sync", keyspace->min_in_sync);
     members_put(object, "primaries", json_string(primaries_name(keyspace->primaries)));
     replica_counts_put(object, held);
+    members_put_number(object, "shards", held->set_count);
+    members_put(object, "scattered", json_boolean(cluster_map_is_scattered(map, held)));
     option_fields_put(object, &keyspace->options);
     return object;
 }
@@ -55,7 +57,7 @@ void handle_keyspaces(struct exchange *exchange)
     members_put(answer, "keyspaces", keyspaces);
     for (unsigned i = 0; i < map->keyspace_count; i++)
         if (!keyspace_is_reserved(map->keyspaces[i].keyspace.name))
-            members_append(keyspaces, strong_json(&map->keyspaces[i]));
+            members_append(keyspaces, strong_json(map, &map->keyspaces[i]));
     for (unsigned i = 0; i < map->optimistic_count; i++)
         if (!keyspace_is_reserved(map->optimistic[i].name))
             members_append(keyspaces,
@@ -83,7 +85,7 @@ static json_t *named_json(const struct exchange *exchange, const struct named *n
 {
     const struct optimistic_keyspace *optimistic = named->optimistic;
     if (named->strong != NULL)
-        return strong_json(named->strong);
+        return strong_json(host_map(exchange->front->host), named->strong);
     json_t *object = optimistic_json(optimistic, exchange->keyspace_path);
     if (optimistic->is_family && named->channel.length == 0)
         members_put(object, "channels", channels_json(exchange, optimistic->id));
@@ -118,7 +120,7 @@ static void succeed(struct exchange *exchange, unsigned status, const char *mess
     if (strong != NULL)
         replica_counts_append_text(&text, strong);
     json_t *answer = exchange_success();
-    if (strong != NULL && exchange->method == METHOD_PATCH)
+    if (strong != NULL && exchange->change.kind != CHANGE_KEYSPACE_CREATE)
         placement_report_move(strong, answer, &text);
     members_put(answer, "message", members_new_string("", buf_slice(&text)));
     members_put(answer, "name", json_string(name));
@@ -354,6 +356,24 @@ void handle_keyspace_change(struct exchange *exchange)
     ask_change(exchange);
 done:
     json_decref(fields);
+}
+
+void handle_keyspace_regroup(struct exchange *exchange)
+{
+    struct named named;
+    if (!target_named(exchange, exchange->rest, &named))
+        return;
+    if (named.strong == NULL) {
+        exchange_fail(exchange, 409, "illegal",
+                      "cannot regroup keyspace \"%s\": an optimistic keyspace has no shards",
+                      exchange->keyspace_path);
+        return;
+    }
+    const struct keyspace *keyspace = &named.strong->keyspace;
+    exchange->change = (struct change){.kind = CHANGE_REGROUP, .keyspace = keyspace->id};
+    snprintf(exchange->change.name, sizeof exchange->change.name, "%s", keyspace->name);
+    exchange->change_next = (struct change){.kind = CHANGE_NONE};
+    ask_change(exchange);
 }
 
 // --- deleting

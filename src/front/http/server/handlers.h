@@ -106,6 +106,7 @@ void handle_keyspaces(struct exchange *exchange);
 void handle_keyspace(struct exchange *exchange);
 void handle_keyspace_create(struct exchange *exchange);
 void handle_keyspace_change(struct exchange *exchange);
+void handle_keyspace_regroup(struct exchange *exchange);
 void handle_keyspace_delete(struct exchange *exchange);
 
 // peers.c: whom this node exchanges optimistic keyspaces with.
