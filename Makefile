@@ -162,7 +162,7 @@ build/mutants/training.log:
 .PHONY: bench
 bench: release ## benchmark brusio, and compare it with Redis and etcd; BENCH_ARGUMENTS are passed to bench/report.py
 	@tools/install-deps bench
-	$(call compile,build/release,benches)
+	$(call compile,build/release,benches brusio-sim)
 	@scratch=$$(mktemp -d); trap 'rm -rf "$$scratch"' EXIT; \
 	for name in bench_store bench_cluster; do build/release/bench/$$name "$$scratch/$$name"; done
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)

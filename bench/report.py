@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Runs the benchmarks of docs/performance.md, and prints the results as Markdown tables.
 
-usage: bench/report.py [--only compare bytes nodes sizes rate growth] [--rounds 5] [--seconds 3] [--cases WORD ...]
+usage: bench/report.py [--only compare bytes nodes shards sizes rate growth] [--rounds 5] [--seconds 3]
+                       [--cases WORD ...]
                        [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE]
                        [--bench build/release]
 
@@ -28,8 +29,9 @@ import chart
 import compare
 import scale
 import servers
+import shard_scaling
 
-PARTS = ("compare", "bytes", "nodes", "sizes", "rate", "growth")
+PARTS = ("compare", "bytes", "nodes", "shards", "sizes", "rate", "growth")
 RECORDS = (1000, 10000, 100000, 1000000)
 BULLMQ_PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tools/npm/node_modules/bullmq")
 
@@ -152,6 +154,9 @@ def main() -> None:
     if "bytes" in arguments.only:
         with open_bench(arguments, counts_copies=True) as bench:
             report.add("bytes", compare.bytes_table(bench))
+    if "shards" in arguments.only:
+        with open_bench(arguments) as bench:
+            report.add("shards", shard_scaling.table(bench, arguments.rounds * arguments.seconds))
     report.write()
     if arguments.into:
         report.write_into(arguments.into)

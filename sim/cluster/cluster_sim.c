@@ -270,7 +270,7 @@ int32_t cluster_sim_draw_rate(struct cluster_sim *cluster)
 
 static struct sim_node *add(struct cluster_sim *cluster, bool roams, bool unreachable)
 {
-    CHECK(cluster->node_count < CLUSTER_SIM_NODES_MAX);
+    CHECK(cluster->node_count < NODES_MAX);
     struct sim_node *node = &cluster->nodes[cluster->node_count];
     sim_node_init(node, cluster, cluster->node_count++);
     node->roams = roams;

@@ -8,6 +8,8 @@
 #include "sim/cluster/coverage.h"
 #include "sim/cluster/sim_node.h"
 
+// Random faults and the checks of their workloads handle this many nodes. Other runs have no limit
+// but NODES_MAX.
 #define CLUSTER_SIM_NODES_MAX 16
 #define CLUSTER_SIM_EPOCHS_MAX (1 << 18)
 #define CLUSTER_SIM_WATCHED_MAX 16
@@ -16,7 +18,7 @@ struct cluster_sim {
     struct timeline *timeline;
     struct net_sim *net;
     struct rng rng;
-    struct sim_node nodes[CLUSTER_SIM_NODES_MAX];
+    struct sim_node nodes[NODES_MAX];
     unsigned node_count;
     enum strategy strategy; // of keyspace `default`, at its beginning
     uint8_t replication_factor;

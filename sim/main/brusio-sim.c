@@ -8,6 +8,7 @@
 #include "sim/main/sim_guests.h"
 #include "sim/main/sim_progress.h"
 #include "sim/main/sim_scenarios.h"
+#include "sim/main/sim_shards.h"
 #include "sim/main/sim_sync.h"
 
 #include <inttypes.h>
@@ -166,6 +167,7 @@ static const struct sim_command strong_command = {
         "       brusio-sim expiry        (see brusio-sim expiry --help)\n"
         "       brusio-sim busy          (see brusio-sim busy --help)\n"
         "       brusio-sim clocks        (see brusio-sim clocks --help)\n"
+        "       brusio-sim shards        (see brusio-sim shards --help)\n"
         "       brusio-sim sync          (see brusio-sim sync --help)\n"
         "       brusio-sim epidemic      (see brusio-sim epidemic --help)\n"
         "       brusio-sim guests        (see brusio-sim guests --help)\n"
@@ -423,7 +425,7 @@ int main(int count, char **arguments)
         {"guests", sim_guests},     {"liveness", sim_liveness},  {"commands", run_cluster},
         {"recovery", sim_recovery}, {"jobs", sim_jobs},          {"busy", sim_busy},
         {"crashes", sim_crashes},   {"clocks", sim_clocks},      {"connections", sim_connections},
-        {"damage", sim_damage},     {"expiry", sim_expiry}};
+        {"damage", sim_damage},     {"expiry", sim_expiry},      {"shards", sim_shards}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

@@ -36,6 +36,7 @@ struct link {
     struct table_node node;
     uint64_t from;
     uint64_t to;
+    uint64_t sent_us; // when the last packet was sent
     bool blocked;
     uint32_t in_flight;
     uint64_t arrival_us[NET_LANE_COUNT]; // of the latest message in flight
@@ -74,6 +75,7 @@ struct net_sim {
     struct list in_flight;
     uint64_t counts[NET_SIM_FATE_COUNT];
     uint64_t bytes_sent;
+    uint64_t packets_sent;
     net_sim_watch *watch;
     void *watch_context;
     net_sim_hold *hold;
@@ -315,6 +317,10 @@ static void launch(struct net_sim *net, struct message *message)
                            ? net->hold(net->hold_context, slice_of(message->bytes, message->length))
                            : 0;
     net->bytes_sent += message->length;
+    if (receiver != NULL && message->link->sent_us != timeline_now_us(net->timeline)) {
+        message->link->sent_us = timeline_now_us(net->timeline);
+        net->packets_sent++;
+    }
     count(net, NET_SIM_SENT, message);
     if (receiver == NULL)
         fate = NET_SIM_UNREACHABLE;
@@ -494,6 +500,11 @@ uint64_t net_sim_count(const struct net_sim *net, enum net_sim_fate fate)
 uint64_t net_sim_bytes_sent(const struct net_sim *net)
 {
     return net->bytes_sent;
+}
+
+uint64_t net_sim_packets_sent(const struct net_sim *net)
+{
+    return net->packets_sent;
 }
 
 void net_sim_set_watch(struct net_sim *net, net_sim_watch *watch, void *context)

@@ -106,6 +106,9 @@ uint64_t net_sim_count(const struct net_sim *net, enum net_sim_fate fate);
 // Bytes of all messages that were sent.
 uint64_t net_sim_bytes_sent(const struct net_sim *net);
 
+// The messages that one node sends to another at the same instant count as one packet.
+uint64_t net_sim_packets_sent(const struct net_sim *net);
+
 // `watch` is told the fate of every message as it is counted (NULL: nobody is). `to` is PEER_SEED
 // while it is not known who answers there. It must not call this net.
 typedef void net_sim_watch(void *context, enum net_sim_fate fate, uint64_t from, uint64_t to,

@@ -52,6 +52,7 @@ struct store_sim {
     void *context;
     struct batch *filling;
     struct list unreported; // batches, oldest first
+    uint64_t syncs;
     uint64_t committed;
     uint64_t visible;
     uint64_t reported;
@@ -194,6 +195,7 @@ static void begin_sync(struct store_sim *store)
     bool all = rng_one_in(&store->rng, 2);
     store->sync_until = store->reported + (all ? waiting : 1 + rng_below(&store->rng, waiting));
     uint64_t at_us = timeline_now_us(store->timeline) + delay_draw_us(&store->sync, &store->rng);
+    store->syncs++;
     store->sync_event = timeline_add(store->timeline, at_us, on_synced, store, NULL);
 }
 
@@ -503,6 +505,11 @@ struct store store_sim_open(struct store_sim *store, store_done *done, void *con
 bool store_sim_is_open(const struct store_sim *store)
 {
     return store->open;
+}
+
+uint64_t store_sim_syncs(const struct store_sim *store)
+{
+    return store->syncs;
 }
 
 uint64_t store_sim_committed(const struct store_sim *store)

@@ -59,6 +59,9 @@ void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
 // From now on, every record is cached.
 void store_sim_end_misses(struct store_sim *store);
 
+// Returns how many syncs the store has begun. One sync can cover several batches.
+uint64_t store_sim_syncs(const struct store_sim *store);
+
 // How many batches were committed since it was opened, and how many of them are not reported yet.
 uint64_t store_sim_committed(const struct store_sim *store);
 uint64_t store_sim_unreported(const struct store_sim *store);

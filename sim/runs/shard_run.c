@@ -1,0 +1,151 @@
+#include "sim/runs/shard_run.h"
+
+#include "base/check.h"
+#include "sim/runs/end_checks.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    CLIENTS_PER_NODE = 32,
+    STEP_MS = 100,
+    FORMING_STEPS_MAX = 600,
+    SETTLE_MS = 2500, // enough to detect a failure and to choose voters
+    MEASURED_MS = 200
+};
+
+// A client that writes one key, one request at a time.
+struct client {
+    struct run *run;
+    struct sim_node *node;
+    char key[24];
+    bool is_waiting;
+};
+
+struct run {
+    struct scripted_run script;
+    struct client clients[NODES_MAX][CLIENTS_PER_NODE];
+    bool repeats; // a client sends its next write as soon as it has a reply
+    uint64_t writes;
+};
+
+static void send_write(void *context, void *argument);
+
+static void on_reply(void *context, const struct reply *reply)
+{
+    struct client *client = context;
+    struct run *run = client->run;
+    client->is_waiting = false;
+    run->writes++;
+    if (reply->error != ERR_OK)
+        cluster_sim_violation(&run->script.cluster, "a write failed: %s", err_name(reply->error));
+    else if (run->repeats)
+        timeline_add(run->script.cluster.timeline, scripted_run_now_us(&run->script), send_write,
+                     client, NULL);
+}
+
+static void send_write(void *context, void *argument)
+{
+    struct client *client = context;
+    const struct request request = {
+        .kind = REQUEST_PUT, .key = slice_of_text(client->key), .value = slice_of_text("value")};
+    (void)argument;
+    client->is_waiting = true;
+    cluster_sim_request(client->node, &request, on_reply, client);
+}
+
+static void pass_time(struct run *run, uint64_t time_ms)
+{
+    scripted_run_wait(&run->script, time_ms, time_ms);
+}
+
+static bool form(struct run *run, unsigned nodes)
+{
+    struct cluster_sim *cluster = &run->script.cluster;
+    cluster->strategy = STRATEGY_CONSISTENT;
+    cluster->replication_factor = REPLICATION_FACTOR_DEFAULT;
+    while (cluster->node_count < nodes)
+        cluster_sim_add_node(cluster);
+    pass_time(run, SETTLE_MS);
+    for (unsigned i = 0; i < FORMING_STEPS_MAX; i++) {
+        if (end_checks_is_whole(cluster_sim_map(cluster), nodes) && end_checks_at_rest(cluster))
+            return true;
+        pass_time(run, STEP_MS);
+    }
+    cluster_sim_violation(cluster, "the cluster did not form");
+    return false;
+}
+
+static void start_clients(struct run *run, struct sim_node *node)
+{
+    const struct map_keyspace *keyspace = &cluster_sim_map(node->cluster)->keyspaces[0];
+    node_id id = sim_node_status(node).self;
+    for (unsigned number = 0, count = 0; count < CLIENTS_PER_NODE; number++) {
+        struct client *client = &run->clients[node->index][count];
+        *client = (struct client){.run = run, .node = node};
+        snprintf(client->key, sizeof client->key, "key-%u", number);
+        if (map_keyspace_slot(keyspace, slot_of_key(slice_of_text(client->key)))->primary == id) {
+            send_write(client, NULL);
+            count++;
+        }
+    }
+}
+
+static uint64_t count_syncs(const struct cluster_sim *cluster)
+{
+    uint64_t syncs = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        syncs += store_sim_syncs(cluster->nodes[i].data);
+    return syncs;
+}
+
+static void measure_writes(struct run *run, struct shard_result *out)
+{
+    struct cluster_sim *cluster = &run->script.cluster;
+    uint64_t packets = net_sim_packets_sent(cluster->net);
+    uint64_t syncs = count_syncs(cluster);
+    run->repeats = true;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        start_clients(run, &cluster->nodes[i]);
+    pass_time(run, MEASURED_MS);
+    out->shards = cluster_sim_map(cluster)->keyspaces[0].set_count;
+    out->writes = run->writes;
+    out->packets = net_sim_packets_sent(cluster->net) - packets;
+    out->syncs = count_syncs(cluster) - syncs;
+    run->repeats = false;
+    pass_time(run, STEP_MS);
+}
+
+// The shards are written one after another, so that no two share a map for their shrinks.
+static void measure_failure(struct run *run, struct shard_result *out)
+{
+    struct cluster_sim *cluster = &run->script.cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    uint64_t epoch = map->epoch;
+    sim_node_crash(&cluster->nodes[0]); // the coordinator
+    run->clients[0][0].node = &cluster->nodes[1];
+    pass_time(run, SETTLE_MS);
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        send_write(&run->clients[i][0], NULL);
+        while (run->clients[i][0].is_waiting)
+            pass_time(run, 1);
+    }
+    pass_time(run, SETTLE_MS);
+    map = cluster_sim_map(cluster);
+    out->maps = map->epoch - epoch;
+    for (unsigned i = 0; i < map->keyspaces[0].set_count; i++)
+        out->paused_shards += cluster_map_shard_epoch(map, &map->keyspaces[0].sets[i]) > epoch;
+}
+
+void shard_run(uint64_t seed, unsigned nodes, struct shard_result *out)
+{
+    struct run *run = memory_zeroed(1, sizeof *run);
+    *out = (struct shard_result){.script.fault = "a crash"};
+    scripted_run_init(&run->script, seed, false);
+    if (form(run, nodes)) {
+        measure_writes(run, out);
+        measure_failure(run, out);
+    }
+    scripted_run_end(&run->script, &out->script);
+    free(run);
+}
