@@ -8,6 +8,7 @@
 #include "sim/runs/damage_run.h"
 #include "sim/runs/connection_run.h"
 #include "sim/runs/expiry_run.h"
+#include "sim/runs/eviction_run.h"
 #include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
 #include "sim/runs/recovery_run.h"
@@ -71,6 +72,18 @@ static const struct sim_command damage = {
              "\n"
              "Disks silently drop, revert and corrupt records while clients write and nodes\n"
              "restart. Every key of which an intact copy exists must be repaired.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command eviction = {
+    .name = "eviction",
+    .usage = "Usage: brusio-sim eviction --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Clients write past a keyspace's size limit while nodes crash, stop and pause. The\n"
+             "limit must hold, and only cold keys that the policy allows may be evicted.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,
@@ -196,6 +209,13 @@ static bool run_damage(uint64_t seed, bool traces, bool is_verbose)
     return report(seed, &result, is_verbose);
 }
 
+static bool run_eviction(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    eviction_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_jobs(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -270,6 +290,11 @@ int sim_recovery(int count, char **arguments)
 int sim_damage(int count, char **arguments)
 {
     return run_seeds(&damage, run_damage, count, arguments);
+}
+
+int sim_eviction(int count, char **arguments)
+{
+    return run_seeds(&eviction, run_eviction, count, arguments);
 }
 
 int sim_jobs(int count, char **arguments)

@@ -6,6 +6,7 @@
 int sim_liveness(int count, char **arguments);
 int sim_recovery(int count, char **arguments);
 int sim_damage(int count, char **arguments);
+int sim_eviction(int count, char **arguments);
 int sim_jobs(int count, char **arguments);
 int sim_connections(int count, char **arguments);
 int sim_crashes(int count, char **arguments);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/strong/strong_state.h"
 #include "base/hash.h"
+#include "core/strong/storage/slot_sizes.h"
 #include "core/tree/verify.h"
 
 #include <stdlib.h>
@@ -101,6 +102,32 @@ static const char *compare_records(struct node_records *replica, uint64_t *diges
     return violation;
 }
 
+static bool add_size(void *context, struct slice name, const struct record *record)
+{
+    if (store_key_kind(name) != RECORD_SYSTEM)
+        *(uint64_t *)context +=
+            store_key_name(name).length + record->value.length + SIZE_OVERHEAD_BYTES;
+    return true;
+}
+
+static const char *check_size(struct node_records *replica, const struct storage *storage)
+{
+    struct slot_set slots = {0};
+    struct store_key first;
+    struct store_key end;
+    uint64_t counted = 0;
+    uint64_t found = 0;
+    for (uint16_t slot = 0; slot < SLOTS; slot++)
+        slot_set_put(&slots, slot, has_slot(replica, slot));
+    store_key_of(&first, 0, RECORD_KEY, 0, slice_of(NULL, 0));
+    store_key_of(&end, 0, RECORD_SYSTEM, SLOTS, slice_of(NULL, 0));
+    bool is_right = replica_scan(replica, store_key_slice(&first), store_key_slice(&end), add_size,
+                                 &found) == ERR_OK &&
+                    slot_sizes_sum(storage, 0, &slots, &counted) && counted == found;
+    return is_right || !digests_are_kept(storage->local) ? NULL
+                                                         : "the sizes of its slots are wrong";
+}
+
 // Checks every node's records. Returns NULL if all are valid. Otherwise returns a description of
 // the first problem, and sets `*index` to the node that has it.
 static const char *find_violation(const struct cluster_sim *cluster, unsigned *index)
@@ -116,6 +143,8 @@ static const char *find_violation(const struct cluster_sim *cluster, unsigned *i
         violation = compare_records(&replica, digests, is_set);
         if (violation == NULL)
             violation = check_collections(&replica, cluster->page_entries_max);
+        if (violation == NULL)
+            violation = check_size(&replica, &host_strong(cluster->nodes[i].host)->storage);
     }
     free(is_set);
     free(digests);

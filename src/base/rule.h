@@ -57,6 +57,9 @@
     X(COMPARE_LEARNER, "compare-learner") /* a learner's digests must equal the primary's */       \
     X(JOURNAL_VERSION, "journal-version") /* a journal's record must have the listed version */    \
     X(REPAIR_IN_STEP, "repair-in-step")   /* a repair never undoes a later commit */               \
+    X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
+    X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
+    X(REPORT_READS, "report-reads")       /* a read at any replica protects a key */               \
     X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
     X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
     X(TIDY_CONTEXT, "tidy-context")       /* a header goes only if others cover all it covers */   \

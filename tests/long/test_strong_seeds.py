@@ -67,6 +67,21 @@ class Damage(seeds.SeedsTest):
             self.assertTrue(any(run.returncode == 1 for run in runs), rule)
 
 
+class Eviction(seeds.SeedsTest):
+    command = ["eviction"]
+
+    def test_limits_hold_through_failovers(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1..9")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_each_wrong_choice_of_keys_is_found(self) -> None:
+        for rule, symptom in (("evict-by-policy", "has version 0"), ("reclaim-first", "with no fault"),
+                              ("report-reads", "hot key")):
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(2, 30, 3))
+            self.assertTrue(any(symptom in run.stdout for run in runs), rule)
+
+
 class Jobs(seeds.SeedsTest):
     command = ["jobs"]
 

@@ -80,6 +80,21 @@ test("the placement can be changed and changed back", () =>
         await card(page, "default").getByText("3 of 3 copies in sync").waitFor();
     }));
 
+test("a size limit can be set and removed", () =>
+    open(async (page) => {
+        const dialog = page.getByRole("dialog");
+        for (const [megabytes, policy, text] of [
+            ["500", "evicts only keys with a TTL", "of 500.0 MB. When full, it evicts only keys with a TTL."],
+            ["0", "refuses writes", "with no limit."],
+        ]) {
+            await button(page, "Change limit of default").click();
+            await dialog.getByLabel("Limit in MB").fill(megabytes);
+            await dialog.getByLabel(policy).check();
+            await button(dialog, "Apply").click();
+            await card(page, "default").getByText(text).waitFor();
+        }
+    }));
+
 /** Returns a history with one read per second for half an hour, followed by half an hour without samples. */
 function hourWithGap(steps) {
     const half = (value) => Array.from({ length: steps }, (_, at) => (at < steps / 2 ? value : null));

@@ -12,6 +12,7 @@ struct restore {
     const char **destinations;
     bool is_cluster_empty; // no keyspace held a key or a channel before the restore
     json_t *omissions;     // owned: what was not restored (omissions.h)
+    json_t *size_limits;   // owned: by keyspace, the limits to set once the keys are written
     uint64_t keys;         // the number of keys written so far
     uint64_t rejected;     // signed items that the cluster did not accept
 };

@@ -91,10 +91,12 @@ static void print_outcome(const struct restore *restore, const struct outcome *o
 enum exit_code restore_command(struct session *session)
 {
     struct errmsg detail = {0};
-    struct restore restore = {.session = session, .omissions = json_array()};
+    struct restore restore = {
+        .session = session, .omissions = json_array(), .size_limits = json_object()};
     struct outcome outcome = {.tokens = json_array(), .converged = true};
     interrupt_init();
     enum err error = run_steps(&restore, &outcome, &detail);
+    restore_size_limits(&restore);
     omissions_print(restore.omissions, "not restored");
     if (!outcome.converged)
         fprintf(stderr, "brusio: could not confirm that every member has the restored optimistic "
@@ -105,6 +107,7 @@ enum exit_code restore_command(struct session *session)
         error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
     json_decref(outcome.tokens);
     json_decref(restore.omissions);
+    json_decref(restore.size_limits);
     free(restore.destinations);
     backup_reader_release(&restore.backup);
     return code;

@@ -12,6 +12,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#define SIZE_LIMIT "size_limit_bytes"
+
 // A keyspace that must exist before keys are restored. For a channel, this is its parent keyspace.
 struct needed {
     char name[KEYSPACE_NAME_BYTES];
@@ -332,8 +334,50 @@ static enum err apply_all(struct plan *plan, struct errmsg *detail)
     return error;
 }
 
-static const char *const option_names[] = {"size_limit_bytes", "eviction", "pipeline_order",
-                                           "preferred_node", "preferred_zone"};
+static const char *const option_names[] = {"eviction", "pipeline_order", "preferred_node",
+                                           "preferred_zone"};
+
+static enum err set_option(struct client *client, const char *keyspace, const char *name,
+                           json_t *value, struct errmsg *detail)
+{
+    struct keyspace_settings settings = {.options = json_pack("{sO}", name, value)};
+    enum err error = keyspace_change(client, keyspace, &settings, NULL, detail);
+    json_decref(settings.options);
+    return error;
+}
+
+// A keyspace can be above its limit when it is backed up, so it has none while it is restored.
+static enum err lift_size_limit(struct plan *plan, const struct needed *needed,
+                                struct errmsg *detail)
+{
+    uint64_t current = members_number(find_existing(plan, needed->name), SIZE_LIMIT);
+    bool keeps_current = needed->holds_keys || !members_have(needed->settings, SIZE_LIMIT);
+    uint64_t wanted = keeps_current ? current : members_number(needed->settings, SIZE_LIMIT);
+    json_t *none = json_integer(0);
+    enum err error =
+        current != 0 ? set_option(plan->client, needed->name, SIZE_LIMIT, none, detail) : ERR_OK;
+    json_decref(none);
+    if (cluster_settings_is_refusal(error))
+        return ERR_OK;
+    if (wanted != 0)
+        members_put_number(plan->restore->size_limits, needed->name, wanted);
+    return error;
+}
+
+void restore_size_limits(struct restore *restore)
+{
+    const char *name;
+    json_t *bytes;
+    json_object_foreach(restore->size_limits, name, bytes)
+    {
+        struct errmsg why = {""};
+        if (set_option(&restore->session->client, name, SIZE_LIMIT, bytes, &why) != ERR_OK)
+            omissions_add(restore->omissions,
+                          "the size limit of keyspace '%s' (%s); run 'brusio keyspaces change %s "
+                          "--size-limit %" JSON_INTEGER_FORMAT "'",
+                          name, why.text, name, json_integer_value(bytes));
+    }
+}
 
 // Sets each option with a request of its own, so that one that the cluster rejects, such as a node
 // that it does not have, does not hold back the others. report_differences tells the user.
@@ -345,9 +389,7 @@ static enum err apply_options(struct plan *plan, const struct needed *needed, st
         const json_t *now = json_object_get(existing, option_names[i]);
         if (needed->holds_keys || saved == NULL || now == NULL || json_equal(saved, now))
             continue;
-        struct keyspace_settings settings = {.options = json_pack("{sO}", option_names[i], saved)};
-        enum err error = keyspace_change(plan->client, needed->name, &settings, NULL, detail);
-        json_decref(settings.options);
+        enum err error = set_option(plan->client, needed->name, option_names[i], saved, detail);
         if (error != ERR_OK && !cluster_settings_is_refusal(error))
             return error;
     }
@@ -385,6 +427,8 @@ static void report_differences(struct plan *plan, const struct needed *needed)
         report_setting(plan, needed, actual, names[i]);
     for (size_t i = 0; i < sizeof option_names / sizeof *option_names; i++)
         report_setting(plan, needed, actual, option_names[i]);
+    if (needed->holds_keys)
+        report_setting(plan, needed, actual, SIZE_LIMIT);
     if (is_set(needed->settings, CONTENT_OMITTED))
         omissions_add(plan->restore->omissions,
                       "the contents of signed keyspace '%s': backups do not include them",
@@ -407,6 +451,8 @@ enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)
         error = fetch_existing(&plan, detail);
     for (size_t i = 0; i < plan.count && error == ERR_OK; i++)
         report_differences(&plan, &plan.needed[i]);
+    for (size_t i = 0; i < plan.count && error == ERR_OK; i++)
+        error = lift_size_limit(&plan, &plan.needed[i], detail);
     json_decref(plan.existing);
     free(plan.needed);
     return error;

@@ -70,6 +70,9 @@ static void decode_entry(struct keyspace_entry *entry, const json_t *object)
                                 .replication_factor = members_number(object, "replication_factor"),
                                 .min_in_sync = members_number(object, "min_in_sync"),
                                 .copies = copies_of(object),
+                                .has_size = json_is_integer(json_object_get(object, "size_bytes")),
+                                .size_bytes = members_number(object, "size_bytes"),
+                                .size_limit_bytes = members_number(object, "size_limit_bytes"),
                                 .is_family = json_is_true(json_object_get(object, "family")),
                                 .is_scattered = json_is_true(json_object_get(object, "scattered")),
                                 .is_signed = json_is_true(json_object_get(object, "signed")),
@@ -77,6 +80,7 @@ static void decode_entry(struct keyspace_entry *entry, const json_t *object)
                                 .retention_ms = members_number(object, "retention_ms")};
     snprintf(entry->name, sizeof entry->name, "%s", name != NULL ? name : "");
     snprintf(entry->strategy, sizeof entry->strategy, "%s", strategy != NULL ? strategy : "");
+    members_copy(entry->eviction, sizeof entry->eviction, object, "eviction");
     snprintf(entry->mode, sizeof entry->mode, "%s", mode != NULL ? mode : "");
 }
 

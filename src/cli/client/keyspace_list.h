@@ -30,6 +30,10 @@ struct keyspace_entry {
     uint64_t min_in_sync;
     struct copies copies;
     bool is_scattered;
+    bool has_size;
+    uint64_t size_bytes;
+    uint64_t size_limit_bytes;
+    char eviction[KEYSPACE_WORD_BYTES];
     // Of an optimistic one:
     bool is_family;
     bool is_signed;

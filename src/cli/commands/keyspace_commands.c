@@ -1,5 +1,6 @@
 #include "cli/commands/keyspace_commands.h"
 
+#include "base/byte_size.h"
 #include "cli/session/key_pages.h"
 #include "cli/client/keyspace_list.h"
 #include "json/members.h"
@@ -41,10 +42,28 @@ static void add_optimistic(struct grid *grid, const struct keyspace_entry *entry
     grid_add(grid, COLOR_NONE, "%s", retention);
 }
 
+static void add_size(struct grid *grid, bool is_shown, uint64_t bytes)
+{
+    char text[BYTE_SIZE_TEXT_BYTES];
+    byte_size_format(bytes, text);
+    grid_add(grid, is_shown ? COLOR_NONE : COLOR_DIM, "%s", is_shown ? text : "-");
+}
+
+static void add_usage(struct grid *grid, const struct keyspace_entry *entry)
+{
+    add_size(grid, entry->has_size, entry->size_bytes);
+    add_size(grid, entry->size_limit_bytes != 0, entry->size_limit_bytes);
+    if (entry->eviction[0] != '\0')
+        grid_add_bytes(grid, slice_of_text(entry->eviction));
+    else
+        grid_add(grid, COLOR_DIM, "-");
+}
+
 static void print_list(const struct session *session, const struct keyspace_list *list)
 {
     static const char *const titles[] = {"NAME",    ">ID",          "MODE",     "STRATEGY",
-                                         ">COPIES", ">MIN IN SYNC", ">PRIMARY", ">RETENTION"};
+                                         ">COPIES", ">MIN IN SYNC", ">PRIMARY", ">RETENTION",
+                                         ">SIZE",   ">LIMIT",       "EVICTION"};
     struct grid grid;
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
     for (size_t i = 0; i < list->count; i++) {
@@ -58,6 +77,7 @@ static void print_list(const struct session *session, const struct keyspace_list
             add_optimistic(&grid, entry);
         else
             add_strong(&grid, entry);
+        add_usage(&grid, entry);
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);

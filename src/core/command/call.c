@@ -134,8 +134,16 @@ bool call_arity_error(struct call *call)
 
 bool call_fail(struct call *call, enum err error)
 {
-    writer_failure(call->out, call->caller, error);
+    if (error == ERR_FULL && call->txn->setting.is_over_limit)
+        writer_over_limit(call->out);
+    else
+        writer_failure(call->out, call->caller, error);
     return false;
+}
+
+void writer_over_limit(struct writer *out)
+{
+    writer_error(out, "OOM command not allowed when used memory > 'maxmemory'.");
 }
 
 void writer_failure(struct writer *out, const struct caller *caller, enum err error)

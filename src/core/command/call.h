@@ -137,6 +137,8 @@ bool call_arity_error(struct call *call);
 bool call_fail(struct call *call, enum err error);
 // Writes the Redis error reply for an error code. Unlike call_fail, it does not need a struct call.
 void writer_failure(struct writer *out, const struct caller *caller, enum err error);
+// Writes the reply for an ERR_FULL that the keyspace's size limit has caused.
+void writer_over_limit(struct writer *out);
 
 // --- effects
 

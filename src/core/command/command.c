@@ -187,7 +187,9 @@ static bool is_allowed_in_script(struct call *call, const struct command *comman
 static void run_counting_lookups(struct call *call)
 {
     struct lookups before = call->txn->lookups;
+    call->txn->only_inspects = (call->command->flags & INSPECTS) != 0;
     call->command->run(call);
+    call->txn->only_inspects = false;
     call->effects->lookups.hits += call->txn->lookups.hits - before.hits;
     call->effects->lookups.misses += call->txn->lookups.misses - before.misses;
 }

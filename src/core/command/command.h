@@ -31,15 +31,16 @@ enum command_flag {
     // Uses only strings and key metadata, so it can also run on copies of the keys fetched to the
     // client's node (front/resp/keys/remote.h).
     PORTABLE = 1 << 8,
+    INSPECTS = 1 << 9, // its reads do not protect a key from eviction
     // The remaining flags apply to commands that the Redis protocol server (front/resp) implements
     // itself, such as AUTH and MULTI.
-    NO_AUTH = 1 << 9,     // allowed before authentication
-    IMMEDIATE = 1 << 10,  // runs immediately inside MULTI instead of being queued
-    SUBSCRIBER = 1 << 11, // allowed while a RESP2 client is subscribed
-    NO_MULTI = 1 << 12,   // not allowed inside MULTI
-    UNSCOPED = 1 << 13,   // spans all keyspaces, so scoped tokens may not use it
-    DISCOVERY = 1 << 14,  // available on the Sentinel port, whose clients may have no token
-    ADMINISTERS = 1 << 15 // requires the admin role
+    NO_AUTH = 1 << 10,    // allowed before authentication
+    IMMEDIATE = 1 << 11,  // runs immediately inside MULTI instead of being queued
+    SUBSCRIBER = 1 << 12, // allowed while a RESP2 client is subscribed
+    NO_MULTI = 1 << 13,   // not allowed inside MULTI
+    UNSCOPED = 1 << 14,   // spans all keyspaces, so scoped tokens may not use it
+    DISCOVERY = 1 << 15,  // available on the Sentinel port, whose clients may have no token
+    ADMINISTERS = 1 << 16 // requires the admin role
 };
 
 // The positions of keys among the arguments. `first` is 0 if there are none. A negative `last`

@@ -1,7 +1,10 @@
 #include "core/command/events.h"
 
-static const struct event_description descriptions[EVENT_END] = {
+_Static_assert((int)EVENT_END <= (int)KEY_EVENT_EVICTED, "the codes are distinct");
+
+static const struct event_description descriptions[UINT8_MAX + 1] = {
     [KEY_EVENT_EXPIRED] = {"expired", 'x'},
+    [KEY_EVENT_EVICTED] = {"evicted", 'e'},
 #define X(code, name, class) [EVENT_##code] = {name, class},
     EVENT_TABLE(X)
 #undef X
@@ -9,5 +12,5 @@ static const struct event_description descriptions[EVENT_END] = {
 
 struct event_description event_describe(uint8_t code)
 {
-    return descriptions[code < EVENT_END ? code : KEY_EVENT_NONE];
+    return descriptions[code];
 }

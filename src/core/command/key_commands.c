@@ -131,7 +131,7 @@ static void dump(struct call *call)
     buf_release(&payload);
 }
 
-// IDLETIME and FREQ are checked and then ignored, because keys are never evicted.
+// IDLETIME and FREQ are checked and then ignored: a restored key counts as just used.
 static bool parse_restore_options(struct call *call, bool *replaces, enum time_form *form)
 {
     int64_t idle = -1;
@@ -266,14 +266,14 @@ static const struct command object_subcommands[] = {
     {"object|encoding",
      object_encoding,
      3,
-     READ,
+     READ | INSPECTS,
      {2, 2, 1},
      .syntax = "key",
      .summary = "Return the encoding that Redis would use for a value"},
     {"object|freq",
      object_freq,
      3,
-     READ,
+     READ | INSPECTS,
      {2, 2, 1},
      .syntax = "key",
      .summary = "Return an error, because access frequencies are not tracked"},
@@ -281,14 +281,14 @@ static const struct command object_subcommands[] = {
     {"object|idletime",
      object_idletime,
      3,
-     READ,
+     READ | INSPECTS,
      {2, 2, 1},
      .syntax = "key",
      .summary = "Return 0, because access times are not tracked"},
     {"object|refcount",
      object_refcount,
      3,
-     READ,
+     READ | INSPECTS,
      {2, 2, 1},
      .syntax = "key",
      .summary = "Return 1, because values are not shared"},
@@ -308,7 +308,7 @@ const struct command key_commands[] = {
     {"exists",
      exists,
      -2,
-     READ,
+     READ | INSPECTS,
      {1, -1, 1},
      .syntax = "key [key ...]",
      .summary = "Count how many of the keys exist"},
@@ -356,7 +356,13 @@ const struct command key_commands[] = {
      {1, -1, 1},
      .syntax = "key [key ...]",
      .summary = "Count how many of the keys exist"},
-    {"type", type, 2, READ, {1, 1, 1}, .syntax = "key", .summary = "Return the type of a value"},
+    {"type",
+     type,
+     2,
+     READ | INSPECTS,
+     {1, 1, 1},
+     .syntax = "key",
+     .summary = "Return the type of a value"},
     {"unlink", del, -2, WRITE, {1, -1, 1}, .syntax = "key [key ...]", .summary = "Delete keys"},
     {0},
 };

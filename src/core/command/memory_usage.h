@@ -9,7 +9,7 @@ void memory_usage(struct call *call);
 // Expands to the command table entry.
 #define MEMORY_USAGE_SUBCOMMAND                                                                    \
     {                                                                                              \
-        "memory|usage", memory_usage, -3, READS | PORTABLE, {2, 2, 1},                             \
+        "memory|usage", memory_usage, -3, READS | PORTABLE | INSPECTS, {2, 2, 1},                  \
             .syntax = "key [SAMPLES count]",                                                       \
             .summary = "Return the size of a key and its value in bytes"                           \
     }

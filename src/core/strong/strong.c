@@ -3,6 +3,7 @@
 #include "core/strong/catch_up/learner.h"
 #include "core/strong/catch_up/sync_source.h"
 #include "core/strong/cleanup/clear.h"
+#include "core/strong/cleanup/eviction.h"
 #include "core/strong/cleanup/housekeeping.h"
 #include "core/strong/cleanup/sweep.h"
 #include "core/strong/execution/execute.h"
@@ -60,6 +61,9 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
 {
     strong->cleanup.is_sweeping = false;
     housekeeping_on_map(&strong->cleanup);
+    strong->execution.uses = key_uses_on_map(strong->execution.uses, &strong->local);
+    quota_set_on_map(&strong->execution.quotas);
+    eviction_on_map(&strong->cleanup);
     sync_sessions_on_map(&strong->catch_up);
     learner_on_map(strong->catch_up.learner, effects);
     repair_on_map(&strong->repair);
@@ -279,6 +283,12 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_COMPARED:
         comparison_on_message(&strong->comparison, effects, from, message);
         break;
+    case MESSAGE_KEYS_READ:
+        key_uses_on_report(strong->execution.uses, &message->keys_read);
+        break;
+    case MESSAGE_KEYSPACE_SIZE:
+        quota_set_on_report(&strong->execution.quotas, effects, from, &message->keyspace_size);
+        break;
     default:
         break;
     }
@@ -301,6 +311,7 @@ void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t 
 {
     strong->storage.durable_token = token;
     tail_on_durable(&strong->storage.tail, token, strong->storage.local->progress);
+    key_uses_report(strong->execution.uses, effects); // in the packet of the acknowledgments
     replication_on_durable(&strong->replication, effects);
     learner_continue(strong->catch_up.learner, effects);
     repair_continue(&strong->repair, effects);
@@ -310,6 +321,9 @@ void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t 
 
 void strong_end_loop_turn(struct strong *strong, struct effects *effects)
 {
+    quota_set_count(&strong->execution.quotas, effects->now_us);
+    eviction_step(&strong->cleanup, effects);
+    quota_set_report(&strong->execution.quotas, effects);
     replication_end_turn(&strong->replication, effects);
     housekeeping_schedule(&strong->cleanup, effects);
 }
@@ -332,6 +346,7 @@ void strong_tick(struct strong *strong, struct effects *effects)
     key_counts_tick(&strong->storage, effects);
     key_index_tick(&strong->storage, effects);
     housekeeping_tick(&strong->cleanup, effects);
+    key_uses_report(strong->execution.uses, effects);
     execute_tick(&strong->execution, effects);
     execute_waiting(&strong->execution, effects);
     execute_continue(&strong->execution, effects);
@@ -424,6 +439,29 @@ const struct recent *strong_commits(const struct strong *strong)
 uint64_t strong_expired_keys(const struct strong *strong)
 {
     return strong->replication.expired_keys;
+}
+
+uint64_t strong_evicted_keys(const struct strong *strong)
+{
+    return strong->replication.evicted_keys;
+}
+
+uint64_t strong_evictions(const struct strong *strong, uint32_t keyspace)
+{
+    const struct quota *quota = quota_set_find(&strong->execution.quotas, keyspace);
+    return quota != NULL ? quota->evicted_keys : 0;
+}
+
+bool strong_keyspace_size(const struct strong *strong, uint32_t keyspace, uint64_t *out)
+{
+    return quota_set_keyspace_size(&strong->execution.quotas, keyspace, out);
+}
+
+bool strong_is_bound_by_limit(const struct strong *strong, uint32_t keyspace)
+{
+    return quota_set_find_limited(&strong->execution.quotas, keyspace) != NULL &&
+           (strong->execution.full & cluster_map_live(&strong->local.agreement->map)) == 0 &&
+           !strong_is_full(strong);
 }
 
 bool strong_count_keys(const struct strong *strong, uint32_t keyspace, uint64_t *out)

@@ -145,6 +145,15 @@ const struct recent *strong_commits(const struct strong *strong);
 
 // Returns the number of keys that have expired on this replica since the start.
 uint64_t strong_expired_keys(const struct strong *strong);
+// Return the number of keys that were evicted since the start: from this replica, and from one
+// keyspace by this node as a primary.
+uint64_t strong_evicted_keys(const struct strong *strong);
+uint64_t strong_evictions(const struct strong *strong, uint32_t keyspace);
+// Finds the size of one copy of a whole keyspace. Returns false if this node does not know it yet.
+bool strong_keyspace_size(const struct strong *strong, uint32_t keyspace, uint64_t *out);
+// Returns whether the keyspace has a size limit and all stores have room. That explains an
+// ERR_FULL.
+bool strong_is_bound_by_limit(const struct strong *strong, uint32_t keyspace);
 // Counts the keys of a keyspace that this node stores. Returns false while they are being counted.
 bool strong_count_keys(const struct strong *strong, uint32_t keyspace, uint64_t *out);
 // Returns the reader of the data store. Borrowed.

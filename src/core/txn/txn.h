@@ -43,6 +43,7 @@ struct txn_former {
     uint32_t extended_ms;
     struct stamp stamp;
     uint64_t expiry_ms;
+    uint32_t length; // of the value
 };
 
 static inline struct txn_former txn_former_of(const struct record *record)
@@ -50,7 +51,8 @@ static inline struct txn_former txn_former_of(const struct record *record)
     return (struct txn_former){.exists = !record->dead,
                                .extended_ms = record->extended_ms,
                                .stamp = record->stamp,
-                               .expiry_ms = record->expiry_ms};
+                               .expiry_ms = record->expiry_ms,
+                               .length = (uint32_t)record->value.length};
 }
 
 // One write of a transaction. A delete is a record with the flag `dead`.
@@ -104,6 +106,8 @@ enum txn_reach {
 struct txn_setting {
     const struct txn_source_ops *ops;
     void *source;
+    // Tells the source that a command has opened an existing key. May be NULL.
+    void (*note_use)(void *source, struct slice name);
     struct rng *rng;
     struct progress_hook *progress; // may be NULL
     uint32_t keyspace;
@@ -112,8 +116,9 @@ struct txn_setting {
     unsigned level; // the cluster version in effect (base/level.h)
     // if false, a write fails with ERR_RETRY, and the primary reruns the request
     bool may_write;
-    bool may_wait; // a blocking command may call key_wait
-    bool is_full;  // a replica is low on space, so only commands that free space may write
+    bool may_wait;      // a blocking command may call key_wait
+    bool is_full;       // only commands that free space may write
+    bool is_over_limit; // the reason is the keyspace's size limit, and not a replica's store
     // If not 0, a transaction fails with ERR_FULL if it enlarges the records by more than this.
     uint64_t growth_bytes_max;
     uint64_t now_ms;    // the UTC time; it does not advance during a request
@@ -143,6 +148,7 @@ struct txn {
     uint64_t deadline_us;   // by progress_work_us; 0 for none. The executor sets it (rule 57).
     struct slice scope;     // every user key must start with this prefix; the executor sets it
     struct lookups lookups; // hits and misses of all key lookups since txn_init
+    bool only_inspects;     // the keys that are opened do not count as used
     size_t reads;
     size_t read_bytes;
     size_t cached_bytes; // the memory of the records in `read`

@@ -126,6 +126,7 @@ void fake_host_init(struct host *host)
 {
     *host =
         (struct host){.has_map = true, .now_us = 1, .wall_ms = FAKE_WALL_MS, .bundle = "a bundle"};
+    quota_set_init(&host->strong.execution.quotas, &host->strong.replication);
     buf_init(&host->conflicts, 1 << 20);
     struct cluster_map *map = &host->map;
     cluster_map_init(map);

@@ -1,5 +1,6 @@
 #include "core/strong/cleanup/cleanup.h"
 
+#include "core/strong/cleanup/eviction.h"
 #include "core/strong/cleanup/housekeeping.h"
 #include "core/strong/cleanup/sweep.h"
 
@@ -11,11 +12,13 @@ enum err cleanup_init(struct cleanup *cleanup, struct execution *execution)
     cleanup->replication = execution->replication;
     cleanup->execution = execution;
     cleanup->housekeeping = housekeeping_new();
+    list_init(&cleanup->evictors);
     cleanup->clears = true;
     return sweep_load(cleanup);
 }
 
 void cleanup_release(struct cleanup *cleanup)
 {
+    eviction_release(cleanup);
     housekeeping_free(cleanup->housekeeping);
 }

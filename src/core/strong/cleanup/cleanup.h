@@ -1,5 +1,6 @@
-// The background work that removes data: expired keys (housekeeping.h), slots that have moved away
-// (sweep.h) and deleted keyspaces (clear.h). All of it runs in bounded steps.
+// The background work that removes data: expired keys (housekeeping.h), keys beyond a size limit
+// (eviction.h), slots that have moved away (sweep.h) and deleted keyspaces (clear.h). All of it
+// runs in bounded steps.
 #ifndef BRUSIO_CORE_STRONG_CLEANUP_CLEANUP_H
 #define BRUSIO_CORE_STRONG_CLEANUP_CLEANUP_H
 
@@ -17,6 +18,7 @@ struct cleanup {
     struct replication *replication;
     struct execution *execution;
     struct housekeeping *housekeeping;
+    struct list evictors; // eviction.h
 
     struct holding holdings[KEYSPACES_MAX]; // the slots of which this node may have data
     unsigned holding_count;

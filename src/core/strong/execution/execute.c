@@ -161,6 +161,14 @@ static enum err check_capacity(const struct call *call)
                : ERR_OK;
 }
 
+// A blocking command adds little data, and would lose its place in the queue of its key.
+static bool awaits_eviction(const struct call *call)
+{
+    const struct quota *quota =
+        quota_set_find_limited(&call->execution->quotas, call->shard->keyspace);
+    return quota_verdict(quota) == QUOTA_DELAYS && !is_blocking(call->request);
+}
+
 // Returns whether the node that received the write from the client (the gateway) still waits for
 // the reply. If it does not, the write must not run: an earlier attempt may have been applied, and
 // the stored reply that would show this may already have been removed.
@@ -205,6 +213,8 @@ static enum outcome try_write(const struct call *call)
                                             .awaited = (set->in_sync | set->target) & ~live});
     }
     error = check_capacity(call);
+    if (error == ERR_OK && awaits_eviction(call))
+        return PARKED;
     if (error == ERR_OK && request_kinds[request->kind].member == MEMBER_ITEM &&
         prefetch_keys(call->prefetch, request->keyspace, &request->key, 1))
         return PARKED;

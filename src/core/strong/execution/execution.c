@@ -11,10 +11,13 @@ void execution_init(struct execution *execution, struct listings *listings, uint
     waiting_init(&execution->waiting);
     list_init(&execution->reads.suspended);
     list_init(&execution->reads.idle);
+    quota_set_init(&execution->quotas, execution->replication);
 }
 
 void execution_release(struct execution *execution)
 {
+    key_uses_free(execution->uses);
+    quota_set_release(&execution->quotas);
     waiting_release(&execution->waiting);
     txn_release(&execution->txn);
 }

@@ -3,6 +3,8 @@
 #ifndef BRUSIO_CORE_STRONG_EXECUTION_EXECUTION_H
 #define BRUSIO_CORE_STRONG_EXECUTION_EXECUTION_H
 
+#include "core/strong/execution/key_uses.h"
+#include "core/strong/execution/quota.h"
 #include "core/strong/execution/waiting.h"
 #include "core/strong/listing/listings.h"
 #include "model/cluster_time.h"
@@ -28,6 +30,8 @@ struct execution {
     struct rng rng;
     struct waiting waiting;
     struct read_pool reads;
+    struct quota_set quotas;
+    struct key_uses *uses;
     uint64_t fetched_us;      // when the store last finished a fetch
     node_set full;            // the members that have reported a full store
     struct cluster_time time; // set by the node

@@ -72,8 +72,10 @@ bool fast_read(const struct execution *execution, const struct request *request,
         (reply->error == ERR_OK &&
          (record.type == VALUE_PAGED_STRING || record.type == VALUE_LOST)))
         return false;
-    if (reply->error == ERR_OK)
+    if (reply->error == ERR_OK) {
         *reply = reply_of(&record);
+        key_uses_on_read(execution->uses, span.first);
+    }
     add_watermark(execution, request, reply);
     if (reply->expiry_ms != 0 && execution->time.is_pending)
         return false;

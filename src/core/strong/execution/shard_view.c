@@ -104,6 +104,31 @@ static uint64_t join_events(uint64_t older, uint64_t newer)
     return older | newer;
 }
 
+static void note_use(void *source, struct slice name)
+{
+    const struct shard_view *view = source;
+    key_uses_on_read(view->execution->uses, name);
+}
+
+// Decides whether the request's next transaction may add data.
+static void check_room(const struct shard_view *view, const struct quota *quota)
+{
+    struct txn_setting *setting = &view->execution->txn.setting;
+    setting->is_over_limit = quota_verdict(quota) == QUOTA_REFUSES;
+    setting->is_full = setting->is_over_limit || view->lacks_room;
+}
+
+static void account_for(const struct shard_view *view, const struct txn_write *write)
+{
+    struct execution *execution = view->execution;
+    struct quota *quota = quota_set_find_limited(&execution->quotas, view->shard->keyspace);
+    key_uses_on_write(execution->uses, write);
+    if (quota == NULL)
+        return;
+    quota_on_write(quota, write, execution->time.now_ms);
+    check_room(view, quota);
+}
+
 static void write_record(void *source, const struct txn_write *write)
 {
     struct shard_view *view = source;
@@ -123,6 +148,7 @@ static void write_record(void *source, const struct txn_write *write)
     else
         waiting_on_write(&execution->waiting, write->name);
     view->batch = open;
+    account_for(view, write);
 }
 
 static struct stamp flushed(void *source)
@@ -183,6 +209,7 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
     const struct txn_setting setting = {
         .ops = &ops,
         .source = view,
+        .note_use = execution->uses != NULL ? note_use : NULL,
         .rng = &execution->rng,
         .progress = execution->local->progress,
         .keyspace = shard->keyspace,
@@ -191,14 +218,17 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
         .level = execution->local->agreement->map.level,
         .may_write = may_write,
         .may_wait = may_wait,
-        .is_full = may_write && ((shard->followers & execution->full) != 0 ||
-                                 storage_is_full(execution->storage)),
         .growth_bytes_max = may_write ? growth_max(execution->storage) : 0,
         .now_ms = execution->time.now_ms,
         .doubt_ms = execution->time.doubt_ms,
         .stamp = stamp_make(local_epoch(execution->local), execution->replication->sequence + 1,
                             execution->local->self)};
     txn_begin(&execution->txn, &setting);
+    if (may_write) {
+        view->lacks_room =
+            (shard->followers & execution->full) != 0 || storage_is_full(execution->storage);
+        check_room(view, quota_set_find_limited(&execution->quotas, shard->keyspace));
+    }
     return &execution->txn;
 }
 

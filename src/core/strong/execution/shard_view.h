@@ -8,7 +8,8 @@
 struct shard_view {
     struct execution *execution;
     struct shard *shard;
-    uint64_t batch; // the newest uncommitted batch that the request has read or written, or 0
+    uint64_t batch;  // the newest uncommitted batch that the request has read or written, or 0
+    bool lacks_room; // a replica was low on space when the request began
     // If not NULL, a scan of uncached records starts a background fetch with this ticket, and fails
     // the transaction with ERR_BUSY.
     uint64_t *ticket;

@@ -51,6 +51,7 @@ struct replication {
     struct recent commits;           // the change feed (commits.h)
     uint32_t has_all[KEYSPACES_MAX]; // by place in the map: 1 + id of a keyspace held in all slots
     uint64_t expired_keys;           // keys that expired on this replica since the start
+    uint64_t evicted_keys;
 };
 
 // Loads the write intents and the stored replies. `storage` is borrowed until replication_release,

@@ -223,10 +223,12 @@ void shard_activate(struct replication *replication, struct shard *shard)
 struct tail_entry *shard_add(struct replication *replication, struct shard *shard,
                              struct tail_entry *old, const struct txn_write *write, uint64_t number)
 {
-    // shard_store updates the slot's digest, which is rarely in the CPU cache.
+    // shard_store updates the slot's digest and size, which are rarely in the CPU cache.
     const struct digests *digests = digests_find(replication->storage, shard->keyspace);
-    if (digests != NULL)
+    if (digests != NULL) {
         __builtin_prefetch(&digests->sums[store_key_slot(write->name)]);
+        __builtin_prefetch(&digests->sizes[store_key_slot(write->name)]);
+    }
     // A node never adds a record to a batch that it has already applied.
     CHECK(number > shard->applied);
     read_snapshots_save(&replication->storage->snapshots, old, write->name);
@@ -235,6 +237,8 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
     progress_count_bytes(replication->local->progress, entry->encoded.slice.length);
     entry->epoch = local_epoch(replication->local);
     entry->token = UINT64_MAX;
+    if (!digests_are_kept(replication->local)) // older releases cannot decode this field
+        entry->write.former.length = 0;
     tail_place(&replication->storage->tail, entry, &shard->queue, number);
     if (flush_is_name(name))
         shard_read_flush(replication, shard);
@@ -249,8 +253,10 @@ static void add_to_batch(struct replication *replication, struct shard *shard,
     progress_count(replication->local->progress);
     intents_append(&shard->intent, &entry->write);
     journal_add(&replication->journal, entry->write.name, &entry->write.record, shard->absent);
-    for (uint64_t events = entry->write.events; events != 0; events >>= 8)
+    for (uint64_t events = entry->write.events; events != 0; events >>= 8) {
         replication->expired_keys += (uint8_t)events == KEY_EVENT_EXPIRED;
+        replication->evicted_keys += (uint8_t)events == KEY_EVENT_EVICTED;
+    }
     if (recent_is_followed(&replication->commits))
         follow_append(&shard->commits, &entry->write);
 }

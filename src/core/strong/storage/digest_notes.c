@@ -45,6 +45,7 @@ static void append_slot(struct buf *note, const struct digests *digests, unsigne
     uint8_t *bytes = buf_extend(note, SLOT_BYTES);
     put_be(bytes, 2, slot | flags_of(digests, slot));
     put_be(bytes + 2, 8, digests->sums[slot]);
+    buf_append_varint(note, (uint64_t)digests->sizes[slot]);
 }
 
 static void save(struct buf *note, struct effects *effects, struct digests *digests)
@@ -62,7 +63,7 @@ static void save(struct buf *note, struct effects *effects, struct digests *dige
     digests->has_note[last] = true;
     digests->next_note = (last + 1) % DIGEST_NOTES;
     for (unsigned slot = first * CHUNK_SLOTS; slot < (last + 1) * CHUNK_SLOTS; slot++)
-        if (digests->sums[slot] != 0 || flags_of(digests, slot) != 0)
+        if (digests->sums[slot] != 0 || digests->sizes[slot] != 0 || flags_of(digests, slot) != 0)
             slot_set_add(&digests->changed, slot);
     for (unsigned slot = 0; slot_set_find(&digests->changed, &slot); slot++)
         __builtin_prefetch(&digests->sums[slot]);
@@ -130,11 +131,13 @@ static void load_slot(struct loader *loader, uint64_t sequence, struct cursor *i
 {
     unsigned head = cursor_u16_be(in);
     uint64_t sum = cursor_u64_be(in);
+    int64_t size = (int64_t)cursor_varint(in);
     unsigned slot = head % SLOTS;
     if (sequence < loader->sequences[slot])
         return;
     loader->sequences[slot] = sequence;
     loader->digests->sums[slot] = sum;
+    loader->digests->sizes[slot] = size;
     slot_set_put(&loader->digests->unconfirmed, slot, (head & IS_UNCONFIRMED) != 0);
     slot_set_put(&loader->digests->damaged, slot, (head & IS_DAMAGED) != 0);
 }

@@ -29,8 +29,9 @@ struct digests {
 
     // These fields are stored.
     uint64_t sums[SLOTS];
-    unsigned built;      // the slots from this one on have no digest yet
-    uint64_t generation; // of the newest cluster map
+    int64_t sizes[SLOTS]; // slot_sizes.h
+    unsigned built;       // the slots from this one on have no digest yet
+    uint64_t generation;  // of the newest cluster map
     struct slot_set unconfirmed;
     struct slot_set damaged; // the stored records are known not to match the digest
 

@@ -5,9 +5,10 @@
 #include "core/strong/storage/key_index.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/repeats.h"
+#include "core/strong/storage/slot_sizes.h"
 #include "core/txn/keys.h"
 
-// Updates what the store should contain: the key counters and the digest.
+// Updates what the store should contain: the key counters, the digest and the size.
 static void account_for(struct storage *storage, const struct tail_entry *entry)
 {
     const struct txn_write *write = &entry->write;
@@ -20,6 +21,7 @@ static void account_for(struct storage *storage, const struct tail_entry *entry)
         digests->sums[slot] -= digest_term(entry->node.hash, write->former.stamp);
     if (!write->record.dead)
         digests->sums[slot] += digest_term(entry->node.hash, write->record.stamp);
+    digests->sizes[slot] += size_growth(write);
     digests_touch(digests, slot);
     // A repair may have waited only for a copy of this record.
     if (version_is_lost(write->former.stamp) && slot_set_has(&digests->stalled, slot))

@@ -44,12 +44,11 @@ static bool visit_pair(void *context, struct slice name, struct slice bytes)
         return visit_damaged(step, name);
     if (!is_wanted(visitor, name))
         return false;
+    const struct txn_former version = txn_former_of(&record);
     if (visitor->stored != NULL)
         step->is_stopped = !visitor->stored(visitor->context, name, &record, bytes);
     else if (!record.dead && tail_find(&step->storage->tail, name) == NULL)
-        visitor->queued(visitor->context, name,
-                        &(struct txn_former){
-                            .exists = true, .stamp = record.stamp, .expiry_ms = record.expiry_ms});
+        visitor->queued(visitor->context, name, &version);
     return !step->is_stopped;
 }
 

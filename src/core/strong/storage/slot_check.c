@@ -4,6 +4,7 @@
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/lost_record.h"
+#include "core/strong/storage/slot_sizes.h"
 
 void slot_check_begin(const struct storage *storage, struct tally *tally, uint32_t keyspace,
                       const struct slot_set *slots, unsigned first)
@@ -23,12 +24,14 @@ void slot_check_request_reset(struct storage *storage, struct digests *digests,
     storage->needs_tick = true;
 }
 
-static void judge(struct storage *storage, struct digests *digests, unsigned slot, uint64_t sum)
+static void judge(struct storage *storage, struct digests *digests, unsigned slot,
+                  const struct slot_tally *found)
 {
     bool is_damaged = slot_set_has(&digests->damaged, slot);
-    bool matches = sum == digests->sums[slot];
+    bool matches = found->sum == digests->sums[slot];
     if (slot >= digests->built || (slot_set_has(&digests->to_reset, slot) && !matches)) {
-        digests->sums[slot] = sum;
+        digests->sums[slot] = found->sum;
+        digests->sizes[slot] = found->size;
         digests_unconfirm(digests, slot);
         storage->needs_comparison = matches = true;
     }
@@ -50,7 +53,7 @@ static void finish(struct storage *storage, struct digests *digests, struct tall
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
         const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];
         if (tally == &storage->check) {
-            judge(storage, digests, slot, found->sum);
+            judge(storage, digests, slot, found);
             slot_set_put(&digests->has_lost, slot, found->lost > 0);
             if (found->lost > 0 && slot_set_has(&digests->damaged, slot))
                 slot_set_add(&digests->is_isolated, slot);
@@ -63,6 +66,7 @@ static void finish(struct storage *storage, struct digests *digests, struct tall
             slot_set_remove(&tally->slots, slot);
     }
     key_counts_correct(storage, tally);
+    slot_sizes_correct(storage, digests, tally);
 }
 
 struct step {

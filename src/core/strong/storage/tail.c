@@ -6,7 +6,13 @@
 
 #include <stdlib.h>
 
-enum { HAS_FORMER = 1, HAS_LONG_KEY = 2, WAS_EXTENDED = 4, FLAGS_KNOWN = 7 };
+enum {
+    HAS_FORMER = 1,
+    HAS_LONG_KEY = 2,
+    WAS_EXTENDED = 4,
+    HAS_FORMER_LENGTH = 0x80,
+    FLAGS_KNOWN = 0x87
+};
 
 static struct tail_entry *entry_of(const struct table_node *node)
 {
@@ -209,6 +215,7 @@ static void encode_before_record(struct buf *out, const struct txn_write *write,
 {
     buf_append_u8(out, (uint8_t)((write->former.exists ? HAS_FORMER : 0) |
                                  (write->former.extended_ms != 0 ? WAS_EXTENDED : 0) |
+                                 (write->former.length > 0 ? HAS_FORMER_LENGTH : 0) |
                                  (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
     buf_append_counted(out, write->name);
     buf_append_varint(out, length);
@@ -225,6 +232,8 @@ static void encode_after_record(struct buf *out, const struct txn_write *write)
         buf_append_varint(out, write->former.extended_ms);
     if (write->long_key.length > 0)
         buf_append_counted(out, write->long_key);
+    if (write->former.length > 0)
+        buf_append_varint(out, write->former.length);
 }
 
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record)
@@ -256,7 +265,9 @@ bool tail_decode_write(struct cursor *in, struct txn_write *out)
         out->former.extended_ms = (uint32_t)cursor_varint_max(in, UINT32_MAX);
     if ((flags & HAS_LONG_KEY) != 0)
         out->long_key = cursor_counted(in);
-    in->failed |= flags > FLAGS_KNOWN || out->long_key.length > LONG_KEY_BYTES_MAX ||
+    if ((flags & HAS_FORMER_LENGTH) != 0)
+        out->former.length = (uint32_t)cursor_varint_max(in, VALUE_BYTES_MAX);
+    in->failed |= (flags & ~FLAGS_KNOWN) != 0 || out->long_key.length > LONG_KEY_BYTES_MAX ||
                   !store_key_is_valid(out->name) || record_decode(record, &out->record) != ERR_OK;
     return !in->failed;
 }

@@ -1,7 +1,7 @@
 #include "core/strong/storage/tally.h"
 
 #include "base/hash.h"
-#include "core/strong/storage/tail.h"
+#include "core/strong/storage/slot_sizes.h"
 
 void tally_begin(struct tally *tally, uint32_t keyspace, const struct slot_set *slots,
                  unsigned first, struct stamp flushed)
@@ -22,6 +22,7 @@ void tally_count(struct tally *tally, struct slice name, const struct txn_former
     if (!version->exists)
         return;
     slot->sum += (uint64_t)sign * digest_term(hash64(name, 0), version->stamp);
+    slot->size += sign * size_of_record(name, version);
     slot->lost += version_is_lost(version->stamp) ? (uint32_t)sign : 0;
     if (store_key_kind(name) != RECORD_KEY || version->stamp.counter < tally->flushed.counter)
         return;

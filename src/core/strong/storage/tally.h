@@ -16,6 +16,7 @@
 
 struct slot_tally {
     uint64_t sum;
+    int64_t size;
     uint32_t keys;
     uint32_t expiring;
     uint32_t lost;

@@ -16,8 +16,18 @@
 
 // --- showing
 
-static json_t *strong_json(const struct cluster_map *map, const struct map_keyspace *held)
+// A token must cover the whole keyspace to see its size.
+static json_t *size_json(const struct exchange *exchange, uint32_t keyspace)
 {
+    uint64_t bytes;
+    bool is_shown = access_has_all_of(&exchange->access, keyspace) &&
+                    strong_keyspace_size(host_strong(exchange->front->host), keyspace, &bytes);
+    return is_shown ? json_integer((json_int_t)bytes) : json_null();
+}
+
+static json_t *strong_json(const struct exchange *exchange, const struct map_keyspace *held)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
     const struct keyspace *keyspace = &held->keyspace;
     json_t *object = json_object();
     members_put(object, "name", json_string(keyspace->name));
@@ -30,6 +40,7 @@ static json_t *strong_json(const struct cluster_map *map, const struct map_keysp
     replica_counts_put(object, held);
     members_put_number(object, "shards", held->set_count);
     members_put(object, "scattered", json_boolean(cluster_map_is_scattered(map, held)));
+    members_put(object, "size_bytes", size_json(exchange, keyspace->id));
     option_fields_put(object, &keyspace->options);
     return object;
 }
@@ -57,7 +68,7 @@ void handle_keyspaces(struct exchange *exchange)
     members_put(answer, "keyspaces", keyspaces);
     for (unsigned i = 0; i < map->keyspace_count; i++)
         if (!keyspace_is_reserved(map->keyspaces[i].keyspace.name))
-            members_append(keyspaces, strong_json(map, &map->keyspaces[i]));
+            members_append(keyspaces, strong_json(exchange, &map->keyspaces[i]));
     for (unsigned i = 0; i < map->optimistic_count; i++)
         if (!keyspace_is_reserved(map->optimistic[i].name))
             members_append(keyspaces,
@@ -85,7 +96,7 @@ static json_t *named_json(const struct exchange *exchange, const struct named *n
 {
     const struct optimistic_keyspace *optimistic = named->optimistic;
     if (named->strong != NULL)
-        return strong_json(host_map(exchange->front->host), named->strong);
+        return strong_json(exchange, named->strong);
     json_t *object = optimistic_json(optimistic, exchange->keyspace_path);
     if (optimistic->is_family && named->channel.length == 0)
         members_put(object, "channels", channels_json(exchange, optimistic->id));

@@ -174,6 +174,35 @@ static void add_key_counts(struct buf *out, const struct strong *strong,
     }
 }
 
+static void add_sizes(struct buf *out, const struct strong *strong, const struct cluster_map *map)
+{
+    struct exposition family;
+    uint64_t bytes;
+    exposition_begin(&family, out, "brusio_keyspace_size_bytes", EXPOSITION_GAUGE,
+                     "Size of one copy of the whole strong keyspace.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
+        if (strong_keyspace_size(strong, map->keyspaces[i].keyspace.id, &bytes))
+            exposition_value(&family, &label, 1, (double)bytes);
+    }
+    exposition_begin(&family, out, "brusio_keyspace_size_limit_bytes", EXPOSITION_GAUGE,
+                     "Size limit of the strong keyspace, or 0, by eviction policy.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct keyspace *keyspace = &map->keyspaces[i].keyspace;
+        const struct exposition_label labels[] = {
+            {"keyspace", keyspace->name},
+            {"eviction", eviction_policy_names[keyspace->options.eviction]}};
+        exposition_value(&family, labels, 2, (double)keyspace->options.size_limit_bytes);
+    }
+    exposition_begin(&family, out, "brusio_evicted_keys_total", EXPOSITION_COUNTER,
+                     "Keys that this node has evicted as a primary.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct keyspace *keyspace = &map->keyspaces[i].keyspace;
+        const struct exposition_label label = {"keyspace", keyspace->name};
+        exposition_value(&family, &label, 1, (double)strong_evictions(strong, keyspace->id));
+    }
+}
+
 // Adds the gossip metrics. They are summed over this node's channels and optimistic (eventually
 // consistent) keyspaces.
 static void add_gossip(struct buf *out, const struct gossip *gossip)
@@ -254,6 +283,7 @@ void handle_metrics(struct exchange *exchange)
         add_integrity(&out, host_integrity(front->host));
         add_keyspaces(&out, map);
         add_key_counts(&out, host_strong(exchange->front->host), map);
+        add_sizes(&out, host_strong(front->host), map);
     }
     if (gossip != NULL) {
         add_gossip(&out, gossip);

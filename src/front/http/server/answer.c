@@ -249,6 +249,13 @@ static void fail_full(struct exchange *exchange, const struct outcome *outcome)
     char reason[LACK_TEXT_BYTES_MAX] = "a replica of this key is out of space";
     struct store_lack lack = host_lack(exchange->front->host);
     const struct gossip *gossip = host_gossip(exchange->front->host);
+    const struct strong *strong = host_strong(exchange->front->host);
+    if (strong != NULL && strong_is_bound_by_limit(strong, exchange->asked_keyspace)) {
+        exchange_fail(exchange, outcome->status, name_of(ERR_FULL),
+                      "the keyspace has reached its size limit; delete keys, or raise the limit "
+                      "with `brusio keyspaces change NAME --size-limit SIZE`");
+        return;
+    }
     if (lack.of == STORE_LACK_NOTHING && gossip != NULL && replica_channels_are_full(gossip)) {
         exchange_fail(exchange, outcome->status, name_of(ERR_FULL),
                       "cannot create the channel: the limit is %u channels per node; delete one "

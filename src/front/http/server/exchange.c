@@ -356,6 +356,7 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
     CHECK(!exchange_is_answered(exchange) || exchange->stream != NULL);
     exchange->asked++;
     exchange->respond = respond;
+    exchange->asked_keyspace = request->keyspace;
     exchange->patience = request->kind == REQUEST_CHANGE ? PATIENCE_CHANGE : PATIENCE_RECORD;
     bool within = exchange->asking;
     exchange->asking = true;

@@ -108,8 +108,9 @@ struct exchange {
     struct answer answer;
 
     exchange_respond *respond;
-    unsigned asked; // replies that the host or the worker owes
-    bool asking;    // a reply that comes now comes within exchange_ask
+    uint32_t asked_keyspace; // of the last request
+    unsigned asked;          // replies that the host or the worker owes
+    bool asking;             // a reply that comes now comes within exchange_ask
     exchange_step *step;
     struct list turn;      // among the front's turns, until `step` is called; or in a queue
     bool has_begun;        // it had a turn

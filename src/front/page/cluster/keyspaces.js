@@ -6,6 +6,7 @@ import { request, useResource } from "../base/api.js";
 import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { ConfirmPlan } from "./plan.js";
+import { KeyspaceSize, useSizes } from "./size.js";
 
 /** @param {number} failures */
 const tolerance = (failures) =>
@@ -29,8 +30,8 @@ function DrillNotice({ keyspace, nodes }) {
     return html`<p class="caution">${premise} had crashed, this keyspace would ${outcome}.</p>`;
 }
 
-/** @param {{keyspace: KeyspaceHealth, nodes: ClusterNode[], onEdit: () => void}} props */
-function KeyspaceCard({ keyspace, nodes, onEdit }) {
+/** @param {{keyspace: KeyspaceHealth, nodes: ClusterNode[], sizes: ReturnType<typeof useSizes>, onEdit: () => void}} props */
+function KeyspaceCard({ keyspace, nodes, sizes, onEdit }) {
     const { name, mode, served, may_fail: failures, reason } = keyspace;
     const { isAdmin } = useAccess();
     const severity = failures === 0 ? "caution" : "good";
@@ -41,6 +42,7 @@ function KeyspaceCard({ keyspace, nodes, onEdit }) {
         <h3>${name} <span class="state quiet">${mode}</span></h3>
         <p class=${`tolerance sentence ${served ? severity : "bad"}`}>${served ? tolerance(failures) : "not fully available"}</p>
         <p class="sentence">${details}.</p>
+        <${KeyspaceSize} name=${name} sizes=${sizes} />
         <${DrillNotice} keyspace=${keyspace} nodes=${nodes} />
         ${mode === "strong" && isAdmin && html`<p><button type="button" aria-label=${`Change placement of ${name}`} onClick=${onEdit}>Change placement</button></p>`}
     </li>`;
@@ -80,9 +82,10 @@ function PlacementDialog({ name, onClose }) {
 /** @param {{cluster: ClusterState}} props */
 export function Keyspaces({ cluster }) {
     const [editing, setEditing] = useState(/** @type {string | null} */ (null));
+    const sizes = useSizes();
     const cards = cluster.keyspaces.map(
         (keyspace) => html`<${KeyspaceCard} key=${keyspace.name} keyspace=${keyspace} nodes=${cluster.nodes}
-            onEdit=${() => setEditing(keyspace.name)} />`,
+            sizes=${sizes} onEdit=${() => setEditing(keyspace.name)} />`,
     );
     return html`
         <ul class="cards" aria-label="Keyspaces">${cards}</ul>

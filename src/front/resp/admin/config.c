@@ -1,9 +1,11 @@
 // CONFIG, with the settings that Redis clients and tools ask for.
+#include "base/byte_size.h"
 #include "base/integer.h"
 #include "base/text.h"
 #include "core/command/glob.h"
 #include "core/command/help.h"
-#include "front/resp/connection/client.h"
+#include "front/resp/admin/database_limit.h"
+#include "front/resp/keys/new_database.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
 #include "front/resp/stats/slowlog.h"
@@ -55,10 +57,11 @@ static struct values current_values(const struct client *client)
 {
     const struct resp *resp = client->resp;
     const struct cluster_map *map = host_map(resp->host);
-    struct values values = {.of = {[APPENDONLY] = "yes",
-                                   [MAXMEMORY] = "0",
-                                   [MAXMEMORY_POLICY] = "noeviction",
-                                   [TIMEOUT] = "0"}};
+    struct values values = {.of = {[APPENDONLY] = "yes", [TIMEOUT] = "0"}};
+    const struct keyspace_options options = database_limit_get(client);
+    snprintf(values.of[MAXMEMORY], VALUE_BYTES, "%" PRIu64, options.size_limit_bytes);
+    snprintf(values.of[MAXMEMORY_POLICY], VALUE_BYTES, "%s",
+             eviction_policy_names[options.eviction]);
     snprintf(values.of[CLUSTER_ENABLED], VALUE_BYTES, "%s",
              client_finds_nodes(client) ? "yes" : "no");
     snprintf(values.of[DATABASES], VALUE_BYTES, "%u",
@@ -114,6 +117,7 @@ struct changes {
     int64_t slowlog_length;
     int64_t tracked_keys;
     struct slice notices;
+    struct keyspace_options options; // of the selected database
 };
 
 #define SET_FAILED "ERR CONFIG SET failed (possibly related to argument '%s') - "
@@ -129,10 +133,39 @@ static bool read_number(struct client *client, enum setting setting, struct slic
     return false;
 }
 
+static bool read_size_limit(struct client *client, struct slice value, uint64_t *out)
+{
+    if (!byte_size_parse(value, out))
+        writer_error(&client->out, SET_FAILED "argument must be a memory value", names[MAXMEMORY]);
+    else if (*out > SIZE_LIMIT_BYTES_MAX)
+        writer_error(&client->out,
+                     SET_FAILED "argument must be between 0 and %" PRIu64 " inclusive",
+                     names[MAXMEMORY], SIZE_LIMIT_BYTES_MAX);
+    else
+        return true;
+    return false;
+}
+
+static bool read_policy(struct client *client, struct slice value, enum eviction_policy *out)
+{
+    if (database_limit_parse_policy(value, out))
+        return true;
+    writer_error(&client->out,
+                 SET_FAILED "argument(s) must be one of the following: volatile-lru, volatile-lfu, "
+                            "volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, "
+                            "allkeys-random, noeviction",
+                 names[MAXMEMORY_POLICY]);
+    return false;
+}
+
 static bool read_value(struct client *client, enum setting setting, struct slice value,
                        struct changes *changes)
 {
     struct values current = current_values(client);
+    if (setting == MAXMEMORY)
+        return read_size_limit(client, value, &changes->options.size_limit_bytes);
+    if (setting == MAXMEMORY_POLICY)
+        return read_policy(client, value, &changes->options.eviction);
     if (setting == SLOWLOG_THRESHOLD)
         return read_number(client, setting, value, -1, INT64_MAX, &changes->slowlog_threshold_us);
     if (setting == SLOWLOG_LENGTH)
@@ -151,9 +184,9 @@ static bool read_value(struct client *client, enum setting setting, struct slice
     if (argument_is(value, current.of[setting]))
         return true;
     writer_error(&client->out,
-                 SET_FAILED "the value is always '%s'; only notify-keyspace-events, "
-                            "slowlog-log-slower-than, slowlog-max-len and tracking-table-max-keys "
-                            "can be changed",
+                 SET_FAILED "the value is always '%s'; only maxmemory, maxmemory-policy, "
+                            "notify-keyspace-events, slowlog-log-slower-than, slowlog-max-len and "
+                            "tracking-table-max-keys can be changed",
                  names[setting], current.of[setting]);
     return false;
 }
@@ -179,18 +212,29 @@ static bool read_pair(struct client *client, size_t i, struct changes *changes)
     return read_value(client, setting, client_argument(client, i + 1), changes);
 }
 
-static void config_set(struct client *client)
+// Replies with an error and returns false if an argument is invalid.
+static bool read_changes(struct client *client, struct changes *out)
 {
-    struct slowlog *slowlog = client->resp->slowlog;
-    struct changes changes = {.slowlog_threshold_us = slowlog->threshold_us,
-                              .slowlog_length = slowlog->length_max};
+    const struct slowlog *slowlog = client->resp->slowlog;
+    *out = (struct changes){.slowlog_threshold_us = slowlog->threshold_us,
+                            .slowlog_length = slowlog->length_max,
+                            .options = database_limit_get(client)};
     if (client_argument_count(client) % 2 != 0) {
         writer_error(&client->out, "ERR syntax error");
-        return;
+        return false;
     }
     for (size_t i = 2; i < client_argument_count(client); i += 2)
-        if (!read_pair(client, i, &changes))
-            return;
+        if (!read_pair(client, i, out))
+            return false;
+    return true;
+}
+
+static void set_node_settings(struct client *client)
+{
+    struct slowlog *slowlog = client->resp->slowlog;
+    struct changes changes;
+    if (!read_changes(client, &changes))
+        return;
     slowlog->threshold_us = changes.slowlog_threshold_us;
     slowlog->length_max = changes.slowlog_length;
     if (changes.is_given[NOTIFY_KEYSPACE_EVENTS])
@@ -198,6 +242,23 @@ static void config_set(struct client *client)
     if (changes.is_given[TRACKED_KEYS])
         tracker_set_keys_max(client->resp->tracker, changes.tracked_keys);
     writer_status(&client->out, "OK");
+}
+
+// The database's settings go first, because only their change can fail.
+static void config_set(struct client *client)
+{
+    const struct keyspace_options current = database_limit_get(client);
+    struct changes changes;
+    if (!read_changes(client, &changes))
+        return;
+    unsigned given = (changes.is_given[MAXMEMORY] ? SETS_SIZE_LIMIT : 0u) |
+                     (changes.is_given[MAXMEMORY_POLICY] ? SETS_EVICTION : 0u);
+    if (keyspace_options_differences(&current, &changes.options) == 0)
+        set_node_settings(client);
+    else if (client->database != 0 && client_keyspace_id(client) == KEYSPACE_NOT_CREATED)
+        new_database_create(client, config_set, client_end_work);
+    else
+        database_limit_set(client, &changes.options, given, set_node_settings);
 }
 
 static void config_resetstat(struct client *client)
@@ -214,7 +275,7 @@ static const struct command config_subcommands[] = {
      .summary = "Reset the command statistics and the counts of hits, misses and expired keys"},
     {"config|set", NULL, -4, ADMINISTERS, .serve = config_set,
      .syntax = "name value [name value ...]",
-     .summary = "Configure keyspace notifications, the slow log or client-side caching"},
+     .summary = "Configure eviction, keyspace notifications, the slow log or client-side caching"},
     {0},
 };
 

@@ -241,7 +241,7 @@ static void client_setinfo(struct client *client)
         writer_status(&client->out, "OK");
 }
 
-// NO-EVICT and NO-TOUCH have no effect: nothing is evicted, and access times are not tracked.
+// NO-EVICT and NO-TOUCH have no effect.
 static void client_agree(struct client *client)
 {
     if (client_argument_is(client, 2, "on") || client_argument_is(client, 2, "off"))

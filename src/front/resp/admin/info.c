@@ -3,7 +3,7 @@
 #include "core/command/help.h"
 #include "core/command/memory_usage.h"
 #include "core/strong/storage/expiry.h"
-#include "front/resp/connection/client.h"
+#include "front/resp/admin/database_limit.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/key_count.h"
 #include "front/resp/pubsub/topics.h"
@@ -63,15 +63,25 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
+// Monitoring tools compare used_memory with maxmemory, so both describe the selected database if it
+// has a limit.
 static void info_memory(struct buf *out, const struct client *client)
 {
-    uint64_t bytes = resident_bytes();
-    (void)client;
+    const struct strong *strong = host_strong(client->resp->host);
+    const struct keyspace_options options = database_limit_get(client);
+    uint64_t limit = options.size_limit_bytes;
+    uint64_t resident = resident_bytes();
+    uint64_t size = 0;
+    if (strong != NULL && access_has_all_of(&client->access, client_keyspace_id(client)))
+        (void)strong_keyspace_size(strong, client_keyspace_id(client), &size);
+    uint64_t used = limit != 0 ? size : resident;
     buf_append_format(out,
                       "used_memory:%" PRIu64 "\r\nused_memory_human:%.2fM\r\n"
-                      "used_memory_rss:%" PRIu64 "\r\nmaxmemory:0\r\n"
-                      "maxmemory_policy:noeviction\r\nmem_fragmentation_ratio:1.00\r\n",
-                      bytes, (double)bytes / (1 << 20), bytes);
+                      "used_memory_rss:%" PRIu64 "\r\nused_memory_dataset:%" PRIu64 "\r\n"
+                      "maxmemory:%" PRIu64 "\r\nmaxmemory_human:%.2fM\r\n"
+                      "maxmemory_policy:%s\r\nmem_fragmentation_ratio:1.00\r\n",
+                      used, (double)used / (1 << 20), resident, size, limit,
+                      (double)limit / (1 << 20), eviction_policy_names[options.eviction]);
 }
 
 static void info_persistence(struct buf *out, const struct client *client)
@@ -87,16 +97,16 @@ static void info_persistence(struct buf *out, const struct client *client)
 static void info_stats(struct buf *out, const struct client *client)
 {
     const struct resp *resp = client->resp;
-    buf_append_format(out,
-                      "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
-                      "\r\ninstantaneous_ops_per_sec:%" PRIu64 "\r\ntotal_net_input_bytes:%" PRIu64
-                      "\r\ntotal_net_output_bytes:%" PRIu64
-                      "\r\ninstantaneous_input_kbps:%.2f\r\ninstantaneous_output_kbps:%.2f\r\n"
-                      "rejected_connections:%" PRIu64 "\r\nevicted_keys:0\r\n",
-                      resp->connection_count, resp->command_count, resp->throughput.commands,
-                      resp->received_bytes, resp->sent_bytes,
-                      (double)resp->throughput.received_bytes / 1024,
-                      (double)resp->throughput.sent_bytes / 1024, resp->refused_count);
+    buf_append_format(
+        out,
+        "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
+        "\r\ninstantaneous_ops_per_sec:%" PRIu64 "\r\ntotal_net_input_bytes:%" PRIu64
+        "\r\ntotal_net_output_bytes:%" PRIu64
+        "\r\ninstantaneous_input_kbps:%.2f\r\ninstantaneous_output_kbps:%.2f\r\n"
+        "rejected_connections:%" PRIu64 "\r\nevicted_keys:%" PRIu64 "\r\n",
+        resp->connection_count, resp->command_count, resp->throughput.commands,
+        resp->received_bytes, resp->sent_bytes, (double)resp->throughput.received_bytes / 1024,
+        (double)resp->throughput.sent_bytes / 1024, resp->refused_count, stats_evicted_keys(resp));
     buf_append_format(
         out,
         "expired_keys:%" PRIu64 "\r\nkeyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64

@@ -166,7 +166,11 @@ void client_fail(struct client *client, enum err error)
 {
     struct caller caller = client_caller(client);
     note_failure(client, error);
-    writer_failure(&client->out, &caller, error);
+    if (error == ERR_FULL &&
+        strong_is_bound_by_limit(host_strong(client->resp->host), client_keyspace_id(client)))
+        writer_over_limit(&client->out);
+    else
+        writer_failure(&client->out, &caller, error);
 }
 
 void client_fail_deleting(struct client *client, enum err error, uint64_t deleted)

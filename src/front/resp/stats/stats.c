@@ -145,6 +145,12 @@ uint64_t stats_expired_keys(const struct resp *resp)
     return strong == NULL ? 0 : strong_expired_keys(strong) - resp->stats->expired_before;
 }
 
+uint64_t stats_evicted_keys(const struct resp *resp)
+{
+    const struct strong *strong = host_strong(resp->host);
+    return strong == NULL ? 0 : strong_evicted_keys(strong) - resp->stats->evicted_before;
+}
+
 void stats_reset(struct resp *resp)
 {
     struct stats *stats = resp->stats;
@@ -154,4 +160,5 @@ void stats_reset(struct resp *resp)
         *slot = (struct command_stats){.command = slot->command, .is_lookup = slot->is_lookup};
     stats->hits = stats->misses = 0;
     stats->expired_before += stats_expired_keys(resp);
+    stats->evicted_before += stats_evicted_keys(resp);
 }

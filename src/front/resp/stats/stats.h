@@ -31,7 +31,8 @@ struct stats {
     uint64_t hits;
     uint64_t misses;
     uint64_t expired_before; // the node's count of expired keys at the last CONFIG RESETSTAT
-    uint64_t clock_us;       // the last reading of the clock
+    uint64_t evicted_before;
+    uint64_t clock_us; // the last reading of the clock
 };
 
 // Measures one client's current command or batch.
@@ -77,6 +78,7 @@ uint64_t stats_end_in_batch(struct client *client, const struct result *result, 
 
 // Returns the number of keys that have expired on this node.
 uint64_t stats_expired_keys(const struct resp *resp);
+uint64_t stats_evicted_keys(const struct resp *resp);
 // Implements CONFIG RESETSTAT.
 void stats_reset(struct resp *resp);
 

@@ -11,7 +11,7 @@ TEST_WITH(test_keyspaces__are_listed, testbed_setup, testbed_teardown)
         strstr(t->body,
                "{\"name\":\"default\",\"id\":1,\"mode\":\"strong\",\"strategy\":\"full\","
                "\"replication_factor\":2,\"min_in_sync\":1,\"primaries\":\"spread\",\"copies\":3,"
-               "\"copies_held\":2,\"shards\":1,\"scattered\":false,"
+               "\"copies_held\":2,\"shards\":1,\"scattered\":false,\"size_bytes\":null,"
                "\"size_limit_bytes\":0,\"eviction\":\"noeviction\","
                "\"pipeline_order\":\"connection\",\"preferred_node\":null,\"preferred_zone\":null},"
                "{\"name\":\"team/notes\""));

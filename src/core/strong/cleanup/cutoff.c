@@ -1,0 +1,31 @@
+#include "core/strong/cleanup/cutoff.h"
+
+#include <stdlib.h>
+
+void cutoff_visit(struct cutoff *cutoff, struct rng *rng, uint64_t rank)
+{
+    uint64_t index = cutoff->visited++;
+    if (index >= CUTOFF_SAMPLES)
+        index = rng_below(rng, cutoff->visited);
+    if (index < CUTOFF_SAMPLES)
+        cutoff->samples[index] = rank;
+}
+
+static int compare_ranks(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a;
+    uint64_t right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}
+
+void cutoff_end_round(struct cutoff *cutoff, bool repeats)
+{
+    size_t count = cutoff->visited < CUTOFF_SAMPLES ? cutoff->visited : CUTOFF_SAMPLES;
+    size_t taken = 0;
+    qsort(cutoff->samples, count, sizeof *cutoff->samples, compare_ranks);
+    while (repeats && taken < count && cutoff->samples[taken] <= cutoff->rank)
+        taken++;
+    if (taken < count)
+        cutoff->rank = cutoff->samples[taken + (count - taken) / CUTOFF_DIVISOR];
+    cutoff->visited = 0;
+}

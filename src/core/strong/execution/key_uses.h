@@ -1,0 +1,32 @@
+// Tracks the reads and writes of the keyspaces that evict, so that a primary knows which of its
+// keys were used recently at any replica (rule 68).
+//
+// A replica sends the primary the hashes of the keys that it has read. These reports are hints:
+// they are neither acknowledged nor stored, and the loss of one can only lower the hit rate.
+//
+// The memory is fixed, and a node allocates it only while some keyspace evicts. Otherwise `uses` is
+// NULL, which all functions but key_uses_last accept.
+#ifndef BRUSIO_CORE_STRONG_EXECUTION_KEY_USES_H
+#define BRUSIO_CORE_STRONG_EXECUTION_KEY_USES_H
+
+#include "core/strong/storage/local_node.h"
+#include "core/txn/txn.h"
+
+struct key_uses;
+
+// Takes ownership of `uses`, and returns the state for the new map. `local` is borrowed.
+struct key_uses *key_uses_on_map(struct key_uses *uses, const struct local_node *local);
+void key_uses_free(struct key_uses *uses);
+
+// These functions take records of any kind and keyspace.
+void key_uses_on_read(struct key_uses *uses, struct slice name);
+void key_uses_on_write(struct key_uses *uses, const struct txn_write *write);
+
+// Sends the reads since the last call to the primaries.
+void key_uses_report(struct key_uses *uses, struct effects *effects);
+void key_uses_on_report(struct key_uses *uses, const struct message_keys_read *report);
+
+// Returns a number that is higher for a key that was used later, or 0 if no use is remembered.
+uint64_t key_uses_last(const struct key_uses *uses, struct slice name);
+
+#endif

@@ -1,0 +1,37 @@
+// Remembers in which order keys were last used, in a table of a fixed size.
+//
+// The table is set-associative. A key's hash selects a bucket of one cache line, and a fingerprint
+// identifies the key in it. A full bucket drops its least recently used key, so the table holds
+// approximately the keys that were used last. About one key in 6,500 is mistaken for another.
+//
+// Time is the number of uses so far. An entry has only the low 32 bits of it, so the age of a key
+// that has been idle for more uses than that is taken modulo 2^32.
+#ifndef BRUSIO_CORE_STRONG_EXECUTION_RECENCY_H
+#define BRUSIO_CORE_STRONG_EXECUTION_RECENCY_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+// Only these low bytes of a key's hash are used.
+#define RECENCY_HASH_BYTES 5
+#define RECENCY_BUCKET_BYTES 64u
+#define RECENCY_BUCKET_KEYS 10u
+
+struct recency {
+    void *memory;
+    struct recency_bucket *buckets;
+    size_t bucket_count;
+    uint64_t time; // of the last use
+};
+
+// `bytes` is a power of two, and at least RECENCY_BUCKET_BYTES.
+void recency_init(struct recency *recency, size_t bytes);
+void recency_release(struct recency *recency);
+
+// Returns the time of a key's last use, or 0 if the table does not have the key.
+uint64_t recency_last_use(const struct recency *recency, uint64_t hash);
+// Records a use, and returns what recency_last_use returned before.
+uint64_t recency_use(struct recency *recency, uint64_t hash);
+void recency_forget(struct recency *recency, uint64_t hash);
+
+#endif

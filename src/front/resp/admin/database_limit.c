@@ -1,0 +1,79 @@
+#include "front/resp/admin/database_limit.h"
+
+#include "base/check.h"
+
+#include <stdlib.h>
+
+static const struct map_keyspace *selected_keyspace(const struct client *client)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    return map != NULL ? cluster_map_keyspace(map, client_keyspace_id(client)) : NULL;
+}
+
+struct keyspace_options database_limit_get(const struct client *client)
+{
+    const struct map_keyspace *selected = selected_keyspace(client);
+    return selected != NULL ? selected->keyspace.options : (struct keyspace_options){0};
+}
+
+bool database_limit_parse_policy(struct slice name, enum eviction_policy *out)
+{
+    static const struct {
+        const char *name;
+        enum eviction_policy policy;
+    } policies[] = {
+        {"noeviction", EVICT_NOTHING},         {"allkeys-lru", EVICT_ANY_KEY},
+        {"allkeys-lfu", EVICT_ANY_KEY},        {"allkeys-random", EVICT_ANY_KEY},
+        {"volatile-lru", EVICT_EXPIRING_KEYS}, {"volatile-lfu", EVICT_EXPIRING_KEYS},
+        {"volatile-ttl", EVICT_EXPIRING_KEYS}, {"volatile-random", EVICT_EXPIRING_KEYS}};
+    for (size_t i = 0; i < sizeof policies / sizeof *policies; i++) {
+        if (argument_is(name, policies[i].name)) {
+            *out = policies[i].policy;
+            return true;
+        }
+    }
+    return false;
+}
+
+struct update {
+    client_step *succeed;
+    enum err error;
+};
+
+static void respond_change(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct update *update = client->task.work;
+    (void)place;
+    update->error = reply->error;
+}
+
+static void finish(struct client *client)
+{
+    const struct update update = *(struct update *)client->task.work;
+    client_end_work(client);
+    if (update.error == ERR_OK)
+        update.succeed(client);
+    else
+        client_fail(client, update.error);
+}
+
+void database_limit_set(struct client *client, const struct keyspace_options *options,
+                        unsigned which, client_step *succeed)
+{
+    struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS, .sets_options = which};
+    if (!client_keyspace(client, &change.keyspace))
+        return;
+    if (selected_keyspace(client) == NULL) {
+        writer_error(&client->out, "ERR CONFIG SET failed: only a strong keyspace can have a size "
+                                   "limit or an eviction policy; select another database");
+        return;
+    }
+    keyspace_options_set(&change.options, options, which);
+    struct update *update = memory_new(sizeof *update);
+    *update = (struct update){.succeed = succeed};
+    client->task.work = update;
+    client->task.end_work = free;
+    client_then(client, finish);
+    client_ask(client, 0, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+               respond_change);
+}

@@ -1,0 +1,160 @@
+"""Size limits and eviction, on a cluster of three nodes. Each test has a database of its own."""
+
+import itertools
+import os
+from typing import Any
+
+import cluster
+import ports
+from differential.connection import Connection
+
+OK = b"+OK"
+OOM = b"-OOM command not allowed when used memory > 'maxmemory'."
+LIMIT = 200_000
+VALUE = "v" * 930  # a key with this value takes about 1,000 bytes
+
+
+def run_all(connection: Connection, lines: list[str]) -> list[Any]:
+    return list(connection.pipeline([line.encode().split() for line in lines]))
+
+
+def run(connection: Connection, line: str) -> Any:
+    return run_all(connection, [line])[0]
+
+
+def fill(connection: Connection, prefix: str, count: int, options: str = "") -> list[Any]:
+    return run_all(connection, [f"SET {prefix}{i} {VALUE} {options}" for i in range(count)])
+
+
+def count_existing(connection: Connection, prefix: str, count: int) -> int:
+    return run_all(connection, [f"EXISTS {prefix}{i}" for i in range(count)]).count(b":1")
+
+
+def info(connection: Connection) -> dict[str, str]:
+    return dict(line.split(":", 1) for line in run(connection, "INFO memory stats").decode().splitlines() if ":" in line)
+
+
+class Eviction(cluster.ClusterTest):
+    NODES = 3
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
+    cluster: Any
+    databases = itertools.count(1)
+
+    def setUp(self) -> None:
+        self.database = next(self.databases)
+        self.name = f"db{self.database}"
+
+    def connect(self, node: int, database: int | None = None, token: str | None = None) -> Connection:
+        connection = Connection(self.cluster.described[node - 1]["redis_port"], token or self.cluster.token, 3)
+        self.addCleanup(connection.close)
+        self.assertEqual(run(connection, f"SELECT {self.database if database is None else database}"), OK)
+        return connection
+
+    def describe(self, node: int = 1) -> Any:
+        return self.cluster.client(node).ask("GET", f"/v1/keyspaces/{self.name}").json().get("keyspace", {})
+
+    def limit(self, policy: str, limit: int = LIMIT) -> Connection:
+        connection = self.connect(1)
+        self.assertEqual(run(connection, f"CONFIG SET maxmemory {limit} maxmemory-policy {policy}"), OK)
+        cluster.wait_for("all nodes know the limit", lambda: all(
+            self.describe(node).get("size_limit_bytes") == limit for node in self.cluster.numbers()))
+        return connection
+
+    def await_size(self, least: float, most: int) -> None:
+        cluster.wait_for("all nodes report the size", lambda: all(
+            least <= (self.describe(node)["size_bytes"] or 0) <= most for node in self.cluster.numbers()))
+
+    def test_a_cache_evicts_and_other_databases_do_not(self) -> None:
+        cache, queue = self.limit("allkeys-lfu"), self.connect(1, 0)
+        self.assertEqual(set(fill(queue, "job", 300) + fill(cache, "page", 1000)), {OK})
+        self.await_size(0.99 * LIMIT, LIMIT)
+        self.assertEqual(count_existing(queue, "job", 300), 300)
+        self.assertEqual((info(queue)["maxmemory"], info(queue)["maxmemory_policy"]), ("0", "noeviction"))
+        fields = info(cache)
+        self.assertEqual((fields["maxmemory"], fields["maxmemory_policy"]), (str(LIMIT), "allkeys-lru"))
+        self.assertEqual(int(fields["used_memory"]), self.describe()["size_bytes"])
+        self.assertGreaterEqual(int(fields["evicted_keys"]), 800)
+        self.assertRegex(self.cluster.succeed("keyspaces").output, rf"{self.name} .* KiB +195.3 KiB +allkeys-lru")
+        metrics = b"".join(client.ask("GET", "/metrics").body for client in self.cluster.all_clients()).decode()
+        self.assertRegex(metrics, rf'brusio_evicted_keys_total{{keyspace="{self.name}"}} [1-9]')
+        self.assertIn(f'brusio_keyspace_size_limit_bytes{{keyspace="{self.name}",eviction="allkeys-lru"}}', metrics)
+
+    def test_without_a_policy_only_writes_that_add_data_are_refused(self) -> None:
+        connection = self.limit("noeviction")
+        self.assertEqual(fill(connection, "key", 210), [OK] * 201 + [OOM] * 9)
+        self.assertEqual(run(self.connect(2), "LPUSH list x"), OOM)
+        self.assertIn(OOM[1:], run(connection, "EVAL redis.call('SET','a','b') 0"))
+        self.assertIn(b"size limit", self.expect(self.cluster.client(3).put("a", b"b", keyspace=self.name), 507).body)
+        self.assertEqual(run_all(connection, ["DEL key0", "SET a b"]), [b":1", OK])
+        self.assertIn(OOM, fill(connection, "more", 3))
+        self.assertEqual(run(connection, "FLUSHDB"), OK)
+        self.assertEqual(set(fill(connection, "new", 150)), {OK})
+
+    def test_keys_without_a_ttl_are_kept_until_writes_are_refused(self) -> None:
+        """So few keys have a TTL that they are found through the expiry index."""
+        connection = self.limit("volatile-lru")
+        self.assertEqual(set(fill(connection, "kept", 190)), {OK})
+        for batch in range(20):
+            self.assertEqual(set(fill(connection, f"session{batch}:", 5, "EX 9999")), {OK})
+        numbers = itertools.count()
+        cluster.wait_for("a refusal", lambda: fill(connection, f"more{next(numbers)}:", 1) == [OOM])
+        self.assertEqual((count_existing(connection, "kept", 190), run(connection, "KEYS session*")), (190, [b"*"]))
+        run_all(connection, [f"EXPIRE kept{i} 9999" for i in range(50)])
+        self.assertEqual(run(connection, "SET a b"), OK)
+
+    def test_an_eviction_is_notified_and_invalidates_caches(self) -> None:
+        connection = self.limit("allkeys-lru")
+        subscriber, reader = self.connect(2), self.connect(3)
+        channel = f"__keyevent@{self.database}__:evicted"
+        run(subscriber, f"SUBSCRIBE {channel}")
+        run(connection, "SET only 1")
+        self.assertEqual(run_all(reader, ["CLIENT TRACKING on", "GET only"]), [OK, b"$1"])
+        self.limit("allkeys-lru", 1)
+        self.assertEqual(subscriber.read(), [b">", b"$message", b"$" + channel.encode(), b"$only"])
+        self.assertEqual(reader.read(), [b">", b"$invalidate", [b"*", b"$only"]])
+
+    def test_a_lower_limit_spares_read_keys_but_not_inspected_ones(self) -> None:
+        connection = self.limit("allkeys-lru")
+        run_all(connection, [f"HSET read{i} field {VALUE}" for i in range(20)])
+        fill(connection, "inspected", 20)
+        fill(connection, "other", 150)
+        for node in self.cluster.numbers():
+            run_all(self.connect(node), [f"HGET read{i} field" for i in range(20)] +
+                    [f"{command} inspected{i}" for i in range(20) for command in ("TTL", "TYPE", "EXISTS")])
+        self.limit("allkeys-lru", LIMIT // 2)
+        self.await_size(0.49 * LIMIT, LIMIT // 2)
+        self.assertEqual((count_existing(connection, "read", 20), count_existing(connection, "inspected", 20)), (20, 0))
+
+    def test_one_hash_tag_may_use_the_limit_of_a_sharded_keyspace(self) -> None:
+        connection = self.limit("allkeys-lru")
+        self.cluster.succeed("keyspaces", "change", self.name, "--strategy", "consistent", "--replication-factor", "1")
+        self.cluster.settle()
+        self.assertEqual(set(fill(connection, "{tag}", 180)), {OK})
+        self.await_size(0.9 * LIMIT, LIMIT)
+        self.assertEqual(count_existing(connection, "{tag}", 180), 180)
+        self.assertEqual(set(fill(connection, "key", 400)), {OK})
+        self.await_size(0.9 * LIMIT, LIMIT)
+
+    def test_a_keyspace_above_its_limit_is_restored_whole(self) -> None:
+        fill(self.connect(1), "key", 300)
+        self.limit("noeviction")
+        path = os.path.join(self.cluster.scratch, "backup")
+        self.cluster.succeed("backup", path, "--keyspace", self.name)
+        size = self.describe()["size_bytes"]
+        self.name = "restored"
+        self.cluster.succeed("restore", path, "--keyspace", self.name)
+        self.cluster.succeed("restore", path, "--keyspace", self.name, "--replace")
+        self.await_size(size, size)
+        cluster.wait_for("the restored limit", lambda: self.describe()["size_limit_bytes"] == LIMIT)
+
+    def test_config_set_changes_all_of_its_settings_or_none(self) -> None:
+        connection = self.connect(1)
+        self.assertIn(b"must be a memory value", run(connection, "CONFIG SET maxmemory 1.5gb"))
+        self.assertIn(b"must be one of", run(connection, "CONFIG SET maxmemory 1mb maxmemory-policy oldest"))
+        self.assertEqual(self.describe(), {})
+        replies = run_all(connection, ["MULTI", "CONFIG SET maxmemory 1mb slowlog-max-len 7", "PING", "EXEC"])
+        self.assertEqual(replies[-1], [b"*", OK, b"+PONG"])
+        self.assertEqual(self.describe()["size_limit_bytes"], 1 << 20)
+        self.assertIn(b"$7", run(connection, "CONFIG GET slowlog-max-len"))
+        token = self.cluster.client(1).post("/v1/tokens", {"name": "app", "role": "write"}).json()["token"]
+        self.assertIn(b"NOPERM", run(self.connect(1, token=token), "CONFIG SET maxmemory 0"))
