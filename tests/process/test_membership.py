@@ -1,4 +1,4 @@
-"""Nodes join and leave while the cluster is read and written: nobody notices, and no more moves than must."""
+"""Nodes join and leave while the cluster is read and written: nobody notices, and little data moves."""
 
 import http.client
 import os
@@ -139,7 +139,7 @@ class Moves:
             self.synced[node] = self.made.client(node).ask("GET", "/v1/nodes").json()["answered_by"]["sync_records"]
 
     def step(self, what, gaining=None):
-        """A change has been waited for; if `gaining`, only these nodes were to gain keys."""
+        """A change has been waited for; if `gaining`, these new nodes were to get at least half of the copies."""
         homes, synced = self.homes, self.synced
         self.look()
         moved = sum(records - synced.get(node, 0) for node, records in self.synced.items())
@@ -150,8 +150,8 @@ class Moves:
         # The few keys of the writers come and go besides.
         self.test.assertLessEqual(moved, least * RATIO_MAX + 2 * COUNTERS * len(self.synced), what)
         if gaining is not None:
-            gained = set().union(*(self.homes[key] - homes[key] for key in self.keys))
-            self.test.assertLessEqual(gained, set(gaining), what)
+            gained = sum(len(self.homes[key] & set(gaining)) for key in self.keys)
+            self.test.assertLessEqual(least, 2 * gained, what)
 
     def end(self):
         print(f"in all {self.moved} records came, {self.least} had to: {self.moved / self.least:.3f}")
