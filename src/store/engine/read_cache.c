@@ -1,6 +1,6 @@
 #include "store/engine/read_cache.h"
 
-#include "adapter/os/prefetch.h"
+#include "base/prefetch.h"
 #include "adapter/os/huge_pages.h"
 
 enum { COUNT_FIRST = 16, WAYS = 4, GROWTH = 4, PAIR_BYTES = READ_CACHE_PAIR_BYTES_MAX };

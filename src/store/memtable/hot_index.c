@@ -1,6 +1,6 @@
 #include "store/memtable/hot_index.h"
 
-#include "adapter/os/prefetch.h"
+#include "base/prefetch.h"
 #include "base/check.h"
 
 #include <endian.h>

@@ -1,6 +1,6 @@
 #include "store/memtable/hot_table.h"
 
-#include "adapter/os/prefetch.h"
+#include "base/prefetch.h"
 #include "adapter/os/huge_pages.h"
 #include "base/check.h"
 #include "base/hash.h"

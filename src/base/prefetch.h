@@ -1,6 +1,6 @@
 // Prefetches a range of memory into the CPU cache, so that a later read does not stall.
-#ifndef BRUSIO_ADAPTER_OS_PREFETCH_H
-#define BRUSIO_ADAPTER_OS_PREFETCH_H
+#ifndef BRUSIO_BASE_PREFETCH_H
+#define BRUSIO_BASE_PREFETCH_H
 
 #include <stddef.h>
 #include <stdint.h>
