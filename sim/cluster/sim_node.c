@@ -399,6 +399,7 @@ static enum err open_host(struct sim_node *node)
     struct host_ports ports = {.data = store_sim_open(node->data, on_data_done, node),
                                .voter = store_sim_open(node->voter, on_voter_done, node),
                                .clock = clock_sim_port(node->clock)};
+    config.cache_bytes = (size_t)1024 << config.seed % 10; // from a few records to all
     config.script_engine = node->script_engine = script_lua_open();
     if (cluster->miss_one_in != 0)
         store_sim_simulate_misses(node->data, cluster->miss_one_in, &cluster->fetch, on_fetched);

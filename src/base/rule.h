@@ -60,6 +60,8 @@
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(REPORT_READS, "report-reads")       /* a read at any replica protects a key */               \
+    X(UPDATE_CACHE, "update-cache")       /* a write replaces the cached record */                 \
+    X(CLEAR_CACHE, "clear-cache")         /* damage and new maps invalidate the cache */           \
     X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
     X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
     X(TIDY_CONTEXT, "tidy-context")       /* a header goes only if others cover all it covers */   \

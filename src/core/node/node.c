@@ -135,6 +135,7 @@ static void configure_strong(struct node *node, const struct node_config *config
     node->strong.execution.executor = executor_open();
     subscriber_sync_init(&node->subscriber_sync, &node->agreement,
                          executor_subscribers(&node->strong.execution.executor));
+    node->strong.storage.cache.bytes_max = config->cache_bytes;
     node->strong.local.progress = config->progress;
     node->strong.execution.reads.fibers = config->fibers;
     node->strong.execution.reads.yield_one_in = config->read_turn_units;

@@ -47,6 +47,7 @@ struct node_config {
     uint8_t min_in_sync;       // the default for the strong keyspaces that it creates; 0 means 1
     uint64_t sync_bytes_per_s; // what this node fetches to come in sync, at most; 0: no bound
     uint64_t repair_delay_ms;  // how long a node is down before others take its place
+    size_t cache_bytes;        // the size of the cache of collections; 0 disables it
     uint32_t lease_ms;         // of a new cluster, at init; 0: the usual length
     // For the simulator: the highest cluster version that the node offers, the number of records in
     // a range of catch-up, and the number of entries in a collection's page. 0 selects the default.

@@ -93,6 +93,7 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     promotion_on_map(&strong->catch_up);
     if (named && !strong->failed)
         digests_on_map(&strong->storage);
+    collection_cache_clear(&strong->storage.cache);
     damage_count(&strong->storage);
     integrity_on_map(&strong->storage.integrity, map);
     shards_place(&strong->replication, effects);
@@ -176,6 +177,11 @@ bool strong_is_checking(const struct strong *strong, uint32_t keyspace)
 const struct integrity *strong_integrity(const struct strong *strong)
 {
     return &strong->storage.integrity;
+}
+
+const struct collection_cache *strong_cache(const struct strong *strong)
+{
+    return &strong->storage.cache;
 }
 
 struct background *strong_background(struct strong *strong)

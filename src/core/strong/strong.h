@@ -154,6 +154,9 @@ bool strong_keyspace_size(const struct strong *strong, uint32_t keyspace, uint64
 // Returns whether the keyspace has a size limit and all stores have room. That explains an
 // ERR_FULL.
 bool strong_is_bound_by_limit(const struct strong *strong, uint32_t keyspace);
+
+// Returns the borrowed cache of collections, for its counters.
+const struct collection_cache *strong_cache(const struct strong *strong);
 // Counts the keys of a keyspace that this node stores. Returns false while they are being counted.
 bool strong_count_keys(const struct strong *strong, uint32_t keyspace, uint64_t *out);
 // Returns the reader of the data store. Borrowed.

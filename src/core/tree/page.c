@@ -73,6 +73,14 @@ bool page_decode(struct slice bytes, struct page *out)
     return true;
 }
 
+struct page page_view(struct slice bytes)
+{
+    const uint8_t *trailer = bytes.bytes + bytes.length - PAGE_TRAILER_BYTES;
+    size_t count = load_u16(trailer);
+    return (struct page){bytes.bytes, trailer - count * END_BYTES, (unsigned)count,
+                         trailer[END_BYTES]};
+}
+
 size_t page_offset(const struct page *page, unsigned index)
 {
     return index == 0 ? 0 : load_u16(page->ends + (size_t)(index - 1) * END_BYTES);
@@ -193,6 +201,17 @@ enum page_match page_search(const struct page *page, struct slice key, unsigned 
     return match;
 }
 
+// Every entry has at least two bytes. Those of a short key are its length and its first byte.
+unsigned page_next_candidate(const struct page *page, unsigned index, struct slice key)
+{
+    if (2 * key.length >= 0x80)
+        return index;
+    size_t start = 2 * key.length | (size_t)key.bytes[0] << 8;
+    while (index < page->count && load_u16(page->entries + page_offset(page, index)) != start)
+        index++;
+    return index;
+}
+
 bool page_entry(const struct page *page, unsigned index, struct entry *out)
 {
     struct reader in = reader_of(page, index);
@@ -222,8 +241,14 @@ uint64_t page_weight_before(const struct page *page, unsigned index)
     uint64_t weight = 0;
     if (page->level == 0)
         return index;
-    for (unsigned i = 0; i < index; i++)
-        weight += page_weight(page, i);
+    CHECK(index <= page->count);
+    // Every entry has at least two bytes, and most weights fit into them.
+    for (unsigned i = 0; i < index; i++) {
+        const uint8_t *at = page->entries + page_offset(page, i);
+        weight += at[0] < 0x80   ? at[0]
+                  : at[1] < 0x80 ? (at[0] & 0x7fu) | (uint64_t)at[1] << 7
+                                 : page_weight(page, i);
+    }
     return weight;
 }
 

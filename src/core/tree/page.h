@@ -74,6 +74,8 @@ struct page_edit {
 
 // Returns false if the bytes are not a page. The entries are checked only when they are read.
 bool page_decode(struct slice bytes, struct page *out);
+// Like page_decode, for bytes that it has accepted before.
+struct page page_view(struct slice bytes);
 
 // Returns the size of the encoded page.
 size_t page_size(const struct page *page);
@@ -97,6 +99,10 @@ enum page_match {
 // meets are stored inline. The entry "between" them has the index (*low + *high) / 2.
 enum page_match page_search(const struct page *page, struct slice key, unsigned *low,
                             unsigned *high);
+
+// For a leaf in insertion order: returns the first entry from `index` on that may have `key`, judging by its
+// length and first byte, or the page's count. `key` is not empty.
+unsigned page_next_candidate(const struct page *page, unsigned index, struct slice key);
 
 // Returns the weight of one entry: the number of leaf entries below it, or an upper bound on that
 // number (tree.h). Every entry of a leaf has the weight 1.

@@ -21,16 +21,21 @@ static struct slice name_of(struct pager *pager, uint64_t number, struct store_k
     return store_key_slice(name);
 }
 
-struct slice pager_read(struct pager *pager, uint64_t number)
+static bool borrow(struct pager *pager, uint64_t number, struct txn_loan *out)
 {
     struct store_key name;
-    struct record record;
     if (++pager->reads > PAGER_READS_MAX)
         txn_fail(pager->txn, ERR_TOO_LARGE);
-    if (txn_get(pager->txn, name_of(pager, number, &name), &record))
-        return record.value;
+    if (txn_borrow(pager->txn, name_of(pager, number, &name), out))
+        return true;
     txn_fail(pager->txn, ERR_CORRUPT);
-    return slice_of(NULL, 0);
+    return false;
+}
+
+struct slice pager_read(struct pager *pager, uint64_t number)
+{
+    struct txn_loan loan;
+    return borrow(pager, number, &loan) ? loan.record->value : slice_of(NULL, 0);
 }
 
 void pager_write(struct pager *pager, uint64_t number, struct slice bytes)
@@ -53,7 +58,15 @@ void pager_free(struct pager *pager, uint64_t number)
 
 bool pager_read_page(struct pager *pager, uint64_t number, unsigned level, struct page *out)
 {
-    if (page_decode(pager_read(pager, number), out) && out->level == level)
+    struct txn_loan loan;
+    *out = (struct page){.count = 0};
+    if (!borrow(pager, number, &loan))
+        return false;
+    if (*loan.is_checked)
+        *out = page_view(loan.record->value);
+    else
+        *loan.is_checked = page_decode(loan.record->value, out);
+    if (*loan.is_checked && out->level == level)
         return true;
     txn_fail(pager->txn, ERR_CORRUPT);
     return false;

@@ -234,7 +234,8 @@ static bool search_page(struct pager *pager, struct tree_step *step, unsigned lo
 
 static bool search_unordered(struct pager *pager, struct tree_step *step, struct slice key)
 {
-    for (; step->index < step->page.count; step->index++) {
+    for (; (step->index = page_next_candidate(&step->page, step->index, key)) < step->page.count;
+         step->index++) {
         struct cell cell = key_at(pager, &step->page, step->index);
         if (cell.length == key.length && cell.length > 0 && cell.bytes.bytes[0] == key.bytes[0] &&
             pager_compare(pager, &cell, key) == 0)

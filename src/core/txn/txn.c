@@ -31,6 +31,7 @@ struct entry {
     bool is_written;
     bool is_sorted; // the store key is in txn->sorted
     bool lacks_value;
+    bool is_checked; // as in struct txn_loan
     uint8_t bytes[];
 };
 
@@ -97,7 +98,7 @@ static struct entry *entry_new(struct txn *txn, const struct txn_write *write, s
     entry->capacity = capacity + (is_in_arena ? SPARE_BYTES : 0);
     entry->cached_bytes = bytes;
     entry->is_in_arena = is_in_arena;
-    entry->is_written = entry->is_sorted = entry->lacks_value = false;
+    entry->is_written = entry->is_sorted = entry->lacks_value = entry->is_checked = false;
     return entry;
 }
 
@@ -121,6 +122,12 @@ static void free_entries(struct txn *txn, struct list *entries)
     struct list *link;
     while ((link = list_take_first(entries)) != NULL)
         entry_free(txn, LIST_ITEM(link, struct entry, link));
+}
+
+static void return_loans(struct txn *txn, size_t kept)
+{
+    while (txn->loan_count > kept)
+        shared_release(txn->loans[--txn->loan_count]);
 }
 
 void txn_init(struct txn *txn)
@@ -148,6 +155,7 @@ void txn_release(struct txn *txn)
 
 void txn_abort(struct txn *txn)
 {
+    return_loans(txn, 0);
     free_entries(txn, &txn->read);
     free_entries(txn, &txn->written);
     while (txn->sorted.count > 0) {
@@ -247,10 +255,11 @@ static void check_slot(struct txn *txn, struct slice name)
         txn_fail(txn, reach == TXN_GATHERING ? ERR_BUSY : ERR_ILLEGAL);
 }
 
-static void count_read(struct txn *txn, size_t bytes)
+// A report can suspend the transaction, during which a lent record could change.
+static void count_read(struct txn *txn, size_t bytes, bool is_lent)
 {
     txn->read_bytes += bytes;
-    if (++txn->reads % READS_PER_REPORT == 0)
+    if (++txn->reads % READS_PER_REPORT == 0 && !is_lent)
         progress_report(txn->setting.progress);
     if (txn->cached_bytes > TXN_READ_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
@@ -268,7 +277,7 @@ static struct entry *cache_entry(struct txn *txn, struct entry *entry, uint64_t 
 // The memory is an entry with an empty name, which no lookup finds.
 uint8_t *txn_allocate(struct txn *txn, size_t length)
 {
-    count_read(txn, 0);
+    count_read(txn, 0, false);
     if (txn->error != ERR_OK)
         return NULL;
     struct entry *entry = entry_new(txn, &(struct txn_write){0}, slice_of(NULL, 0), length);
@@ -281,6 +290,13 @@ static bool is_copied_by_stat(const struct record *record)
     return record->value.length <= (record->type != 0 ? TXN_STAT_BYTES : STAT_BYTES_MAX);
 }
 
+static bool ask_for_loan(const struct txn *txn, struct slice name, uint64_t hash,
+                         struct txn_loan *out)
+{
+    return txn->setting.ops->lend != NULL &&
+           txn->setting.ops->lend(txn->setting.source, name, hash, out);
+}
+
 static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, bool wants_value)
 {
     struct txn_write found = {.name = name};
@@ -288,17 +304,24 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
     if (txn->error != ERR_OK)
         return NULL;
     const struct txn_source_ops *ops = txn->setting.ops;
-    enum err error = (wants_value || ops->stat == NULL ? ops->get : ops->stat)(txn->setting.source,
-                                                                               name, &found.record);
+    struct txn_loan loan;
+    enum err error = ERR_OK;
+    bool is_lent = ask_for_loan(txn, name, hash, &loan);
+    if (is_lent)
+        found.record = *loan.record;
+    else
+        error = (wants_value || ops->stat == NULL ? ops->get : ops->stat)(txn->setting.source, name,
+                                                                          &found.record);
     if (error == ERR_NOT_FOUND)
         found.record = (struct record){.dead = true};
     else if (error != ERR_OK)
         txn_fail(txn, error);
     else
         found.former = txn_former_of(&found.record);
-    bool with_value = wants_value || is_copied_by_stat(&found.record);
+    bool with_value =
+        wants_value || (is_lent && found.record.type != 0) || is_copied_by_stat(&found.record);
     struct slice value = with_value ? found.record.value : slice_of(NULL, 0);
-    count_read(txn, name.length + value.length);
+    count_read(txn, name.length + value.length, is_lent);
     if (txn->error != ERR_OK)
         return NULL;
     struct entry *entry = entry_new(txn, &found, value, value.length);
@@ -334,13 +357,18 @@ static bool copy_record(const struct entry *entry, struct record *out)
     return !out->dead;
 }
 
+static struct entry *look_up_intact(struct txn *txn, struct slice name)
+{
+    struct entry *entry = look_up(txn, name, true);
+    if (entry == NULL || entry->write.record.type != VALUE_LOST)
+        return entry;
+    txn_fail_lost(txn, name);
+    return NULL;
+}
+
 bool txn_get(struct txn *txn, struct slice name, struct record *out)
 {
-    const struct entry *entry = look_up(txn, name, true);
-    if (entry == NULL || entry->write.record.type != VALUE_LOST)
-        return copy_record(entry, out);
-    txn_fail_lost(txn, name);
-    return copy_record(NULL, out);
+    return copy_record(look_up_intact(txn, name), out);
 }
 
 bool txn_stat(struct txn *txn, struct slice name, struct record *out)
@@ -348,10 +376,36 @@ bool txn_stat(struct txn *txn, struct slice name, struct record *out)
     return copy_record(look_up(txn, name, false), out);
 }
 
+static bool take_loan(struct txn *txn, struct slice name, struct txn_loan *out)
+{
+    uint64_t hash = hash64(name, 0);
+    check_slot(txn, name);
+    if (!txn_work(txn) || txn->loan_count == TXN_LOANS_MAX ||
+        table_find(&txn->entries, hash, has_name, &name) != NULL ||
+        !ask_for_loan(txn, name, hash, out))
+        return false;
+    txn->loans[txn->loan_count++] = shared_retain(out->owner);
+    count_read(txn, name.length + out->record->value.length, true);
+    return true;
+}
+
+bool txn_borrow(struct txn *txn, struct slice name, struct txn_loan *out)
+{
+    if (take_loan(txn, name, out))
+        return true;
+    struct entry *entry = look_up_intact(txn, name);
+    if (entry == NULL)
+        return false;
+    *out = (struct txn_loan){.record = &entry->write.record, .is_checked = &entry->is_checked};
+    return !out->record->dead;
+}
+
 bool txn_evict(struct txn *txn, struct txn_mark mark)
 {
-    if (txn->cached_bytes <= mark.cached_bytes + CACHE_KEPT_BYTES)
+    if (txn->cached_bytes <= mark.cached_bytes + CACHE_KEPT_BYTES &&
+        txn->loan_count < mark.loan_count + TXN_LOANS_MAX / 2)
         return false;
+    return_loans(txn, mark.loan_count);
     for (struct list *link = txn->read.previous; link != &txn->read;) {
         struct entry *entry = LIST_ITEM(link, struct entry, link);
         if (entry->read_number <= mark.reads)
@@ -456,7 +510,7 @@ static void replace(struct txn *txn, struct entry *old, const struct record *rec
         memmove(old->value, value.bytes, value.length);
     write.record.value.bytes = old->value;
     old->write = write;
-    old->lacks_value = false;
+    old->lacks_value = old->is_checked = false;
 }
 
 uint8_t *txn_edit(struct txn *txn, struct slice name, size_t old_length, size_t length)
@@ -475,6 +529,7 @@ uint8_t *txn_edit(struct txn *txn, struct slice name, size_t old_length, size_t 
     mark_written(txn, entry);
     if (length > entry->capacity)
         return substitute(txn, entry, entry_new(txn, &write, old, length + SPARE_BYTES))->value;
+    entry->is_checked = false;
     entry->write = write;
     return entry->value;
 }
@@ -548,7 +603,7 @@ struct scan {
 
 static void visit_record(struct scan *scan, struct slice name, const struct record *record)
 {
-    count_read(scan->txn, name.length);
+    count_read(scan->txn, name.length, false);
     scan->continues =
         txn_work(scan->txn) && (record->dead || scan->visit(scan->context, name, record));
 }

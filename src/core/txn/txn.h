@@ -20,6 +20,7 @@
 #include "base/ordered.h"
 #include "base/progress.h"
 #include "base/random.h"
+#include "base/shared.h"
 #include "base/table.h"
 #include "model/request.h"
 #include "model/store_key.h"
@@ -29,6 +30,8 @@
 // Limits the memory of the records that a transaction has read and not evicted.
 #define TXN_READ_BYTES_MAX (256u << 20)
 #define TXN_EXPECTED_MAX 16u
+// A transaction borrows at most this many records at a time, and copies any further ones.
+#define TXN_LOANS_MAX 256u
 #define TXN_STAT_BYTES 3072u
 // The reply to a request that writes is replicated, so it has a lower limit than other replies.
 #define TXN_WRITE_REPLY_BYTES_MAX (64u << 20)
@@ -65,6 +68,15 @@ struct txn_write {
     struct slice long_key;
 };
 
+// A live record in the memory of the source. The pointers are borrowed until the source next
+// changes, or for as long as the borrower holds a reference to `owner`.
+struct txn_loan {
+    const struct record *record;
+    struct shared *owner;
+    // A reader sets this flag when it has validated the value's format, so that later ones need not.
+    bool *is_checked;
+};
+
 struct txn_source_ops {
     // Reads the newest record of a store key, or returns ERR_NOT_FOUND. `out` is valid until the
     // next call of the source.
@@ -72,6 +84,9 @@ struct txn_source_ops {
     // Like `get`, but only the length and the first TXN_STAT_BYTES of the value need to be valid.
     // May be NULL.
     enum err (*stat)(void *source, struct slice name, struct record *out);
+    // Like `get`, but only for a record that is in memory. If it returns false, `get` decides. `hash` is
+    // hash64 of `name`, with the seed 0. May be NULL.
+    bool (*lend)(void *source, struct slice name, uint64_t hash, struct txn_loan *out);
     // Visits the live records with first <= name < end.
     enum err (*scan)(void *source, struct slice first, struct slice end, txn_visit *visit,
                      void *context);
@@ -136,6 +151,7 @@ struct lookups {
 struct txn_mark {
     size_t reads;
     size_t cached_bytes;
+    size_t loan_count;
 };
 
 struct txn {
@@ -171,6 +187,8 @@ struct txn {
     struct stamp flushed;  // version of a FLUSHDB in this transaction, or zero
     // If not 0, a page of a collection holds at most this many entries. Tests use 3 or 4.
     unsigned page_entries_max;
+    size_t loan_count;
+    struct shared *loans[TXN_LOANS_MAX]; // references to the records of txn_borrow
 };
 
 // Callbacks that run requests and background tasks in a transaction. The replication layer executes
@@ -215,9 +233,12 @@ bool txn_get(struct txn *txn, struct slice name, struct record *out);
 // Like txn_get, but does not copy a large value: only `out->value.length` is valid.
 bool txn_stat(struct txn *txn, struct slice name, struct record *out);
 
+// Like txn_get, but avoids a copy if the source has the record in memory. `out->owner` is NULL if it has not.
+bool txn_borrow(struct txn *txn, struct slice name, struct txn_loan *out);
+
 static inline struct txn_mark txn_mark(const struct txn *txn)
 {
-    return (struct txn_mark){txn->reads, txn->cached_bytes};
+    return (struct txn_mark){txn->reads, txn->cached_bytes, txn->loan_count};
 }
 
 // Declares that the caller no longer uses the records that were first read after `mark`. If they

@@ -110,6 +110,15 @@ static enum err get(void *source, struct slice name, struct record *out)
     return out->dead ? ERR_NOT_FOUND : ERR_OK;
 }
 
+static bool lend(void *source, struct slice name, uint64_t hash, struct txn_loan *out)
+{
+    struct read *read = read_of_source(source);
+    bool is_lent = read_snapshot_find(&read->snapshot, name) == NULL && is_valid(read) &&
+                   read->view_ops->lend(source, name, hash, out);
+    read->has_read |= is_lent;
+    return is_lent;
+}
+
 static enum err scan_part(struct read *read, struct store_key *next, struct slice end,
                           unsigned count, txn_visit *visit, void *context)
 {
@@ -209,6 +218,7 @@ static void enter(struct read *read, uint64_t now_us)
 void read_start(struct read *read, struct shard *shard, uint16_t slot, uint64_t now_us)
 {
     static const struct txn_source_ops ops = {.get = get,
+                                              .lend = lend,
                                               .scan = scan,
                                               .expect = expect,
                                               .flushed = flushed,

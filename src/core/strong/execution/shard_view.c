@@ -1,5 +1,6 @@
 #include "core/strong/execution/shard_view.h"
 
+#include "base/hash.h"
 #include "base/rule.h"
 #include "core/strong/storage/record_header.h"
 #include "core/strong/storage/record_store.h"
@@ -18,6 +19,31 @@ static void depend_on(struct shard_view *view, uint64_t batch)
         view->batch = batch;
 }
 
+static void depend_on_entry(struct shard_view *view, const struct tail_entry *entry)
+{
+    if (!entry->is_committed && RULE(HOLD_READS))
+        depend_on(view, entry->batch);
+}
+
+// A read with a limit is cached only if it has returned the whole head of a collection. A page that
+// is read in this way is about to be replaced or deleted.
+static enum err read_stored(struct storage *storage, struct slice name, store_value_limit *limit,
+                            struct record *out)
+{
+    struct slice encoded;
+    if (limit != NULL)
+        store_limit_values(storage->data, limit);
+    enum err error = tail_read_stored(&storage->tail, name, out, &encoded);
+    if (limit != NULL)
+        store_limit_values(storage->data, NULL);
+    if (error == ERR_OK && collection_cache_takes(name, out) &&
+        (limit == NULL || (out->type != 0 && encoded.length <= limit(name)))) {
+        storage->cache.misses++;
+        collection_cache_put(&storage->cache, name, hash64(name, 0), encoded);
+    }
+    return error;
+}
+
 // `limit` is NULL if the whole value is needed.
 static enum err read_record(struct shard_view *view, struct slice name, store_value_limit *limit,
                             struct record *out)
@@ -27,17 +53,14 @@ static enum err read_record(struct shard_view *view, struct slice name, store_va
     enum err error = damage_admit(view->execution->storage, name);
     if (error != ERR_OK)
         return error;
-    if (entry != NULL && !entry->is_committed && RULE(HOLD_READS))
-        depend_on(view, entry->batch);
-    bool is_limited = limit != NULL && entry == NULL;
-    if (is_limited)
-        store_limit_values(tail->store, limit);
-    error = tail_read(tail, entry, name, out);
-    if (is_limited)
-        store_limit_values(tail->store, NULL);
+    if (entry != NULL) {
+        depend_on_entry(view, entry);
+        return tail_read(tail, entry, name, out);
+    }
+    error = read_stored(view->execution->storage, name, limit, out);
     if (error == ERR_CORRUPT && damage_admit(view->execution->storage, name) == ERR_BUSY)
         return ERR_BUSY;
-    if (error == ERR_NOT_FOUND && entry == NULL && store_key_kind(name) == RECORD_SYSTEM)
+    if (error == ERR_NOT_FOUND && store_key_kind(name) == RECORD_SYSTEM)
         return repeats_read(view->execution->storage->data, name, out);
     return error;
 }
@@ -45,6 +68,20 @@ static enum err read_record(struct shard_view *view, struct slice name, store_va
 static enum err get(void *source, struct slice name, struct record *out)
 {
     return read_record(source, name, NULL, out);
+}
+
+static bool lend(void *source, struct slice name, uint64_t hash, struct txn_loan *out)
+{
+    struct shard_view *view = source;
+    struct storage *storage = view->execution->storage;
+    if (damage_admit(storage, name) != ERR_OK)
+        return false;
+    struct tail_entry *entry = tail_find_hashed(&storage->tail, name, hash);
+    if (entry == NULL)
+        return collection_cache_lend(&storage->cache, name, hash, out);
+    depend_on_entry(view, entry);
+    *out = (struct txn_loan){&entry->write.record, entry->encoded.owner, &entry->is_checked};
+    return collection_cache_takes(name, out->record);
 }
 
 static size_t stat_bytes(struct slice name)
@@ -198,6 +235,7 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
 {
     static const struct txn_source_ops ops = {.get = get,
                                               .stat = stat_record,
+                                              .lend = lend,
                                               .scan = scan,
                                               .write = write_record,
                                               .expect = expect,

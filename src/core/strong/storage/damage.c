@@ -27,6 +27,8 @@ enum slot_state { INTACT, DAMAGED, STALLED };
 static void set_state(struct storage *storage, struct digests *digests, unsigned slot,
                       enum slot_state state)
 {
+    // A repair compares only the stored records, which may differ from the cached ones.
+    collection_cache_clear(&storage->cache);
     count_slot(storage, digests, slot, -1);
     slot_set_put(&digests->damaged, slot, state != INTACT);
     slot_set_put(&digests->stalled, slot, state == STALLED);

@@ -1,5 +1,6 @@
 #include "core/strong/storage/local_write.h"
 
+#include "base/rule.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
@@ -28,6 +29,18 @@ static void account_for(struct storage *storage, const struct tail_entry *entry)
         damage_mark(storage, digests, slot);
 }
 
+static void update_cache(struct collection_cache *cache, const struct tail_entry *entry)
+{
+    const struct txn_write *write = &entry->write;
+    struct cached_record *cached = collection_cache_find(cache, write->name, entry->node.hash);
+    if (cached == NULL || !RULE(UPDATE_CACHE))
+        return;
+    if (collection_cache_takes(write->name, &write->record))
+        collection_cache_put(cache, write->name, entry->node.hash, entry->encoded.slice);
+    else
+        collection_cache_remove(cache, cached);
+}
+
 static void write_entry(struct storage *storage, struct effects *effects, struct tail_entry *entry)
 {
     const struct txn_write *write = &entry->write;
@@ -37,6 +50,7 @@ static void write_entry(struct storage *storage, struct effects *effects, struct
     tally_on_write(&storage->check, write);
     tally_on_write(&storage->scrub, write);
     key_index_on_write(effects, write);
+    update_cache(&storage->cache, entry);
     if (write->record.dead)
         effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
     else

@@ -19,6 +19,7 @@ enum err storage_init(struct storage *storage, const struct local_node *local,
     tail_init(&storage->tail, data);
     storage->tail.on_damage = on_damage;
     storage->tail.damage_context = storage;
+    collection_cache_init(&storage->cache);
     read_snapshots_init(&storage->snapshots, &storage->tail);
     list_init(&storage->key_counts);
     list_init(&storage->index_scans);
@@ -38,6 +39,7 @@ void storage_release(struct storage *storage)
     digests_release(storage);
     buf_release(&storage->damaged_pairs);
     free(storage->prefix_job);
+    collection_cache_release(&storage->cache);
     tail_release(&storage->tail);
     slot_pasts_release(&storage->pasts);
     buf_release(&storage->note);

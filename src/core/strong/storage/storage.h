@@ -5,6 +5,7 @@
 #ifndef BRUSIO_CORE_STRONG_STORAGE_STORAGE_H
 #define BRUSIO_CORE_STRONG_STORAGE_STORAGE_H
 
+#include "core/strong/storage/collection_cache.h"
 #include "core/strong/storage/expiry.h"
 #include "core/strong/storage/integrity.h"
 #include "core/strong/storage/local_node.h"
@@ -37,6 +38,7 @@ struct storage {
     const struct store *data; // reader
     uint64_t durable_token;   // the last one that the store has reported
     struct tail tail;
+    struct collection_cache cache;
     struct read_snapshots snapshots;
     struct expiries expiries;
     struct slot_pasts pasts;

@@ -50,12 +50,17 @@ static bool has_name(const struct table_node *node, const void *name)
     return slice_equal(entry_of(node)->write.name, *(const struct slice *)name);
 }
 
-struct tail_entry *tail_find(const struct tail *tail, struct slice name)
+struct tail_entry *tail_find_hashed(const struct tail *tail, struct slice name, uint64_t hash)
 {
     if (tail->entries.count == 0)
         return NULL;
-    struct table_node *node = table_find(&tail->entries, hash64(name, 0), has_name, &name);
+    struct table_node *node = table_find(&tail->entries, hash, has_name, &name);
     return node != NULL ? entry_of(node) : NULL;
+}
+
+struct tail_entry *tail_find(const struct tail *tail, struct slice name)
+{
+    return tail->entries.count > 0 ? tail_find_hashed(tail, name, hash64(name, 0)) : NULL;
 }
 
 static void unlink_entry(struct tail_entry *entry)
@@ -142,21 +147,24 @@ void tail_on_durable(struct tail *tail, uint64_t token, struct progress_hook *pr
     }
 }
 
+enum err tail_read_stored(const struct tail *tail, struct slice name, struct record *out,
+                          struct slice *encoded)
+{
+    enum err error = tail->store->ops->get(tail->store->self, STORE_RECORDS, name, encoded);
+    if (error == ERR_OK && record_decode(*encoded, out) != ERR_OK)
+        error = ERR_CORRUPT;
+    if (error == ERR_CORRUPT)
+        tail->on_damage(tail->damage_context, name, false);
+    return error == ERR_OK && out->dead ? ERR_NOT_FOUND : error;
+}
+
 enum err tail_read(const struct tail *tail, const struct tail_entry *entry, struct slice name,
                    struct record *out)
 {
-    struct slice bytes;
-    if (entry != NULL) {
-        *out = entry->write.record;
-    } else {
-        enum err error = tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes);
-        if (error == ERR_OK && record_decode(bytes, out) != ERR_OK)
-            error = ERR_CORRUPT;
-        if (error == ERR_CORRUPT)
-            tail->on_damage(tail->damage_context, name, false);
-        if (error != ERR_OK)
-            return error;
-    }
+    struct slice encoded;
+    if (entry == NULL)
+        return tail_read_stored(tail, name, out, &encoded);
+    *out = entry->write.record;
     return out->dead ? ERR_NOT_FOUND : ERR_OK;
 }
 

@@ -34,6 +34,7 @@ struct tail_entry {
     uint64_t epoch; // the epoch in which this process received the record; 0 after a restart
     uint64_t token; // write sequence number; the record is in the store once it is durable
     bool is_committed;
+    bool is_checked;          // as in struct txn_loan
     bool is_stored_tombstone; // an older release wrote this tombstone to the store
     struct txn_write write;   // `write.former` describes the key's record before this entry's batch
     // The record as it is stored and transmitted. Its owner is the memory of the whole entry.
@@ -60,6 +61,8 @@ void tail_release(struct tail *tail);
 
 // Returns the in-memory entry for the store key `name`, or NULL if the key has no pending write.
 struct tail_entry *tail_find(const struct tail *tail, struct slice name);
+// Like tail_find. `hash` is hash64 of `name`, with the seed 0.
+struct tail_entry *tail_find_hashed(const struct tail *tail, struct slice name, uint64_t hash);
 
 // Adds a copy of the write, in an entry that belongs to no shard yet. Frees `old`, which is the
 // current entry for the same store key or NULL.
@@ -79,6 +82,9 @@ void tail_on_durable(struct tail *tail, uint64_t token, struct progress_hook *pr
 // is NULL. Returns ERR_NOT_FOUND if the key is absent or deleted.
 WARN_UNUSED enum err tail_read(const struct tail *tail, const struct tail_entry *entry,
                                struct slice name, struct record *out);
+// Like tail_read without an entry. Also returns the record's bytes, which the store lends.
+WARN_UNUSED enum err tail_read_stored(const struct tail *tail, struct slice name,
+                                      struct record *out, struct slice *encoded);
 
 // Returns the version that the store has once it has applied all queued writes. A write in a batch
 // that is still open has not been queued.

@@ -1,0 +1,215 @@
+#include "core/strong/storage/collection_cache.h"
+
+#include "base/check.h"
+#include "base/prefetch.h"
+#include "base/rule.h"
+#include "model/value_type.h"
+
+#include <stdlib.h>
+
+enum {
+    PROBATION_SHARE = 10,
+    USES_MAX = 3,
+    // A scan in several commands reads the page at which it pauses twice, so one use is not enough.
+    USES_TO_PROMOTE = 2,
+    BYTES_PER_GHOST = 1024,
+    EVICTION_STEPS_MAX = 64,
+    GROWTH_SHARE = 8,    // a record that has grown gets this part of its length as spare room
+    OVERHEAD_BYTES = 32, // of the allocator and the index
+    PREFETCHED_BYTES_MAX = 1280
+};
+
+static struct cached_record *record_of(const struct table_node *node)
+{
+    return LIST_ITEM((uintptr_t)node, struct cached_record, node);
+}
+
+static struct shared *owner_of(struct cached_record *cached)
+{
+    return LIST_ITEM(cached, struct shared, bytes);
+}
+
+static size_t size_of(size_t name_length, size_t capacity)
+{
+    return sizeof(struct shared) + sizeof(struct cached_record) + name_length + capacity +
+           OVERHEAD_BYTES;
+}
+
+static size_t partition_of(uint64_t hash)
+{
+    return (hash >> 32) % COLLECTION_CACHE_PARTITIONS;
+}
+
+static void enqueue(struct collection_cache *cache, struct cached_record *cached, bool is_in_main)
+{
+    size_t size = size_of(cached->name_length, cached->capacity);
+    cached->is_in_main = is_in_main;
+    list_append(is_in_main ? &cache->main : &cache->probation, &cached->link);
+    cache->bytes += size;
+    cache->probation_bytes += is_in_main ? 0 : size;
+}
+
+static void dequeue(struct collection_cache *cache, struct cached_record *cached)
+{
+    size_t size = size_of(cached->name_length, cached->capacity);
+    list_remove(&cached->link);
+    cache->bytes -= size;
+    cache->probation_bytes -= cached->is_in_main ? 0 : size;
+}
+
+void collection_cache_init(struct collection_cache *cache)
+{
+    *cache = (struct collection_cache){.bytes_max = 0};
+    list_init(&cache->probation);
+    list_init(&cache->main);
+}
+
+void collection_cache_release(struct collection_cache *cache)
+{
+    list_move_all(&cache->main, &cache->probation);
+    for (struct list *link; (link = list_take_first(&cache->main)) != NULL;)
+        shared_release(owner_of(LIST_ITEM(link, struct cached_record, link)));
+    for (size_t i = 0; i < COLLECTION_CACHE_PARTITIONS; i++)
+        table_release(&cache->partitions[i]);
+    free(cache->ghosts);
+}
+
+void collection_cache_clear(struct collection_cache *cache)
+{
+    if (RULE(CLEAR_CACHE))
+        cache->generation++;
+}
+
+bool collection_cache_takes(struct slice name, const struct record *record)
+{
+    return !record->dead && record->value.length <= COLLECTION_CACHE_VALUE_BYTES_MAX &&
+           (record->type == 0 ? store_key_kind(name) == RECORD_PAGE
+                              : value_type_has_pages(record->type));
+}
+
+// --- lookups
+
+// A search of a page jumps through its bytes, so their cache misses are started together here.
+static bool has_name(const struct table_node *node, const void *name)
+{
+    const struct cached_record *cached = record_of(node);
+    size_t length = (size_t)cached->name_length + cached->length + CACHE_LINE_BYTES;
+    prefetch(cached->bytes, length < PREFETCHED_BYTES_MAX ? length : PREFETCHED_BYTES_MAX);
+    return slice_equal(slice_of(cached->bytes, cached->name_length), *(const struct slice *)name);
+}
+
+static struct cached_record *find_in_any_generation(const struct collection_cache *cache,
+                                                    struct slice name, uint64_t hash)
+{
+    struct table_node *node =
+        table_find(&cache->partitions[partition_of(hash)], hash, has_name, &name);
+    return node != NULL ? record_of(node) : NULL;
+}
+
+struct cached_record *collection_cache_find(const struct collection_cache *cache, struct slice name,
+                                            uint64_t hash)
+{
+    struct cached_record *cached = find_in_any_generation(cache, name, hash);
+    return cached != NULL && cached->generation == cache->generation ? cached : NULL;
+}
+
+bool collection_cache_lend(struct collection_cache *cache, struct slice name, uint64_t hash,
+                           struct txn_loan *out)
+{
+    struct cached_record *cached = collection_cache_find(cache, name, hash);
+    if (cached == NULL)
+        return false;
+    if (cached->uses < USES_MAX)
+        cached->uses++;
+    cache->hits++;
+    *out = (struct txn_loan){&cached->record, owner_of(cached), &cached->is_checked};
+    return true;
+}
+
+// --- changes
+
+void collection_cache_remove(struct collection_cache *cache, struct cached_record *cached)
+{
+    dequeue(cache, cached);
+    table_remove(&cache->partitions[partition_of(cached->node.hash)], &cached->node);
+    shared_release(owner_of(cached));
+}
+
+// A ghost lasts until another one takes its place, which is about one turnover of the cache.
+static uint32_t *ghost_of(struct collection_cache *cache, uint64_t hash)
+{
+    size_t count = cache->bytes_max / BYTES_PER_GHOST + 1;
+    if (cache->ghosts == NULL)
+        cache->ghosts = memory_zeroed(count, sizeof *cache->ghosts);
+    return &cache->ghosts[(hash >> 32) % count];
+}
+
+// Evicts the oldest record of one queue, or moves it to the end of the main queue.
+static void advance_eviction(struct collection_cache *cache)
+{
+    bool is_in_main =
+        cache->probation_bytes <= cache->bytes_max / PROBATION_SHARE && !list_empty(&cache->main);
+    struct list *queue = is_in_main ? &cache->main : &cache->probation;
+    struct cached_record *oldest = LIST_ITEM(queue->next, struct cached_record, link);
+    if (oldest->generation != cache->generation ||
+        oldest->uses < (is_in_main ? 1 : USES_TO_PROMOTE)) {
+        if (!is_in_main)
+            *ghost_of(cache, oldest->node.hash) = (uint32_t)oldest->node.hash;
+        collection_cache_remove(cache, oldest);
+        return;
+    }
+    oldest->uses--;
+    dequeue(cache, oldest);
+    enqueue(cache, oldest, true);
+}
+
+static bool make_room(struct collection_cache *cache, size_t size)
+{
+    for (unsigned steps = 0; cache->bytes + size > cache->bytes_max; steps++) {
+        if (steps == EVICTION_STEPS_MAX || cache->bytes == 0)
+            return false;
+        advance_eviction(cache);
+    }
+    return true;
+}
+
+// Returns new memory for a record, or NULL. It takes over the standing of `old`, which may be NULL.
+static struct cached_record *allocate(struct collection_cache *cache, struct cached_record *old,
+                                      struct slice name, uint64_t hash, size_t length)
+{
+    struct cached_record header = {.name_length = (uint16_t)name.length,
+                                   .capacity = (uint16_t)length};
+    if (old != NULL) {
+        header.capacity = (uint16_t)(length + length / GROWTH_SHARE);
+        header.uses = old->uses;
+        header.is_in_main = old->is_in_main;
+        collection_cache_remove(cache, old);
+    } else if (cache->ghosts != NULL) {
+        header.is_in_main = *ghost_of(cache, hash) == (uint32_t)hash;
+    }
+    if (!make_room(cache, size_of(name.length, header.capacity)))
+        return NULL;
+    struct cached_record *cached =
+        (void *)shared_new(sizeof header + name.length + header.capacity)->bytes;
+    *cached = header;
+    memcpy(cached->bytes, name.bytes, name.length);
+    table_add(&cache->partitions[partition_of(hash)], &cached->node, hash);
+    enqueue(cache, cached, header.is_in_main);
+    return cached;
+}
+
+void collection_cache_put(struct collection_cache *cache, struct slice name, uint64_t hash,
+                          struct slice encoded)
+{
+    CHECK(encoded.length <= COLLECTION_CACHE_VALUE_BYTES_MAX + RECORD_OVERHEAD_MAX);
+    struct cached_record *cached = find_in_any_generation(cache, name, hash);
+    if (cached == NULL || cached->capacity < encoded.length || owner_of(cached)->references > 1)
+        cached = allocate(cache, cached, name, hash, encoded.length);
+    if (cached == NULL)
+        return;
+    memcpy(cached->bytes + name.length, encoded.bytes, encoded.length);
+    cached->length = (uint16_t)encoded.length;
+    cached->generation = cache->generation;
+    cached->is_checked = false;
+    CHECK(record_decode(cached_record_encoded(cached), &cached->record) == ERR_OK);
+}
