@@ -18,12 +18,15 @@ static void of_batch(struct coverage *coverage, const struct message *message)
 {
     struct cursor in = cursor_of(message->batch.writes);
     struct txn_write write;
+    struct slice delta;
     if (message->batch.first > 1 && message->batch.first < message->batch.last)
         coverage_met(coverage, COVERAGE_BATCHES_MERGED);
-    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
+    while (cursor_left(&in) > 0 && tail_decode_change(&in, &write, &delta)) {
         if (write.record.dead)
             coverage_met(coverage, COVERAGE_CERTIFICATE);
-        if (stamp_epoch(write.record.stamp) < message->epoch)
+        if (delta.length > 0)
+            coverage_met(coverage, COVERAGE_DELTA);
+        else if (stamp_epoch(write.record.stamp) < message->epoch)
             coverage_met(coverage, COVERAGE_RECORD_SENT_AGAIN);
     }
 }

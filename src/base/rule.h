@@ -62,6 +62,10 @@
     X(REPORT_READS, "report-reads")       /* a read at any replica protects a key */               \
     X(UPDATE_CACHE, "update-cache")       /* a write replaces the cached record */                 \
     X(CLEAR_CACHE, "clear-cache")         /* damage and new maps invalidate the cache */           \
+    X(CHECK_DELTA, "check-delta")         /* a delta applies only to its own base */               \
+    X(DELTA_IN_SYNC, "delta-in-sync")     /* learners receive whole records */                     \
+    X(FETCH_BASE, "fetch-base")           /* an uncached base is read in the background */         \
+    X(LOG_BASE, "log-base")               /* the WAL has a whole value before its deltas */        \
     X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
     X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
     X(TIDY_CONTEXT, "tidy-context")       /* a header goes only if others cover all it covers */   \

@@ -168,9 +168,10 @@ static void carry_writes(struct host *host, const struct effects *effects)
         if (write->remove)
             store->ops->remove(store->self, write->table, key);
         else
-            store_put_shared(
+            store_put_delta(
                 store, write->table, key,
-                (struct shared_slice){effects_bytes(effects, write->value), write->owner});
+                (struct shared_slice){effects_bytes(effects, write->value), write->owner},
+                effects_bytes(effects, write->delta));
     }
 }
 

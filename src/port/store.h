@@ -105,6 +105,10 @@ struct store_ops {
     // Like put, but may keep a reference to the value instead of a copy. NULL: put is used.
     void (*put_shared)(void *store, enum store_table table, struct slice key,
                        struct shared_slice value);
+    // Like put_shared, with a delta (base/delta.h) from the key's previous value, which the store may log
+    // instead. Releases before LEVEL_0_3 cannot replay such a log. NULL: put_shared is used.
+    void (*put_delta)(void *store, enum store_table table, struct slice key,
+                      struct shared_slice value, struct slice delta);
     void (*remove)(void *store, enum store_table table, struct slice key);
 
     // Closes the open batch and hands it over; returns its number (1, 2, ...), which `store_done`
@@ -172,6 +176,16 @@ static inline void store_put_shared(const struct store *store, enum store_table 
         store->ops->put_shared(store->self, table, key, value);
     else
         store->ops->put(store->self, table, key, value.slice);
+}
+
+// `delta` may be empty.
+static inline void store_put_delta(const struct store *store, enum store_table table,
+                                   struct slice key, struct shared_slice value, struct slice delta)
+{
+    if (delta.length > 0 && store->ops->put_delta != NULL)
+        store->ops->put_delta(store->self, table, key, value, delta);
+    else
+        store_put_shared(store, table, key, value);
 }
 
 static inline uint64_t store_headroom(const struct store *store)

@@ -139,14 +139,15 @@ void effects_put(struct effects *effects, enum effect_store store, enum store_ta
 }
 
 void effects_put_shared(struct effects *effects, enum effect_store store, enum store_table table,
-                        struct slice key, struct shared_slice value)
+                        struct slice key, struct shared_slice value, struct slice delta)
 {
-    *add_write(effects) =
-        (struct effect_write){.store = store,
-                              .table = table,
-                              .key = {.shared = key.bytes, .length = key.length},
-                              .value = {.shared = value.slice.bytes, .length = value.slice.length},
-                              .owner = shared_retain(value.owner)};
+    *add_write(effects) = (struct effect_write){
+        .store = store,
+        .table = table,
+        .key = {.shared = key.bytes, .length = key.length},
+        .value = {.shared = value.slice.bytes, .length = value.slice.length},
+        .delta = delta.length > 0 ? keep(effects, delta) : (struct effect_span){0},
+        .owner = shared_retain(value.owner)};
     effects->shared_write_bytes += value.slice.length;
 }
 

@@ -47,7 +47,8 @@ struct effect_write {
     bool remove;
     struct effect_span key;
     struct effect_span value;
-    struct shared *owner; // a reference to the memory of `key` and `value`, or NULL
+    struct effect_span delta; // as for store_ops.put_delta; may be empty
+    struct shared *owner;     // a reference to the memory of `key` and `value`, or NULL
 };
 
 struct effect_reply {
@@ -124,9 +125,9 @@ bool effects_empty(const struct effects *effects);
 
 void effects_put(struct effects *effects, enum effect_store store, enum store_table table,
                  struct slice key, struct slice value);
-// Like effects_put, but does not copy. `key` must belong to the owner of `value` too.
+// Like effects_put, but copies only `delta`. `key` must belong to the owner of `value` too.
 void effects_put_shared(struct effects *effects, enum effect_store store, enum store_table table,
-                        struct slice key, struct shared_slice value);
+                        struct slice key, struct shared_slice value, struct slice delta);
 void effects_remove(struct effects *effects, enum effect_store store, enum store_table table,
                     struct slice key);
 

@@ -142,6 +142,8 @@ static void configure_strong(struct node *node, const struct node_config *config
     if (config->sync_range_items != 0)
         node->strong.catch_up.sync_range_items = config->sync_range_items;
     node->strong.execution.txn.page_entries_max = config->page_entries_max;
+    if (config->page_entries_max != 0)
+        node->strong.replication.delta_bytes_min = 0;
     executor_scripts(&node->strong.execution.executor)->engine = config->script_engine;
     executor_set_time_limit(&node->strong.execution.executor, &node->agreement.map);
     node->strong.replication.answer = router_answer;

@@ -222,6 +222,10 @@ void strong_on_fetched(struct strong *strong, struct effects *effects, uint64_t 
         execute_on_fetched(&strong->execution, effects, tag);
     else if (++background->fetches_finished == background->fetches_started)
         continue_jobs(strong, effects);
+    if (tag == BACKGROUND_TAG) {
+        replica_on_fetched(&strong->replication, effects);
+        execute_waiting(&strong->execution, effects);
+    }
     wake_if_needed(strong, effects);
 }
 

@@ -26,12 +26,14 @@ struct store_batch {
     uint64_t number;              // what `commit` gave; 0 while open
     const struct hot_table *fill; // borrowed: to be written before the operations; mostly NULL
     struct rope ops;
+    struct buf values;      // a struct rope_part with the whole value of each delta in `ops`
     struct store_load load; // of all operations
 };
 
 struct store_op {
     enum store_table table;
     bool removes;
+    bool is_delta; // `value` is a delta (base/delta.h); only after store_batch_load
     struct slice key;
     struct slice value;   // empty when `removes`
     struct shared *owner; // borrowed: what keeps `value` valid beyond the batch, or NULL
@@ -47,6 +49,9 @@ void store_batch_put(struct store_batch *batch, enum store_table table, struct s
                      struct slice value);
 void store_batch_put_shared(struct store_batch *batch, enum store_table table, struct slice key,
                             struct shared_slice value);
+// Encodes only the delta, and keeps a reference to the value for store_batch_next.
+void store_batch_put_delta(struct store_batch *batch, enum store_table table, struct slice key,
+                           struct shared_slice value, struct slice delta);
 void store_batch_remove(struct store_batch *batch, enum store_table table, struct slice key);
 
 // Fills an empty batch with `bytes`, which come from a disk, as the operations of a batch.

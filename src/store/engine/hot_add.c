@@ -1,5 +1,7 @@
 #include "store/engine/hot_store_parts.h"
 
+#include "base/delta.h"
+
 // The number of operations whose memory is prefetched together. In a memtable larger than the CPU
 // caches, each operation would otherwise stall on several cache misses.
 enum { PREFETCH_GROUP = 16 };
@@ -56,6 +58,21 @@ static bool is_new(const struct hot_store *store, enum store_table table, struct
            base->ops->get(base->self, table, key, &found) == ERR_NOT_FOUND;
 }
 
+// After an interrupted flush, LMDB can have a later value than the delta's base. The delta is then skipped,
+// and those that follow that value apply again. A damaged base stays damaged.
+static void replay_delta(struct hot_store *store, const struct addition *addition)
+{
+    uint8_t value[DELTA_RESULT_BYTES_MAX];
+    struct slice delta = addition->op.value;
+    const struct store_op op = {.table = addition->op.table,
+                                .key = addition->op.key,
+                                .value = slice_of(value, delta_result_length(delta))};
+    struct slice base;
+    if (hot_store_port(store).ops->get(store, op.table, op.key, &base) == ERR_OK &&
+        delta_apply(base, delta, value))
+        hot_shards_apply(&store->shards, addition->shard, &op, addition->hash);
+}
+
 // Applies one operation to the memtable. Write intents (STORE_MARKS) are usually deleted soon after
 // they are written. If one was never flushed, deleting it just removes its memtable entry and
 // leaves no tombstone.
@@ -64,7 +81,9 @@ static void add(struct hot_store *store, const struct addition *addition)
     const struct store_op *op = &addition->op;
     if (store->sequence <= addition->shard->stored)
         return; // WAL replay of a change that is already in LMDB
-    if (op->removes && op->table == STORE_MARKS && is_new(store, op->table, op->key))
+    if (op->is_delta)
+        replay_delta(store, addition);
+    else if (op->removes && op->table == STORE_MARKS && is_new(store, op->table, op->key))
         hot_shards_forget(&store->shards, addition->shard, op->table, op->key, addition->hash);
     else
         hot_shards_apply(&store->shards, addition->shard, op, addition->hash);

@@ -5,6 +5,7 @@
 #include "store/common/store_suspicion.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/rule.h"
 
 #include <stdlib.h>
 
@@ -20,6 +21,20 @@ static void put_shared(void *self, enum store_table table, struct slice key,
     CHECK(!store->visiting);
     CHECK(table != STORE_META || !slice_equal(key, log_checkpoint_key()));
     store_batch_put_shared(&store->open_batch, table, key, value);
+}
+
+// The first change of a key after a flush is logged whole, like a full-page write in PostgreSQL.
+// Replay then finds the bases of the deltas in the memtable, and does not wait for LMDB's pages.
+static void put_delta(void *self, enum store_table table, struct slice key,
+                      struct shared_slice value, struct slice delta)
+{
+    struct hot_store *store = self;
+    const struct hot_table *hot = &hot_shards_find(&store->shards, table, key)->table;
+    CHECK(!store->visiting);
+    if (hot_hash_guess(&hot->names[table], hot_table_hash(hot, key)) != NULL || !RULE(LOG_BASE))
+        store_batch_put_delta(&store->open_batch, table, key, value, delta);
+    else
+        put_shared(self, table, key, value);
 }
 
 static void put(void *self, enum store_table table, struct slice key, struct slice value)
@@ -257,6 +272,7 @@ static struct store_lack lack(void *self)
 
 static const struct store_ops ops = {.put = put,
                                      .put_shared = put_shared,
+                                     .put_delta = put_delta,
                                      .remove = remove_key,
                                      .commit = commit,
                                      .get = get,

@@ -189,6 +189,13 @@ static void put_shared(void *self, enum store_table table, struct slice key,
     hot.ops->put_shared(hot.self, table, key, value);
 }
 
+static void put_delta(void *self, enum store_table table, struct slice key,
+                      struct shared_slice value, struct slice delta)
+{
+    struct store hot = hot_of(self);
+    hot.ops->put_delta(hot.self, table, key, value, delta);
+}
+
 static void remove_key(void *self, enum store_table table, struct slice key)
 {
     struct store hot = hot_of(self);
@@ -288,6 +295,7 @@ static struct store_lack lack(void *self)
 
 static const struct store_ops ops = {.put = put,
                                      .put_shared = put_shared,
+                                     .put_delta = put_delta,
                                      .remove = remove_key,
                                      .commit = commit,
                                      .get = get,

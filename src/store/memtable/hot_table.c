@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 
-enum { ALIGNMENT = 8, BLOCK_BYTES_LEAST = 16 << 10 };
+enum { ALIGNMENT = 8, BLOCK_BYTES_LEAST = 16 << 10, GROWTH_SHARE = 4 };
 
 // What is fetched of a key and of a value: the rest comes by itself, as memory that is read in
 // order does.
@@ -124,8 +124,9 @@ static void share_value(struct hot_table *hot, struct hot_entry *entry, const st
 static void copy_value(struct hot_table *hot, struct hot_entry *entry, struct slice value)
 {
     if (value.length > entry->value_room) {
-        entry->value = take(hot, value.length);
-        entry->value_room = (uint32_t)value.length;
+        // A value that has grown, such as a page of a collection, will probably grow again.
+        entry->value_room = (uint32_t)value.length + entry->value_room / GROWTH_SHARE;
+        entry->value = take(hot, entry->value_room);
     }
     if (value.length > 0)
         memcpy(entry->value, value.bytes, value.length);

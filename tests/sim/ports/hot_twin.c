@@ -1,8 +1,11 @@
 #include "hot_twin.h"
 
 #include "base/check.h"
+#include "base/delta.h"
 
 #include <stdlib.h>
+
+enum { BLOCK_BYTES = 64 };
 
 static const struct delay base_sync = {.us_min = 1, .us_max = 50};
 static const char last_key[] = "last";
@@ -138,7 +141,10 @@ static size_t value_length(uint32_t number)
 static struct slice value_of(uint32_t number, uint8_t bytes[sizeof number + TWIN_VALUE_BYTES_MAX])
 {
     size_t length = value_length(number);
-    memset(bytes, (int)(number & 0xff), length);
+    // Values have some blocks in common, so that a delta depends on its base.
+    for (size_t at = 0; at < length; at += BLOCK_BYTES)
+        memset(bytes + at, (uint8_t)(at / BLOCK_BYTES + (number >> at / BLOCK_BYTES % 8)),
+               length - at < BLOCK_BYTES ? length - at : BLOCK_BYTES);
     memcpy(bytes, &number, sizeof number);
     return slice_of(bytes, length);
 }
@@ -265,6 +271,19 @@ enum err hot_twin_open(struct hot_twin *twin)
 
 // --- a run
 
+static void put_delta(const struct store *port, uint8_t key, uint32_t former, uint32_t number)
+{
+    uint8_t base[sizeof number + TWIN_VALUE_BYTES_MAX];
+    struct shared *memory = shared_new(sizeof base);
+    const struct shared_slice value = {value_of(number, memory->bytes), memory};
+    struct buf delta;
+    buf_init(&delta, SIZE_MAX);
+    delta_encode(value_of(former, base), value.slice, &delta);
+    store_put_delta(port, table_of(key), slice_of(&key, 1), value, buf_slice(&delta));
+    buf_release(&delta);
+    shared_release(memory);
+}
+
 void hot_twin_write(struct hot_twin *twin)
 {
     struct store port = hot_store_port(twin->store);
@@ -276,9 +295,12 @@ void hot_twin_write(struct hot_twin *twin)
         uint8_t bytes[sizeof number + TWIN_VALUE_BYTES_MAX];
         uint8_t key = (uint8_t)rng_below(&twin->rng, TWIN_KEYS);
         bool removes = rng_one_in(&twin->rng, 3);
+        uint32_t former = state->keys[key];
         state->keys[key] = removes ? 0 : number;
         if (removes)
             port.ops->remove(port.self, table_of(key), slice_of(&key, 1));
+        else if (former != 0 && number % 4 != 0)
+            put_delta(&port, key, former, number);
         else
             port.ops->put(port.self, table_of(key), slice_of(&key, 1), value_of(number, bytes));
     }

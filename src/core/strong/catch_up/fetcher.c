@@ -240,6 +240,8 @@ bool fetcher_on_records(struct fetcher *fetcher, struct effects *effects,
         return true;
     if (records->fetched == 0 || records->fetched > fetch->count)
         return false;
+    replica_apply_deferred(fetcher->peer->catch_up->replication, effects,
+                           sync_peer_shard(fetcher->peer));
     if (!is_in_step(fetcher, fetch, records->batch)) {
         if (is_repair(fetcher) && fetch->committed != sync_peer_shard(fetcher->peer)->committed)
             fetch->number = 0;

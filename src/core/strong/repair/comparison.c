@@ -1,6 +1,7 @@
 #include "core/strong/repair/comparison.h"
 
 #include "core/strong/replication/primary.h"
+#include "core/strong/replication/replica.h"
 #include "core/strong/storage/damage.h"
 
 enum { SEARCH_INTERVAL_US = 1000 * 1000 };
@@ -49,6 +50,7 @@ static void on_compare(struct catch_up *catch_up, struct effects *effects, node_
     struct slot_set differing;
     slot_set_decode(&in, &slots);
     const struct shard *shard = shard_of_slots(catch_up->replication, compare->keyspace, &slots);
+    replica_apply_deferred(catch_up->replication, effects, shard);
     struct digests *digests =
         shard != NULL ? digests_find(catch_up->storage, shard->keyspace) : NULL;
     if (in.failed || digests == NULL || shard->set->primary != from ||

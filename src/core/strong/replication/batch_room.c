@@ -28,15 +28,14 @@ static uint64_t former_size(const struct tail *tail, struct slice name)
                                                                            : 0;
 }
 
-uint64_t batch_room_growth(const struct storage *storage, struct slice writes)
+uint64_t batch_room_growth(const struct storage *storage, const struct list *entries)
 {
     uint64_t added = 0;
     uint64_t freed = 0;
-    struct txn_write write;
-    for (struct cursor in = cursor_of(writes);
-         cursor_left(&in) > 0 && tail_decode_write(&in, &write);) {
-        uint64_t size = size_of(write.name, &write.record);
-        uint64_t former = former_size(&storage->tail, write.name);
+    for (struct list *link = entries->next; link != entries; link = link->next) {
+        const struct txn_write *write = &LIST_ITEM(link, struct tail_entry, link)->write;
+        uint64_t size = size_of(write->name, &write->record);
+        uint64_t former = former_size(&storage->tail, write->name);
         added += size;
         freed += former + (size < former ? BOOKKEEPING_BYTES : 0);
     }

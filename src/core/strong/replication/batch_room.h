@@ -8,8 +8,8 @@
 // Returns whether the store can take a batch that enlarges the records by `growth_bytes`.
 bool batch_room_suffices(const struct storage *storage, uint64_t growth_bytes);
 
-// Returns by how much the encoded `writes` of a well-formed batch enlarge the records. The result
+// Returns by how much the received `entries` (struct tail_entry) enlarge the records. The result
 // is 0 for deletes and pops. This reads the records that the writes replace.
-uint64_t batch_room_growth(const struct storage *storage, struct slice writes);
+uint64_t batch_room_growth(const struct storage *storage, const struct list *entries);
 
 #endif

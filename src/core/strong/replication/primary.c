@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/strong/replication/record_delta.h"
 #include "core/strong/replication/stuck.h"
 
 enum {
@@ -32,17 +33,37 @@ static struct list *receipts_after(struct shard *shard, uint64_t number)
     return link->next;
 }
 
-void primary_seal(struct replication *replication, struct effects *effects, struct shard *shard)
+static bool has_open_batch(const struct shard *shard)
 {
-    if (!shard_takes_writes(shard) || shard_newest_batch(shard) <= shard->applied)
-        return;
+    return shard_takes_writes(shard) && shard_newest_batch(shard) > shard->applied;
+}
+
+// Queues the open batch for the store. Appends its writes to `out`, which may be NULL, with deltas
+// where possible.
+static void seal(struct replication *replication, struct effects *effects, struct shard *shard,
+                 struct rope *out)
+{
     // At most one batch is open.
     CHECK(shard_newest_batch(shard) == shard->applied + 1);
+    unsigned deltas_left =
+        cluster_map_speaks(&replication->local->agreement->map, LEVEL_0_3) ? RECORD_DELTAS_MAX : 0;
     for (struct list *link = entries_after(shard, shard->applied); link != &shard->queue.entries;
-         link = link->next)
-        shard_store(replication, effects, shard, LIST_ITEM(link, struct tail_entry, link));
+         link = link->next) {
+        struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+        if (deltas_left > 0 && entry->encoded.slice.length >= replication->delta_bytes_min)
+            deltas_left -= record_delta_make(replication->storage, entry, &replication->scratch);
+        if (out != NULL)
+            tail_encode_entry(out, entry);
+        shard_store(replication, effects, shard, entry);
+    }
     shard_finish_batch(replication, effects, shard, shard->applied + 1, true,
                        receipts_after(shard, shard->applied));
+}
+
+void primary_seal(struct replication *replication, struct effects *effects, struct shard *shard)
+{
+    if (has_open_batch(shard))
+        seal(replication, effects, shard, NULL);
 }
 
 static void send_batch(struct replication *replication, struct effects *effects,
@@ -58,49 +79,69 @@ static void send_batch(struct replication *replication, struct effects *effects,
                             &(struct message){.kind = MESSAGE_BATCH, .batch = batch}, writes);
 }
 
-// Sends all batches after number `sent` to those replicas in `to` whose last sent batch is `sent`.
+// Sends the `writes` of all batches after number `sent` to those replicas in `to` whose last sent batch is `sent`.
 // Returns the remaining members of `to`.
-static node_set send_range(struct replication *replication, struct effects *effects,
-                           struct shard *shard, node_set to, uint64_t sent)
+static node_set send_writes(struct replication *replication, struct effects *effects,
+                            struct shard *shard, node_set to, uint64_t sent, struct rope *writes)
 {
     struct buf *receipts = replication_scratch(replication);
-    struct rope writes;
     // The message ends with the last sealed batch, so no record may belong to a later one.
     CHECK(shard->is_primary && shard_newest_batch(shard) <= shard->applied);
     CHECK((to & ~shard->followers) == 0);
     for (struct list *link = receipts_after(shard, sent); link != &shard->receipts;
          link = link->next)
         receipt_encode(receipts, &LIST_ITEM(link, struct receipt, link)->data);
+    rope_freeze(writes);
+    // execute.c limits the records, and receipts.h the replies.
+    CHECK(receipts->length + rope_length(writes) <= MEMBER_MESSAGE_BYTES_MAX);
+    CHECK(!receipts->overflown && !writes->own.overflown);
+    struct message_batch batch = {.first = sent + 1, .receipts = buf_slice(receipts)};
+    for (node_id id = node_set_first(to); id != NODE_NONE; id = node_set_after(to, id)) {
+        struct follower *follower = &shard->progress[id];
+        if (follower->sent != sent)
+            continue;
+        send_batch(replication, effects, shard, id, batch, rope_view(writes));
+        follower->sent = shard->applied;
+        follower->sequence = effects->sequence;
+        to &= ~node_bit(id);
+    }
+    return to;
+}
+
+// Like send_writes, with the whole records from the tail.
+static node_set send_range(struct replication *replication, struct effects *effects,
+                           struct shard *shard, node_set to, uint64_t sent)
+{
+    struct rope writes;
     rope_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
     for (struct list *link = entries_after(shard, sent); link != &shard->queue.entries;
          link = link->next) {
         progress_count(replication->local->progress);
         tail_encode_entry(&writes, LIST_ITEM(link, struct tail_entry, link));
     }
-    rope_freeze(&writes);
-    // execute.c limits the records, and receipts.h the replies.
-    CHECK(receipts->length + rope_length(&writes) <= MEMBER_MESSAGE_BYTES_MAX);
-    CHECK(!receipts->overflown && !writes.own.overflown);
-    struct message_batch batch = {.first = sent + 1, .receipts = buf_slice(receipts)};
-    for (node_id id = node_set_first(to); id != NODE_NONE; id = node_set_after(to, id)) {
-        struct follower *follower = &shard->progress[id];
-        if (follower->sent != sent)
-            continue;
-        send_batch(replication, effects, shard, id, batch, rope_view(&writes));
-        follower->sent = shard->applied;
-        follower->sequence = effects->sequence;
-        to &= ~node_bit(id);
-    }
+    to = send_writes(replication, effects, shard, to, sent, &writes);
     rope_release(&writes);
     return to;
+}
+
+// Only an in-sync replica that has been sent all earlier batches has the bases of the deltas.
+static void seal_and_send(struct replication *replication, struct effects *effects,
+                          struct shard *shard)
+{
+    node_set to = RULE(DELTA_IN_SYNC) ? shard->followers & shard->set->in_sync : shard->followers;
+    struct rope writes;
+    rope_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
+    seal(replication, effects, shard, to != 0 ? &writes : NULL);
+    if (to != 0)
+        (void)send_writes(replication, effects, shard, to, shard->applied - 1, &writes);
+    rope_release(&writes);
 }
 
 void primary_send(struct replication *replication, struct effects *effects, struct shard *shard,
                   node_set to)
 {
-    uint64_t before = shard->applied;
-    primary_seal(replication, effects, shard);
-    if (shard->applied != before) {
+    if (has_open_batch(shard)) {
+        seal_and_send(replication, effects, shard);
         to = shard->followers;
         shard->announced = shard->committed;
     }

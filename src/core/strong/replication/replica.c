@@ -1,8 +1,25 @@
 #include "core/strong/replication/replica.h"
 
 #include "base/check.h"
+#include "base/delta.h"
 #include "base/rule.h"
 #include "core/strong/replication/batch_room.h"
+#include "core/strong/replication/record_delta.h"
+
+#include <stdlib.h>
+
+// Beyond this total, a batch that would have to wait counts as lost.
+enum { DEFERRED_BYTES_MAX = 64 << 20 };
+
+// A copy of a batch that waits for the bases of its deltas, or for an earlier batch of its shard.
+struct deferred_batch {
+    struct list link;
+    struct shard *shard;
+    uint64_t ticket; // of its fetches; 0 if it has not started any
+    size_t size;
+    struct message_batch batch;
+    uint8_t bytes[];
+};
 
 static void send_ack(struct replication *replication, struct effects *effects,
                      const struct shard *shard, bool has_gap, uint64_t round)
@@ -43,15 +60,22 @@ static struct shard *followed_shard(struct replication *replication, node_id fro
                : NULL;
 }
 
-static bool is_well_formed(struct progress_hook *progress, const struct shard *shard,
-                           const struct message_batch *batch)
+// Appends a new tail entry for each write to `entries`. Returns false if the batch is malformed.
+static bool decode(struct storage *storage, const struct shard *shard,
+                   const struct message_batch *batch, struct list *entries)
 {
     struct cursor writes = cursor_of(batch->writes);
     struct cursor receipts = cursor_of(batch->receipts);
     struct txn_write write;
+    struct slice delta;
     struct receipt_data receipt;
-    while (cursor_left(&writes) > 0 && tail_decode_write(&writes, &write)) {
-        progress_count(progress);
+    while (cursor_left(&writes) > 0 && tail_decode_change(&writes, &write, &delta)) {
+        struct tail_entry *entry = delta.length > 0
+                                       ? tail_entry_allocate(&write, delta_result_length(delta))
+                                       : tail_entry_new(&storage->tail, &write);
+        entry->delta = delta;
+        list_append(entries, &entry->link);
+        progress_count_bytes(storage->local->progress, entry->encoded.slice.length);
         writes.failed |= !shard_has(shard, write.name);
     }
     while (cursor_left(&receipts) > 0 && receipt_decode(&receipts, &receipt))
@@ -61,7 +85,7 @@ static bool is_well_formed(struct progress_hook *progress, const struct shard *s
 }
 
 static void apply(struct replication *replication, struct effects *effects, struct shard *shard,
-                  const struct message_batch *batch)
+                  const struct message_batch *batch, struct list *entries)
 {
     CHECK(batch->last > shard->applied && (batch->first <= shard->applied + 1 || !RULE(NO_GAPS)));
     // Each write in the message describes the record that it replaces. An in-sync replica that
@@ -69,21 +93,24 @@ static void apply(struct replication *replication, struct effects *effects, stru
     // use those descriptions instead of reading the old records from its store.
     bool trusts_former = batch->first == batch->last && batch->last > 1 &&
                          node_set_has(shard->set->in_sync, replication->local->self);
-    struct cursor in = cursor_of(batch->writes);
-    struct txn_write write;
+    struct tail *tail = &replication->storage->tail;
     struct receipt_data data;
-    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
-        struct tail_entry *old = tail_find(&replication->storage->tail, write.name);
+    for (struct list *link; (link = list_take_first(entries)) != NULL;) {
+        struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+        struct tail_entry *old = tail_find_hashed(tail, entry->write.name, entry->node.hash);
         if (old != NULL && !old->is_committed &&
-            stamp_compare(old->write.record.stamp, write.record.stamp) == 0)
+            stamp_compare(old->write.record.stamp, entry->write.record.stamp) == 0) {
+            shared_release(entry->encoded.owner);
             continue;
+        }
         if (!trusts_former)
-            write.former = tail_former(&replication->storage->tail, old, write.name);
-        shard_store(replication, effects, shard,
-                    shard_add(replication, shard, old, &write, batch->last));
+            entry->write.former = tail_former(tail, old, entry->write.name);
+        shard_add_entry(replication, shard, old, entry, batch->last);
+        shard_store(replication, effects, shard, entry);
     }
     struct list *before = shard->receipts.previous;
-    for (in = cursor_of(batch->receipts); cursor_left(&in) > 0 && receipt_decode(&in, &data);)
+    for (struct cursor in = cursor_of(batch->receipts);
+         cursor_left(&in) > 0 && receipt_decode(&in, &data);)
         shard_add_receipt(replication, shard, &data, batch->last);
     shard_finish_batch(replication, effects, shard, batch->last, true, before->next);
 }
@@ -100,37 +127,128 @@ static void take_commit(struct replication *replication, struct effects *effects
 
 // Returns whether the store can take the batch. If not, the batch counts as lost (rule 12).
 static bool check_room(const struct storage *storage, struct shard *shard,
-                       const struct message_batch *batch)
+                       const struct message_batch *batch, const struct list *entries)
 {
     uint64_t growth = batch_room_suffices(storage, batch->writes.length)
                           ? 0
-                          : batch_room_growth(storage, batch->writes);
+                          : batch_room_growth(storage, entries);
     shard->refused_bytes = batch_room_suffices(storage, growth) ? 0 : growth;
     return shard->refused_bytes == 0;
 }
+
+// Returns false if the batch must wait for the fetches of `ticket`, which may be NULL. A delta that does not
+// apply is reported as a gap, to which the primary responds with whole records.
+static bool receive(struct replication *replication, struct effects *effects, struct shard *shard,
+                    const struct message_batch *batch, uint64_t *ticket)
+{
+    struct storage *storage = replication->storage;
+    struct list entries;
+    list_init(&entries);
+    bool is_probe = batch->first > batch->last;
+    bool has_gap = batch->first > shard->applied + 1 && (is_probe || RULE(NO_GAPS));
+    bool is_next = !has_gap && !is_probe && batch->last > shard->applied &&
+                   decode(storage, shard, batch, &entries);
+    enum err error = is_next ? record_deltas_apply(storage, &entries, ticket) : ERR_OK;
+    bool applies = is_next && error == ERR_OK && check_room(storage, shard, batch, &entries);
+    take_commit(replication, effects, shard, batch->committed);
+    if (applies)
+        apply(replication, effects, shard, batch, &entries);
+    if (applies && batch->last <= shard->committed)
+        shard_commit(replication, effects, shard, shard->committed);
+    // Asking again for a batch that does not fit would hide that this node is stuck, because the
+    // primary does not count the time of a transfer.
+    if (!applies && error != ERR_BUSY)
+        send_ack(replication, effects, shard,
+                 (has_gap || error != ERR_OK) && batch_room_suffices(storage, shard->refused_bytes),
+                 batch->round);
+    for (struct list *link; (link = list_take_first(&entries)) != NULL;)
+        shared_release(LIST_ITEM(link, struct tail_entry, link)->encoded.owner);
+    return error != ERR_BUSY;
+}
+
+// --- batches that wait for the disk
+
+static struct deferred_batch *first_deferred(const struct replication *replication,
+                                             const struct shard *shard)
+{
+    const struct list *all = &replication->deferred;
+    for (struct list *link = all->next; link != all; link = link->next)
+        if (LIST_ITEM(link, struct deferred_batch, link)->shard == shard)
+            return LIST_ITEM(link, struct deferred_batch, link);
+    return NULL;
+}
+
+static void defer(struct replication *replication, struct shard *shard,
+                  const struct message_batch *batch, uint64_t ticket)
+{
+    size_t size = sizeof(struct deferred_batch) + batch->writes.length + batch->receipts.length;
+    if (replication->deferred_bytes + size > DEFERRED_BYTES_MAX)
+        return;
+    struct deferred_batch *deferred = memory_new(size);
+    uint8_t *at = deferred->bytes;
+    *deferred =
+        (struct deferred_batch){.shard = shard, .ticket = ticket, .size = size, .batch = *batch};
+    deferred->batch.writes = slice_copy_to(&at, batch->writes);
+    deferred->batch.receipts = slice_copy_to(&at, batch->receipts);
+    list_append(&replication->deferred, &deferred->link);
+    replication->deferred_bytes += size;
+}
+
+// A batch waits for only one round of fetches. Those of `urgent`, which may be NULL, do not wait.
+static void resume(struct replication *replication, struct effects *effects,
+                   const struct shard *urgent)
+{
+    struct list all;
+    list_init(&all);
+    list_move_all(&all, &replication->deferred);
+    for (struct list *link; (link = list_take_first(&all)) != NULL;) {
+        struct deferred_batch *deferred = LIST_ITEM(link, struct deferred_batch, link);
+        bool may_wait = deferred->shard != urgent;
+        bool waits = may_wait &&
+                     (!background_is_ready(&replication->storage->background, deferred->ticket) ||
+                      first_deferred(replication, deferred->shard) != NULL);
+        uint64_t *ticket = may_wait && deferred->ticket == 0 ? &deferred->ticket : NULL;
+        if (waits || !receive(replication, effects, deferred->shard, &deferred->batch, ticket)) {
+            list_append(&replication->deferred, link);
+            continue;
+        }
+        replication->deferred_bytes -= deferred->size;
+        free(deferred);
+    }
+}
+
+void replica_on_fetched(struct replication *replication, struct effects *effects)
+{
+    resume(replication, effects, NULL);
+}
+
+void replica_apply_deferred(struct replication *replication, struct effects *effects,
+                            const struct shard *shard)
+{
+    resume(replication, effects, shard);
+}
+
+void replica_drop_deferred(struct replication *replication)
+{
+    for (struct list *link; (link = list_take_first(&replication->deferred)) != NULL;)
+        free(LIST_ITEM(link, struct deferred_batch, link));
+    replication->deferred_bytes = 0;
+}
+
+// --- messages
 
 void replica_on_batch(struct replication *replication, struct effects *effects, node_id from,
                       const struct message_batch *batch)
 {
     struct shard *shard = followed_shard(replication, from, batch->keyspace, batch->slot);
+    uint64_t ticket = 0;
     if (shard == NULL)
         return;
-    bool is_probe = batch->first > batch->last;
-    bool has_gap = batch->first > shard->applied + 1 && (is_probe || RULE(NO_GAPS));
-    bool applies = !has_gap && !is_probe && batch->last > shard->applied &&
-                   is_well_formed(replication->local->progress, shard, batch) &&
-                   check_room(replication->storage, shard, batch);
-    take_commit(replication, effects, shard, batch->committed);
-    if (applies)
-        apply(replication, effects, shard, batch);
-    if (applies && batch->last <= shard->committed)
-        shard_commit(replication, effects, shard, shard->committed);
-    // Asking again for a batch that does not fit would hide that this node is stuck, because the
-    // primary does not count the time of a transfer.
-    if (!applies)
-        send_ack(replication, effects, shard,
-                 has_gap && batch_room_suffices(replication->storage, shard->refused_bytes),
-                 batch->round);
+    if (first_deferred(replication, shard) != NULL ||
+        !receive(replication, effects, shard, batch, &ticket)) {
+        take_commit(replication, effects, shard, batch->committed);
+        defer(replication, shard, batch, ticket);
+    }
 }
 
 void replica_on_commit(struct replication *replication, struct effects *effects, node_id from,

@@ -5,6 +5,7 @@
 #include "core/strong/replication/failover.h"
 #include "core/strong/replication/held.h"
 #include "core/strong/replication/primary.h"
+#include "core/strong/replication/record_delta.h"
 #include "core/strong/replication/replica.h"
 #include "core/strong/replication/stuck.h"
 
@@ -15,6 +16,8 @@ enum err replication_init(struct replication *replication, struct storage *stora
     memset(replication, 0, sizeof *replication);
     replication->local = storage->local;
     replication->storage = storage;
+    replication->delta_bytes_min = RECORD_DELTA_BYTES_MIN;
+    list_init(&replication->deferred);
     intents_init(&replication->intents);
     receipts_init(&replication->receipts);
     shards_init(&replication->shards);
@@ -26,6 +29,7 @@ enum err replication_init(struct replication *replication, struct storage *stora
 void replication_release(struct replication *replication)
 {
     continuation_begin(replication, false);
+    replica_drop_deferred(replication);
     held_abandon(replication, NULL);
     shards_discard(replication);
     receipts_release(&replication->receipts);
@@ -47,6 +51,7 @@ void replication_end_epoch(struct replication *replication, struct effects *effe
     held_abandon(replication, effects);
     shards_discard(replication);
     replication->sequence = 0;
+    replica_drop_deferred(replication);
     replication->stuck = 0;
     replication->settle_us = 0;
     replication->ready = false;

@@ -30,6 +30,9 @@ struct replication {
     size_t held_bytes; // of the replies that wait for a commit (held.h)
     bool has_advanced; // a commit or a takeover has ended, so postponed requests may be able to run
     struct buf scratch;
+    size_t delta_bytes_min; // shorter records are always sent whole (record_delta.h)
+    struct list deferred;   // received batches that wait for the disk (replica.h)
+    size_t deferred_bytes;
 
     node_set takeover_wanted; // peers whose uncommitted records are still to come
     bool ready;               // the takeover is done, or nothing was to be taken over

@@ -223,6 +223,15 @@ void shard_activate(struct replication *replication, struct shard *shard)
 struct tail_entry *shard_add(struct replication *replication, struct shard *shard,
                              struct tail_entry *old, const struct txn_write *write, uint64_t number)
 {
+    struct tail_entry *entry = tail_entry_new(&replication->storage->tail, write);
+    shard_add_entry(replication, shard, old, entry, number);
+    return entry;
+}
+
+void shard_add_entry(struct replication *replication, struct shard *shard, struct tail_entry *old,
+                     struct tail_entry *entry, uint64_t number)
+{
+    const struct txn_write *write = &entry->write;
     // shard_store updates the slot's digest and size, which are rarely in the CPU cache.
     const struct digests *digests = digests_find(replication->storage, shard->keyspace);
     if (digests != NULL) {
@@ -232,7 +241,7 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
     // A node never adds a record to a batch that it has already applied.
     CHECK(number > shard->applied);
     read_snapshots_save(&replication->storage->snapshots, old, write->name);
-    struct tail_entry *entry = tail_put(&replication->storage->tail, old, write);
+    tail_insert(&replication->storage->tail, old, entry);
     struct slice name = entry->write.name;
     progress_count_bytes(replication->local->progress, entry->encoded.slice.length);
     entry->epoch = local_epoch(replication->local);
@@ -244,7 +253,6 @@ struct tail_entry *shard_add(struct replication *replication, struct shard *shar
         shard_read_flush(replication, shard);
     if (entry->write.record.dead)
         local_write_note_delete(replication->storage, &entry->write);
-    return entry;
 }
 
 static void add_to_batch(struct replication *replication, struct shard *shard,

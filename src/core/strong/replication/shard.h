@@ -145,6 +145,9 @@ void shard_activate(struct replication *replication, struct shard *shard);
 struct tail_entry *shard_add(struct replication *replication, struct shard *shard,
                              struct tail_entry *old, const struct txn_write *write,
                              uint64_t number);
+// Like shard_add, but takes ownership of an entry from tail_entry_new.
+void shard_add_entry(struct replication *replication, struct shard *shard, struct tail_entry *old,
+                     struct tail_entry *entry, uint64_t number);
 // Queues an uncommitted record for the store, as part of the replication batch that the next
 // shard_finish_batch completes.
 void shard_store(struct replication *replication, struct effects *effects, struct shard *shard,

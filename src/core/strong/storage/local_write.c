@@ -54,7 +54,9 @@ static void write_entry(struct storage *storage, struct effects *effects, struct
     if (write->record.dead)
         effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
     else
-        effects_put_shared(effects, EFFECT_DATA, STORE_RECORDS, write->name, entry->encoded);
+        effects_put_shared(effects, EFFECT_DATA, STORE_RECORDS, write->name, entry->encoded,
+                           entry->delta);
+    entry->delta = slice_of(NULL, 0);
     expiries_on_write(&storage->expiries, effects, write);
     entry->token = effects->tokens[EFFECT_DATA] + 1;
 }

@@ -1,6 +1,7 @@
 #include "core/strong/storage/tail.h"
 
 #include "base/check.h"
+#include "base/delta.h"
 #include "base/hash.h"
 #include "core/txn/merged_scan.h"
 
@@ -10,8 +11,9 @@ enum {
     HAS_FORMER = 1,
     HAS_LONG_KEY = 2,
     WAS_EXTENDED = 4,
+    IS_DELTA = 8,
     HAS_FORMER_LENGTH = 0x80,
-    FLAGS_KNOWN = 0x87
+    FLAGS_KNOWN = 0x8f
 };
 
 static struct tail_entry *entry_of(const struct table_node *node)
@@ -80,8 +82,21 @@ static void free_entry(struct tail *tail, struct tail_entry *entry)
     shared_release(entry->encoded.owner);
 }
 
-struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
-                            const struct txn_write *write)
+struct tail_entry *tail_entry_allocate(const struct txn_write *write, size_t length)
+{
+    struct shared *memory = shared_new(sizeof(struct tail_entry) + length + write->name.length +
+                                       write->long_key.length);
+    struct tail_entry *entry = (struct tail_entry *)(void *)memory->bytes;
+    uint8_t *at = entry->bytes + length;
+    *entry = (struct tail_entry){.node.hash = hash64(write->name, 0),
+                                 .write = *write,
+                                 .encoded = {slice_of(entry->bytes, length), memory}};
+    entry->write.name = slice_copy_to(&at, write->name);
+    entry->write.long_key = slice_copy_to(&at, write->long_key);
+    return entry;
+}
+
+struct tail_entry *tail_entry_new(struct tail *tail, const struct txn_write *write)
 {
     // Encode the record without its value, and append the value directly to the entry. This works
     // because the value comes last in the encoding, and it saves one copy.
@@ -89,26 +104,32 @@ struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
     header.value = slice_of(NULL, 0);
     buf_clear(&tail->scratch);
     record_encode(&tail->scratch, &header);
-    size_t length = tail->scratch.length + write->record.value.length;
-    struct shared *memory = shared_new(sizeof(struct tail_entry) + write->name.length + length +
-                                       write->long_key.length);
-    struct tail_entry *entry = (struct tail_entry *)(void *)memory->bytes;
+    struct tail_entry *entry =
+        tail_entry_allocate(write, tail->scratch.length + write->record.value.length);
     uint8_t *at = entry->bytes;
-    *entry = (struct tail_entry){.write = *write, .encoded = {slice_of(at, length), memory}};
     (void)slice_copy_to(&at, buf_slice(&tail->scratch));
     entry->write.record.value = slice_copy_to(&at, write->record.value);
-    entry->write.name = slice_copy_to(&at, write->name);
-    entry->write.long_key = slice_copy_to(&at, write->long_key);
     if (write->record.done.length > 0) // it lies inside the encoded header
         CHECK(record_decode(entry->encoded.slice, &entry->write.record) == ERR_OK);
     CHECK(write->record.value.length <= (write->record.dead ? 0 : VALUE_BYTES_MAX));
-    uint64_t hash = old != NULL ? old->node.hash : hash64(write->name, 0);
+    return entry;
+}
+
+void tail_insert(struct tail *tail, struct tail_entry *old, struct tail_entry *entry)
+{
     if (old != NULL)
         free_entry(tail, old);
-    table_add(&tail->entries, &entry->node, hash);
+    table_add(&tail->entries, &entry->node, entry->node.hash);
     list_append(&tail->unplaced, &entry->link);
     tail->uncommitted++;
     tail->bytes += size_of(entry);
+}
+
+struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
+                            const struct txn_write *write)
+{
+    struct tail_entry *entry = tail_entry_new(tail, write);
+    tail_insert(tail, old, entry);
     return entry;
 }
 
@@ -219,12 +240,14 @@ enum err tail_scan(const struct tail *tail, struct slice first, struct slice end
     return error == ERR_OK && scan.is_damaged ? ERR_CORRUPT : error;
 }
 
-static void encode_before_record(struct buf *out, const struct txn_write *write, size_t length)
+static void encode_before_record(struct buf *out, const struct txn_write *write, size_t length,
+                                 bool is_delta)
 {
-    buf_append_u8(out, (uint8_t)((write->former.exists ? HAS_FORMER : 0) |
-                                 (write->former.extended_ms != 0 ? WAS_EXTENDED : 0) |
-                                 (write->former.length > 0 ? HAS_FORMER_LENGTH : 0) |
-                                 (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
+    buf_append_u8(out,
+                  (uint8_t)((write->former.exists ? HAS_FORMER : 0) | (is_delta ? IS_DELTA : 0) |
+                            (write->former.extended_ms != 0 ? WAS_EXTENDED : 0) |
+                            (write->former.length > 0 ? HAS_FORMER_LENGTH : 0) |
+                            (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
     buf_append_counted(out, write->name);
     buf_append_varint(out, length);
 }
@@ -246,19 +269,22 @@ static void encode_after_record(struct buf *out, const struct txn_write *write)
 
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record)
 {
-    encode_before_record(out, write, record.length);
+    encode_before_record(out, write, record.length, false);
     buf_append_slice(out, record);
     encode_after_record(out, write);
 }
 
 void tail_encode_entry(struct rope *out, const struct tail_entry *entry)
 {
-    encode_before_record(&out->own, &entry->write, entry->encoded.slice.length);
-    rope_append(out, entry->encoded);
+    bool is_delta = entry->delta.length > 0;
+    struct shared_slice record =
+        is_delta ? (struct shared_slice){.slice = entry->delta} : entry->encoded;
+    encode_before_record(&out->own, &entry->write, record.slice.length, is_delta);
+    rope_append(out, record);
     encode_after_record(&out->own, &entry->write);
 }
 
-bool tail_decode_write(struct cursor *in, struct txn_write *out)
+bool tail_decode_change(struct cursor *in, struct txn_write *out, struct slice *delta)
 {
     uint8_t flags = cursor_u8(in);
     *out = (struct txn_write){.name = cursor_counted(in)};
@@ -276,6 +302,17 @@ bool tail_decode_write(struct cursor *in, struct txn_write *out)
     if ((flags & HAS_FORMER_LENGTH) != 0)
         out->former.length = (uint32_t)cursor_varint_max(in, VALUE_BYTES_MAX);
     in->failed |= (flags & ~FLAGS_KNOWN) != 0 || out->long_key.length > LONG_KEY_BYTES_MAX ||
-                  !store_key_is_valid(out->name) || record_decode(record, &out->record) != ERR_OK;
+                  !store_key_is_valid(out->name);
+    bool is_delta = (flags & IS_DELTA) != 0;
+    *delta = is_delta ? record : slice_of(NULL, 0);
+    in->failed |=
+        is_delta ? delta_result_length(record) == 0 : record_decode(record, &out->record) != ERR_OK;
+    return !in->failed;
+}
+
+bool tail_decode_write(struct cursor *in, struct txn_write *out)
+{
+    struct slice delta;
+    in->failed = !tail_decode_change(in, out, &delta) || delta.length > 0;
     return !in->failed;
 }

@@ -1,0 +1,94 @@
+#include "core/strong/replication/record_delta.h"
+
+#include "base/delta.h"
+#include "base/rule.h"
+
+bool record_delta_make(struct storage *storage, struct tail_entry *entry, struct buf *scratch)
+{
+    const struct txn_write *write = &entry->write;
+    struct slice encoded = entry->encoded.slice;
+    if (!write->former.exists || !collection_cache_takes(write->name, &write->record))
+        return false;
+    const struct cached_record *base =
+        collection_cache_find(&storage->cache, write->name, entry->node.hash);
+    if (base == NULL) {
+        // A record that changes in every batch is read from the tail, so no read would cache it.
+        collection_cache_put(&storage->cache, write->name, entry->node.hash, encoded);
+        return false;
+    }
+    buf_clear(scratch);
+    delta_encode(cached_record_encoded(base), encoded, scratch);
+    if (scratch->length > encoded.length - encoded.length / 4)
+        return false;
+    entry->delta = buf_slice(scratch);
+    return true;
+}
+
+static enum err apply_to(struct tail_entry *entry, struct stamp version, struct slice base)
+{
+    bool is_applied =
+        (stamp_compare(version, entry->write.former.stamp) == 0 || !RULE(CHECK_DELTA)) &&
+        delta_apply(base, entry->delta, entry->bytes);
+    return is_applied ? record_decode(entry->encoded.slice, &entry->write.record) : ERR_INVALID;
+}
+
+static bool starts_fetch(struct storage *storage, struct slice name, uint64_t *ticket)
+{
+    uint64_t started = storage->background.fetches_started;
+    if (ticket != NULL && RULE(FETCH_BASE))
+        background_fetch(&storage->background,
+                         &(struct store_span){.table = STORE_RECORDS, .first = name}, ticket);
+    return storage->background.fetches_started != started;
+}
+
+static enum err apply(struct storage *storage, struct tail_entry *entry, uint64_t *ticket)
+{
+    struct slice name = entry->write.name;
+    const struct tail_entry *old = tail_find_hashed(&storage->tail, name, entry->node.hash);
+    if (old != NULL)
+        return apply_to(entry, old->write.record.stamp, old->encoded.slice);
+    const struct cached_record *cached =
+        collection_cache_find(&storage->cache, name, entry->node.hash);
+    if (cached != NULL)
+        return apply_to(entry, cached->record.stamp, cached_record_encoded(cached));
+    if (starts_fetch(storage, name, ticket))
+        return ERR_BUSY;
+    struct record stored;
+    struct slice encoded;
+    if (tail_read_stored(&storage->tail, name, &stored, &encoded) != ERR_OK)
+        return ERR_INVALID;
+    return apply_to(entry, stored.stamp, encoded);
+}
+
+// Collects the next entries that have deltas, and lets the store prefetch their bases together.
+static size_t next_group(const struct store *store, const struct list *entries, struct list **link,
+                         struct tail_entry *out[STORE_EXPECTED_MAX])
+{
+    struct slice names[STORE_EXPECTED_MAX];
+    size_t count = 0;
+    for (; *link != entries && count < STORE_EXPECTED_MAX; *link = (*link)->next) {
+        out[count] = LIST_ITEM(*link, struct tail_entry, link);
+        names[count] = out[count]->write.name;
+        count += out[count]->delta.length > 0;
+    }
+    if (count > 1 && store->ops->expect != NULL)
+        store->ops->expect(store->self, STORE_RECORDS, names, count);
+    return count;
+}
+
+enum err record_deltas_apply(struct storage *storage, struct list *entries, uint64_t *ticket)
+{
+    struct tail_entry *group[STORE_EXPECTED_MAX];
+    struct list *link = entries->next;
+    bool is_fetching = false;
+    for (size_t count; (count = next_group(storage->data, entries, &link, group)) > 0;) {
+        progress_report(storage->local->progress);
+        for (size_t i = 0; i < count; i++) {
+            enum err error = apply(storage, group[i], ticket);
+            if (error == ERR_INVALID)
+                return error;
+            is_fetching |= error == ERR_BUSY;
+        }
+    }
+    return is_fetching ? ERR_BUSY : ERR_OK;
+}
