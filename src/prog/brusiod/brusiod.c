@@ -507,6 +507,8 @@ static enum err open_data(struct daemon *daemon, const char *path, struct errmsg
 {
     struct store_logged_config config = {.directory = path,
                                          .size_bytes_max = daemon->options->store_bytes_max,
+                                         .memory_bytes = daemon->options->memory_bytes -
+                                                         daemon->options->cache_bytes,
                                          .durability = daemon->options->durability,
                                          .notify = notify,
                                          .done = on_data_done,
@@ -623,6 +625,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                .clock = clock_os_port(daemon->clock),
                                .on_busy = service_watchdog_ms() > 0 ? service_feed_watchdog : NULL};
     config.script_engine = daemon->script_engine = script_lua_open();
+    config.cache_bytes = daemon->options->cache_bytes;
     config.fibers = &fiber_os_ops;
     guest_service_configure_node(daemon->guests, &config);
     enum err error = host_new(&config, &ports, &daemon->host, detail);

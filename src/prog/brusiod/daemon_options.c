@@ -1,6 +1,7 @@
 #include "prog/brusiod/daemon_options.h"
 
 #include "adapter/net/beacon.h"
+#include "adapter/os/memory_limit.h"
 #include "adapter/tls/certificate.h"
 #include "base/check.h"
 #include "base/manual.h"
@@ -14,8 +15,14 @@
 #include <errno.h>
 #include <stdio.h>
 
+#define MEMORY_BYTES_MIN (UINT64_C(16) << 20)
+// Larger memtables take longer to replay after a restart, which the operator should choose.
+#define MEMORY_BYTES_DEFAULT_MAX (UINT64_C(4) << 30)
+
 enum {
     REPAIR_DELAY_S_DEFAULT = 60,
+    MEMORY_DEFAULT_SHARE = 4, // the rest is for requests and the kernel's page cache
+    MEMORY_CACHE_SHARE = 4,
     REPAIR_DELAY_S_MAX = 86400,
     SYNC_MIB_PER_S_DEFAULT = 64,
     SYNC_MIB_PER_S_MAX = 65536,
@@ -65,6 +72,7 @@ enum {
     OPTION_REPAIR_DELAY,
     OPTION_LEASE,
     OPTION_STORE_BYTES,
+    OPTION_MEMORY,
     OPTION_LOG_LEVEL,
     OPTION_LOG_FORMAT,
     // The others stand on the command line only.
@@ -216,6 +224,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_STORE_BYTES] = SPEC_NUMBER("store-bytes-max", "N", UINT64_C(1) << 20, UINT64_C(1) << 46,
                                        "size limit of the store (default 64 GiB; the file\n"
                                        "grows as needed)"),
+    [OPTION_MEMORY] = SPEC_BYTES("memory", MEMORY_BYTES_MIN, UINT64_C(1) << 40,
+                                 "memory for caches and memtables (default: a quarter\n"
+                                 "of the RAM or of the cgroup's limit, at most 4GiB)"),
     [OPTION_LOG_LEVEL] = SPEC_CHOICE("log-level", "debug|info|warning|error",
                                      "minimum severity to log (default: info)"),
     [OPTION_LOG_FORMAT] =
@@ -446,6 +457,9 @@ static void take_number(size_t option, uint64_t number, struct daemon_options *o
     case OPTION_STORE_BYTES:
         out->store_bytes_max = number;
         break;
+    case OPTION_MEMORY:
+        out->memory_bytes = number;
+        break;
     case OPTION_LOG_FORMAT:
         out->log_format = (enum log_format)number;
         break;
@@ -633,10 +647,21 @@ static void derive_guest_options(struct daemon_options *out)
     CHECK(net_address_parse(reached, &out->guest.reached) == ERR_OK);
 }
 
+static void divide_memory(struct daemon_options *out)
+{
+    if (out->memory_bytes == 0) {
+        uint64_t share = memory_limit() / MEMORY_DEFAULT_SHARE;
+        share = share < MEMORY_BYTES_DEFAULT_MAX ? share : MEMORY_BYTES_DEFAULT_MAX;
+        out->memory_bytes = share > MEMORY_BYTES_MIN ? share : MEMORY_BYTES_MIN;
+    }
+    out->cache_bytes = out->memory_bytes / MEMORY_CACHE_SHARE;
+}
+
 // What follows from other options where it was not given.
 static void fill_in(struct daemon_options *out)
 {
     fill_in_guest_port(out);
+    divide_memory(out);
     if (out->peer_advertised == NULL)
         out->peer_advertised = out->peer_listen;
     if (out->http_advertised == NULL && out->http_listen != NULL) {

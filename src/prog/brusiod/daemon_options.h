@@ -67,6 +67,8 @@ struct daemon_options {
     uint32_t lease_ms; // of a new cluster; 0: the usual length
     uint64_t sync_bytes_per_s;
     uint64_t store_bytes_max; // 0: the store's default
+    size_t memory_bytes;
+    size_t cache_bytes; // the part of `memory_bytes` for the cache of collections
     enum log_level log_level;
     enum log_format log_format;
     struct guest_options guest; // derived from the fields above

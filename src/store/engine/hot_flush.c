@@ -179,9 +179,9 @@ size_t hot_store_table_max(const struct hot_store *store)
 {
     size_t usual = store->config.table_bytes_max;
     uint64_t share = store->budget.used_bytes / HOT_BASE_SHARE;
-    if (share <= usual)
-        return usual;
-    return share < HOT_SCALE_MAX * usual ? (size_t)share : HOT_SCALE_MAX * usual;
+    if (share > store->config.scaled_bytes_max)
+        share = store->config.scaled_bytes_max;
+    return share > usual ? (size_t)share : usual;
 }
 
 bool hot_store_is_full(const struct hot_store *store)

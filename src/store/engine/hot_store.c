@@ -304,7 +304,7 @@ struct hot_store *hot_store_new(const struct hot_store_config *config)
     hot_shards_init(&store->shards, config->seed, 0);
     hot_table_init(&store->frozen, config->seed);
     store_batch_init(&store->open_batch);
-    read_cache_init(&store->cache, config->table_bytes_max);
+    read_cache_init(&store->cache, config->cache_bytes_max);
     return store;
 }
 

@@ -37,7 +37,7 @@
 // more.
 //
 // The larger the base, the fewer keys of the tables are neighbours there: so these may grow with
-// it, to HOT_SCALE_MAX times the usual size, or filling would cost more for each key.
+// it, to `scaled_bytes_max`, or filling would cost more for each key.
 //
 // It syncs nothing by itself while it runs: whoever owns it syncs the log's files, on a thread of
 // its own or between two calls, and tells how that went.
@@ -49,7 +49,6 @@
 
 #define HOT_CROWDED 1u
 #define HOT_GROWTH_MAX 3u
-#define HOT_SCALE_MAX 8u
 #define HOT_BASE_SHARE 8u // the tables have one part in so many of the base, if that is more
 
 // They are also full when the base may need more than one part in so many of its free pages.
@@ -65,6 +64,8 @@ struct hot_store_config {
     size_t table_bytes_max;
     uint64_t log_bytes_max;
     uint64_t log_room_bytes; // as for store_log_begin
+    size_t scaled_bytes_max; // the limit of the tables in front of a large base
+    size_t cache_bytes_max;  // of the read cache
 
     // The base reports its batches before their loss is possible, and its reports go to
     // hot_store_base_done, from inside `wait` or between two calls.

@@ -69,7 +69,9 @@ bool read_cache_find(const struct read_cache *cache, uint64_t hash, enum store_t
 static void enlarge(struct read_cache *cache)
 {
     size_t count = cache->count > 0 ? GROWTH * cache->count : COUNT_FIRST;
-    if (count > cache->bytes_max / sizeof cache->slots[0])
+    while (count > cache->bytes_max / sizeof cache->slots[0])
+        count /= 2;
+    if (count <= cache->count || count < WAYS)
         return;
     read_cache_release(cache);
     cache->count = count;
@@ -107,7 +109,9 @@ void read_cache_forget(struct read_cache *cache, uint64_t hash)
 {
     for (unsigned way = 0; way < WAYS && cache->count > 0; way++) {
         size_t at = slot_of(cache, hash, way);
-        if (cache->tags[at] == tag_of(hash))
+        if (cache->tags[at] == tag_of(hash)) {
             cache->tags[at] = 0;
+            cache->kept--;
+        }
     }
 }

@@ -21,7 +21,7 @@ struct read_cache {
     size_t count;   // number of cache slots: 0 or a power of two
     uint32_t *tags; // per slot: the high bits of the key's hash, or 0 if empty
     struct read_slot *slots;
-    size_t kept; // insertions since the cache last grew
+    size_t kept; // insertions since the cache last grew, without those that a write has undone
 };
 
 // The cache starts empty and grows on demand up to `bytes_max`.

@@ -23,6 +23,9 @@
 // The log takes its room in parts of a table's size.
 enum { LOG_ROOM_SHARE = 64 };
 
+// The parts of `memory_bytes` for the read cache, and for the memtables of a small store.
+enum { CACHE_MEMORY_SHARE = 6, TABLE_MEMORY_SHARE = 6 };
+
 // The memtables' space requirement is sent to LMDB's thread whenever it has changed by this much.
 enum { EXPECTED_STEP_BYTES = 1 << 20 };
 
@@ -340,8 +343,15 @@ static void choose_sizes(const struct store_logged_config *config, struct hot_st
     uint64_t limit =
         config->size_bytes_max > 0 ? config->size_bytes_max : STORE_LMDB_SIZE_BYTES_DEFAULT;
     uint64_t share = limit / STORE_LOGGED_TABLE_SHARE;
+    size_t memory =
+        config->memory_bytes > 0 ? config->memory_bytes : STORE_LOGGED_MEMORY_BYTES_DEFAULT;
+    share = share < memory / TABLE_MEMORY_SHARE ? share : memory / TABLE_MEMORY_SHARE;
     out->table_bytes_max =
         share < STORE_LOGGED_TABLE_BYTES_MAX ? (size_t)share : STORE_LOGGED_TABLE_BYTES_MAX;
+    out->cache_bytes_max = memory / CACHE_MEMORY_SHARE;
+    // What remains after the growth during a write stall, and an eighth for the shard that is being flushed.
+    out->scaled_bytes_max =
+        (memory - out->cache_bytes_max - HOT_GROWTH_MAX * out->table_bytes_max) / 8 * 7;
     out->log_bytes_max =
         out->table_bytes_max * (STORE_LOGGED_LOG_BYTES_MAX / STORE_LOGGED_TABLE_BYTES_MAX);
     out->log_room_bytes = log_record_align(out->table_bytes_max / LOG_ROOM_SHARE);

@@ -37,6 +37,8 @@
 // Less in a store with a small size limit: one part in STORE_LOGGED_TABLE_SHARE of it.
 #define STORE_LOGGED_TABLE_SHARE 16u
 
+#define STORE_LOGGED_MEMORY_BYTES_DEFAULT ((size_t)768 << 20)
+
 // And when nothing was written for so many ticks.
 #define STORE_LOGGED_TICK_MS 1000
 #define STORE_LOGGED_IDLE_TICKS 3u
@@ -44,6 +46,7 @@
 struct store_logged_config {
     const char *directory;   // made if missing; its parent must exist. Borrowed for the call
     uint64_t size_bytes_max; // as in store_lmdb_config
+    size_t memory_bytes;     // for the memtables and the read cache; 0 selects the default
     enum durability durability;
 
     // Called from any thread, also from inside `commit`: arrange that store_logged_poll is called

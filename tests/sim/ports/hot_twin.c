@@ -231,6 +231,8 @@ enum err hot_twin_open(struct hot_twin *twin)
                                       .seed = rng_u64(&twin->rng),
                                       .durability = twin->durability,
                                       .table_bytes_max = twin->table_bytes_max,
+                                      .scaled_bytes_max = 8 * twin->table_bytes_max,
+                                      .cache_bytes_max = twin->table_bytes_max,
                                       .log_bytes_max = 2 * twin->table_bytes_max,
                                       .log_room_bytes = 4096,
                                       .base = twin->base_port,

@@ -3,6 +3,7 @@
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
 #include "core/map/tolerance.h"
+#include "core/strong/storage/collection_cache.h"
 #include "front/http/admin/last_backup.h"
 #include "front/http/server/handlers.h"
 
@@ -112,6 +113,19 @@ static void add_health(struct buf *out, const struct health *health, const struc
                    node_set_count(health_broken_links(health, map, self)));
     exposition_add(out, "brusio_cluster_version", EXPOSITION_GAUGE,
                    "The newest protocol version that all members support.", map->level);
+}
+
+static void add_cache(struct buf *out, const struct collection_cache *cache)
+{
+    exposition_add(out, "brusio_cache_bytes", EXPOSITION_GAUGE,
+                   "Memory that the cache of collections uses.", (double)cache->bytes);
+    exposition_add(out, "brusio_cache_limit_bytes", EXPOSITION_GAUGE,
+                   "Size limit of the cache of collections, a quarter of --memory.",
+                   (double)cache->bytes_max);
+    exposition_add(out, "brusio_cache_hits_total", EXPOSITION_COUNTER,
+                   "Records of collections that were read from the cache.", (double)cache->hits);
+    exposition_add(out, "brusio_cache_misses_total", EXPOSITION_COUNTER,
+                   "Records of collections that were read from the store.", (double)cache->misses);
 }
 
 static void add_integrity(struct buf *out, const struct integrity *integrity)
@@ -281,6 +295,7 @@ void handle_metrics(struct exchange *exchange)
     if (map != NULL) {
         add_health(&out, host_health(front->host), map, status.self);
         add_integrity(&out, host_integrity(front->host));
+        add_cache(&out, strong_cache(host_strong(front->host)));
         add_keyspaces(&out, map);
         add_key_counts(&out, host_strong(exchange->front->host), map);
         add_sizes(&out, host_strong(front->host), map);
