@@ -7,6 +7,9 @@
 
 enum { TEXT_BYTES = 48, ATTEMPTS_MAX = 200, FIELDS = 12, COUNTER_GAP_US_MAX = 100 * 1000 };
 
+// A hash with this field is long enough to be replicated as deltas.
+#define LONG_FIELD "0123456789abcdefghijklmnopqrstuvwxyz"
+
 static const char *key_text(unsigned key, char out[TEXT_BYTES])
 {
     if (key % 4 < DAMAGE_TAGS)
@@ -146,7 +149,8 @@ static void increment(void *context, void *argument)
                                     .slot = store_key_slot(store_key_slice(&name)),
                                     .run.for_primary = true};
     redis_call_send(scripted_run_any_node(counter->load->script), &request, on_incremented, counter,
-                    "incr {%u}counter", tag);
+                    tag % 2 == 0 ? "incr {%u}counter" : "hincrby {%u}counter " LONG_FIELD " 1",
+                    tag);
 }
 
 void damage_load_start(struct damage_load *load, struct scripted_run *script)

@@ -1,7 +1,9 @@
 // Tests when hot_store flushes its memtable under random writes.
 #include "store/engine/hot_store.h"
 #include "base/check.h"
+#include "base/delta.h"
 #include "base/random.h"
+#include "base/rule.h"
 #include "sim/ports/file_sim.h"
 #include "sim/ports/store_sim.h"
 #include "testing.h"
@@ -67,13 +69,8 @@ static void wait_for_news(void *context)
         assert_true(timeline_step(timeline));
 }
 
-static int open_store(void **state)
+static int recover(void)
 {
-    (void)state;
-    static const struct delay base_sync = {.us_min = 1, .us_max = 50};
-    disk = file_sim_new(1);
-    timeline = timeline_new();
-    base = store_sim_new(timeline, 1, &base_sync);
     base_port = store_sim_open(base, on_base_done, NULL);
     store = hot_store_new(&(struct hot_store_config){.files = file_sim_port(disk),
                                                      .boot = {1},
@@ -87,6 +84,16 @@ static int open_store(void **state)
                                                      .wait = wait_for_news,
                                                      .done = on_done});
     return hot_store_recover(store, "the disk", NULL) == ERR_OK ? 0 : -1;
+}
+
+static int open_store(void **state)
+{
+    (void)state;
+    static const struct delay base_sync = {.us_min = 1, .us_max = 50};
+    disk = file_sim_new(1);
+    timeline = timeline_new();
+    base = store_sim_new(timeline, 1, &base_sync);
+    return recover();
 }
 
 static int close_store(void **state)
@@ -132,4 +139,56 @@ TEST_WITH(test_hot_flush__tables_stay_full_whatever_the_log_has, open_store, clo
         }
     }
     assert_true(least_bytes >= TABLE_BYTES * 3 / 4);
+}
+
+// Version n of the page starts with n ones.
+static void edit_page(struct slice key, size_t version)
+{
+    uint8_t former[VALUE_BYTES] = {0};
+    struct store port = hot_store_port(store);
+    struct shared *memory = shared_new(VALUE_BYTES);
+    const struct shared_slice page = {slice_of(memory->bytes, VALUE_BYTES), memory};
+    struct buf delta;
+    memset(former, 1, version - 1);
+    memcpy(memory->bytes, former, VALUE_BYTES);
+    memory->bytes[version - 1] = 1;
+    buf_init(&delta, SIZE_MAX);
+    if (version > 1)
+        delta_encode(slice_of(former, VALUE_BYTES), page.slice, &delta);
+    store_put_delta(&port, STORE_RECORDS, key, page, buf_slice(&delta));
+    (void)port.ops->commit(port.self);
+    buf_release(&delta);
+    shared_release(memory);
+}
+
+static bool replays_a_page_that_the_base_has_lost(void)
+{
+    struct slice key = slice_of_text("page");
+    struct slice page;
+    edit_page(key, 1);
+    while (hot_store_is_behind(store)) {
+        hot_store_fill(store);
+        wait_for_news(NULL);
+    }
+    edit_page(key, 2);
+    edit_page(key, 3);
+    base_port.ops->remove(base_port.self, STORE_RECORDS, key);
+    (void)base_port.ops->commit(base_port.self);
+    hot_store_free(store);
+    store_sim_crash(base, store_sim_unreported(base));
+    file_sim_process_died(disk);
+    assert_int_equal(recover(), 0);
+    return hot_store_port(store).ops->get(store, STORE_RECORDS, key, &page) == ERR_OK &&
+           slice_begins(page, slice_of_text("\1\1\1"));
+}
+
+TEST_WITH(test_hot_flush__the_first_change_after_a_flush_is_logged_whole, open_store, close_store)
+{
+    assert_true(replays_a_page_that_the_base_has_lost());
+#ifdef BRUSIO_MUTANTS
+    rule_broken = RULE_LOG_BASE;
+    bool replays = replays_a_page_that_the_base_has_lost();
+    rule_broken = RULE_COUNT;
+    assert_false(replays);
+#endif
 }
