@@ -8,8 +8,8 @@ enum {
     WORD_BYTES = 8,
     BLOCK_BYTES = 128,
     MATCH_BYTES = 16, // this many equal bytes end a change
-    SEARCH_FIRST_BYTES =
-        32 // the base is searched when a change reaches this length, and whenever it doubles
+    // The base is searched when a change reaches this length, and whenever it doubles.
+    SEARCH_FIRST_BYTES = 32
 };
 
 // A position in both strings.

@@ -7,8 +7,9 @@
 // Returns the machine's memory in bytes, or the limit of the process's cgroup if that is lower.
 uint64_t memory_limit(void);
 
-// Returns the lowest memory limit of the cgroups (version 1 or 2) in the file `membership` and of their
-// ancestors, or UINT64_MAX. The file has the format of /proc/self/cgroup, and the cgroups are mounted at `mount`.
+// Returns the lowest memory limit of the cgroups (version 1 or 2) in the file `membership` and of
+// their ancestors, or UINT64_MAX. The file has the format of /proc/self/cgroup, and the cgroups are
+// mounted at `mount`.
 uint64_t memory_limit_of_cgroups(const char *membership, const char *mount);
 
 #endif

@@ -100,8 +100,8 @@ enum page_match {
 enum page_match page_search(const struct page *page, struct slice key, unsigned *low,
                             unsigned *high);
 
-// For a leaf in insertion order: returns the first entry from `index` on that may have `key`, judging by its
-// length and first byte, or the page's count. `key` is not empty.
+// For a leaf in insertion order: returns the first entry from `index` on that may have `key`,
+// judging by its length and first byte, or the page's count. `key` is not empty.
 unsigned page_next_candidate(const struct page *page, unsigned index, struct slice key);
 
 // Returns the weight of one entry: the number of leaf entries below it, or an upper bound on that

@@ -73,7 +73,8 @@ struct txn_write {
 struct txn_loan {
     const struct record *record;
     struct shared *owner;
-    // A reader sets this flag when it has validated the value's format, so that later ones need not.
+    // A reader sets this flag when it has validated the value's format, so that later ones need
+    // not.
     bool *is_checked;
 };
 
@@ -84,8 +85,8 @@ struct txn_source_ops {
     // Like `get`, but only the length and the first TXN_STAT_BYTES of the value need to be valid.
     // May be NULL.
     enum err (*stat)(void *source, struct slice name, struct record *out);
-    // Like `get`, but only for a record that is in memory. If it returns false, `get` decides. `hash` is
-    // hash64 of `name`, with the seed 0. May be NULL.
+    // Like `get`, but only for a record that is in memory. If it returns false, `get` decides.
+    // `hash` is hash64 of `name`, with the seed 0. May be NULL.
     bool (*lend)(void *source, struct slice name, uint64_t hash, struct txn_loan *out);
     // Visits the live records with first <= name < end.
     enum err (*scan)(void *source, struct slice first, struct slice end, txn_visit *visit,
@@ -233,7 +234,8 @@ bool txn_get(struct txn *txn, struct slice name, struct record *out);
 // Like txn_get, but does not copy a large value: only `out->value.length` is valid.
 bool txn_stat(struct txn *txn, struct slice name, struct record *out);
 
-// Like txn_get, but avoids a copy if the source has the record in memory. `out->owner` is NULL if it has not.
+// Like txn_get, but avoids a copy if the source has the record in memory. `out->owner` is NULL if
+// it has not.
 bool txn_borrow(struct txn *txn, struct slice name, struct txn_loan *out);
 
 static inline struct txn_mark txn_mark(const struct txn *txn)

@@ -58,8 +58,8 @@ static bool is_new(const struct hot_store *store, enum store_table table, struct
            base->ops->get(base->self, table, key, &found) == ERR_NOT_FOUND;
 }
 
-// After an interrupted flush, LMDB can have a later value than the delta's base. The delta is then skipped,
-// and those that follow that value apply again. A damaged base stays damaged.
+// After an interrupted flush, LMDB can have a later value than the delta's base. The delta is then
+// skipped, and those that follow that value apply again. A damaged base stays damaged.
 static void replay_delta(struct hot_store *store, const struct addition *addition)
 {
     uint8_t value[DELTA_RESULT_BYTES_MAX];

@@ -23,8 +23,9 @@ static void put_shared(void *self, enum store_table table, struct slice key,
     store_batch_put_shared(&store->open_batch, table, key, value);
 }
 
-// The first change of a key after a flush is logged whole, like a full-page write in PostgreSQL.
-// Replay then finds the bases of the deltas in the memtable, and does not wait for LMDB's pages.
+// The first change of a key after a flush is logged whole, like a full-page write in PostgreSQL
+// (rule 70). Replay then finds the bases of the deltas in the memtable, and does not wait for
+// LMDB's pages.
 static void put_delta(void *self, enum store_table table, struct slice key,
                       struct shared_slice value, struct slice delta)
 {

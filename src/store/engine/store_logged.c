@@ -349,7 +349,8 @@ static void choose_sizes(const struct store_logged_config *config, struct hot_st
     out->table_bytes_max =
         share < STORE_LOGGED_TABLE_BYTES_MAX ? (size_t)share : STORE_LOGGED_TABLE_BYTES_MAX;
     out->cache_bytes_max = memory / CACHE_MEMORY_SHARE;
-    // What remains after the growth during a write stall, and an eighth for the shard that is being flushed.
+    // What remains after the growth during a write stall, and an eighth for the shard that is being
+    // flushed.
     out->scaled_bytes_max =
         (memory - out->cache_bytes_max - HOT_GROWTH_MAX * out->table_bytes_max) / 8 * 7;
     out->log_bytes_max =

@@ -79,8 +79,8 @@ static void send_batch(struct replication *replication, struct effects *effects,
                             &(struct message){.kind = MESSAGE_BATCH, .batch = batch}, writes);
 }
 
-// Sends the `writes` of all batches after number `sent` to those replicas in `to` whose last sent batch is `sent`.
-// Returns the remaining members of `to`.
+// Sends the `writes` of all batches after number `sent` to those replicas in `to` whose last sent
+// batch is `sent`. Returns the remaining members of `to`.
 static node_set send_writes(struct replication *replication, struct effects *effects,
                             struct shard *shard, node_set to, uint64_t sent, struct rope *writes)
 {

@@ -1,4 +1,5 @@
-// Replicates a change to a head or page of a collection as a delta (base/delta.h) from the record that it replaces.
+// Replicates a change to a head or page of a collection as a delta (base/delta.h) from the record
+// that it replaces (rule 69).
 //
 // Invariants
 //  1. A delta exists only in the first transmission of a batch to the in-sync replicas, and in the
@@ -15,8 +16,8 @@
 // Limits the deltas of a batch, and thus the disk reads for which its acknowledgment can wait.
 #define RECORD_DELTAS_MAX 2048u
 
-// Sets `entry->delta` and returns true if the base is cached and the delta is short enough. The entry must be
-// queued for the store next. The delta points into `scratch`.
+// Sets `entry->delta` and returns true if the base is cached and the delta is short enough. The
+// entry must be queued for the store next. The delta points into `scratch`.
 bool record_delta_make(struct storage *storage, struct tail_entry *entry, struct buf *scratch);
 
 // Computes the record of each entry in the list that has a delta. Returns ERR_INVALID if a base is

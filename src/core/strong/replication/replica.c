@@ -136,8 +136,8 @@ static bool check_room(const struct storage *storage, struct shard *shard,
     return shard->refused_bytes == 0;
 }
 
-// Returns false if the batch must wait for the fetches of `ticket`, which may be NULL. A delta that does not
-// apply is reported as a gap, to which the primary responds with whole records.
+// Returns false if the batch must wait for the fetches of `ticket`, which may be NULL. A delta that
+// does not apply is reported as a gap, to which the primary responds with whole records.
 static bool receive(struct replication *replication, struct effects *effects, struct shard *shard,
                     const struct message_batch *batch, uint64_t *ticket)
 {

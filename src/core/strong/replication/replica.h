@@ -13,8 +13,9 @@ void replica_on_commit(struct replication *replication, struct effects *effects,
 // A batch is deferred while the bases of its deltas are read from the disk (record_delta.h), and so
 // are the later batches of its shard. This applies those whose fetches have ended.
 void replica_on_fetched(struct replication *replication, struct effects *effects);
-// Applies the deferred batches of `shard`, which may be NULL, even if that waits for the disk. A message that
-// describes the state after those batches would otherwise always arrive too early on a busy shard.
+// Applies the deferred batches of `shard`, which may be NULL, even if that waits for the disk. A
+// message that describes the state after those batches would otherwise always arrive too early on a
+// busy shard.
 void replica_apply_deferred(struct replication *replication, struct effects *effects,
                             const struct shard *shard);
 // Discards the deferred batches, as if the network had lost them.

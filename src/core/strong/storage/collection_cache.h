@@ -1,4 +1,5 @@
-// A cache of the heads, pages and blobs of collections, whose checksums the store has verified.
+// A cache of the heads, pages and blobs of collections, whose checksums the store has verified
+// (rule 71).
 //
 // Invariants
 //  1. A cached record is the one that the store has once it has applied all queued writes. The tail
@@ -59,7 +60,8 @@ bool collection_cache_takes(struct slice name, const struct record *record);
 
 // In the following functions, `hash` is hash64 of `name`, with the seed 0.
 
-// Returns a record, which is borrowed until the cache changes, or NULL. This is not counted as a use.
+// Returns a record, which is borrowed until the cache changes, or NULL. This is not counted as a
+// use.
 struct cached_record *collection_cache_find(const struct collection_cache *cache, struct slice name,
                                             uint64_t hash);
 

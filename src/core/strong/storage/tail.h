@@ -75,7 +75,8 @@ struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
 // The two steps of tail_put. Until an entry is inserted, the caller owns it as `encoded.owner`.
 struct tail_entry *tail_entry_new(struct tail *tail, const struct txn_write *write);
 void tail_insert(struct tail *tail, struct tail_entry *old, struct tail_entry *entry);
-// Like tail_entry_new, but leaves the `length` bytes of the encoded record for the caller to fill in.
+// Like tail_entry_new, but leaves the `length` bytes of the encoded record for the caller to fill
+// in.
 struct tail_entry *tail_entry_allocate(const struct txn_write *write, size_t length);
 
 // Moves an entry to the end of a shard's queue, or to `unplaced` if `queue` is NULL.
@@ -115,7 +116,8 @@ WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, stru
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record);
 void tail_encode_entry(struct rope *out, const struct tail_entry *entry);
 bool tail_decode_write(struct cursor *in, struct txn_write *out);
-// Like tail_decode_write, but also accepts a delta in place of the record. Otherwise `delta` is empty.
+// Like tail_decode_write, but also accepts a delta in place of the record. Otherwise `delta` is
+// empty.
 bool tail_decode_change(struct cursor *in, struct txn_write *out, struct slice *delta);
 
 #endif

@@ -1,0 +1,72 @@
+"""Changes to collections are sent and logged as deltas, and --memory bounds their cache."""
+
+import random
+import re
+
+import redis  # type: ignore[import]
+
+import cluster
+import daemons
+import ports
+import test_redis
+
+NODES = 3
+CACHE_BYTES = 4 << 20
+
+
+class PageDeltasTest(cluster.ClusterTest):
+    def setUp(self) -> None:
+        self.nodes = daemons.Daemons(NODES, "--durability", "interval", "--memory", "16MiB",
+                                     redis_ports=ports.free(NODES))
+        self.own_clusters = [self.nodes]
+        self.addCleanup(self.nodes.end)
+        self.nodes.start()
+        self.random = random.Random(1)
+
+    def connect(self, node: int) -> redis.Redis:
+        client = test_redis.redis_client(self.nodes.redis_ports[node - 1], self.nodes.token)
+        self.addCleanup(client.close)
+        return client
+
+    def metric(self, node: int, name: str) -> float:
+        text = self.nodes.client(node).ask("GET", "/metrics").body.decode()
+        return float(re.findall(rf"^brusio_{name} (\S+)", text, re.M)[0])
+
+    def sent_bytes(self) -> float:
+        return sum(self.metric(node, "peer_sent_bytes_total") for node in self.nodes.numbers())
+
+    def test_small_changes_are_cheap_and_survive_a_crash_of_all_nodes(self) -> None:
+        keys, rounds, record_bytes = 200, 10, 3000
+        fields = {b"%d" % number: self.random.randbytes(100) for number in range(record_bytes // 100)}
+        pipeline = self.connect(1).pipeline(transaction=False)
+        for key in range(keys):
+            pipeline.hset(key, mapping=fields)
+        pipeline.execute()
+        before = self.sent_bytes()
+        for _ in range(rounds):
+            for key in range(keys):
+                pipeline.hincrby(key, "visits")
+            pipeline.execute()
+        self.assertLess(self.sent_bytes() - before, keys * rounds * (NODES - 1) * record_bytes / 2)
+        for node in self.nodes.numbers():
+            self.nodes.kill(node)
+        for node in self.nodes.numbers():
+            self.nodes.spawn(node)
+        self.nodes.await_serving(*self.nodes.numbers())
+        self.nodes.settle()
+        for node in self.nodes.numbers():
+            pipeline = self.connect(node).pipeline(transaction=False)
+            for key in range(keys):
+                pipeline.hgetall(key)
+            self.assertEqual(pipeline.execute(), [{**fields, b"visits": b"%d" % rounds}] * keys)
+
+    def test_a_collection_may_exceed_the_cache(self) -> None:
+        values = [self.random.randbytes(2000) for _ in range(3000)]
+        client = self.connect(2)
+        for first in range(0, len(values), 500):
+            client.rpush("list", *values[first:first + 500])
+        for _ in range(2):
+            self.assertTrue(client.lrange("list", 0, -1) == values)
+        self.assertEqual(self.metric(2, "cache_limit_bytes"), CACHE_BYTES)
+        fullest = max(self.metric(node, "cache_bytes") for node in self.nodes.numbers())
+        self.assertTrue(CACHE_BYTES / 2 < fullest <= CACHE_BYTES, fullest)
