@@ -166,6 +166,7 @@ bench: release ## benchmark brusio, and compare it with Redis and etcd; BENCH_AR
 	@scratch=$$(mktemp -d); trap 'rm -rf "$$scratch"' EXIT; \
 	for name in bench_store bench_cluster; do build/release/bench/$$name "$$scratch/$$name"; done
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)
+	@$(PYTHON) bench/sharded_pipelines.py build/release
 
 .PHONY: models
 models: ## check the protocol models with Spin, including the wide bounds (docs/internals/models.md)

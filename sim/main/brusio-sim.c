@@ -166,6 +166,7 @@ static const struct sim_command strong_command = {
         "       brusio-sim crashes       (see brusio-sim crashes --help)\n"
         "       brusio-sim expiry        (see brusio-sim expiry --help)\n"
         "       brusio-sim eviction      (see brusio-sim eviction --help)\n"
+        "       brusio-sim pipelines     (see brusio-sim pipelines --help)\n"
         "       brusio-sim busy          (see brusio-sim busy --help)\n"
         "       brusio-sim clocks        (see brusio-sim clocks --help)\n"
         "       brusio-sim shards        (see brusio-sim shards --help)\n"
@@ -421,13 +422,13 @@ int main(int count, char **arguments)
         const char *name;
         int (*run)(int count, char **arguments); // the name is the first argument
     } commands[] = {
-        {"strong", run_cluster},    {"optimistic", run_cluster}, {"--help", run_cluster},
-        {"check", sim_check},       {"sync", sim_sync},          {"epidemic", sim_epidemic},
-        {"guests", sim_guests},     {"liveness", sim_liveness},  {"commands", run_cluster},
-        {"recovery", sim_recovery}, {"jobs", sim_jobs},          {"busy", sim_busy},
-        {"crashes", sim_crashes},   {"clocks", sim_clocks},      {"connections", sim_connections},
-        {"damage", sim_damage},     {"expiry", sim_expiry},      {"shards", sim_shards},
-        {"eviction", sim_eviction}};
+        {"strong", run_cluster},    {"optimistic", run_cluster},  {"--help", run_cluster},
+        {"check", sim_check},       {"sync", sim_sync},           {"epidemic", sim_epidemic},
+        {"guests", sim_guests},     {"liveness", sim_liveness},   {"commands", run_cluster},
+        {"recovery", sim_recovery}, {"jobs", sim_jobs},           {"busy", sim_busy},
+        {"crashes", sim_crashes},   {"clocks", sim_clocks},       {"connections", sim_connections},
+        {"damage", sim_damage},     {"pipelines", sim_pipelines}, {"expiry", sim_expiry},
+        {"shards", sim_shards},     {"eviction", sim_eviction}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

@@ -11,6 +11,7 @@
 #include "sim/runs/eviction_run.h"
 #include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
+#include "sim/runs/pipeline_run.h"
 #include "sim/runs/recovery_run.h"
 
 #include <inttypes.h>
@@ -96,6 +97,18 @@ static const struct sim_command jobs = {
              "\n"
              "Workers wait for jobs in blocking commands while nodes crash, stop and pause. Only\n"
              "a crash may lose a job, and only one that was added before it.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command pipelines = {
+    .name = "pipelines",
+    .usage = "Usage: brusio-sim pipelines --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Redis clients send pipelines to a keyspace whose shards split, while nodes fail.\n"
+             "Writes must keep their order, and be applied at most once.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,
@@ -223,6 +236,13 @@ static bool run_jobs(uint64_t seed, bool traces, bool is_verbose)
     return report(seed, &result, is_verbose);
 }
 
+static bool run_pipelines(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    pipeline_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static bool run_connections(uint64_t seed, bool traces, bool is_verbose)
 {
     struct scripted_result result;
@@ -300,6 +320,11 @@ int sim_eviction(int count, char **arguments)
 int sim_jobs(int count, char **arguments)
 {
     return run_seeds(&jobs, run_jobs, count, arguments);
+}
+
+int sim_pipelines(int count, char **arguments)
+{
+    return run_seeds(&pipelines, run_pipelines, count, arguments);
 }
 
 int sim_connections(int count, char **arguments)

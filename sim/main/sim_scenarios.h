@@ -11,6 +11,7 @@ int sim_jobs(int count, char **arguments);
 int sim_connections(int count, char **arguments);
 int sim_crashes(int count, char **arguments);
 int sim_expiry(int count, char **arguments);
+int sim_pipelines(int count, char **arguments);
 int sim_busy(int count, char **arguments);
 int sim_clocks(int count, char **arguments);
 

@@ -16,6 +16,8 @@
     X(EARLY_ENTRY, "early-entry")         /* an early entry of the expiry index is moved */        \
     X(FIELD_PRIMARY, "field-primary")     /* only the primary decides that a field expired */      \
     X(FIELD_TIMER, "field-timer")         /* a hash's timer follows its earliest field */          \
+    X(PROBE_SHARDS, "probe-shards")       /* a write whose shard has split is looked up */         \
+    X(DIVIDE_RECEIPT, "divide-receipt")   /* each part of a split shard keeps the receipt */       \
     X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \
     X(NO_GAPS, "no-gaps")                 /* a replica applies batches in order */                 \
     X(COMMIT_BY_BATCH, "commit-by-batch") /* a commit does not cover later batches */              \

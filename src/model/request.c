@@ -1,6 +1,7 @@
 #include "model/request.h"
 
 #include "base/check.h"
+#include "model/slot_list.h"
 
 const struct request_traits request_kinds[REQUEST_KIND_COUNT] = {
     // clang-format off
@@ -61,7 +62,8 @@ static bool has_valid_member(const struct request *request)
     case MEMBER_LIST:
         return is_valid_list(request);
     case MEMBER_RUN:
-        return request->run.wait_ms <= (request->run.for_primary ? RUN_WAIT_MS_MAX : 0);
+        return request->run.wait_ms <= (request->run.for_primary ? RUN_WAIT_MS_MAX : 0) &&
+               slot_list_is_valid(request->run.slots, request->slot);
     case MEMBER_CHANGE:
         return change_check(request->change) == ERR_OK;
     case MEMBER_NONE:
@@ -93,7 +95,7 @@ enum level request_level(const struct request *request)
         return LEVEL_0_3;
     if (request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_REGROUP)
         return LEVEL_0_3;
-    return LEVEL_OLDEST;
+    return request_slots(request).length > 0 ? LEVEL_0_3 : LEVEL_OLDEST;
 }
 
 // --- copies
@@ -103,7 +105,7 @@ size_t request_copy_bytes(const struct request *request)
     enum request_member member = request_kinds[request->kind].member;
     return request->key.length + request->value.length + request->channel.length +
            (member == MEMBER_CHANGE ? sizeof *request->change : 0) +
-           (member == MEMBER_RUN ? request->run.resolved.length : 0) +
+           (member == MEMBER_RUN ? request->run.resolved.length + request->run.slots.length : 0) +
            (member == MEMBER_LIST ? request->list.prefix.length + request->list.cursor.key.length
                                   : 0);
 }
@@ -118,6 +120,7 @@ struct request request_copy(const struct request *request, void *bytes)
         copy.change = bytes;
     } else if (member == MEMBER_RUN) {
         copy.run.resolved = slice_copy_to(&at, request->run.resolved);
+        copy.run.slots = slice_copy_to(&at, request->run.slots);
     } else if (member == MEMBER_LIST) {
         copy.list.prefix = slice_copy_to(&at, request->list.prefix);
         copy.list.cursor.key = slice_copy_to(&at, request->list.cursor.key);

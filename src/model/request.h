@@ -148,6 +148,10 @@ struct run_request {
     // The commands of a REQUEST_RUN as the caller has already looked them up (program.h). May be
     // empty, and is never transmitted.
     struct slice resolved;
+    // The slot of each transaction of a REQUEST_RUN (slot_list.h), or empty if all run in `slot`.
+    // The slots must belong to one shard. Otherwise the request fails with ERR_BUSY (rule 70).
+    struct slice slots;
+    uint64_t epoch; // the only one in which a write with `slots` may run; set by the router
 };
 
 // An export, import or exchange of an optimistic keyspace.
@@ -216,6 +220,19 @@ static inline uint16_t request_slot(const struct request *request)
     return route == ROUTE_CURSOR ? request->list.cursor.slot
            : route == ROUTE_SLOT ? request->slot
                                  : slot_of_key(request->key);
+}
+
+static inline struct slice request_slots(const struct request *request)
+{
+    return request->kind == REQUEST_RUN ? request->run.slots : slice_of(NULL, 0);
+}
+
+// A probe is a lookup without commands. It fails with ERR_NOT_FOUND if the write is certain never
+// to be applied in its slots (rule 70).
+static inline bool request_is_probe(const struct request *request)
+{
+    return request->identity.is_lookup && request_slots(request).length > 0 &&
+           request->value.length == 0;
 }
 
 // Returns for how long the request may block, which is 0 unless it runs a blocking command.

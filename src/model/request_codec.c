@@ -5,6 +5,9 @@
 // Flags in the byte that holds the condition.
 enum { HAS_NUMBER = 0x10, HAS_EXPIRY = 0x20, IS_MADE_UP = 0x80 };
 
+// Flags of a request that is routed by its slot.
+enum { IS_WRITE = 1, HAS_SLOTS = 2 };
+
 // The markers 2 and 3 are reserved, because Redis commands start with their RESP version instead.
 enum { WIRE_RUN = 15, MARKER_NONE = -1, MARKER_LONG_KEY = 1 };
 
@@ -87,8 +90,12 @@ static void encode_list(struct buf *out, const struct list_request *list)
 static void encode_run_header(struct buf *out, const struct request *request)
 {
     bool has_run = request_kinds[request->kind].member == MEMBER_RUN;
+    struct slice slots = has_run ? request->run.slots : slice_of(NULL, 0);
     buf_append_varint(out, request_slot(request));
-    buf_append_u8(out, request_is_write(request));
+    buf_append_u8(out,
+                  (request_is_write(request) ? IS_WRITE : 0) | (slots.length > 0 ? HAS_SLOTS : 0));
+    if (slots.length > 0)
+        buf_append_counted(out, slots);
     buf_append_varint(out, has_run ? request->run.wait_ms : 0);
     buf_append_varint(out, has_run ? request->run.wait_since_ms : 0);
     buf_append_varint(out, request->identity.number);
@@ -194,7 +201,10 @@ static void decode_long_key(struct cursor *in, struct request *out)
 static void decode_run(struct cursor *in, struct request *out, unsigned number)
 {
     out->slot = (uint16_t)cursor_varint_max(in, SLOTS - 1);
-    struct run_request run = {.for_primary = cursor_varint_max(in, 1) == 1};
+    uint64_t flags = cursor_varint_max(in, IS_WRITE | HAS_SLOTS);
+    struct run_request run = {.for_primary = (flags & IS_WRITE) != 0};
+    if ((flags & HAS_SLOTS) != 0)
+        run.slots = cursor_counted(in);
     run.wait_ms = (uint32_t)cursor_varint_max(in, RUN_WAIT_MS_MAX);
     run.wait_since_ms = cursor_varint(in);
     out->identity.number = cursor_varint(in);

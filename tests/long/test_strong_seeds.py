@@ -53,6 +53,20 @@ class Liveness(seeds.SeedsTest):
         self.assertIn("failed with one slow disk", run.stdout)
 
 
+class Pipelines(seeds.SeedsTest):
+    command = ["pipelines"]
+
+    def test_each_write_is_applied_once_while_shards_split(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1..10")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_each_mutant_is_found(self) -> None:
+        for rule in "probe-shards", "divide-receipt":
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 100))
+            self.assertTrue(any("failed with" in run.stdout for run in runs), rule)
+
+
 class Damage(seeds.SeedsTest):
     command = ["damage"]
 

@@ -77,6 +77,34 @@ class PipelinesTest(cluster.ClusterTest):
         self.assertTrue(client.flushdb())
         self.assertEqual(client.exists(*keys), 0)
 
+    def test_replies_keep_their_order_when_the_shards_stop_at_different_commands(self) -> None:
+        large = "v" * 300_000  # a few of these end a request
+        for order in "connection", "slot":
+            database = self.create_database(order, strategy="consistent", replication_factor=1, pipeline_order=order)
+            client = self.connect(1, database)
+            script = client.script_load(f"return redis.call('incr', KEYS[1]) -- {order}")
+            client.set("large", large)
+            pipeline = client.pipeline(transaction=False)
+            expected: list[typing.Any] = []
+            for number in range(100):
+                pipeline.incr(f"k{number % 10}").evalsha(script, 1, f"k{number % 10}").echo(number)
+                expected += [number // 10 * 2 + 1, number // 10 * 2 + 2, b"%d" % number]
+                if number % 4 == 0:
+                    pipeline.get("large")
+                    expected.append(large.encode())
+            self.assertTrue(pipeline.execute() == expected, order)
+
+    def test_a_pipeline_that_is_ordered_per_slot_needs_few_requests(self) -> None:
+        def count_requests() -> float:
+            lines = self.cluster.client(1).ask("GET", "/metrics").body.splitlines()
+            return sum(float(line.split()[-1]) for line in lines if line.startswith(b"brusio_requests_total"))
+
+        database = self.create_database("shared", strategy="full", primaries="spread", pipeline_order="slot")
+        before = count_requests()
+        connection = self.send(1, ("SELECT", str(database)), *[("SET", f"k{number}", "1") for number in range(1000)])
+        self.assertEqual({connection.read_response() for _ in range(1001)}, {b"OK"})
+        self.assertLess(count_requests() - before, 200)
+
     def test_an_optimistic_keyspace_refuses_what_could_lose_updates(self) -> None:
         client = self.connect(1, self.create_database("eventual", mode="optimistic"))
         self.assertTrue(client.set("a", "text", ex=100))

@@ -44,7 +44,7 @@ class Recovery(unittest.TestCase):
 
 class JobsAndClocks(unittest.TestCase):
     def test_one_seed_of_each(self):
-        for name in ("damage", "eviction", "expiry", "jobs", "connections", "clocks"):
+        for name in ("damage", "eviction", "expiry", "jobs", "connections", "pipelines", "clocks"):
             ran = subprocess.run([seeds.CHECKED, name, "--seeds", "1"], capture_output=True, text=True, check=False)
             self.assertEqual((ran.returncode, ran.stdout), (0, "1 seeds passed, 0 failed\n"), ran.stderr)
 

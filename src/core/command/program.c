@@ -117,6 +117,18 @@ bool program_next_command(struct cursor *in, struct argument_list *list, struct 
     return !in->failed;
 }
 
+void program_skip_transaction(struct cursor *in, struct cursor *resolved,
+                              struct argument_list *list)
+{
+    struct slice watches;
+    size_t count = 1;
+    (void)program_read_multi(in, &watches, &count);
+    for (size_t i = 0; i < count; i++) {
+        (void)program_read_command(in, list);
+        (void)program_read_resolved(resolved);
+    }
+}
+
 void watch_append(struct buf *out, const struct watch *watch)
 {
     buf_append_counted(out, watch->key);

@@ -62,6 +62,10 @@ struct command;
 void program_append_resolved(struct buf *out, const struct command *command);
 const struct command *program_read_resolved(struct cursor *in);
 
+// Skips one transaction in `in`, and its commands in `resolved`.
+void program_skip_transaction(struct cursor *in, struct cursor *resolved,
+                              struct argument_list *list);
+
 // The state of a key at the time of WATCH.
 struct watch {
     struct slice key;

@@ -12,6 +12,7 @@ enum { REPORTED_WRITES_MAX = 256 };
 struct runner {
     struct cursor in;
     struct cursor resolved;
+    struct cursor slots;
     const uint8_t *prefetched; // the end of the commands whose keys have been prefetched
     struct argument_list list;
     // The reply writer, which takes over the buffer of txn->output while a transaction runs.
@@ -122,6 +123,8 @@ static enum err run_transaction(struct runner *runner)
     buf_clear(&runner->effects.messages);
     buf_clear(&runner->effects.shard_messages);
     buf_clear(&runner->effects.read_keys);
+    if (cursor_left(&runner->slots) > 0)
+        txn->setting.slot = cursor_u16_be(&runner->slots);
     start_time_limit(runner);
     runner->effects.lookups = (struct lookups){0};
     struct result result = {.kind = run_commands(runner)};
@@ -228,7 +231,8 @@ static enum err run_transactions(struct runner *runner)
 enum err runner_run(struct command_context *context, struct txn *txn, const struct request *request)
 {
     struct runner runner = {.in = cursor_of(request->value),
-                            .resolved = cursor_of(request->run.resolved)};
+                            .resolved = cursor_of(request->run.resolved),
+                            .slots = cursor_of(request->run.slots)};
     struct program_header header = program_read_header(&runner.in);
     if (cursor_left(&runner.in) == 0)
         return ERR_INVALID;

@@ -1,6 +1,7 @@
 #include "core/node/relays.h"
 
 #include "base/check.h"
+#include "core/node/split_write.h"
 
 #include <stdlib.h>
 
@@ -50,6 +51,7 @@ void relays_remove(struct relays *relays, struct relay *relay)
     list_remove(&relay->link);
     buf_release(&relay->entries);
     buf_release(&relay->cursor_key);
+    split_write_free(relay->split);
     free(relay);
 }
 

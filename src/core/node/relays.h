@@ -50,7 +50,8 @@ struct relay {
     uint64_t sent_epoch;
     struct buf entries; // the entries of a key listing collected so far
     struct buf cursor_key;
-    struct request request; // its slices point into `bytes` and `cursor_key`
+    struct split_write *split; // owned; NULL unless the request has become a probe
+    struct request request;    // its slices point into `bytes`, `cursor_key` and `split`
     _Alignas(max_align_t) uint8_t bytes[];
 };
 

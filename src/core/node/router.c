@@ -3,7 +3,9 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/map/next_map.h"
+#include "core/node/split_write.h"
 #include "model/request_codec.h"
+#include "model/slot_list.h"
 
 enum {
     RETRY_US = 10 * 1000,
@@ -129,6 +131,8 @@ static void note_try(struct router *router, struct relay *relay)
                                              router->agreement->identity.incarnation};
     }
     relay->sent_epoch = router->agreement->map.epoch;
+    if (relay->request.kind == REQUEST_RUN)
+        relay->request.run.epoch = relay->sent_epoch;
 }
 
 static void forward(struct router *router, struct effects *effects, struct relay *relay, node_id to)
@@ -343,6 +347,21 @@ static bool prepare_forward(const struct router *router, struct relay *relay)
             allow_only_lookups(relay));
 }
 
+// Handles a request whose slots no longer form one shard (rule 70). Returns false if it has had no
+// effect, so that its client can divide it.
+static bool adapt_to_shards(struct relay *relay, const struct map_keyspace *keyspace)
+{
+    if (relay->split == NULL) {
+        if (slot_list_has_one_shard(request_slots(&relay->request), keyspace))
+            return true;
+        if (!may_be_applied(relay) || !RULE(PROBE_SHARDS))
+            return false;
+        relay->split = split_write_new(&relay->request);
+    }
+    split_write_prepare(relay->split, keyspace, &relay->request);
+    return true;
+}
+
 static void try_relay(struct router *router, struct effects *effects, struct relay *relay)
 {
     const struct map_keyspace *keyspace =
@@ -353,6 +372,10 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
     }
     if (relay->request.kind == REQUEST_CHANGE) {
         try_change(router, effects, relay);
+        return;
+    }
+    if (relay->origin_peer == 0 && keyspace != NULL && !adapt_to_shards(relay, keyspace)) {
+        finish_error(router, effects, relay, ERR_BUSY);
         return;
     }
     if (can_here(router, &relay->request) && !needs_other_primary(router, relay)) {
@@ -445,9 +468,10 @@ void router_request(struct router *router, struct effects *effects, uint64_t han
 static bool answers_anew(struct router *router, uint64_t id, const struct request *request)
 {
     struct relay *relay = relays_find_write(&router->relays, &request->identity);
-    if (relay != NULL)
-        relays_set_origin_id(&router->relays, relay, id);
-    return relay != NULL;
+    if (relay == NULL || !slice_equal(request_slots(&relay->request), request_slots(request)))
+        return false;
+    relays_set_origin_id(&router->relays, relay, id);
+    return true;
 }
 
 static void on_forward(struct router *router, struct effects *effects, uint64_t peer,
@@ -464,6 +488,8 @@ static void on_forward(struct router *router, struct effects *effects, uint64_t 
         return;
     request.identity.gateway = (struct gateway){peer, to_incarnation};
     request.identity.is_lookup = is_lookup;
+    if (request.kind == REQUEST_RUN)
+        request.run.epoch = message->epoch;
     if (request_is_write(&request) && message->epoch != router->agreement->map.epoch) {
         reply = (struct reply){.error = ERR_RETRY};
         answer_origin(effects, peer, id, to_incarnation, &reply);
@@ -536,6 +562,28 @@ static void confirm(struct router *router, struct effects *effects, struct relay
     try_relay(router, effects, relay);
 }
 
+static void on_probe_answer(struct router *router, struct effects *effects, struct relay *relay,
+                            const struct reply *answer)
+{
+    enum split_outcome outcome = split_write_on_answer(relay->split, answer);
+    struct reply reply = split_write_reply(relay->split);
+    switch (outcome) {
+    case SPLIT_PENDING:
+        relay->retry_us = router->now_us;
+        look_again(router, effects, relay->retry_us);
+        break;
+    case SPLIT_APPLIED:
+        finish(router, effects, relay, &reply);
+        break;
+    case SPLIT_NOT_APPLIED:
+        finish_error(router, effects, relay, relay->demand == DEMAND_RESULT ? ERR_BUSY : ERR_RETRY);
+        break;
+    case SPLIT_PARTLY_APPLIED:
+        finish_error(router, effects, relay, ERR_UNKNOWN);
+        break;
+    }
+}
+
 static void on_reply(struct router *router, struct effects *effects, struct relay *relay,
                      const struct reply *reply)
 {
@@ -558,6 +606,8 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
     if (is_refused_read && was_local_replica && relay->origin_peer == 0 &&
         needs_other_primary(router, relay))
         try_relay(router, effects, relay);
+    else if (relay->split != NULL && (reply->error == ERR_OK || reply->error == ERR_NOT_FOUND))
+        on_probe_answer(router, effects, relay, reply);
     else if (has_not_run && relay->demand != DEMAND_RESULT && !may_be_applied(relay))
         finish_error(router, effects, relay,
                      relay->demand == DEMAND_OUTDATED ? ERR_RETRY : ERR_TIMEOUT);

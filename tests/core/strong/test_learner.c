@@ -97,7 +97,7 @@ TEST(test_learner__catch_up_waits_for_a_lost_batch_1_with_its_receipts)
     bench_live(bench, 2, PROBE_US);
     assert_true(bench_wants_promotion(bench, J));
     assert_non_null(receipts_find(&bench->nodes[J]->strong.replication.receipts,
-                                  pop.identity.gateway, pop.identity.number));
+                                  pop.identity.gateway, pop.identity.number, request_slot(&pop)));
     bench_free(bench);
 }
 

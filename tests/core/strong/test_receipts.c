@@ -87,7 +87,7 @@ TEST(test_receipts__large_replies_beyond_the_limit_are_left_out)
     for (; data.number <= 2; data.number++)
         assert_int_equal(receipts_add(&receipts, &list, &data)->data.reply.length, REPLY_BYTES);
     const struct receipt *emptied = receipts_add(&receipts, &list, &data);
-    assert_ptr_equal(receipts_find(&receipts, data.gateway, data.number), emptied);
+    assert_ptr_equal(receipts_find(&receipts, data.gateway, data.number, data.slot), emptied);
     assert_int_equal(emptied->data.reply.length, 0);
     assert_int_not_equal(reply_decode(emptied->data.reply, &reply), ERR_OK);
     data = (struct receipt_data){.number = 4, .reply = slice_of(bytes, 10)};

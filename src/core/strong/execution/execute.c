@@ -6,6 +6,7 @@
 #include "core/strong/execution/reads.h"
 #include "core/strong/execution/write_prefetch.h"
 #include "core/strong/replication/held.h"
+#include "model/slot_list.h"
 
 // Limits on the size of uncommitted records (the tail), for one replication group (shard) and for
 // the whole node. New writes wait while either limit is reached.
@@ -76,6 +77,7 @@ static void add_receipt(const struct call *call, const struct reply *reply, uint
                                       .number = call->request->identity.number,
                                       .keyspace = call->shard->keyspace,
                                       .slot = call->slot,
+                                      .slots = request_slots(call->request),
                                       .reply = buf_slice(bytes)};
     shard_add_receipt(call->execution->replication, call->shard, &data, batch);
 }
@@ -200,11 +202,12 @@ static enum outcome try_write(const struct call *call)
     if (error != ERR_OK)
         return park_or_refuse(call, error);
     if (request->identity.number != 0 && RULE(DONE_ONCE)) {
-        const struct receipt *receipt = receipts_find(
-            &execution->replication->receipts, request->identity.gateway, request->identity.number);
-        if (receipt != NULL)
+        const struct receipt *receipt = NULL;
+        error = receipts_look_up(&execution->replication->receipts, request, &receipt);
+        if (error == ERR_OK)
             return repeat_reply(call, receipt);
-        if (request->identity.is_lookup || !is_awaited(call))
+        if (error == ERR_UNKNOWN || (request->identity.is_lookup && !request_is_probe(request)) ||
+            !is_awaited(call))
             return refuse(call, ERR_UNKNOWN);
     }
     if (!call->shard->has_min_in_sync) {
@@ -215,6 +218,8 @@ static enum outcome try_write(const struct call *call)
     error = check_capacity(call);
     if (error == ERR_OK && awaits_eviction(call))
         return PARKED;
+    if (error == ERR_OK && request_is_probe(request))
+        return refuse(call, ERR_NOT_FOUND);
     if (error == ERR_OK && request_kinds[request->kind].member == MEMBER_ITEM &&
         prefetch_keys(call->prefetch, request->keyspace, &request->key, 1))
         return PARKED;
@@ -287,6 +292,17 @@ static enum outcome try_read(const struct call *call)
     return outcome;
 }
 
+// Rule 70. A write from an earlier epoch must not run even if its slots form one shard again,
+// because a probe may have reported it as not applied.
+static bool fits_shard(const struct call *call)
+{
+    const struct request *request = call->request;
+    struct slice slots = request_slots(request);
+    return slots.length == 0 || (slot_list_has_one_shard(slots, call->shard->placement) &&
+                                 (!request_is_write(request) ||
+                                  request->run.epoch == local_epoch(call->execution->local)));
+}
+
 static enum outcome try_call(struct call *call)
 {
     const struct request *request = call->request;
@@ -301,7 +317,7 @@ static enum outcome try_call(struct call *call)
                    : PARKED;
     call->slot = request_slot(request);
     call->shard = shard_of(call->execution->replication, request->keyspace, call->slot);
-    if (call->shard == NULL)
+    if (call->shard == NULL || !fits_shard(call))
         return refuse(call, ERR_RETRY);
     return request_is_write(request) ? try_write(call) : try_read(call);
 }

@@ -1,10 +1,15 @@
 #include "core/strong/replication/receipts.h"
 
 #include "base/check.h"
+#include "base/rule.h"
+#include "model/slot_list.h"
 
 #include <stdlib.h>
 
 enum { ASK_INTERVAL_US = 50 * 1000, SMALL_REPLY_BYTES_MAX = 256 };
+
+// This is added to an encoded slot if a list of slots follows.
+enum { HAS_SLOTS = SLOTS };
 
 // A store entry that holds `count` saved replies. It is removed when the last of them is removed.
 struct receipt_note {
@@ -89,26 +94,43 @@ static struct gateway_state *find_gateway(const struct receipts *receipts, struc
     return NULL;
 }
 
-static uint64_t hash_of(struct gateway gateway, uint64_t number)
+static uint64_t hash_of(const struct receipt_data *data)
 {
-    return (gateway.store_id ^ number) * UINT64_C(0x9e3779b97f4a7c15);
+    return table_hash_number(data->gateway.store_id ^ (data->number * SLOTS + data->slot));
 }
 
 static bool is_request(const struct table_node *node, const void *wanted)
 {
     const struct receipt *receipt = LIST_ITEM((uintptr_t)node, const struct receipt, node);
     const struct receipt_data *data = wanted;
-    return receipt->data.number == data->number &&
+    return receipt->data.number == data->number && receipt->data.slot == data->slot &&
            gateway_equal(receipt->data.gateway, data->gateway);
 }
 
 const struct receipt *receipts_find(const struct receipts *receipts, struct gateway gateway,
-                                    uint64_t number)
+                                    uint64_t number, uint16_t slot)
 {
-    struct receipt_data wanted = {.gateway = gateway, .number = number};
-    struct table_node *node =
-        table_find(&receipts->table, hash_of(gateway, number), is_request, &wanted);
+    struct receipt_data wanted = {.gateway = gateway, .number = number, .slot = slot};
+    struct table_node *node = table_find(&receipts->table, hash_of(&wanted), is_request, &wanted);
     return node != NULL ? LIST_ITEM(node, struct receipt, node) : NULL;
+}
+
+enum err receipts_look_up(const struct receipts *receipts, const struct request *request,
+                          const struct receipt **out)
+{
+    const struct write_identity *identity = &request->identity;
+    struct slice slots = request_slots(request);
+    *out = receipts_find(receipts, identity->gateway, identity->number, request_slot(request));
+    // Only a new map divides a receipt, and a first attempt is valid only in its own epoch.
+    bool may_be_divided =
+        *out != NULL ? (*out)->data.slots.length == 0 : identity->first_epoch != 0;
+    for (size_t i = 1; may_be_divided && i < slot_list_count(slots); i++) {
+        const struct receipt *part =
+            receipts_find(receipts, identity->gateway, identity->number, slot_list_get(slots, i));
+        if ((part == NULL) != (*out == NULL))
+            return ERR_UNKNOWN;
+    }
+    return *out != NULL ? ERR_OK : ERR_NOT_FOUND;
 }
 
 static int compare_numbers(const void *left, const void *right)
@@ -134,7 +156,7 @@ struct receipt *receipts_add(struct receipts *receipts, struct list *list,
 {
     struct gateway_state *state = find_gateway(receipts, data->gateway);
     if (is_finished(state, data->number) ||
-        receipts_find(receipts, data->gateway, data->number) != NULL)
+        receipts_find(receipts, data->gateway, data->number, data->slot) != NULL)
         return NULL;
     if (state == NULL) {
         state = memory_zeroed(1, sizeof *state);
@@ -146,12 +168,13 @@ struct receipt *receipts_add(struct receipts *receipts, struct list *list,
     bool keeps_reply = data->reply.length <= SMALL_REPLY_BYTES_MAX ||
                        receipts->bytes + data->reply.length <= RECEIPTS_BYTES_MAX;
     struct slice reply = keeps_reply ? data->reply : slice_of(NULL, 0);
-    struct receipt *receipt = memory_new(sizeof *receipt + reply.length);
+    struct receipt *receipt = memory_new(sizeof *receipt + reply.length + data->slots.length);
     uint8_t *at = receipt->bytes;
     *receipt = (struct receipt){.data = *data};
     receipt->data.reply = slice_copy_to(&at, reply);
+    receipt->data.slots = slice_copy_to(&at, data->slots);
     receipts->bytes += reply.length;
-    table_add(&receipts->table, &receipt->node, hash_of(data->gateway, data->number));
+    table_add(&receipts->table, &receipt->node, hash_of(data));
     list_append(list, &receipt->link);
     list_append(&state->receipts, &receipt->gateway_link);
     return receipt;
@@ -237,7 +260,31 @@ bool receipts_load(void *context, struct stored_note note, struct slice bytes)
     return !in.failed;
 }
 
-// --- finished requests
+// --- new maps and finished requests
+
+// The first slot keeps the reply. The other slots get a receipt with an empty one, which shares the
+// store entry: after a restart, the stored receipt is divided again.
+static void divide(struct receipts *receipts, struct receipt *whole)
+{
+    struct slice slots = whole->data.slots;
+    struct buf reply;
+    buf_init(&reply, SMALL_REPLY_BYTES_MAX);
+    reply_encode(&reply, &(struct reply){.error = ERR_OK});
+    whole->data.slots = slice_of(NULL, 0);
+    struct receipt_data data = whole->data;
+    data.reply = buf_slice(&reply);
+    for (size_t i = 1; i < slot_list_count(slots) && RULE(DIVIDE_RECEIPT); i++) {
+        data.slot = slot_list_get(slots, i);
+        struct receipt *part = receipts_add(receipts, &receipts->unplaced, &data);
+        if (part == NULL)
+            continue;
+        part->epoch = whole->epoch;
+        part->note = whole->note;
+        if (part->note != NULL)
+            part->note->count++;
+    }
+    buf_release(&reply);
+}
 
 void receipts_on_map(struct receipts *receipts, struct effects *effects,
                      const struct cluster_map *map)
@@ -249,6 +296,13 @@ void receipts_on_map(struct receipts *receipts, struct effects *effects,
         next = link->next;
         if (node == NULL || node->incarnation > state->gateway.incarnation)
             remove_gateway(receipts, effects, state);
+    }
+    for (struct list *link = receipts->unplaced.next; link != &receipts->unplaced;
+         link = link->next) {
+        struct receipt *receipt = LIST_ITEM(link, struct receipt, link);
+        const struct map_keyspace *keyspace = cluster_map_keyspace(map, receipt->data.keyspace);
+        if (keyspace != NULL && !slot_list_has_one_shard(receipt->data.slots, keyspace))
+            divide(receipts, receipt);
     }
 }
 
@@ -301,7 +355,9 @@ void receipt_encode(struct buf *out, const struct receipt_data *data)
     buf_append_varint(out, data->gateway.incarnation);
     buf_append_varint(out, data->number);
     buf_append_varint(out, data->keyspace);
-    buf_append_varint(out, data->slot);
+    buf_append_varint(out, data->slot + (data->slots.length > 0 ? HAS_SLOTS : 0u));
+    if (data->slots.length > 0)
+        buf_append_counted(out, data->slots);
     buf_append_counted(out, data->reply);
 }
 
@@ -311,7 +367,10 @@ bool receipt_decode(struct cursor *in, struct receipt_data *out)
     out->gateway.incarnation = cursor_varint(in);
     out->number = cursor_varint(in);
     out->keyspace = (uint32_t)cursor_varint_max(in, UINT32_MAX);
-    out->slot = (uint16_t)cursor_varint_max(in, SLOTS - 1);
+    uint64_t slot = cursor_varint_max(in, HAS_SLOTS + SLOTS - 1);
+    out->slot = (uint16_t)(slot % SLOTS);
+    out->slots = slot >= HAS_SLOTS ? cursor_counted(in) : slice_of(NULL, 0);
+    in->failed |= !slot_list_is_valid(out->slots, out->slot);
     out->reply = cursor_counted(in);
     return !in->failed;
 }

@@ -19,6 +19,7 @@ struct receipt_data {
     uint64_t number;
     uint32_t keyspace;
     uint16_t slot;
+    struct slice slots; // all slots of the request, if it has several (model/slot_list.h)
     struct slice reply; // the output of reply_encode
 };
 
@@ -51,9 +52,14 @@ struct receipts {
 void receipts_init(struct receipts *receipts);
 void receipts_release(struct receipts *receipts);
 
-// Returns the stored reply to write `number` of the forwarding node `gateway`, or NULL.
+// Returns the receipt in `slot` of write `number` of the forwarding node `gateway`, or NULL.
 const struct receipt *receipts_find(const struct receipts *receipts, struct gateway gateway,
-                                    uint64_t number);
+                                    uint64_t number, uint16_t slot);
+
+// Finds the receipt of an earlier attempt of the request. Returns ERR_NOT_FOUND if there is none,
+// and ERR_UNKNOWN if only some of the request's slots have one. `out` is borrowed.
+WARN_UNUSED enum err receipts_look_up(const struct receipts *receipts,
+                                      const struct request *request, const struct receipt **out);
 
 // Returns whether the node that forwarded the request (the gateway) has reported that it no longer
 // waits for the reply.
@@ -79,7 +85,8 @@ void receipts_drop(struct receipts *receipts, struct intents *intents, struct ef
 bool receipts_load(void *context, struct stored_note note, struct slice bytes);
 
 // Removes the saved replies for nodes that have restarted or left the cluster, because those nodes
-// will not retry their requests.
+// will not retry their requests. Divides each unplaced receipt whose slots no longer form one shard
+// into a receipt for each slot (rule 70).
 void receipts_on_map(struct receipts *receipts, struct effects *effects,
                      const struct cluster_map *map);
 

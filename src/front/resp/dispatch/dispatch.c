@@ -27,6 +27,12 @@ static bool find_slot(const struct client *client, const struct command *command
     return true;
 }
 
+// A blocking command holds back all commands behind it, whatever their slots.
+static bool suits_kind(const struct command *command, enum batch_kind kind)
+{
+    return kind != BATCH_ANY_SHARD || (command->flags & BLOCKS) == 0;
+}
+
 // --- execution
 
 static void respond_get(struct client *client, unsigned place, const struct reply *reply)
@@ -48,7 +54,7 @@ static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mo
 {
     bool is_last = client->stream.in.length == client->stream.taken + client->reader.length;
     bool may_wait = client->batch->get_has_waited || (client->batch->flags & WRITES) != 0;
-    bool starts_batch = mode == MODE_ONE_PRIMARY && may_wait && !is_last;
+    bool starts_batch = mode != MODE_OPTIMISTIC && may_wait && !is_last;
     client->batch->get_has_waited = false;
     if (starts_batch || strcmp(client->profile.recent->name, "get") != 0)
         return false;
@@ -85,13 +91,11 @@ static bool start_on_keys(struct client *client, const struct command *command)
     // transaction. It runs on this node instead, which fetches each key separately.
     bool is_remote = mode == MODE_OPTIMISTIC ||
                      (spans_slots && (command->flags & (PORTABLE | WRITES)) == PORTABLE);
-    batch_begin(client, keyspace,
-                is_remote            ? BATCH_REMOTE
-                : mode == MODE_SLOTS ? BATCH_ONE_SLOT
-                                     : BATCH_ANY_SLOT);
-    client->batch->slot = slot;
+    enum batch_kind kind =
+        is_remote ? BATCH_REMOTE : batch_kind_of(host_map(client->resp->host), keyspace);
+    batch_begin(client, keyspace, suits_kind(command, kind) ? kind : BATCH_ONE_SHARD);
     stats_add_to_batch(client, 0);
-    batch_add(client, command);
+    batch_add(client, command, slot);
     return true;
 }
 
@@ -176,16 +180,18 @@ void dispatch_record(struct client *client, const struct command *command)
     stats_begin(client, command);
 }
 
-static bool may_join(struct client *client, const struct command *command)
+static bool may_join(struct client *client, const struct command *command, uint16_t *slot)
 {
     const struct batch *batch = client->batch;
-    uint16_t slot = batch->slot;
     if (command->serve != NULL || batch->keyspace == KEYSPACE_NOT_CREATED)
         return false;
     if (client->tracking != NULL && client->tracking->is_marked)
         return false; // CLIENT CACHING applies to one command
-    return batch->kind == BATCH_ANY_SLOT ||
-           (find_slot(client, command, &slot) && slot == batch->slot);
+    if (batch->kind == BATCH_ANY_SLOT)
+        return true;
+    *slot = batch_last_slot(batch);
+    return suits_kind(command, batch->kind) && find_slot(client, command, slot) &&
+           batch_accepts_slot(client, *slot);
 }
 
 bool dispatch_join(struct client *client)
@@ -194,8 +200,9 @@ bool dispatch_join(struct client *client)
     const struct command *command =
         command_resolve(&resp->commands.table, client->arguments, &resp->discarded);
     bool is_publishing = pubsub_is_publishing(client);
+    uint16_t slot = 0;
     if (command == NULL || permission_check(client, command) != PERMITTED ||
-        !(is_publishing ? pubsub_join(client, command) : may_join(client, command))) {
+        !(is_publishing ? pubsub_join(client, command) : may_join(client, command, &slot))) {
         writer_rewind(&resp->discarded, 0);
         return false;
     }
@@ -204,7 +211,7 @@ bool dispatch_join(struct client *client)
         client->meter->current = NULL;
     } else {
         stats_add_to_batch(client, client->batch->count);
-        batch_add(client, command);
+        batch_add(client, command, slot);
     }
     return true;
 }

@@ -33,13 +33,11 @@ static bool place(const struct client *client, struct block *out)
 {
     const struct cluster_map *map = host_map(client->resp->host);
     const struct batch *batch = client->batch;
-    *out = (struct block){
-        .keyspace = client_keyspace_id(client), .has_slot = batch->count > 0, .slot = batch->slot};
+    *out = (struct block){.keyspace = client_keyspace_id(client), .slot = batch_last_slot(batch)};
     if (map == NULL || out->keyspace == KEYSPACE_NOT_CREATED)
         return false;
-    enum keyspace_mode mode = keyspace_mode(map, out->keyspace);
-    out->kind = mode == MODE_SLOTS ? BATCH_ONE_SLOT : BATCH_ANY_SLOT;
-    return mode != MODE_OPTIMISTIC;
+    out->kind = batch_kind_of(map, out->keyspace);
+    return keyspace_mode(map, out->keyspace) != MODE_OPTIMISTIC;
 }
 
 static const struct command *resolve(struct client *client)
@@ -56,7 +54,7 @@ static bool fits_slot(struct block *block, const struct command *command,
 {
     struct key_iterator keys = command_keys(command, arguments);
     struct slice key;
-    while (block->kind == BATCH_ONE_SLOT && key_iterator_next(&keys, &key)) {
+    while (block->kind != BATCH_ANY_SLOT && key_iterator_next(&keys, &key)) {
         if (block->has_slot && slot_of_key(key) != block->slot)
             return false;
         block->has_slot = true;
@@ -108,14 +106,13 @@ bool multi_block_add(struct client *client)
     struct block block;
     if (!may_begin(client) || !place(client, &block))
         return false;
-    if (!look_ahead(client, &block)) {
+    if (!look_ahead(client, &block) || !batch_accepts_slot(client, block.slot)) {
         parse_again(client);
         return false;
     }
     if (batch->count == 0)
         batch_begin(client, block.keyspace, block.kind);
-    batch->slot = block.slot;
-    batch_add_block(client, (uint16_t)block.count);
+    batch_add_block(client, (uint16_t)block.count, block.slot);
     for (size_t i = 0; i <= block.count + 1; i++)
         take_command(client, i > 0 && i <= block.count);
     client->meter->flags = block.flags;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "front/resp/keys/remote.h"
+#include "front/resp/keys/scatter.h"
 #include "front/resp/pubsub/tracking.h"
 #include "front/resp/stats/slowlog.h"
 #include "front/resp/stats/stats.h"
@@ -15,6 +16,8 @@ enum {
     POLL_US_LEAST = 2000,
     RECHECK_MS = 900
 };
+
+_Static_assert(BATCH_COMMANDS_MAX <= SLOT_LIST_COUNT_MAX, "a request lists its slots");
 
 void batch_init(struct batch *batch)
 {
@@ -37,13 +40,14 @@ void batch_release(struct batch *batch)
     buf_release(&batch->messages);
     buf_release(&batch->shard_messages);
     buf_release(&batch->attachments);
+    scatter_free(batch->scatter);
 }
 
 size_t batch_held(const struct batch *batch)
 {
     return batch->program.capacity + batch->resolved.capacity + batch->replacement.capacity +
            batch->missing.capacity + batch->messages.capacity + batch->shard_messages.capacity +
-           batch->attachments.capacity;
+           batch->attachments.capacity + scatter_held(batch->scatter);
 }
 
 static void move(struct batch *batch, enum batch_state to)
@@ -58,6 +62,55 @@ static void move(struct batch *batch, enum batch_state to)
     };
     CHECK((legal[batch->state] >> to & 1) != 0);
     batch->state = to;
+}
+
+// --- shards
+
+enum batch_kind batch_kind_of(const struct cluster_map *map, uint32_t keyspace)
+{
+    if (keyspace_mode(map, keyspace) != MODE_SLOTS)
+        return BATCH_ANY_SLOT;
+    const struct map_keyspace *found = cluster_map_keyspace(map, keyspace);
+    return found != NULL && found->keyspace.options.pipeline_order == PIPELINE_ORDER_SLOT
+               ? BATCH_ANY_SHARD
+               : BATCH_ONE_SHARD;
+}
+
+// Returns the placement of the batch's keyspace, or NULL if a request must stay in one slot.
+static const struct map_keyspace *placement_of(const struct client *client)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    return map != NULL && cluster_map_speaks(map, LEVEL_0_3)
+               ? cluster_map_keyspace(map, client->batch->keyspace)
+               : NULL;
+}
+
+static struct slice unanswered_slots(const struct batch *batch)
+{
+    return slot_list_of(batch->slots, batch->position, batch->count);
+}
+
+uint16_t batch_last_slot(const struct batch *batch)
+{
+    return batch->count > 0 ? slot_list_get(unanswered_slots(batch), batch->count - 1) : 0;
+}
+
+bool batch_accepts_slot(const struct client *client, uint16_t slot)
+{
+    const struct batch *batch = client->batch;
+    return batch->count == 0 || batch->kind != BATCH_ONE_SHARD ||
+           scatter_can_share(placement_of(client), batch_last_slot(batch), slot);
+}
+
+static bool fits_one_request(const struct client *client)
+{
+    const struct batch *batch = client->batch;
+    if (batch->kind == BATCH_ANY_SLOT || batch_is_blocked(batch))
+        return true;
+    const struct map_keyspace *placement = placement_of(client);
+    struct slice slots = unanswered_slots(batch);
+    return batch->scatter == NULL && (placement != NULL ? slot_list_has_one_shard(slots, placement)
+                                                        : slot_list_has_one_slot(slots));
 }
 
 // --- building the program
@@ -99,16 +152,18 @@ void batch_add_queued(struct client *client, const struct command *command)
     client->task.is_stale |= client->stream.stale > 0;
 }
 
-void batch_add(struct client *client, const struct command *command)
+void batch_add(struct client *client, const struct command *command, uint16_t slot)
 {
+    slot_list_put(client->batch->slots, client->batch->count, slot);
     client->batch->block_sizes[client->batch->count++] = 0;
     batch_add_queued(client, command);
 }
 
-void batch_add_block(struct client *client, uint16_t count)
+void batch_add_block(struct client *client, uint16_t count, uint16_t slot)
 {
     struct batch *batch = client->batch;
     program_append_multi(&batch->program, slice_of(NULL, 0), count);
+    slot_list_put(batch->slots, batch->count, slot);
     batch->block_sizes[batch->count++] = count;
 }
 
@@ -140,17 +195,6 @@ static struct cursor transactions_of(const struct batch *batch)
                               batch->program.length - batch->header_bytes));
 }
 
-// Skips one transaction, and returns the number of its commands.
-static size_t skip_transaction(struct cursor *in, struct argument_list *list)
-{
-    struct slice watches;
-    size_t count = 1;
-    (void)program_read_multi(in, &watches, &count);
-    for (size_t i = 0; i < count; i++)
-        (void)program_read_command(in, list);
-    return count;
-}
-
 // Re-encodes the batch's request before it is submitted again. Commands that already have a reply
 // are dropped, a blocked command is replaced if the primary asked for that, and any script body
 // that the primary needs is added.
@@ -161,10 +205,8 @@ static void rewrite_program(struct client *client)
     struct buf old_resolved = batch->resolved;
     struct cursor in = transactions_of(batch);
     struct cursor resolved = cursor_of(buf_slice(&old_resolved));
-    for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++) {
-        for (size_t left = skip_transaction(&in, &client->resp->arguments); left > 0; left--)
-            (void)program_read_resolved(&resolved);
-    }
+    for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++)
+        program_skip_transaction(&in, &resolved, &client->resp->arguments);
     buf_init(&batch->program, RUN_BYTES_MAX);
     buf_init(&batch->resolved, RUN_BYTES_MAX);
     start_program(client);
@@ -193,6 +235,8 @@ static void complete(struct client *client)
     if (--batch->count > 0)
         return;
     batch->refused_us = 0;
+    scatter_free(batch->scatter);
+    batch->scatter = NULL;
     spares_return(&client->resp->spares, &batch->program);
     spares_return(&client->resp->spares, &batch->resolved);
 }
@@ -207,10 +251,11 @@ static struct arguments current_command(const struct batch *batch, struct argume
 {
     static const struct slice exec = {(const uint8_t *)"EXEC", sizeof "EXEC" - 1};
     struct cursor in = transactions_of(batch);
+    struct cursor resolved = cursor_of(buf_slice(&batch->resolved));
     if (is_multi(batch, batch->position))
         return (struct arguments){&exec, 1};
     for (size_t i = 0; i < batch->answered; i++)
-        (void)skip_transaction(&in, list);
+        program_skip_transaction(&in, &resolved, list);
     return program_read_command(&in, list);
 }
 
@@ -280,11 +325,22 @@ static void deliver(struct client *client, const struct result *result)
     complete(client);
 }
 
+static bool take_gathered(struct batch *batch, struct result *out)
+{
+    return batch->scatter != NULL && scatter_take(batch->scatter, batch->position, out);
+}
+
+// Fails the transactions that have no result, and delivers the others.
 static void fail_all(struct client *client, enum err error)
 {
+    struct batch *batch = client->batch;
     uint8_t code = (uint8_t)error;
-    while (client->batch->count > 0)
-        deliver(client, &(struct result){.kind = RESULT_FAILED, .body = slice_of(&code, 1)});
+    const struct result failure = {.kind = RESULT_FAILED, .body = slice_of(&code, 1)};
+    struct result result;
+    if (batch->scatter != NULL)
+        scatter_end_round(batch->scatter);
+    while (batch->count > 0)
+        deliver(client, take_gathered(batch, &result) ? &result : &failure);
 }
 
 static void keep_waiting(struct client *client, const struct result *result)
@@ -324,6 +380,17 @@ static bool retries_later(struct client *client)
     return true;
 }
 
+// Handles a result of the first unanswered transaction.
+static void on_result(struct client *client, const struct result *result)
+{
+    if (result->kind == RESULT_BLOCKED && !client_is_http(client))
+        keep_waiting(client, result);
+    else if (result->kind == RESULT_MISSING)
+        buf_append_slice(&client->batch->missing, result->body);
+    else
+        deliver(client, result);
+}
+
 static void respond(struct client *client, unsigned place, const struct reply *reply)
 {
     struct batch *batch = client->batch;
@@ -344,16 +411,31 @@ static void respond(struct client *client, unsigned place, const struct reply *r
         fail_all(client, reply->error);
         return;
     }
-    while (batch->count > 0 && result_next(&in, &result)) {
-        if (result.kind == RESULT_BLOCKED && !client_is_http(client))
-            keep_waiting(client, &result);
-        else if (result.kind == RESULT_MISSING)
-            buf_append_slice(&batch->missing, result.body);
-        else
-            deliver(client, &result);
-    }
+    while (batch->count > 0 && result_next(&in, &result))
+        on_result(client, &result);
     if (in.failed || reply->value.length == 0)
         fail_all(client, ERR_UNKNOWN);
+}
+
+static void gather(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct batch *batch = client->batch;
+    struct result result;
+    if (reply->error != ERR_BUSY)
+        scatter_on_reply(batch->scatter, place, reply);
+    else if (place == 0)
+        batch->was_refused = true;
+    if (--batch->replies_due > 0)
+        return;
+    stats_on_batch_reply(client, false);
+    while (take_gathered(batch, &result))
+        on_result(client, &result);
+    if (batch->scatter != NULL)
+        scatter_end_round(batch->scatter);
+    if (!batch->was_refused)
+        batch->refused_us = 0;
+    else if (!retries_later(client))
+        fail_all(client, ERR_BUSY);
 }
 
 // --- submitting
@@ -396,7 +478,51 @@ static void prepare_wait(struct client *client, struct request *request)
     uint32_t max_ms = (command->flags & RECHECKS) != 0 ? RECHECK_MS : RUN_WAIT_MS_MAX;
     request->run.wait_ms = batch->deadline_us == 0 || left_ms > max_ms ? max_ms : (uint32_t)left_ms;
     request->run.wait_since_ms = batch->blocked_ms;
+    request->run.slots = slice_of(NULL, 0);
     batch->polled_us = now_us;
+}
+
+static uint64_t tag_of(const struct client *client, unsigned place)
+{
+    return client->id * CLIENT_ASKED_MAX + place;
+}
+
+static void submit(struct client *client, unsigned place, const struct transactions *transactions,
+                   client_respond *on_reply)
+{
+    const struct batch *batch = client->batch;
+    struct request request = {.kind = REQUEST_RUN,
+                              .keyspace = batch->keyspace,
+                              .run.for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
+                              .run.wait_since_ms =
+                                  (batch->flags & BLOCKS) != 0 ? resp_utc_ms(client->resp) : 0,
+                              .run.tag = tag_of(client, place),
+                              .run.resolved = transactions->resolved,
+                              .value = transactions->program};
+    if (batch->kind == BATCH_ANY_SLOT) {
+        request.slot = first_slot(client->resp, batch);
+    } else {
+        request.slot = slot_list_get(transactions->slots, 0);
+        if (!slot_list_has_one_slot(transactions->slots))
+            request.run.slots = transactions->slots;
+    }
+    if (batch_is_blocked(batch))
+        prepare_wait(client, &request);
+    client_ask(client, place, &request, on_reply);
+}
+
+static void submit_per_shard(struct client *client, const struct transactions *all)
+{
+    struct batch *batch = client->batch;
+    if (batch->scatter == NULL)
+        batch->scatter = scatter_new();
+    batch->request_count = batch->replies_due = scatter_plan(
+        batch->scatter, placement_of(client), all, batch->position, batch->kind == BATCH_ONE_SHARD);
+    batch->was_refused = false;
+    for (unsigned i = 0; i < batch->request_count; i++) {
+        struct transactions part = scatter_request(batch->scatter, all, i);
+        submit(client, i, &part, gather);
+    }
 }
 
 void batch_continue(struct client *client)
@@ -411,33 +537,30 @@ void batch_continue(struct client *client)
     }
     if (!batch_is_blocked(batch))
         tracking_add_transactions(client, transactions_of(batch));
+    batch->request_count = 1;
     if (batch->kind == BATCH_REMOTE) {
         remote_run(client, batch->keyspace, buf_slice(&batch->program), buf_slice(&batch->resolved),
                    respond);
         return;
     }
-    struct request request = {.kind = REQUEST_RUN,
-                              .keyspace = batch->keyspace,
-                              .slot = first_slot(client->resp, batch),
-                              .run.for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
-                              .run.wait_since_ms =
-                                  (batch->flags & BLOCKS) != 0 ? resp_utc_ms(client->resp) : 0,
-                              .run.resolved = buf_slice(&batch->resolved),
-                              .value = buf_slice(&batch->program)};
-    request.run.tag = client->id;
-    if (batch_is_blocked(batch))
-        prepare_wait(client, &request);
-    client_ask(client, 0, &request, respond);
+    const struct transactions all = {buf_slice(&batch->program), buf_slice(&batch->resolved),
+                                     unanswered_slots(batch)};
+    if (fits_one_request(client))
+        submit(client, 0, &all, respond);
+    else
+        submit_per_shard(client, &all);
 }
 
 void batch_cancel(struct client *client)
 {
-    if ((batch_is_blocked(client->batch) || client->stream.dismissed_us != 0 ||
-         client_has_given_up(client)) &&
-        client->task.asked > 0)
+    const struct batch *batch = client->batch;
+    if (!batch_is_blocked(batch) && client->stream.dismissed_us == 0 &&
+        !client_has_given_up(client))
+        return;
+    for (unsigned i = 0; i < batch->request_count && client->task.asked > 0; i++)
         resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
-                                                  .keyspace = client->batch->keyspace,
-                                                  .run.tag = client->id});
+                                                  .keyspace = batch->keyspace,
+                                                  .run.tag = tag_of(client, i)});
 }
 
 static void ignore_reply(struct client *client, unsigned place, const struct reply *reply)

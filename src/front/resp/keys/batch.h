@@ -6,6 +6,9 @@
 // and reads no further commands until it has been answered. That slows clients down when the
 // cluster is overloaded.
 //
+// In a keyspace with several primaries, a request stays in one shard. A batch for several shards is
+// submitted as several requests (scatter.h).
+//
 // A blocking command that has to wait is submitted alone and repeatedly, until it has a result or
 // its timeout has passed. Only a reply from the primary ends the wait. A client therefore never
 // receives a timeout when an element was in fact popped.
@@ -15,10 +18,13 @@
 #include "core/command/command.h"
 #include "core/command/program.h"
 #include "front/resp/connection/client.h"
+#include "model/slot_list.h"
 
 enum batch_kind {
     BATCH_ANY_SLOT,
-    BATCH_ONE_SLOT, // all keys of the batch's commands are in the hash slot `slot`
+    // In the next two kinds, each transaction stays in one slot.
+    BATCH_ONE_SHARD, // the transactions take effect in order, even if the shard splits
+    BATCH_ANY_SHARD, // only the transactions of one slot take effect in order
     // One transaction, which runs on this node against fetched copies of its keys (remote.h).
     BATCH_REMOTE
 };
@@ -41,7 +47,6 @@ struct batch {
     enum batch_state state;
     enum batch_kind kind;
     uint32_t keyspace;
-    uint16_t slot;
     unsigned flags; // the combined flags of all commands in the batch
     struct buf program;
     struct buf resolved; // the commands in `program` (program_append_resolved)
@@ -52,8 +57,14 @@ struct batch {
     // For each transaction since batch_begin, the number of its commands if it is a pipelined MULTI
     // block, and otherwise 0.
     uint16_t block_sizes[BATCH_COMMANDS_MAX];
+    uint8_t slots[BATCH_COMMANDS_MAX * SLOT_LIST_ENTRY_BYTES]; // of the same transactions
     size_t position;     // the index in `block_sizes` of the first unanswered transaction
     uint64_t refused_us; // when the node first refused this batch as overloaded; 0 if it has not
+
+    struct scatter *scatter; // owned; NULL until the batch needs more than one shard
+    unsigned request_count;  // the requests that were last submitted together
+    unsigned replies_due;    // how many of a scattered batch's requests have no reply yet
+    bool was_refused;        // the node has refused the first of them as overloaded
 
     uint64_t blocked_ms;  // the UTC time at which the command started to block
     uint64_t deadline_us; // when the blocked command times out; 0 if it has no timeout
@@ -85,12 +96,19 @@ void batch_release(struct batch *batch);
 // Returns the bytes that the batch has allocated.
 size_t batch_held(const struct batch *batch);
 
+// Returns the kind of batch for a strong keyspace.
+enum batch_kind batch_kind_of(const struct cluster_map *map, uint32_t keyspace);
+// Returns the slot for a transaction without keys: that of the previous one, or 0.
+uint16_t batch_last_slot(const struct batch *batch);
+// Returns whether a transaction in `slot` may join the client's batch.
+bool batch_accepts_slot(const struct client *client, uint16_t slot);
+
 void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind);
 // Adds the client's current command to its batch, the pipelined commands that are submitted as one
 // request.
-void batch_add(struct client *client, const struct command *command);
+void batch_add(struct client *client, const struct command *command, uint16_t slot);
 // Adds a pipelined MULTI block. The caller then adds its `count` commands with batch_add_queued.
-void batch_add_block(struct client *client, uint16_t count);
+void batch_add_block(struct client *client, uint16_t count, uint16_t slot);
 void batch_add_queued(struct client *client, const struct command *command);
 // Adds a MULTI of `count` encoded and resolved commands with the combined flags `flags`, as the
 // only transaction.
