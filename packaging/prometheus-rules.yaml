@@ -56,6 +56,13 @@ groups:
         annotations:
           summary: The node at {{ $labels.instance }} cannot exchange messages with another running node.
           description: Run `brusio nodes` to see which link is broken, and check the firewalls and routes.
+      - alert: BrusioSlowLink
+        expr: brusio_slow_links > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A network link of the node at {{ $labels.instance }} has become slow.
+          description: Run `brusio nodes` to see which link is slow, and check the route and what else uses it.
       - alert: BrusioSlowDisk
         expr: brusio_disk_slow == 1
         for: 1m

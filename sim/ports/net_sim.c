@@ -38,6 +38,7 @@ struct link {
     uint64_t to;
     uint64_t sent_us; // when the last packet was sent
     bool blocked;
+    uint64_t extra_delay_us;
     uint32_t in_flight;
     uint64_t arrival_us[NET_LANE_COUNT]; // of the latest message in flight
     uint64_t free_us;                    // when what was sent will have left, on a thin line
@@ -266,7 +267,8 @@ static void put_in_flight(struct net_sim *net, struct message *message, uint64_t
 {
     struct link *link = message->link;
     uint64_t *arrival_us = &link->arrival_us[message->lane];
-    uint64_t at_us = left_us(net, message) + delay_draw_us(&net->faults.delay, &net->rng);
+    uint64_t at_us = left_us(net, message) + message->link->extra_delay_us +
+                     delay_draw_us(&net->faults.delay, &net->rng);
     if (late_us > 0)
         at_us += late_us;
     else if (!net->faults.reorder && at_us < *arrival_us)
@@ -477,6 +479,11 @@ void net_sim_block(struct net_sim *net, uint64_t from, uint64_t to, bool blocked
     link->blocked = blocked;
     if (blocked)
         net_sim_cut(net, from, to);
+}
+
+void net_sim_delay(struct net_sim *net, uint64_t from, uint64_t to, uint64_t extra_us)
+{
+    link_of(net, from, to)->extra_delay_us = extra_us;
 }
 
 void net_sim_unblock_all(struct net_sim *net)

@@ -94,6 +94,9 @@ void net_sim_detach(struct net_sim *net, uint64_t store_id);
 void net_sim_block(struct net_sim *net, uint64_t from, uint64_t to, bool blocked);
 void net_sim_unblock_all(struct net_sim *net);
 
+// Sets an extra delay for the messages from one store to another.
+void net_sim_delay(struct net_sim *net, uint64_t from, uint64_t to, uint64_t extra_us);
+
 // `hold` is asked of every message flushed from now on (NULL: of none): how many microseconds it is
 // late, beyond its delay and overtaken by those after it, or NET_SIM_HOLD_FOREVER for one that is
 // lost. It must not call this net.

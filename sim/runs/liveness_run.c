@@ -15,13 +15,21 @@ enum {
     // Shorter than the fault, so that the cluster re-replicates the affected node's data.
     REPAIR_DELAY_MS = 20 * 1000,
     SLOW_SYNC_US = 500 * 1000,
+    SLOW_LINK_US = 200 * 1000, // in each direction
     ZONES = 3,
     KEYS = 8,
     CLIENTS = 2,
     OPERATIONS = 200
 };
 
-enum lasting_fault { ONE_LINK, SEVERAL_LINKS, SLOW_DISK, ZONE_LOSS, LASTING_FAULT_COUNT };
+enum lasting_fault {
+    ONE_LINK,
+    SEVERAL_LINKS,
+    SLOW_DISK,
+    ZONE_LOSS,
+    SLOW_LINKS,
+    LASTING_FAULT_COUNT
+};
 
 static const struct {
     const char *name;
@@ -29,7 +37,8 @@ static const struct {
 } FAULTS[LASTING_FAULT_COUNT] = {[ONE_LINK] = {"one broken link", 5 * SECOND_US},
                                  [SEVERAL_LINKS] = {"several broken links", 15 * SECOND_US},
                                  [SLOW_DISK] = {"one slow disk", 5 * SECOND_US},
-                                 [ZONE_LOSS] = {"the loss of a zone", 5 * SECOND_US}};
+                                 [ZONE_LOSS] = {"the loss of a zone", 5 * SECOND_US},
+                                 [SLOW_LINKS] = {"slow links to one node", 18 * SECOND_US}};
 
 struct run;
 
@@ -47,9 +56,10 @@ struct run {
     struct writer writers[CLUSTER_SIM_NODES_MAX];
     struct rng rng;
     enum lasting_fault fault;
-    uint64_t fault_us;     // when the fault began
-    uint64_t disturbed_us; // the end of the last write that was slow or failed
-    uint64_t succeeded_us; // the end of the last write that succeeded
+    const struct sim_node *slow_node; // whose links are slow, or NULL
+    uint64_t fault_us;                // when the fault began
+    uint64_t disturbed_us;            // the end of the last write that was slow or failed
+    uint64_t succeeded_us;            // the end of the last write that succeeded
 };
 
 static uint64_t now_us(const struct run *run)
@@ -144,6 +154,16 @@ static void set_sync(struct sim_node *node, const struct delay *sync)
     store_sim_set_sync(node->voter, sync);
 }
 
+static void delay_links(struct cluster_sim *cluster, const struct sim_node *node, uint64_t extra_us)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (i == node->index)
+            continue;
+        net_sim_delay(cluster->net, node->store_id, cluster->nodes[i].store_id, extra_us);
+        net_sim_delay(cluster->net, cluster->nodes[i].store_id, node->store_id, extra_us);
+    }
+}
+
 static void begin_fault(struct run *run)
 {
     struct cluster_sim *cluster = &run->cluster;
@@ -156,6 +176,9 @@ static void begin_fault(struct run *run)
         break_link(run, victim, (victim + 1 + (unsigned)rng_below(&run->rng, count - 1)) % count);
     } else if (run->fault == SEVERAL_LINKS) {
         break_several_links(run, victim);
+    } else if (run->fault == SLOW_LINKS) {
+        run->slow_node = &cluster->nodes[victim];
+        delay_links(cluster, run->slow_node, SLOW_LINK_US);
     } else if (run->fault == SLOW_DISK) {
         set_sync(&cluster->nodes[victim],
                  &(struct delay){.us_min = SLOW_SYNC_US, .us_max = SLOW_SYNC_US});
@@ -172,6 +195,7 @@ static void end_fault(struct run *run)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct sim_node *node = &cluster->nodes[i];
         set_sync(node, &cluster->sync);
+        delay_links(cluster, node, 0);
         for (unsigned to = 0; to < cluster->node_count; to++)
             net_sim_block(cluster->net, node->store_id, cluster->nodes[to].store_id, false);
         if (node->state == SIM_NODE_DEAD && !sim_node_start(node))
@@ -213,11 +237,13 @@ static void send_write(struct writer *writer, enum request_kind kind, uint64_t n
     cluster_sim_request(writer->node, &request, on_reply, writer);
 }
 
+// A write through a node with slow links is slow whatever the cluster does.
 static void write_everywhere(struct run *run)
 {
     for (unsigned i = 0; i < run->cluster.node_count; i++) {
         struct writer *writer = &run->writers[i];
-        if (!writer->is_waiting && writer->node->state == SIM_NODE_RUNS)
+        if (!writer->is_waiting && writer->node != run->slow_node &&
+            writer->node->state == SIM_NODE_RUNS)
             send_write(writer, REQUEST_PUT, rng_below(&run->rng, KEYS));
     }
 }
@@ -257,10 +283,12 @@ static void write_during_fault(struct run *run)
 void liveness_run(uint64_t seed, bool traces, struct liveness_result *out)
 {
     static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
+    static const enum lasting_fault by_seed[] = {ONE_LINK, SEVERAL_LINKS, SLOW_LINKS, ZONE_LOSS,
+                                                 ONE_LINK, SEVERAL_LINKS, SLOW_DISK,  ZONE_LOSS};
     struct run *run = memory_zeroed(1, sizeof *run);
     struct cluster_sim *cluster = &run->cluster;
     rng_init(&run->rng, seed);
-    run->fault = (enum lasting_fault)(seed % LASTING_FAULT_COUNT);
+    run->fault = by_seed[seed % (sizeof by_seed / sizeof *by_seed)];
     cluster_sim_init(cluster, rng_u64(&run->rng), &network);
     cluster->tracing = traces;
     workload_init(&run->workload, cluster, rng_u64(&run->rng), KEYS, CLIENTS, 0);

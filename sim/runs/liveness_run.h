@@ -1,7 +1,8 @@
-// Checks that a cluster keeps serving during one lasting fault (rules 49 to 51).
+// Checks that a cluster keeps serving during one lasting fault (rules 49 to 51, and 71).
 //
-// The seed selects the cluster and the fault: one broken link, several broken links, one slow disk
-// or the loss of a zone. A client writes through every node. The run passes if
+// The seed selects the cluster and the fault: one broken link, several broken links, one slow disk,
+// slow links to one node, or the loss of a zone. A client writes through every node.
+// The run passes if
 //  1. writes pause only at the start of the fault, for a bounded time;
 //  2. from then on the set of live nodes does not change, every live node with a lease completes
 //     writes quickly, and every other running node completes or refuses them quickly;

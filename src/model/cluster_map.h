@@ -55,6 +55,7 @@ enum down_reason {
     DOWN_STUCK,       // it renewed its lease but did not acknowledge writes
     DOWN_BROKEN_LINK, // it could not exchange messages with another live node
     DOWN_SLOW_DISK,
+    DOWN_SLOW_LINK, // needs LEVEL_0_3
     DOWN_REASON_COUNT
 };
 

@@ -47,10 +47,11 @@ class Liveness(seeds.SeedsTest):
         self.assertEqual(run.returncode, 0, run.stdout)
 
     @seeds.needs_mutants
-    def test_both_faults_stall_writes_without_exclusions(self):
+    def test_partial_failures_stall_writes_without_exclusions(self):
         run = self.simulate(seeds.FAST, "--seeds", "1..16", "--break", "exclusion")
         self.assertIn("failed with one broken link", run.stdout)
         self.assertIn("failed with one slow disk", run.stdout)
+        self.assertIn("failed with slow links to one node", run.stdout)
 
 
 class Pipelines(seeds.SeedsTest):

@@ -35,6 +35,14 @@ static void set_address(struct node_entry *entry, const char *address, uint64_t 
                  (unsigned long long)port);
 }
 
+static node_set decode_nodes(const json_t *ids)
+{
+    node_set nodes = 0;
+    for (size_t i = 0; i < json_array_size(ids); i++)
+        nodes |= node_bit((node_id)json_integer_value(json_array_get(ids, i)));
+    return nodes;
+}
+
 static bool decode_entry(struct node_entry *entry, const json_t *object)
 {
     const json_t *id = json_object_get(object, "node_id");
@@ -64,9 +72,9 @@ static bool decode_entry(struct node_entry *entry, const json_t *object)
                  "description");
     entry->has_slow_disk = json_is_true(json_object_get(object, "slow_disk"));
     entry->disk_latency_s = json_number_value(json_object_get(object, "disk_latency_seconds"));
-    const json_t *links = json_object_get(object, "broken_links");
-    for (size_t i = 0; i < json_array_size(links); i++)
-        entry->broken_links |= node_bit((node_id)json_integer_value(json_array_get(links, i)));
+    entry->ack_s = json_number_value(json_object_get(object, "ack_seconds"));
+    entry->broken_links = decode_nodes(json_object_get(object, "broken_links"));
+    entry->slow_links = decode_nodes(json_object_get(object, "slow_links"));
     return true;
 }
 

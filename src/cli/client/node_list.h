@@ -37,6 +37,8 @@ struct node_entry {
     char damage[160]; // a description of the damage in its store; empty if there is none
     bool has_slow_disk;
     double disk_latency_s;
+    double ack_s;          // 0 if the node has not acknowledged a write recently
+    uint64_t slow_links;   // like `broken_links`
     uint64_t broken_links; // bit i - 1 is set if it cannot exchange messages with node i
 };
 

@@ -107,7 +107,10 @@ static void print_faults(const struct node_list *list)
         for (node_id other = node_set_after(entry->broken_links, (node_id)id); other != NODE_NONE;
              other = node_set_after(entry->broken_links, other))
             printf("the network link between nodes %llu and %u is broken\n", id, other);
-        if (is_down && (entry->has_slow_disk || entry->broken_links != 0))
+        for (node_id other = node_set_after(entry->slow_links, (node_id)id); other != NODE_NONE;
+             other = node_set_after(entry->slow_links, other))
+            printf("the network link between nodes %llu and %u has become slow\n", id, other);
+        if (is_down && (entry->has_slow_disk || (entry->broken_links | entry->slow_links) != 0))
             printf("node %llu is running, but is treated as down until its disk or network "
                    "link recovers\n",
                    id);
@@ -132,10 +135,19 @@ static bool has_zones(const struct node_list *list)
 
 void node_commands_print(const struct session *session, const struct node_list *list)
 {
-    static const char *const titles[] = {">NODE",     "STATUS",   "STATE",    "ADDRESS",
-                                         "ROLE",      ">IN SYNC", ">JOINING", ">TARGET",
-                                         ">PROGRESS", "VERSION",  "ZONE"};
     bool shows_zones = has_zones(list);
+    const char *const titles[] = {">NODE",
+                                  "STATUS",
+                                  "STATE",
+                                  "ADDRESS",
+                                  "ROLE",
+                                  ">IN SYNC",
+                                  ">JOINING",
+                                  ">TARGET",
+                                  ">PROGRESS",
+                                  "VERSION",
+                                  shows_zones ? "ZONE" : ">ACK",
+                                  ">ACK"};
     struct grid grid;
     grid_init(&grid, sizeof titles / sizeof *titles - (shows_zones ? 0 : 1), titles);
     for (size_t i = 0; i < list->count; i++) {
@@ -150,6 +162,10 @@ void node_commands_print(const struct session *session, const struct node_list *
         add_name(&grid, entry->version);
         if (shows_zones)
             add_name(&grid, entry->zone);
+        if (entry->ack_s > 0)
+            grid_add(&grid, COLOR_NONE, "%.1fms", entry->ack_s * 1000);
+        else
+            grid_add(&grid, COLOR_DIM, "-");
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);

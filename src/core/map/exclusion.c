@@ -6,7 +6,9 @@ enum {
     // The reports about a crashed node arrive within one heartbeat interval of each other. Until
     // all have arrived, the crash looks like a broken link. This time scales with the lease length.
     LINKS_STABLE_US = 400 * 1000,
-    COPIES_MIN = 2,      // a node with a slow disk is excluded only if this many replicas remain
+    // If the whole network becomes slow, its links are reported within this time of each other.
+    SLOW_LINKS_STABLE_US = 3000 * 1000,
+    COPIES_MIN = 2,      // a slow node is excluded only if this many replicas remain
     SLOWER_TIMES_MIN = 4 // how much slower than other disks a disk must be to be excluded
 };
 
@@ -167,6 +169,98 @@ static bool is_held_for_disk(const struct health *health, const struct cluster_m
     return is_held && can_spare_disk(health, map, node->id);
 }
 
+// --- slow links
+
+// Returns whether the other live in-sync replicas are all in one zone, and the node is outside it.
+static bool is_only_distant_copy(const struct cluster_map *map, const struct replica_set *set,
+                                 node_id id)
+{
+    node_set others = set->in_sync & cluster_map_live(map) & ~node_bit(id);
+    if (others == 0 || !node_set_has(set->in_sync | set->target, id))
+        return false;
+    const char *zone = cluster_map_node(map, node_set_first(others))->zone;
+    for (node_id other = node_set_first(others); other != NODE_NONE;
+         other = node_set_after(others, other))
+        if (strcmp(cluster_map_node(map, other)->zone, zone) != 0)
+            return false;
+    return zone[0] != '\0' && strcmp(cluster_map_node(map, id)->zone, zone) != 0;
+}
+
+// A learner stays, because its own catch-up may be what fills the link.
+static bool can_spare_link(const struct cluster_map *map, node_id id)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct map_keyspace *keyspace = &map->keyspaces[i];
+        if (!has_enough_copies_without(map, keyspace, id))
+            return false;
+        for (unsigned j = 0; j < keyspace->set_count; j++)
+            if (node_set_has(keyspace->sets[j].joining, id) ||
+                is_only_distant_copy(map, &keyspace->sets[j], id))
+                return false;
+    }
+    return true;
+}
+
+// Returns the one of `nodes` that has the most slow links to the others, or NODE_NONE if no such
+// link delays writes. Ties are broken as for broken links.
+static node_id with_most_slow_links(const struct health *health, node_set nodes, node_set primaries)
+{
+    node_id chosen = NODE_NONE;
+    unsigned chosen_rank = 0;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
+        node_set slow = health_slow_links(health, id) & nodes;
+        unsigned rank = 2 * node_set_count(slow) + !node_set_has(primaries, id);
+        if (slow != 0 && ((slow | node_bit(id)) & primaries) != 0 && rank >= chosen_rank) {
+            chosen = id;
+            chosen_rank = rank;
+        }
+    }
+    return chosen;
+}
+
+// Returns the minority of `nodes` without which no slow link delays writes. If there is none, the
+// whole network is slow, and excluding a node would not help.
+static node_set slow_minority(const struct health *health, const struct cluster_map *map,
+                              node_set nodes)
+{
+    node_set reported = 0;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        reported |= health->members[id].latency.slow_links;
+    if ((reported & nodes) == 0)
+        return 0; // fast path for the usual case; this runs on every heartbeat
+    node_set primaries = primaries_of(map);
+    node_set slow = 0;
+    for (node_id id; (id = with_most_slow_links(health, nodes & ~slow, primaries)) != NODE_NONE;) {
+        slow |= node_bit(id);
+        if (node_set_has(primaries, id))
+            primaries = nodes; // any node may take over
+    }
+    return 2 * node_set_count(slow) < node_set_count(nodes) ? slow : 0;
+}
+
+static node_id choose_for_slow_links(const struct health *health, const struct cluster_map *map,
+                                     uint64_t now_us)
+{
+    if (now_us < health->slow_links_changed_us + cluster_map_paced_us(map, SLOW_LINKS_STABLE_US))
+        return NODE_NONE;
+    node_set slow = slow_minority(health, map, cluster_map_live(map));
+    for (node_id id = node_set_first(slow); id != NODE_NONE; id = node_set_after(slow, id))
+        if (can_spare_link(map, id))
+            return id;
+    return NODE_NONE;
+}
+
+static bool is_held_for_slow_links(const struct health *health, const struct cluster_map *map,
+                                   const struct map_node *node)
+{
+    node_set nodes = cluster_map_live(map) | node_bit(node->id);
+    bool lacks_report =
+        node->down_reason == DOWN_SLOW_LINK && !node_set_has(health->reporting, node->id);
+    bool is_slow = (health_slow_links(health, node->id) & nodes) != 0 &&
+                   slow_minority(health, map, nodes) != 0;
+    return (lacks_report || is_slow) && can_spare_link(map, node->id);
+}
+
 // --- combining the link and disk checks
 
 struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
@@ -179,12 +273,17 @@ struct exclusion exclusion_next(const struct health *health, const struct cluste
     node_id id = choose_for_links(health, map);
     if (id != NODE_NONE)
         return (struct exclusion){.node = id, .reason = DOWN_BROKEN_LINK};
-    return (struct exclusion){.node = choose_for_disk(health, map), .reason = DOWN_SLOW_DISK};
+    id = choose_for_disk(health, map);
+    if (id != NODE_NONE)
+        return (struct exclusion){.node = id, .reason = DOWN_SLOW_DISK};
+    return (struct exclusion){.node = choose_for_slow_links(health, map, now_us),
+                              .reason = DOWN_SLOW_LINK};
 }
 
 bool exclusion_holds(const struct health *health, const struct cluster_map *map,
                      const struct map_node *node)
 {
     return RULE(EXCLUSION) &&
-           (is_held_for_links(health, map, node) || is_held_for_disk(health, map, node));
+           (is_held_for_links(health, map, node) || is_held_for_disk(health, map, node) ||
+            is_held_for_slow_links(health, map, node));
 }

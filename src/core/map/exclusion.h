@@ -1,5 +1,5 @@
-// Decides which running members the cluster works without, because a broken link or a slow disk
-// would delay every write (rules 50 and 51).
+// Decides which running members the cluster works without, because a broken link, a slow link or a
+// slow disk would delay every write (rules 50, 51 and 71).
 //
 // An excluded member is marked as down, and is not marked as up while its fault lasts. This is only
 // policy: acceptors check the resulting cluster map like any other, so a wrong decision cannot
@@ -14,15 +14,15 @@ struct exclusion {
     enum down_reason reason;
 };
 
-// Returns the next live member to mark as down because of a broken link or a slow disk. Members are
+// Returns the next live member to mark as down because of its links or its disk. Members are
 // excluded one at a time, because one exclusion can make the next unnecessary. `self` is the
 // calling voter. If it cannot reach a quorum, it cannot change the cluster map and excludes no
 // member.
 struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
                                 node_id self, uint64_t now_us);
 
-// Returns whether `node`, which is marked as down, must stay down because of a broken link or a
-// slow disk, although it is running.
+// Returns whether `node`, which is marked as down, must stay down because of its links or its
+// disk, although it is running.
 bool exclusion_holds(const struct health *health, const struct cluster_map *map,
                      const struct map_node *node);
 

@@ -6,8 +6,10 @@ static void forget(struct health *health, node_id id)
 {
     health->members[id] = (struct member_health){0};
     health->reporting &= ~node_bit(id);
-    for (node_id other = 1; other <= NODES_MAX; other++)
+    for (node_id other = 1; other <= NODES_MAX; other++) {
         health->members[other].report.unheard &= ~node_bit(id);
+        health->members[other].latency.slow_links &= ~node_bit(id);
+    }
 }
 
 void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us)
@@ -64,6 +66,14 @@ void health_on_own_report(struct health *health, node_id self, const struct heal
     health->reporting &= ~report->unheard;
 }
 
+void health_on_latency(struct health *health, node_id member, const struct latency_report *report,
+                       uint64_t now_us)
+{
+    if (health->members[member].latency.slow_links != report->slow_links)
+        health->slow_links_changed_us = now_us;
+    health->members[member].latency = *report;
+}
+
 node_set health_running(const struct health *health, const struct cluster_map *map)
 {
     node_set reporting = health->reporting;
@@ -91,6 +101,17 @@ node_set health_broken_links(const struct health *health, const struct cluster_m
     return node_set_has(running, id) ? health_unreachable(health, id) & running : 0;
 }
 
+node_set health_slow_links(const struct health *health, node_id id)
+{
+    node_set others = node_set_has(health->reporting, id) ? health->reporting & ~node_bit(id) : 0;
+    node_set nodes = health->members[id].latency.slow_links & others;
+    for (node_id other = node_set_first(others); other != NODE_NONE;
+         other = node_set_after(others, other))
+        if (node_set_has(health->members[other].latency.slow_links, id))
+            nodes |= node_bit(other);
+    return nodes;
+}
+
 node_set health_slow_disks(const struct health *health)
 {
     node_set reporting = health->reporting;
@@ -115,7 +136,8 @@ node_set health_hung_disks(const struct health *health)
 bool health_has_faults(const struct health *health, const struct cluster_map *map)
 {
     for (unsigned i = 0; i < map->node_count; i++)
-        if (health_broken_links(health, map, map->nodes[i].id) != 0)
+        if (health_broken_links(health, map, map->nodes[i].id) != 0 ||
+            health_slow_links(health, map->nodes[i].id) != 0)
             return true;
     return health_slow_disks(health) != 0;
 }

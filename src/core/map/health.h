@@ -1,5 +1,5 @@
 // The latest health report of each member: the members from which it receives no messages, and how
-// fast its disk is.
+// fast its disk and its links are.
 //
 // Invariants
 //  1. An entry describes the member's current process, as listed in the cluster map. It is reset
@@ -31,11 +31,18 @@ struct damage_report {
     uint64_t unverified_slots; // that had no intact copy, since the process started
 };
 
+struct latency_report {
+    node_set slow_links; // the members to which the round trip has become slow (rule 71)
+    uint64_t
+        ack_us; // how long the member needs to acknowledge a batch; 0 if it has had none lately
+};
+
 struct member_health {
     uint64_t store_id;
     uint64_t incarnation;
     uint64_t heard_us; // when the member's last message arrived, or when it was admitted
     struct health_report report;
+    struct latency_report latency;
     struct damage_report damage;
 };
 
@@ -43,6 +50,7 @@ struct health {
     struct member_health members[NODES_MAX + 1]; // by node id
     node_set reporting;        // the reachable members that have sent a report, including this node
     uint64_t links_changed_us; // when any member last reported a change in which nodes it can reach
+    uint64_t slow_links_changed_us;
 };
 
 void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us);
@@ -63,6 +71,9 @@ void health_on_report(struct health *health, node_id member, const struct health
 void health_on_own_report(struct health *health, node_id self, const struct health_report *report,
                           uint64_t now_us);
 
+void health_on_latency(struct health *health, node_id member, const struct latency_report *report,
+                       uint64_t now_us);
+
 // Returns the members that are known to be running: those that send health reports, and those from
 // which a reporting member receives messages.
 node_set health_running(const struct health *health, const struct cluster_map *map);
@@ -75,6 +86,9 @@ node_set health_unreachable(const struct health *health, node_id id);
 node_set health_broken_links(const struct health *health, const struct cluster_map *map,
                              node_id id);
 
+// Returns the members whose link with `id` is slow, according to the current report of either end.
+node_set health_slow_links(const struct health *health, node_id id);
+
 // Returns the members whose current health reports say that their disks are slow.
 node_set health_slow_disks(const struct health *health);
 
@@ -83,7 +97,7 @@ node_set health_slow_disks(const struct health *health);
 
 node_set health_hung_disks(const struct health *health);
 
-// Returns whether any member has a slow disk or a broken link.
+// Returns whether any member has a slow disk, or a slow or broken link.
 bool health_has_faults(const struct health *health, const struct cluster_map *map);
 
 #endif

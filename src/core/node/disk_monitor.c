@@ -5,9 +5,7 @@
 
 enum {
     PROBE_INTERVAL_US = 200 * 1000,
-    TICK_GAP_MAX_US = 250 * 1000, // a longer gap is a pause of the process, not a slow disk
-    RELAPSES_MAX = 5,
-    RELAPSE_MEMORY_US = 900 * 1000 * 1000
+    TICK_GAP_MAX_US = 250 * 1000 // a longer gap is a pause of the process, not a slow disk
 };
 
 void disk_monitor_on_batch(struct disk_monitor *monitor, const struct effects *effects)
@@ -27,7 +25,7 @@ void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint6
     monitor->was_last_slow = latency_us >= DISK_SLOW_LATENCY_US;
     if (!monitor->was_last_slow)
         monitor->slow_for_us = 0;
-    if (monitor->was_last_slow || !monitor->is_slow)
+    if (monitor->was_last_slow || !monitor->slowness.is_slow)
         monitor->latency_us = latency_us;
     else if (monitor->latency_us >= DISK_HUNG_LATENCY_US)
         monitor->latency_us = DISK_HUNG_LATENCY_US / 2; // still distrusted, but no longer hung
@@ -52,23 +50,6 @@ void disk_monitor_excuse(struct disk_monitor *monitor, uint64_t from_us, uint64_
         monitor->started_us = to_us - waited_us;
 }
 
-static void judge(struct disk_monitor *monitor, uint64_t now_us)
-{
-    if (monitor->slow_for_us >= DISK_SLOW_AFTER_US) {
-        bool is_recent =
-            monitor->seen_slow_us != 0 && now_us < monitor->seen_slow_us + RELAPSE_MEMORY_US;
-        if (!is_recent)
-            monitor->relapses = 0;
-        else if (!monitor->is_slow && monitor->relapses < RELAPSES_MAX)
-            monitor->relapses++;
-        monitor->is_slow = true;
-        monitor->seen_slow_us = now_us;
-    } else if (monitor->slow_for_us == 0 &&
-               now_us >= monitor->seen_slow_us + (DISK_RECOVERY_US << monitor->relapses)) {
-        monitor->is_slow = false;
-    }
-}
-
 void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects)
 {
     uint64_t now_us = effects->now_us;
@@ -79,8 +60,11 @@ void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects)
         monitor->latency_us = waited_us;
     if (monitor->was_last_slow || waited_us >= DISK_SLOW_LATENCY_US)
         monitor->slow_for_us += gap_us < TICK_GAP_MAX_US ? gap_us : TICK_GAP_MAX_US;
-    judge(monitor, now_us);
-    if (!monitor->is_slow && !monitor->was_last_slow)
+    if (monitor->slow_for_us >= DISK_SLOW_AFTER_US)
+        slowness_note_slow(&monitor->slowness, now_us);
+    else if (monitor->slow_for_us == 0)
+        slowness_note_fast(&monitor->slowness, now_us);
+    if (!monitor->slowness.is_slow && !monitor->was_last_slow)
         return;
     // Probe the disk: requesting a write sequence number (token) makes the host submit a write
     // batch.

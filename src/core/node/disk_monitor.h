@@ -7,26 +7,22 @@
 #define BRUSIO_CORE_NODE_DISK_MONITOR_H
 
 #include "core/effect/effects.h"
+#include "core/node/slowness.h"
 
 // A disk is slow once every batch has taken DISK_SLOW_LATENCY_US or more for DISK_SLOW_AFTER_US.
 #define DISK_SLOW_LATENCY_US (200 * UINT64_C(1000))
 #define DISK_SLOW_AFTER_US (2000 * UINT64_C(1000))
-// A slow disk counts as slow until it has been fast for this long. The time doubles whenever the
-// disk becomes slow again.
-#define DISK_RECOVERY_US (10000 * UINT64_C(1000))
 
 struct disk_monitor {
-    bool is_slow;
-    // The latency of the last timed batch. While `is_slow` is set, that of the last slow batch.
+    struct slowness slowness;
+    // The latency of the last timed batch. While the disk is slow, that of the last slow batch.
     uint64_t latency_us;
-    uint64_t token;        // sequence number of the write batch being timed; 0 if there is none
-    uint64_t started_us;   // when the last timed batch was submitted
-    bool was_last_slow;    // the last timed batch was slow
-    uint64_t slow_for_us;  // for how long all batches have been slow
-    uint64_t seen_slow_us; // when `slow_for_us` was last at DISK_SLOW_AFTER_US or more
-    uint64_t flushed_us;   // when the flush last advanced during a write stall
+    uint64_t token;       // sequence number of the write batch being timed; 0 if there is none
+    uint64_t started_us;  // when the last timed batch was submitted
+    bool was_last_slow;   // the last timed batch was slow
+    uint64_t slow_for_us; // for how long all batches have been slow
+    uint64_t flushed_us;  // when the flush last advanced during a write stall
     uint64_t ticked_us;
-    unsigned relapses;
 };
 
 // Call this when a write batch of the data store is submitted.

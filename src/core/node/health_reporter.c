@@ -17,9 +17,11 @@ static void copy_version(struct health_report *report, struct slice version)
 }
 
 void health_reporter_init(struct health_reporter *reporter, const struct agreement *agreement,
-                          struct health *health, const char *version)
+                          struct health *health, const struct ack_time *ack_times,
+                          const char *version)
 {
-    *reporter = (struct health_reporter){.agreement = agreement, .health = health};
+    *reporter =
+        (struct health_reporter){.agreement = agreement, .health = health, .ack_times = ack_times};
     if (version != NULL)
         copy_version(&reporter->own, slice_of_text(version));
 }
@@ -42,6 +44,46 @@ void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
                                message->repairs, message->unverified_slots};
 }
 
+void health_reporter_on_latency(struct health_reporter *reporter, const struct map_node *from,
+                                const struct message *message, uint64_t now_us)
+{
+    const struct agreement *agreement = reporter->agreement;
+    const struct message_latency *latency = &message->latency;
+    // An echo is a time of the process that it is addressed to.
+    if (message->to_incarnation != agreement->identity.incarnation)
+        return;
+    uint64_t own_us = agreement->busy.turn_us[agreement_self(agreement)];
+    uint64_t peer_us = agreement->busy.turn_us[from->id];
+    link_monitor_on_message(&reporter->links, from, latency, own_us > peer_us ? own_us : peer_us,
+                            now_us);
+    reporter->own_ack_us[from->id] = latency->receiver_ack_us;
+    const struct latency_report report = {latency->slow_links, latency->ack_us};
+    health_on_latency(reporter->health, from->id, &report, now_us);
+}
+
+static void send_latency(struct health_reporter *reporter, struct effects *effects)
+{
+    const struct cluster_map *map = &reporter->agreement->map;
+    node_id self = agreement_self(reporter->agreement);
+    node_set others = reporter->health->reporting & ~node_bit(self);
+    struct latency_report own = {.slow_links = link_monitor_slow(&reporter->links, map)};
+    for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id))
+        if (reporter->own_ack_us[id] > own.ack_us)
+            own.ack_us = reporter->own_ack_us[id];
+    health_on_latency(reporter->health, self, &own, effects->now_us);
+    for (unsigned i = 0; i < map->node_count; i++) {
+        const struct map_node *to = &map->nodes[i];
+        struct message message = {.kind = MESSAGE_LATENCY,
+                                  .latency = {.slow_links = own.slow_links,
+                                              .receiver_ack_us = ack_time_us(
+                                                  &reporter->ack_times[to->id], effects->now_us),
+                                              .ack_us = own.ack_us}};
+        link_monitor_stamp(&reporter->links, to, effects->now_us, &message.latency);
+        if (to->id != self)
+            agreement_send(reporter->agreement, effects, to->id, &message);
+    }
+}
+
 static void send_damage(const struct health_reporter *reporter, struct effects *effects)
 {
     const struct damage_report *own = &reporter->damage;
@@ -62,6 +104,8 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
                                          .version = slice_of_text(own->version)}};
     agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
                        &message);
+    if (cluster_map_speaks(&reporter->agreement->map, LEVEL_0_3))
+        send_latency(reporter, effects);
     if (reporter->has_had_damage)
         send_damage(reporter, effects);
     reporter->sent_us = effects->now_us;
@@ -82,12 +126,12 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     *damage = reporter->damage;
     reporter->has_had_damage |= has_new_damage;
     bool has_changed = has_new_damage || reporter->changed_us == 0 || unheard != own->unheard ||
-                       reporter->disk.is_slow != own->has_slow_disk;
+                       reporter->disk.slowness.is_slow != own->has_slow_disk;
     if (has_changed)
         reporter->changed_us = now_us;
     own->unheard = unheard;
     own->disk_latency_us = reporter->disk.latency_us;
-    own->has_slow_disk = reporter->disk.is_slow;
+    own->has_slow_disk = reporter->disk.slowness.is_slow;
     health_on_own_report(reporter->health, self, own, now_us);
     bool repeats = now_us < reporter->changed_us + cluster_map_paced_us(map, REPORT_INTERVAL_US);
     uint64_t interval_us =

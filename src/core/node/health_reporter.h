@@ -8,11 +8,17 @@
 #include "core/map/agreement.h"
 #include "core/map/health.h"
 #include "core/node/disk_monitor.h"
+#include "core/node/link_monitor.h"
+#include "core/strong/replication/ack_time.h"
 
 struct health_reporter {
     const struct agreement *agreement; // borrowed
     struct health *health;             // borrowed
+    const struct ack_time *ack_times;  // of this node's followers, by node id; borrowed
+    // How long this node needs to acknowledge the batches of each member, as that member reports.
+    uint64_t own_ack_us[NODES_MAX + 1];
     struct disk_monitor disk;
+    struct link_monitor links;
     struct health_report own;
     // When `own` last reported a change in reachability or disk state; 0: never.
     uint64_t changed_us;
@@ -23,14 +29,17 @@ struct health_reporter {
 
 // Initializes the reporter. `version` is the program's version; it is copied and may be NULL.
 void health_reporter_init(struct health_reporter *reporter, const struct agreement *agreement,
-                          struct health *health, const char *version);
+                          struct health *health, const struct ack_time *ack_times,
+                          const char *version);
 
 // Records the health report in a HEALTH message. The sender must be the current process of member
 // `from`, as listed in the cluster map.
 void health_reporter_on_message(struct health_reporter *reporter, node_id from,
                                 const struct message_health *message, uint64_t now_us);
 
-// The same for a DAMAGE message.
+// The same for LATENCY and DAMAGE messages.
+void health_reporter_on_latency(struct health_reporter *reporter, const struct map_node *from,
+                                const struct message *message, uint64_t now_us);
 void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
                                const struct message_damage *message);
 

@@ -194,7 +194,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     membership_init(&node->membership, config, &node->agreement);
     health_reporter_init(&node->health_reporter, &node->agreement, &node->coordinator.health,
-                         config->version);
+                         node->strong.replication.ack_times, config->version);
     redis_addresses_init(&node->redis_addresses, config->redis_address);
     bootstrap_init(&node->bootstrap, config);
     error = strong_init(&node->strong, &node->agreement, stores->data, rng_u64(&rng));
@@ -281,6 +281,10 @@ static void on_liveness(struct node *node, struct effects *effects, uint64_t pee
         return;
     if (message->kind == MESSAGE_DAMAGE) {
         health_reporter_on_damage(&node->health_reporter, from->id, &message->damage);
+        return;
+    }
+    if (message->kind == MESSAGE_LATENCY) {
+        health_reporter_on_latency(&node->health_reporter, from, message, effects->now_us);
         return;
     }
     if (message->kind == MESSAGE_HEALTH) {

@@ -44,6 +44,7 @@ const char *down_reason_text(enum down_reason reason)
         [DOWN_STUCK] = "it did not acknowledge writes in time",
         [DOWN_BROKEN_LINK] = "its network link to another node is broken",
         [DOWN_SLOW_DISK] = "its disk is slow",
+        [DOWN_SLOW_LINK] = "its network link to another node has become slow",
     };
     return texts[reason];
 }

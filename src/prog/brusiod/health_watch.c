@@ -47,6 +47,26 @@ static void log_links(struct health_watch *watch, const struct health *health,
     watch->seen_links[id] = broken;
 }
 
+static void log_slow_links(struct health_watch *watch, const struct health *health, node_id id)
+{
+    if (!node_set_has(health->reporting, id))
+        return;
+    node_set slow = health_slow_links(health, id);
+    node_set changed = (slow ^ watch->slow_links[id]) & health->reporting;
+    watch->slow_links[id] ^= changed;
+    for (node_id other = node_set_after(changed, id); other != NODE_NONE;
+         other = node_set_after(changed, other)) {
+        if (node_set_has(slow, other))
+            log_line(LOG_WARNING,
+                     "the network link between nodes %u and %u has become slow; check the route "
+                     "between them and what else uses it",
+                     id, other);
+        else
+            log_line(LOG_INFO, "the network link between nodes %u and %u is no longer slow", id,
+                     other);
+    }
+}
+
 static void log_risks(struct health_watch *watch, const struct host *host)
 {
     char text[WARNING_BYTES_MAX];
@@ -77,6 +97,8 @@ void health_watch_poll(struct health_watch *watch, const struct host *host, uint
     watch->check_ms = now_ms + CHECK_INTERVAL_MS;
     log_risks(watch, host);
     log_disks(watch, host_health(host));
-    for (unsigned i = 0; i < map->node_count; i++)
+    for (unsigned i = 0; i < map->node_count; i++) {
         log_links(watch, host_health(host), map, map->nodes[i].id);
+        log_slow_links(watch, host_health(host), map->nodes[i].id);
+    }
 }

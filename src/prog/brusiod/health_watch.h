@@ -1,5 +1,5 @@
-// Logs when a member's disk becomes slow or a link between two members breaks, and when the fault
-// ends. These faults are logged even if the cluster cannot take the affected node out of service.
+// Logs when a member's disk becomes slow or a link between two members breaks or becomes slow, and
+// when the fault ends. These faults are logged even if the cluster cannot exclude the node.
 // Also logs when a condition of host/warnings.h begins and ends.
 #ifndef BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 #define BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
@@ -14,7 +14,8 @@ struct health_watch {
     // result of the last check, and `logged_links` is what has been logged.
     node_set seen_links[NODES_MAX + 1];
     node_set logged_links[NODES_MAX + 1];
-    bool is_halted; // as last logged
+    node_set slow_links[NODES_MAX + 1]; // as last logged
+    bool is_halted;                     // as last logged
     bool has_single_copy;
     struct damage_watch damage;
 };

@@ -2,7 +2,7 @@
 #include "map_fixture.h"
 #include "testing.h"
 
-enum { REPORT_US = 1000 * 1000, LATER_US = 2 * REPORT_US, FAST_US = 1000, SLOW_US = 500 * 1000 };
+enum { REPORT_US = 1000 * 1000, LATER_US = 4 * REPORT_US, FAST_US = 1000, SLOW_US = 500 * 1000 };
 
 static struct cluster_map map;
 static struct health health;
@@ -148,5 +148,41 @@ TEST(test_exclusion__a_node_that_starts_does_not_vouch_for_a_dead_member)
     health = (struct health){0};
     health_on_map(&health, &map, LATER_US);
     assert_int_equal(health_unheard(&health, &map, 1, LATER_US), node_bit(3));
+    cluster_map_release(&map);
+}
+
+static void report_slow_links(node_id reporter, node_set links)
+{
+    health_on_latency(&health, reporter, &(struct latency_report){.slow_links = links}, REPORT_US);
+}
+
+TEST(test_exclusion__takes_a_primary_with_slow_links_out_unless_all_links_are_slow)
+{
+    begin(3);
+    report_slow_links(1, node_bit(2) | node_bit(3));
+    assert_int_equal(exclusion_next(&health, &map, 2, LATER_US - 1).node, NODE_NONE);
+    assert_int_equal(excluded(), 1);
+    report_slow_links(2, node_bit(3));
+    assert_int_equal(excluded(), NODE_NONE);
+    mark_down(1, DOWN_SLOW_LINK);
+    assert_false(holds(1));
+    report_slow_links(2, 0);
+    assert_true(holds(1));
+    report_slow_links(1, 0);
+    assert_false(holds(1));
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__keeps_the_only_copy_in_another_zone_despite_a_slow_link)
+{
+    begin(3);
+    report_slow_links(1, node_bit(3));
+    map.nodes[0].zone[0] = map.nodes[1].zone[0] = 'a';
+    map.nodes[2].zone[0] = 'c';
+    assert_int_equal(excluded(), NODE_NONE);
+    map.nodes[1].zone[0] = 'b';
+    assert_int_equal(excluded(), 3);
+    map.keyspaces[0].keyspace.min_in_sync = 3;
+    assert_int_equal(excluded(), NODE_NONE);
     cluster_map_release(&map);
 }

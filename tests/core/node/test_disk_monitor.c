@@ -48,14 +48,14 @@ TEST(test_disk_monitor__ignores_a_short_stall_and_a_pause_of_the_process)
     run(&disk, SLOW_US, SECOND_US);
     disk.effects.now_us += 60 * SECOND_US;
     run(&disk, FAST_US, SECOND_US);
-    assert_false(disk.monitor.is_slow);
+    assert_false(disk.monitor.slowness.is_slow);
 }
 
 TEST(test_disk_monitor__notices_a_write_that_never_ends)
 {
     struct disk disk = {0};
     run(&disk, 1000 * SECOND_US, DISK_SLOW_AFTER_US + SECOND_US);
-    assert_true(disk.monitor.is_slow);
+    assert_true(disk.monitor.slowness.is_slow);
     assert_true(disk.monitor.latency_us >= DISK_SLOW_AFTER_US);
 }
 
@@ -64,11 +64,11 @@ TEST(test_disk_monitor__waits_twice_as_long_after_each_relapse)
     struct disk disk = {0};
     for (unsigned relapses = 0; relapses < 3; relapses++) {
         run(&disk, SLOW_US, DISK_SLOW_AFTER_US + SECOND_US);
-        assert_true(disk.monitor.is_slow);
-        run(&disk, FAST_US, (DISK_RECOVERY_US << relapses) - SECOND_US);
-        assert_true(disk.monitor.is_slow);
+        assert_true(disk.monitor.slowness.is_slow);
+        run(&disk, FAST_US, (SLOWNESS_RECOVERY_US << relapses) - SECOND_US);
+        assert_true(disk.monitor.slowness.is_slow);
         assert_int_equal(disk.monitor.latency_us, SLOW_US);
         run(&disk, FAST_US, 2 * SECOND_US);
-        assert_false(disk.monitor.is_slow);
+        assert_false(disk.monitor.slowness.is_slow);
     }
 }

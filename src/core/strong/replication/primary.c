@@ -229,6 +229,16 @@ void primary_advance(struct replication *replication, struct effects *effects, s
         shard_commit(replication, effects, shard, number);
 }
 
+static void measure_ack(struct ack_time *time, const struct shard *shard, uint64_t number,
+                        uint64_t now_us)
+{
+    for (struct list *link = shard->batches.next; link != &shard->batches; link = link->next) {
+        const struct shard_batch *batch = LIST_ITEM(link, struct shard_batch, link);
+        if (batch->number == number && batch->is_complete)
+            ack_time_add(time, now_us - batch->since_us, now_us);
+    }
+}
+
 void primary_on_batch_ack(struct replication *replication, struct effects *effects, node_id from,
                           const struct message_batch_ack *ack)
 {
@@ -242,6 +252,7 @@ void primary_on_batch_ack(struct replication *replication, struct effects *effec
     follower->committed = ack->committed;
     if (is_news) {
         follower->acknowledged = ack->durable;
+        measure_ack(&replication->ack_times[from], shard, ack->durable, effects->now_us);
         replication->acked_us[from] = effects->now_us;
         primary_advance(replication, effects, shard);
     }

@@ -7,6 +7,7 @@
 
 #include "base/recent.h"
 #include "core/map/wants.h"
+#include "core/strong/replication/ack_time.h"
 #include "core/strong/replication/journal.h"
 #include "core/strong/replication/shard.h"
 #include "core/strong/storage/storage.h"
@@ -47,6 +48,7 @@ struct replication {
     node_set stuck; // live members that have recently failed to acknowledge in time
     uint64_t stuck_us;
     uint64_t acked_us[NODES_MAX + 1]; // when each last acknowledged; for this node, when it wrote
+    struct ack_time ack_times[NODES_MAX + 1];
 
     struct wants wants; // the in-sync sets that must shrink before a write can commit
     bool wants_changed; // strong_wants has something new

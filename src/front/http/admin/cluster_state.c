@@ -123,19 +123,26 @@ static enum node_health health_of(const struct view *view, const struct map_node
     return view->event_log->shares.awaited[node->id] > 0 ? HEALTH_SYNCING : HEALTH_UP;
 }
 
-// Describes the slow disk or the broken links of a running node. Returns NULL if it has neither.
+// Describes the faults of a running node's disk and links. Returns NULL if there are none.
 static json_t *fault_json(const struct view *view, const struct map_node *node)
 {
     node_set links = health_broken_links(view->health, view->map, node->id);
     bool is_slow = node_set_has(health_slow_disks(view->health), node->id);
-    if (links == 0 && !is_slow)
+    node_set slow_links = health_slow_links(view->health, node->id) & ~links;
+    if ((links | slow_links) == 0 && !is_slow)
         return NULL;
     struct buf text;
     buf_init(&text, TEXT_BYTES_MAX);
     buf_append_format(&text, node->state == NODE_DOWN ? "it is running but excluded, because "
                                                       : "it is serving, but ");
     if (is_slow)
-        buf_append_format(&text, "its disk is slow%s", links != 0 ? " and " : "");
+        buf_append_format(&text, "its disk is slow%s", (links | slow_links) != 0 ? " and " : "");
+    if (slow_links != 0) {
+        buf_append_format(&text, "it has a slow link to ");
+        append_nodes(&text, node_set_count(slow_links) == 1 ? "node " : "nodes ", slow_links,
+                     " and ");
+        buf_append_format(&text, "%s", links != 0 ? ", and " : "");
+    }
     if (links != 0) {
         buf_append_format(&text, "it cannot exchange messages with ");
         append_nodes(&text, node_set_count(links) == 1 ? "node " : "nodes ", links, " and ");

@@ -29,6 +29,8 @@ static const char *reason(const struct cluster_map *map, const struct node_statu
                "nodes that are up";
     if (node->down_reason == DOWN_SLOW_DISK)
         return "it is excluded because its disk is slow; it returns once the disk has recovered";
+    if (node->down_reason == DOWN_SLOW_LINK)
+        return "it is excluded because of a slow network link; it returns once that has recovered";
     if (node->state == NODE_DOWN)
         return "the cluster has marked it as down; it returns once it can reach a quorum "
                "of voters";

@@ -111,6 +111,12 @@ static void add_health(struct buf *out, const struct health *health, const struc
     exposition_add(out, "brusio_broken_links", EXPOSITION_GAUGE,
                    "Running members with which this node cannot exchange messages.",
                    node_set_count(health_broken_links(health, map, self)));
+    exposition_add(out, "brusio_slow_links", EXPOSITION_GAUGE,
+                   "Members to which this node's network link has become slow.",
+                   node_set_count(health_slow_links(health, self)));
+    exposition_add(out, "brusio_replica_ack_seconds", EXPOSITION_GAUGE,
+                   "Time that a primary has recently waited for this node to acknowledge a write.",
+                   (double)health->members[self].latency.ack_us / 1e6);
     exposition_add(out, "brusio_cluster_version", EXPOSITION_GAUGE,
                    "The newest protocol version that all members support.", map->level);
 }

@@ -27,9 +27,13 @@ json_t *node_damage_json(const struct damage_report *damage)
 void node_health_put(json_t *object, const struct health *health, const struct cluster_map *map,
                      const struct map_node *node)
 {
-    static const char *const reasons[DOWN_REASON_COUNT] = {
-        [DOWN_UNKNOWN] = "",    [DOWN_SILENT] = "silent",           [DOWN_STOPPED] = "stopped",
-        [DOWN_STUCK] = "stuck", [DOWN_BROKEN_LINK] = "broken_link", [DOWN_SLOW_DISK] = "slow_disk"};
+    static const char *const reasons[DOWN_REASON_COUNT] = {[DOWN_UNKNOWN] = "",
+                                                           [DOWN_SILENT] = "silent",
+                                                           [DOWN_STOPPED] = "stopped",
+                                                           [DOWN_STUCK] = "stuck",
+                                                           [DOWN_BROKEN_LINK] = "broken_link",
+                                                           [DOWN_SLOW_DISK] = "slow_disk",
+                                                           [DOWN_SLOW_LINK] = "slow_link"};
     const struct health_report *report = &health->members[node->id].report;
     bool is_slow = node_set_has(health_slow_disks(health), node->id);
     members_put(object, "zone", string_or_null(node->zone));
@@ -43,4 +47,5 @@ void node_health_put(json_t *object, const struct health *health, const struct c
                 is_slow ? json_real((double)report->disk_latency_us / 1e6) : json_null());
     members_put(object, "damage", node_damage_json(&health->members[node->id].damage));
     members_put(object, "broken_links", nodes_to_json(health_broken_links(health, map, node->id)));
+    members_put(object, "slow_links", nodes_to_json(health_slow_links(health, node->id)));
 }

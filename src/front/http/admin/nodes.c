@@ -99,7 +99,11 @@ static json_t *member_json(const struct host *host, const struct map_node *node,
     members_put_number(object, "slots_target", shares->target[node->id]);
     members_put_number(object, "slots_awaited", shares->awaited[node->id]);
     members_put_number(object, "slots_primary", shares->primary[node->id]);
-    node_health_put(object, host_health(host), map, node);
+    const struct health *health = host_health(host);
+    uint64_t ack_us =
+        node_set_has(health->reporting, node->id) ? health->members[node->id].latency.ack_us : 0;
+    members_put(object, "ack_seconds", ack_us != 0 ? json_real((double)ack_us / 1e6) : json_null());
+    node_health_put(object, health, map, node);
     return object;
 }
 

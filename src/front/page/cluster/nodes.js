@@ -1,8 +1,12 @@
 // The node cards. Each shows a node's state, with buttons to simulate a failure, recover the node or remove it.
+/** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
-import { request } from "../base/api.js";
-import { html, useState } from "../base/library.js";
+import { request, useResource } from "../base/api.js";
+import { duration } from "../base/format.js";
+import { html, useEffect, useState } from "../base/library.js";
 import { ConfirmPlan } from "./plan.js";
+
+const REFRESH_MS = 5000;
 
 /** The keys are the parameter names of /v1/cluster/plan. The node id is appended to `label` and `path`. */
 const ACTIONS = {
@@ -31,27 +35,29 @@ function RestartHint({ id }) {
     return html`<p class="quiet">Restart the node, and it will catch up automatically. After <code>make run</code>, use <code>build/brusio --dir run cluster restart ${id}</code>.</p>`;
 }
 
-/** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[]}} props */
-function Facts({ node, keyspaces }) {
+/** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[], ackSeconds?: number | null}} props */
+function Facts({ node, keyspaces, ackSeconds }) {
     const primaryFor = keyspaces
         .filter(({ primary_nodes: ids }) => ids.includes(node.node_id))
         .map(({ name, primary_nodes: ids }) => (ids.length > 1 ? `part of ${name}` : name));
     return html`<dl class="facts">
         <dt>Primary for</dt><dd>${primaryFor.join(", ") || "no keyspace"}</dd>
+        <dt>Acknowledges in</dt><dd>${ackSeconds ? duration(ackSeconds) : "–"}</dd>
         <dt>Voter</dt><dd>${node.voter ? "yes" : "no"}</dd>
         ${node.zone && html`<dt>Zone</dt><dd>${node.zone}</dd>`}
         <dt>Version</dt><dd>${node.version ?? "unknown"}</dd>
     </dl>`;
 }
 
-/** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[], servesPage: boolean, onSelect: (change: NodeChange) => void}} props */
-function NodeCard({ node, keyspaces, servesPage, onSelect }) {
+/** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[], ackSeconds?: number | null, servesPage: boolean, onSelect: (change: NodeChange) => void}} props */
+function NodeCard({ node, keyspaces, ackSeconds, servesPage, onSelect }) {
     const { node_id: id, slots_target: target, slots_awaited: awaited } = node;
     const { label, severity, actions } = STATES[node.state];
     const { isAdmin, canDrill } = useAccess();
     const allowed = actions.filter((action) => (action === "remove" ? isAdmin : canDrill));
-    // A node that was excluded for a slow disk or a broken link is still running.
-    const isStopped = node.state === "down" && !["slow_disk", "broken_link"].includes(node.down_reason ?? "");
+    // A node that was excluded for its disk or its links is still running.
+    const isStopped =
+        node.state === "down" && !["slow_disk", "slow_link", "broken_link"].includes(node.down_reason ?? "");
     const buttons = allowed.map(
         (action) => html`<button type="button" key=${action} aria-label=${`${ACTIONS[action].label} ${id}`}
             onClick=${() => onSelect({ action, id })}>${ACTIONS[action].verb}</button>`,
@@ -62,7 +68,7 @@ function NodeCard({ node, keyspaces, servesPage, onSelect }) {
         ${node.damage && html`<p><span class="state caution">damage</span> ${node.damage.description}.</p>`}
         ${isStopped && html`<${RestartHint} id=${id} />`}
         ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`Slots in sync on node ${id}`} />`}
-        <${Facts} node=${node} keyspaces=${keyspaces} />
+        <${Facts} node=${node} keyspaces=${keyspaces} ackSeconds=${ackSeconds} />
         <p class="quiet"><a href=${`${location.protocol}//${node.http_address}/`}>${node.http_address}</a>${servesPage && " (this page)"}</p>
         <p class="row">${buttons}</p>
     </li>`;
@@ -75,12 +81,25 @@ function NodeDialog({ action, id, onClose }) {
         plan=${{ [action]: id }} action=${() => request(method, path + id)} onClose=${onClose} />`;
 }
 
+/** Polls the acknowledgment times, which change too often to be part of the event stream. */
+function useAckSeconds() {
+    /** @type {Resource<{nodes: {node_id: number, ack_seconds: number | null}[]}>} */
+    const { value, reload } = useResource("/v1/nodes");
+    useEffect(() => {
+        const timer = setInterval(() => document.hidden || reload(), REFRESH_MS);
+        return () => clearInterval(timer);
+    }, [reload]);
+    return new Map(value?.nodes.map((node) => [node.node_id, node.ack_seconds]));
+}
+
 /** @param {{cluster: ClusterState}} props */
 export function Nodes({ cluster }) {
     const [change, setChange] = useState(/** @type {NodeChange | null} */ (null));
+    const ackSeconds = useAckSeconds();
     const cards = cluster.nodes.map(
         (node) =>
-            html`<${NodeCard} key=${node.node_id} node=${node} keyspaces=${cluster.keyspaces} servesPage=${node.node_id === cluster.answered_by} onSelect=${setChange} />`,
+            html`<${NodeCard} key=${node.node_id} node=${node} keyspaces=${cluster.keyspaces} ackSeconds=${ackSeconds.get(node.node_id)}
+                servesPage=${node.node_id === cluster.answered_by} onSelect=${setChange} />`,
     );
     return html`
         <ul class="cards" aria-label="Nodes">${cards}</ul>
