@@ -1,4 +1,4 @@
-// Checks that a cluster keeps serving during one lasting fault (rules 49 to 51, and 71).
+// Checks that a cluster keeps serving during one lasting fault (rules 49 to 51, and 73).
 //
 // The seed selects the cluster and the fault: one broken link, several broken links, one slow disk,
 // slow links to one node, or the loss of a zone. A client writes through every node.

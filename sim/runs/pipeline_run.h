@@ -1,4 +1,4 @@
-// Checks pipelines while the shards of a keyspace split and merge, and nodes fail (rule 70).
+// Checks pipelines while the shards of a keyspace split and merge, and nodes fail (rule 72).
 // Odd seeds order a pipeline per slot, and even seeds per connection.
 //
 //  1. Each command gets its own reply, and each write is applied at most once.

@@ -149,7 +149,7 @@ struct run_request {
     // empty, and is never transmitted.
     struct slice resolved;
     // The slot of each transaction of a REQUEST_RUN (slot_list.h), or empty if all run in `slot`.
-    // The slots must belong to one shard. Otherwise the request fails with ERR_BUSY (rule 70).
+    // The slots must belong to one shard. Otherwise the request fails with ERR_BUSY (rule 72).
     struct slice slots;
     uint64_t epoch; // the only one in which a write with `slots` may run; set by the router
 };
@@ -228,7 +228,7 @@ static inline struct slice request_slots(const struct request *request)
 }
 
 // A probe is a lookup without commands. It fails with ERR_NOT_FOUND if the write is certain never
-// to be applied in its slots (rule 70).
+// to be applied in its slots (rule 72).
 static inline bool request_is_probe(const struct request *request)
 {
     return request->identity.is_lookup && request_slots(request).length > 0 &&

@@ -1,5 +1,5 @@
 // A list of slots, encoded as two bytes each. A request that runs in several slots of one shard
-// lists the slot of each of its transactions (rule 70), so a slot may occur more than once.
+// lists the slot of each of its transactions (rule 72), so a slot may occur more than once.
 #ifndef BRUSIO_MODEL_SLOT_LIST_H
 #define BRUSIO_MODEL_SLOT_LIST_H
 

@@ -1,5 +1,5 @@
 // Decides which running members the cluster works without, because a broken link, a slow link or a
-// slow disk would delay every write (rules 50, 51 and 71).
+// slow disk would delay every write (rules 50, 51 and 73).
 //
 // An excluded member is marked as down, and is not marked as up while its fault lasts. This is only
 // policy: acceptors check the resulting cluster map like any other, so a wrong decision cannot

@@ -32,7 +32,7 @@ struct damage_report {
 };
 
 struct latency_report {
-    node_set slow_links; // the members to which the round trip has become slow (rule 71)
+    node_set slow_links; // the members to which the round trip has become slow (rule 73)
     uint64_t
         ack_us; // how long the member needs to acknowledge a batch; 0 if it has had none lately
 };

@@ -1,4 +1,4 @@
-// Measures the round trip to each member, and decides which links have become slow (rule 71).
+// Measures the round trip to each member, and decides which links have become slow (rule 73).
 //
 // The measurement needs no packets of its own: a LATENCY message accompanies each health
 // report, and echoes the time of the last one in the other direction, as in NTP. It therefore works

@@ -347,7 +347,7 @@ static bool prepare_forward(const struct router *router, struct relay *relay)
             allow_only_lookups(relay));
 }
 
-// Handles a request whose slots no longer form one shard (rule 70). Returns false if it has had no
+// Handles a request whose slots no longer form one shard (rule 72). Returns false if it has had no
 // effect, so that its client can divide it.
 static bool adapt_to_shards(struct relay *relay, const struct map_keyspace *keyspace)
 {

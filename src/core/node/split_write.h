@@ -1,5 +1,5 @@
 // Finds the outcome of a write in several slots whose shard was split before the gateway had the
-// reply (rule 70). The gateway turns the request into a probe, and sends it to each of the new
+// reply (rule 72). The gateway turns the request into a probe, and sends it to each of the new
 // shards in turn. A probe only asks whether the shard has the write's receipt.
 //
 // Invariants

@@ -292,7 +292,7 @@ static enum outcome try_read(const struct call *call)
     return outcome;
 }
 
-// Rule 70. A write from an earlier epoch must not run even if its slots form one shard again,
+// Rule 72. A write from an earlier epoch must not run even if its slots form one shard again,
 // because a probe may have reported it as not applied.
 static bool fits_shard(const struct call *call)
 {

@@ -86,7 +86,7 @@ bool receipts_load(void *context, struct stored_note note, struct slice bytes);
 
 // Removes the saved replies for nodes that have restarted or left the cluster, because those nodes
 // will not retry their requests. Divides each unplaced receipt whose slots no longer form one shard
-// into a receipt for each slot (rule 70).
+// into a receipt for each slot (rule 72).
 void receipts_on_map(struct receipts *receipts, struct effects *effects,
                      const struct cluster_map *map);
 
