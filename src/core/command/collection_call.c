@@ -193,10 +193,31 @@ struct sample {
     const struct member_index *index;
     struct collection *collection;
     bool has_values;
+    struct slices visible; // the fields to draw from; empty if they are drawn from the tree
 };
+
+// A draw from the tree is repeated until it finds a field that is not hidden. After most fields of
+// a hash have expired together, it is cheaper to list the others once.
+static void prepare_draws(struct sample *sample, uint64_t count)
+{
+    enum { STEPS_PER_DRAW = 16 };
+    struct tree *tree = &sample->collection->trees[0];
+    struct tree_cursor at;
+    uint64_t visible = hash_visible_count(sample->collection);
+    if (visible >= tree_count(tree) / 2 || visible / STEPS_PER_DRAW >= count)
+        return;
+    for (bool more = tree_first(tree, &at); more && sample->visible.count < visible;
+         more = tree_next(&at))
+        if (!hash_hides(sample->collection, &at))
+            slices_append(&sample->visible, tree_key(&at));
+}
 
 static bool draw(const struct sample *sample, struct tree_cursor *at)
 {
+    if (sample->visible.count > 0) {
+        uint64_t i = rng_below(sample->call->txn->setting.rng, sample->visible.count);
+        return tree_find(&sample->collection->trees[0], sample->visible.items[i], at);
+    }
     while (tree_random(&sample->collection->trees[0], at))
         if (!hash_hides(sample->collection, at) || !txn_work(sample->call->txn))
             return true;
@@ -285,17 +306,19 @@ void call_random_members(struct call *call, const struct member_index *index)
 {
     struct collection collection;
     struct tree_cursor at;
-    int64_t wanted = 0;
+    int64_t wanted = 1;
     bool has_count = call_count(call) > 2;
     if ((has_count && !parse_sample(call, index, &wanted)) ||
         !call_open_collection(call, 1, index->type, &collection))
         return;
-    struct sample sample = {call, index, &collection, call_count(call) == 4};
+    struct sample sample = {call, index, &collection, call_count(call) == 4, {0}};
+    prepare_draws(&sample, (uint64_t)(wanted < 0 ? -wanted : wanted));
     if (has_count)
         write_sample(&sample, wanted);
     else if (draw(&sample, &at))
         writer_bytes(call->out, member_at(index, &at));
     else
         writer_null(call->out);
+    slices_release(&sample.visible);
     collection_close(&collection);
 }

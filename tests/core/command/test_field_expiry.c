@@ -75,7 +75,7 @@ COMMAND_TEST(test_field_expiry__many_fields_vanish_at_once_and_for_good)
     EXPECT("hscan h 0 count 10000", "[0, [kept, 1]]");
     EXPECT("hrandfield h", "kept");
     EXPECT("hrandfield h 5", "[kept]");
-    EXPECT("hrandfield h -2", "[kept, kept]");
+    EXPECT("hrandfield h -10000", "[kept, kept, ...");
     EXPECT("sort_ro names by nosort get *->f999", "[nil]");
     setting->may_write = true;
     setting->now_ms += 50;
