@@ -1,4 +1,5 @@
 #include "base/hash.h"
+#include "core/command/events.h"
 #include "front/resp/pubsub/own_writes.h"
 #include "model/store_key.h"
 #include "testing.h"
@@ -37,5 +38,19 @@ TEST(test_own_writes__exclude_a_commit_that_merges_the_write_of_another_client)
     assert_false(includes(&writes, "lock", 3, 5));
     assert_false(includes(&writes, "lock", 1, 5));
     assert_false(includes(&writes, "other", 1, 2));
+    free(writes.ring);
+}
+
+TEST(test_own_writes__exclude_a_write_that_has_deleted_expired_fields)
+{
+    struct own_writes writes = {0};
+    struct commit commit = {.key = slice_of_text("lock"),
+                            .former = stamp_make(1, 1, 1),
+                            .stamp = stamp_make(1, 2, 1),
+                            .events = EVENT_HSET};
+    add(&writes, 1, 2);
+    assert_true(own_writes_include(&writes, &commit));
+    commit.events |= EVENT_HEXPIRED << 8;
+    assert_false(own_writes_include(&writes, &commit));
     free(writes.ring);
 }

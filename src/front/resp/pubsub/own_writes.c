@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "core/command/events.h"
 #include "model/store_key.h"
 
 void own_writes_add(struct own_writes *writes, struct slice encoded)
@@ -17,6 +18,15 @@ void own_writes_add(struct own_writes *writes, struct slice encoded)
     }
 }
 
+// A client does not know that its command has deleted an expired key or field.
+static bool includes_expiry(const struct commit *commit)
+{
+    for (uint64_t events = commit->events; events != 0; events >>= 8)
+        if ((uint8_t)events == EVENT_HEXPIRED)
+            return true;
+    return commit->kind == COMMIT_EXPIRED;
+}
+
 bool own_writes_include(const struct own_writes *writes, const struct commit *commit)
 {
     struct store_key name;
@@ -28,7 +38,7 @@ bool own_writes_include(const struct own_writes *writes, const struct commit *co
         if (write->name_hash != name_hash || stamp_compare(write->stamp, stamp) != 0)
             continue;
         if (stamp_compare(write->former, commit->former) == 0)
-            return commit->kind != COMMIT_EXPIRED;
+            return !includes_expiry(commit);
         stamp = write->former;
     }
     return false;
