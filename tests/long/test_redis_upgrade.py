@@ -20,6 +20,7 @@ WRITERS = 4
 ROUNDS = 25
 ELEMENTS = 1000
 SPUBLISH = "return redis.call('spublish', 'news', 'text')"
+HSETEX = "HSETEX expiring EX 100 FIELDS 1 a 1"
 TOKEN_WITH_CHANNELS = {"name": "app", "role": "write", "prefix": "app:", "pubsub": "news"}
 
 
@@ -50,7 +51,8 @@ class RedisUpgrade(cluster.ClusterTest):
         self.assertTrue(new.set("a", 1, ex=100))
         self.assertEqual([new.incrby("a", 5), new.decr("a"), new.append("a", "0"), new.incrbyfloat("a", 0.5)],
                          [6, 5, 2, 50.5])
-        self.assertIn(old.ttl("a"), range(40, 101))
+        self.assertTrue(new.expire("a", 200))
+        self.assertIn(old.ttl("a"), range(101, 201))
         self.assertEqual([new.persist("a"), new.getset("a", "x"), new.set("a", "y", nx=True)], [True, b"50.5", None])
         self.assertEqual([new.mset({"b": 1, "c": 2}), new.msetnx({"c": 3, "d": 4})], [True, False])
         self.assertEqual([new.rename("b", "d"), new.getdel("c"), new.expire("a", 0)], [True, b"2", True])
@@ -109,7 +111,7 @@ class RedisUpgrade(cluster.ClusterTest):
     def check_functions_and_paged_strings(self, one: redis.Redis, other: redis.Redis) -> None:
         one.function_load("#!lua name=library\nredis.register_function('answer', function() return 42 end)", True)
         self.assertEqual(other.fcall("answer", 0), 42)
-        one.pipeline().delete("paged").setrange("paged", 100000, "end").execute()
+        one.pipeline().delete("paged").setrange("built", 100000, "end").rename("built", "paged").execute()
         self.assertEqual(other.get("paged"), bytes(100000) + b"end")
 
     def check_mixed_cluster(self, new_node: int, old_node: int) -> None:
@@ -130,6 +132,9 @@ class RedisUpgrade(cluster.ClusterTest):
     def check_new_features_wait(self, node: int) -> None:
         client = self.connect(node)
         self.assertRaises(redis.ResponseError, client.eval, SPUBLISH, 0)
+        self.assertRaises(redis.ResponseError, client.execute_command, HSETEX)
+        self.assertRaises(redis.ResponseError, client.setbit, "bitmap", 2 ** 26, 1)
+        self.assertEqual(client.info("server")["redis_version"], "7.2.4")
         refusal = self.nodes.client(node).post("/v1/tokens", TOKEN_WITH_CHANNELS)
         self.assertIn(b"not_yet", refusal.body)
         client.execute_command("CLIENT TRACKING ON NOLOOP")
@@ -160,6 +165,7 @@ class RedisUpgrade(cluster.ClusterTest):
         self.assertEqual(on_new_node.result(), (b"for-new", b"job"))
         self.assertEqual(self.connect(second).incr("right"), WRITERS * ROUNDS + 1)
         self.assertEqual(self.connect(second).eval(SPUBLISH, 0), 0)
+        self.assertEqual(self.connect(second).execute_command(HSETEX), 1)
         self.expect(self.nodes.client(second).post("/v1/tokens", TOKEN_WITH_CHANNELS), 201)
 
 

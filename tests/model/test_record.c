@@ -18,6 +18,7 @@ static void expect_back(const struct record *record)
     assert_int_equal(back.operation.high, record->operation.high);
     assert_int_equal(back.operation.low, record->operation.low);
     assert_int_equal(back.expiry_ms, record->expiry_ms);
+    assert_int_equal(back.extended_ms, record->extended_ms);
     assert_int_equal(back.dead, record->dead);
     assert_int_equal(back.type, record->type);
     assert_int_equal(back.replaced, record->replaced);
@@ -46,6 +47,8 @@ TEST(test_record__comes_back_with_every_field)
             record.done = slice_of(done, fields % 3 == 0 ? sizeof done : DONE_OPERATION_BYTES);
         if ((fields & 128) != 0)
             record.type = UINT8_MAX;
+        expect_back(&record);
+        record.extended_ms = (uint32_t)record.expiry_ms;
         expect_back(&record);
     }
 }

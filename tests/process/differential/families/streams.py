@@ -9,6 +9,9 @@ BLOCK = "BLOCK (2 | 2 | 2 | -1)"
 CLAIM_OPTIONS = "[IDLE <idle> | TIME (1000 | -5)] [RETRYCOUNT <count>] [FORCE] [JUSTID] [LASTID <id>]"
 TIME_FIELDS = (b"$idle", b"$inactive", b"$seen-time", b"$active-time")
 INTERNAL_FIELDS = (b"$radix-tree-keys", b"$radix-tree-nodes")
+# Redis 8.8 describes idempotent producers and XNACK, which Brusio does not have.
+FIELDS_OF_8_8 = (b"$idmp-duration", b"$idmp-maxsize", b"$pids-tracked", b"$iids-tracked", b"$iids-added",
+                 b"$iids-duplicates", b"$nacked-count")
 # Redis 7.0 lacks the first two fields, and miscounts the other two after trimming.
 FIELDS_SINCE_7_2 = (b"$inactive", b"$active-time", b"$entries-read", b"$lag")
 
@@ -47,11 +50,11 @@ def without_unused_consumers(reply: Reply) -> Reply:
 
 
 def info(reply: Reply, _words: Words) -> Reply:
-    return without_unused_consumers(described(reply, INTERNAL_FIELDS + FIELDS_SINCE_7_2))
+    return without_unused_consumers(described(reply, INTERNAL_FIELDS + FIELDS_SINCE_7_2 + FIELDS_OF_8_8))
 
 
 def complete_info(reply: Reply, _words: Words) -> Reply:
-    return described(reply, INTERNAL_FIELDS)
+    return described(reply, INTERNAL_FIELDS + FIELDS_OF_8_8)
 
 
 FAMILY = Family(
