@@ -192,7 +192,6 @@ class Failures(SourceTest):
 
         self.source.set("counter", 0)
         follower = self.follow()
-        self.cluster.set_lease(cluster.DEFAULT_LEASE_MS)
         threads = cluster.Threads()
         self.addCleanup(threads.stop)
         threads.start(count)
@@ -204,7 +203,6 @@ class Failures(SourceTest):
             self.cluster.restart(primary)
         threads.stop()
         self.assertGreater(follower.finish()["commands"], 0)
-        self.cluster.set_lease(cluster.LONG_LEASE_MS)
         self.cluster.settle()
         self.assertEqual(self.warnings("--compare"), [])
 

@@ -1,0 +1,104 @@
+"""Moves a Redis with running BullMQ workers to Brusio, whose primary is killed twice during the copy.
+
+BRUSIO_MOVE_IN_KEYS sets the number of further keys. The test prints how long the application was stopped.
+"""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import time
+import unittest
+
+import redis  # type: ignore[import]
+
+import cluster
+import following
+import ports
+import redis_servers
+
+KEYS = int(os.environ.get("BRUSIO_MOVE_IN_KEYS", "10000"))
+COPY_SECONDS = 1800
+FILL_KEYS = 1000
+FILL = """for i = tonumber(ARGV[1]), tonumber(ARGV[2]) do
+    local text = redis.sha1hex(i)
+    if i % 2 == 0 then redis.call('set', 'filler:' .. i, text:rep(5), 'ex', 86400)
+    else redis.call('hset', 'filler:' .. i, 'a', text, 'b', text, 'c', text, 'd', text, 'e', text) end
+end"""
+HAS_BULLMQ = os.path.isdir(os.path.join(cluster.ROOT, "tools", "npm", "node_modules", "bullmq"))
+
+
+class Application:
+    def __init__(self, test: unittest.TestCase, log: pathlib.Path, *words: str) -> None:
+        self.log = log
+        script = os.path.join(cluster.ROOT, "tests", "clients", "bullmq_steady.mjs")
+        with log.open("wb") as output:
+            self.process = test.enterContext(
+                subprocess.Popen(["node", script, *words], stdin=subprocess.PIPE, stdout=output, bufsize=0))
+        test.addCleanup(self.process.kill)
+
+    def jobs(self, event: str) -> list[int]:
+        return [int(line.split()[1]) for line in self.log.read_text().split("\n")[:-1] if line.startswith(event)]
+
+    def start(self) -> None:
+        assert self.process.stdin is not None
+        self.process.stdin.write(b"start\n")
+        cluster.wait_for("the application runs a job", lambda: self.jobs("ran"))
+
+    def stop(self) -> None:
+        self.process.communicate(timeout=cluster.COMMAND_SECONDS)
+        assert self.process.returncode == 0
+
+
+def kill_primary(nodes: cluster.Cluster) -> None:
+    def primary_at(node: int) -> int | None:
+        return nodes.client(node).ask("GET", "/nodes_for_key/any").json().get("primary")
+
+    primary = cluster.wait_for("there is a primary", lambda: primary_at(1))
+    nodes.kill(primary)
+    cluster.wait_for("another node takes over", lambda: primary_at(primary % 3 + 1) not in (None, primary))
+    nodes.restart(primary)
+
+
+@unittest.skipUnless(HAS_BULLMQ, "BullMQ is not installed: run tools/install-deps test-long")
+class MoveIn(cluster.ClusterTest):
+    def test_every_job_runs_once(self) -> None:
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-move-in-")))
+        source_port = redis_servers.start(self, str(scratch)).port
+        source = self.enterContext(redis.Redis(port=source_port))
+        for first in range(0, KEYS, FILL_KEYS):
+            source.eval(FILL, 0, first, min(first + FILL_KEYS, KEYS) - 1)
+        nodes = self.new_cluster(3, "--redis-port", ports.redis_block())
+        old_url = f"redis://127.0.0.1:{source_port}"
+        new_url = f"redis://:{nodes.token}@127.0.0.1:{nodes.described[0]['redis_port']}"
+        old, new = Application(self, scratch / "old", old_url), Application(self, scratch / "new", new_url, "drain")
+        old.start()
+
+        follower = following.Follower(self, nodes, old_url)
+        cluster.wait_for("the copy begins", lambda: nodes.client(1).page(limit=1).json().get("keys"), COPY_SECONDS)
+        kill_primary(nodes)
+        follower.await_report(COPY_SECONDS, status="following")
+        nodes.settle()
+        source.client_kill_filter(_type="slave")
+        kill_primary(nodes)
+        nodes.settle()
+        offset = source.info()["master_repl_offset"]
+        cluster.wait_for("the copy catches up", lambda: source.info().get("slave0", {}).get("offset", 0) >= offset)
+
+        stopped = time.monotonic()
+        old.stop()
+        follower.finish()
+        new.start()
+        print(f"With {KEYS} keys, the application was stopped for {time.monotonic() - stopped:.2f} s.", flush=True)
+        new.stop()
+
+        added = sorted(old.jobs("added") + new.jobs("added"))
+        self.assertEqual(added, list(range(1, len(added) + 1)))
+        self.assertEqual(sorted(old.jobs("ran") + new.jobs("ran")), added)
+        target = self.enterContext(redis.Redis.from_url(new_url))
+        self.assertEqual(target.zcard("bull:orders:completed"), len(added))
+        self.assertEqual(target.dbsize() - len(target.keys("bull:*")), KEYS)
+
+
+if __name__ == "__main__":
+    unittest.main()
