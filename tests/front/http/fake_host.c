@@ -534,9 +534,7 @@ void host_follow_strong(struct host *host)
 
 const struct health *host_health(const struct host *host)
 {
-    static const struct health no_reports;
-    (void)host;
-    return &no_reports;
+    return &host->health;
 }
 
 // This host has no node to run the call on.

@@ -45,6 +45,7 @@ struct host {
     const char *bundle;      // what an export gives
     struct bundle_counts import;
     struct node_status status;
+    struct health health;
     struct fake_record records[FAKE_RECORDS_MAX];
     uint64_t sequence;
 

@@ -325,6 +325,29 @@ static void append_sentence(struct buf *out, const char *warning)
     buf_append_format(out, "%s%c%s.", out->length > 0 ? " " : "", toupper(warning[0]), warning + 1);
 }
 
+// Damage that a node has fully repaired does not count.
+static node_set damaged_nodes(const struct view *view)
+{
+    node_set damaged = 0;
+    for (unsigned i = 0; i < view->map->node_count; i++) {
+        node_id id = view->map->nodes[i].id;
+        const struct damage_report *damage = &view->health->members[id].damage;
+        if ((damage->slots | damage->lost_records | damage->metadata | damage->unverified_slots) !=
+            0)
+            damaged |= node_bit(id);
+    }
+    return damaged;
+}
+
+static void append_damage(struct buf *out, node_set damaged)
+{
+    if (damaged == 0)
+        return;
+    bool one = node_set_count(damaged) == 1;
+    append_nodes(out, one ? " Node " : " Nodes ", damaged, " and ");
+    buf_append_format(out, " report%s damaged data.", one ? "s" : "");
+}
+
 static json_t *sentence_json(const struct view *view, const struct tolerance *tolerance)
 {
     struct buf text;
@@ -351,6 +374,7 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     cluster_state_append_tolerance(&text, "the cluster", view->map, tolerance);
     text.bytes[start] = (uint8_t)toupper(text.bytes[start]);
     buf_append_format(&text, ".");
+    append_damage(&text, damaged_nodes(view));
     if (warning_of_single_copy(view->map, warning))
         append_sentence(&text, warning);
     return take_text(&text);
@@ -366,7 +390,7 @@ static const char *overall_state(const struct view *view, const struct tolerance
         return "critical";
     bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
                    view->event_log->moves_left == 0 && view->status.unheard == 0 &&
-                   !health_has_faults(view->health, view->map);
+                   !health_has_faults(view->health, view->map) && damaged_nodes(view) == 0;
     return healthy ? "healthy" : "degraded";
 }
 

@@ -78,6 +78,23 @@ TEST_WITH(test_cluster__reports_its_health, testbed_setup, testbed_teardown)
     json_decref(answer);
 }
 
+TEST_WITH(test_cluster__is_degraded_until_damage_is_repaired, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    for (unsigned i = 0; i < t->host.map.keyspace_count; i++)
+        t->host.map.keyspaces[i].sets[0].in_sync = 7;
+    set_state(t, 3, NODE_UP);
+    t->host.health.members[2].damage.lost_records = 1;
+    json_t *answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "degraded");
+    assert_non_null(strstr(text_of(answer, "sentence"), "Node 2 reports damaged data."));
+    json_decref(answer);
+    t->host.health.members[2].damage = (struct damage_report){.repairs = 1};
+    answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "healthy");
+    json_decref(answer);
+}
+
 TEST_WITH(test_cluster__warns_of_a_single_copy_and_of_a_halt, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
