@@ -1,4 +1,4 @@
-"""The page's view of collections, in a browser."""
+"""The page's editor for collections, its search, its console and its Redis figures, in a browser."""
 
 import unittest
 
@@ -20,7 +20,9 @@ class CollectionsPageTest(test_redis.RedisTest):
         client.hset("profile", "name", "<b>Ada</b>")
         client.sadd("tags", b"\xff")
         client.zadd("scores", {"ada": 1.5})
-        client.xadd("events", {"kind": "login"})
+        for number in range(1, 151):
+            client.xadd("events", {"kind": "login" if number == 150 else "visit"}, id=f"{number}-0")
+        client.hset("job", mapping={"timestamp": 1, "stacktrace": "at process (worker.js:1) " * 40})
         assert self.cluster is not None
         pages.run_script("collections.mjs", self.cluster)
 

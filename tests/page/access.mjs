@@ -33,7 +33,7 @@ test("the page shows only what a token can use, and stays current", () =>
 
         await signInAgain(page, scoped);
         await page.getByRole("banner").getByText("shop (read)").waitFor();
-        assert.deepEqual(await tabsOf(page), ["Cluster", "Keys"]);
+        assert.deepEqual(await tabsOf(page), ["Cluster", "Keys", "Console"]);
         await page.getByText("All 3 nodes are up.").waitFor();
         assert.deepEqual(
             await page

@@ -17,6 +17,7 @@ import { userOf, useStored } from "./offline/storage.js";
 const People = lazy(async () => (await import("./people/people.js")).People);
 const Cluster = lazy(async () => (await import("./cluster/cluster.js")).Cluster);
 const Keys = lazy(async () => (await import("./keys/keys.js")).Keys);
+const Console = lazy(async () => (await import("./keys/console.js")).Console);
 const Accept = lazy(async () => (await import("./people/accept.js")).Accept);
 
 /** @param {Access} access */
@@ -26,6 +27,7 @@ function viewsOf(access) {
         { name: "people", title: "People", View: People, isShown: access.canManagePeople },
         { name: "cluster", title: "Cluster", View: Cluster, isShown: !access.isGuest },
         { name: "keys", title: "Keys", View: Keys, isShown: !access.isGuest },
+        { name: "console", title: "Console", View: Console, isShown: !access.isGuest },
     ].filter((view) => view.isShown);
 }
 

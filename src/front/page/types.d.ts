@@ -146,6 +146,8 @@ interface ListedKey {
     type: string;
     size: number;
     ttl_ms?: number;
+    /** The number of a collection's items, if it is known. */
+    count?: number;
 }
 
 interface KeyPage {
@@ -161,9 +163,9 @@ interface CollectionSummary {
     expires?: string;
 }
 
-type ItemPart = "id" | "member" | "score" | "field" | "value";
+type RedisCommand = (string | number)[];
 
-type CollectionItem = Partial<Record<ItemPart | `${ItemPart}_base64`, string>> & { fields?: CollectionItem[] };
+type RedisReply = string | bigint | null | Error | RedisReply[];
 
 type VersionJson = { state: string; expires?: string } & ({ value: string } | { value_base64: string });
 

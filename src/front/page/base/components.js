@@ -134,6 +134,15 @@ export function CopyField({ label, value }) {
 }
 
 /**
+ * An input for a search that is too slow for every keystroke. It starts on Enter, or when the input is cleared.
+ * @param {{search: (text: string) => void}} props
+ */
+export function SearchInput({ search, ...attributes }) {
+    return html`<input type="search" autocapitalize="off" spellcheck=${false} ...${attributes}
+        onChange=${(event) => search(event.currentTarget.value)} onInput=${(event) => event.currentTarget.value || search("")} />`;
+}
+
+/**
  * A drop-down list. `options` maps each value to its label.
  * @param {{label: string, options: Record<string, string>, initial?: string}} props
  */
@@ -155,8 +164,8 @@ export function CheckBoxes({ legend, name, values, initial }) {
 
 /**
  * `verb` is the label of the confirmation button.
- * @typedef {{title: string, verb: string, danger?: boolean, action: () => Promise<unknown>, onClose: () => void,
- *     children: Children}} ConfirmProps
+ * @typedef {{title: string, verb: string, danger?: boolean, action: (data: FormData) => Promise<unknown>,
+ *     onClose: () => void, children: Children}} ConfirmProps
  */
 
 /**
@@ -181,7 +190,7 @@ export function Dialog({ title, onClose, content }) {
  */
 export function Confirm({ title, children, verb, danger, disabled = false, action, onClose }) {
     /** @param {() => void} close */
-    const content = (close) => html`<${Form} submit=${() => action().then(close)}>
+    const content = (close) => html`<${Form} submit=${(/** @type {FormData} */ data) => action(data).then(close)}>
         ${children}
         <p class="row end">
             <button type="button" onClick=${close}>Cancel</button>

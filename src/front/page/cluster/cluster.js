@@ -1,14 +1,15 @@
-// The Cluster view: a health summary, the keyspaces, the nodes, tokens, metrics and recent events.
+// The Cluster view: health, main figures, the keyspaces, the nodes, tokens, metrics, the slow log and recent events.
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
 import { useResource } from "../base/api.js";
 import { Pending } from "../base/components.js";
 import { html, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
+import { Overview, SlowLog, useActivity } from "./activity.js";
 import { Events } from "./events.js";
 import { Join } from "./join.js";
 import { Keyspaces } from "./keyspaces.js";
-import { Metrics } from "./metrics.js";
+import { Metrics, useHistory } from "./metrics.js";
 import { Nodes } from "./nodes.js";
 import { Ring } from "./ring.js";
 import { Roaming } from "./roaming.js";
@@ -37,18 +38,23 @@ function MoveProgress({ progress }) {
 export function Cluster() {
     const { cluster, error, reload } = useCluster();
     const { isAdmin } = useAccess();
+    const history = useHistory();
+    const { info, slow } = useActivity();
     if (!cluster) return html`<${Pending} error=${error} retry=${reload} />`;
-    if (cluster.answered_by === null) return html`<${Roaming} nodes=${cluster.nodes} />`;
+    if (cluster.answered_by === null) return html`<${Roaming} nodes=${cluster.nodes} history=${history} />`;
     return html`
         <h1>Cluster</h1>
         <p class=${`health ${SEVERITIES[cluster.state]}`} role="status">${cluster.sentence}</p>
         <${MoveProgress} progress=${cluster.progress} />
+        <${Overview} info=${info} history=${history.value} node=${cluster.answered_by} />
         <h2>Keyspaces</h2>
         <${Keyspaces} cluster=${cluster} />
         <h2>Nodes</h2>
         <div class="columns"><div><${Nodes} cluster=${cluster} /></div><${Ring} nodes=${cluster.nodes} /></div>
         ${isAdmin && html`<${Join} nodes=${cluster.nodes} /><${Tokens} keyspaces=${cluster.keyspaces} />`}
-        <${Metrics} />
+        <${Metrics} ...${history} />
+        <h2>This node's slow log</h2>
+        <${SlowLog} slow=${slow} />
         <h2>Recent events</h2>
         <${Events} />`;
 }

@@ -59,13 +59,18 @@ function MetricsTable({ times, series }) {
     </details>`;
 }
 
-export function Metrics() {
+export function useHistory() {
     /** @type {Resource<MetricsHistory>} */
     const { value, error, reload } = useResource("/v1/history");
     useEffect(() => {
         const timer = setInterval(() => document.hidden || reload(), REFRESH_MS);
         return () => clearInterval(timer);
     }, [reload]);
+    return { value, error, reload };
+}
+
+/** @param {Resource<MetricsHistory>} props */
+export function Metrics({ value, error, reload }) {
     const times = useMemo(() => {
         if (!value) return [];
         const end = new Date(value.time).getTime() / 1000;

@@ -19,9 +19,9 @@ function PeerRow({ peer, nodes }) {
 
 /**
  * `nodes` are the members in this peer's copy of the cluster map.
- * @param {{nodes: ClusterNode[]}} props
+ * @param {{nodes: ClusterNode[], history: Resource<MetricsHistory>}} props
  */
-export function Roaming({ nodes }) {
+export function Roaming({ nodes, history }) {
     /** @type {Resource<PeerList>} */
     const { value } = useResource(`/v1/peers?limit=${PEERS_MAX}`);
     return html`
@@ -30,5 +30,5 @@ export function Roaming({ nodes }) {
         <p>To check the cluster's health or manage its nodes, open a member's page.</p>
         <h2>Peers</h2>
         <ul class="events" aria-label="Peers">${value?.peers.map((peer) => html`<${PeerRow} key=${peer.store_id} peer=${peer} nodes=${nodes} />`)}</ul>
-        <${Metrics} />`;
+        <${Metrics} ...${history} />`;
 }

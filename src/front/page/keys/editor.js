@@ -37,7 +37,7 @@ const labelOf = (name) => shortName(percentDecode(name));
 const draftIdOf = (keyspace, name) => `key ${keyspace.name} ${name}`;
 
 const NOT_ADDRESSABLE =
-    "The page cannot open this key, because a URL cannot contain it. Use brusio txn or a Redis client.";
+    "The page cannot open this key, because a URL cannot contain it. Use the console or a Redis client.";
 
 /**
  * Selects a TTL. The default is to keep the key's current expiry time.
@@ -251,7 +251,7 @@ export function Editor({ keyspace, name, onChanged }) {
     return html`<${Panel} keyspace=${keyspace} title=${labelOf(name)}>
         ${full !== labelOf(name) && html`<details><summary>Full key</summary><pre>${full}</pre></details>`}
         ${isAddressable(name) ? (error || !(record || summary)) && html`<${Pending} error=${error} retry=${load} />` : html`<p>${NOT_ADDRESSABLE}</p>`}
-        ${summary && html`<${Collection} ...${{ keyspace, name, summary }} />`}
+        ${summary && html`<${Collection} key=${summary.type} ...${{ keyspace, name, summary, onChanged }} reload=${load} />`}
         ${record?.bytes && html`<${EditForm} ...${{ keyspace, name, record, onChanged }} reload=${load} />`}
         ${
             record?.bytes === null &&

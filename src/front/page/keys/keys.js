@@ -2,12 +2,20 @@
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
 import { getJson, useResource } from "../base/api.js";
-import { Pending } from "../base/components.js";
+import { Pending, SearchInput, Select } from "../base/components.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
 import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
 import { Editor, NewKey, UnsavedKeys } from "./editor.js";
+import { TYPES } from "./items.js";
+import { isSearch } from "./listing.js";
 import { Tree } from "./tree.js";
+
+const TYPE_OPTIONS = {
+    "": "Any",
+    string: "String",
+    ...Object.fromEntries(Object.entries(TYPES).map(([type, { label }]) => [type, label])),
+};
 
 /**
  * Returns the keyspaces to offer in the selector. A family (a keyspace that is divided into channels) is replaced by
@@ -30,7 +38,7 @@ async function editableKeyspaces(keyspaces) {
 }
 
 /** @param {string[]} [scope] the keyspaces to which the token is limited */
-function useKeyspaces(scope) {
+export function useKeyspaces(scope) {
     /** @type {Resource<{keyspaces: Keyspace[]}>} */
     const { value, error, reload } = useResource("/v1/keyspaces");
     /** @type {Resource<PeerList>} */
@@ -58,6 +66,8 @@ export function Keys({ route: [keyspaceName, name, action] }) {
     const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
     const [filter, setFilter] = useState(access.prefix);
     const [hasFolders, setHasFolders] = useState(true);
+    const [pattern, setPattern] = useState("");
+    const [type, setType] = useState("");
     const [revision, setRevision] = useState(0);
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
     const keyspace = keyspaces.find((each) => each.name === keyspaceName) ?? keyspaces[0];
@@ -67,20 +77,25 @@ export function Keys({ route: [keyspaceName, name, action] }) {
     const prefix = parseName(access.prefix.startsWith(filter) ? access.prefix : filter);
     const isNew = action === "new";
     const selected = name === undefined || isNew ? undefined : toBinary(percentDecode(name));
+    // Redis commands cannot reach a channel.
+    const search = keyspace.family ? { pattern: "", type: "" } : { pattern: parseName(pattern), type };
+    const range = { keyspace, prefix, ...search, labelFrom: 0, hasFolders: hasFolders && !isSearch(search) };
     /** @param {string} key */
     const onSelect = (key) => navigate("keys", keyspace.name, percentEncode(fromBinary(key)));
     return html`
         <h1>Keys</h1>
-        <div class="row fields">
+        <div class="row fields filters">
             <label>Keyspace <select value=${keyspace.name} onChange=${(event) => navigate("keys", event.currentTarget.value)}>
                 ${keyspaces.map((each) => html`<option key=${each.name}>${each.name}</option>`)}</select></label>
             <label>Prefix <input type="search" autocapitalize="off" spellcheck=${false} value=${filter} onInput=${(event) => setFilter(event.currentTarget.value)} /></label>
-            <label class="option"><input type="checkbox" checked=${hasFolders} onChange=${() => setHasFolders(!hasFolders)} /> Folders</label>
+            <label>Pattern <${SearchInput} placeholder="*:failed" disabled=${keyspace.family} search=${setPattern} /></label>
+            <${Select} label="Type" options=${TYPE_OPTIONS} disabled=${keyspace.family} onChange=${(event) => setType(event.currentTarget.value)} />
+            <label class="option"><input type="checkbox" checked=${range.hasFolders} disabled=${isSearch(range)} onChange=${() => setHasFolders(!hasFolders)} /> Folders</label>
             ${access.canWrite && html`<a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>`}
         </div>
         <${UnsavedKeys} keyspace=${keyspace} openName=${name} />
         <div class="columns even">
-            <${Tree} key=${`${keyspace.name} ${hasFolders} ${prefix}`} range=${{ keyspace, prefix, labelFrom: 0, hasFolders }} ...${{ selected, revision, onSelect }} />
+            <${Tree} key=${JSON.stringify([keyspace.name, hasFolders, prefix, pattern, type])} ...${{ range, selected, revision, onSelect }} />
             ${selected !== undefined && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
             ${isNew && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
         </div>`;

@@ -1,6 +1,7 @@
 // Lists the contents of a folder. A folder is a key prefix that ends with ":" or "/". All names are binary strings.
 import { getJson } from "../base/api.js";
 import { fromBinary, fromText, percentEncode, shortName, toBinary } from "./bytes.js";
+import { searchPage } from "./search.js";
 
 /**
  * A key, or a folder if `listed` is absent. `label` is the part of the name that the tree displays.
@@ -18,8 +19,10 @@ import { fromBinary, fromText, percentEncode, shortName, toBinary } from "./byte
  */
 
 /**
- * The keys that start with `prefix`. Labels omit the first `labelFrom` bytes of a name.
- * @typedef {{keyspace: Keyspace, prefix: string, labelFrom: number, hasFolders: boolean}} Range
+ * The keys that start with `prefix`, and that have the `pattern` and the `type` unless these are empty. Labels omit
+ * the first `labelFrom` bytes of a name.
+ * @typedef {{keyspace: Keyspace, prefix: string, pattern: string, type: string, labelFrom: number,
+ *     hasFolders: boolean}} Range
  */
 
 const PAGE_SIZE = 100;
@@ -30,6 +33,9 @@ const SORTED_BYTES = 454;
 const REQUESTS_PER_PAGE = 10;
 // A node refuses a delimiter with one of these statuses while it cannot list keys in order.
 const NOT_SORTED = [400, 503];
+
+/** @param {Pick<Range, "pattern" | "type">} range */
+export const isSearch = ({ pattern, type }) => Boolean(pattern || type);
 
 /**
  * Returns the subfolder of the range that contains `name`, or null if there is none.
@@ -49,6 +55,7 @@ export function folderOf({ prefix, hasFolders }, name) {
  * @returns {Promise<KeyPage>}
  */
 async function fetchPage(range, { isSorted, delimiter, start, cursor }, wanted, signal) {
+    if (isSearch(range)) return searchPage(range, cursor, signal);
     const limit = String(isSorted ? Math.min(wanted, LIMIT_MAX) : LIMIT_MAX);
     // URLSearchParams would encode the bytes as UTF-8 a second time.
     const query = Object.entries({ prefix: range.prefix, delimiter, start, cursor, limit })

@@ -26,7 +26,7 @@ export const pathOf = (keyspace, key) => `/v1/kv/${encodeURIComponent(keyspace.n
  * @param {Keyspace} keyspace
  * @param {string} key
  */
-export const collectionPathOf = (keyspace, key) => `/v1/collections/${encodeURIComponent(keyspace.name)}/${key}`;
+const collectionPathOf = (keyspace, key) => `/v1/collections/${encodeURIComponent(keyspace.name)}/${key}`;
 
 /**
  * @param {Keyspace} keyspace

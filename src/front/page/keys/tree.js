@@ -1,10 +1,12 @@
 // The tree of keys. It follows the ARIA tree pattern: the tree is one tab stop, and the arrow keys move within it.
 /** @import {Folder, Row} from "./folders.js" */
 /** @import {Range} from "./listing.js" */
-import { shortDuration, size } from "../base/format.js";
+import { count, shortDuration, size } from "../base/format.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../base/library.js";
-import { collectionLabel, ItemCount } from "./collection.js";
+import { ItemCount } from "./collection.js";
 import { useFolders } from "./folders.js";
+import { TYPES } from "./items.js";
+import { isSearch } from "./listing.js";
 
 const REFRESH_MS = 2000;
 const PAUSE_FACTOR = 4;
@@ -14,10 +16,11 @@ const PAUSE_FACTOR = 4;
  * @param {string} name
  * @param {ListedKey} listed
  */
-function detailsOf(keyspace, name, { type, etag, size: bytes, ttl_ms: ttlMs }) {
-    const label = collectionLabel(type);
+function detailsOf(keyspace, name, { type, etag, size: bytes, count: items, ttl_ms: ttlMs }) {
+    const label = TYPES[type]?.label;
+    const length = items === undefined ? html`<${ItemCount} ...${{ keyspace, name, etag }} />` : count(items, "item");
     return html` <small class="details"><span>${label ?? "String"}</span>${" "}
-        <span>${label ? html`<${ItemCount} ...${{ keyspace, name, etag }} />` : size(bytes)}</span>${" "}
+        <span>${label ? length : size(bytes)}</span>${" "}
         <span>${ttlMs !== undefined && html`<span class="caption">TTL </span>${shortDuration(ttlMs / 1000)}`}</span></small>`;
 }
 
@@ -25,6 +28,7 @@ function detailsOf(keyspace, name, { type, etag, size: bytes, ttl_ms: ttlMs }) {
 function statusOf({ range, contents, error }) {
     if (error) return html`<span class="error sentence">${error.message} <u>Try again</u></span>`;
     if (!contents) return html`<span class="quiet">Loading…</span>`;
+    if (!contents.next && isSearch(range)) return html`<span>No keys match.</span>`;
     if (!contents.next)
         return html`<span>${range.prefix ? "No keys have this prefix." : "This keyspace is empty."}</span>`;
     return html`<span><u>Show more</u>${!contents.next.isSorted && " (more keys can appear anywhere above)"}</span>`;
@@ -92,6 +96,7 @@ export function Tree({ range, selected, revision, onSelect }) {
     /** @param {Row[]} shown */
     const foldersOf = (shown) => [...new Set(shown.map(({ parent }) => parent))];
     usePolling(async () => {
+        if (isSearch(range)) return; // It may read all keys.
         const visible = rows.filter((_, index) => {
             const box = tree.current?.children[index]?.getBoundingClientRect();
             return box && box.bottom > 0 && box.top < innerHeight;

@@ -1,0 +1,143 @@
+// The Console view, which runs Redis commands. Its history stays in memory, because commands can hold secrets.
+import { useAccess } from "../base/access.js";
+import { Confirm, Form, fieldOf, Pending } from "../base/components.js";
+import { html, useEffect, useRef, useState } from "../base/library.js";
+import { navigate } from "../base/route.js";
+import { useKeyspaces } from "./keys.js";
+import { binaryOf, pipeline, readable } from "./redis.js";
+
+/** @typedef {{text: string, commands: string[][]}} Input */
+
+const HISTORY_MAX = 100;
+const ELEMENTS_MAX = 1000;
+const REPLY_LENGTH_MAX = 50000;
+
+// The commands that delete data, or may do so. The second pattern applies to a command with its first argument.
+const DESTRUCTIVE =
+    /DEL|^.REM|POP|TRIM|FLUSH|STORE|EXPIRE(AT)?$|^(UNLINK|RENAME|XACK|EVAL|EVALSHA|FCALL|IMPORT|BITOP)$/i;
+const DESTRUCTIVE_PAIR = /^(XGROUP|SCRIPT|FUNCTION|CLIENT|CONFIG|SLOWLOG) (DE|FLUSH|RES|KILL|SET$|SETID)/i;
+const OVERWRITING_OPTION = /^(REPLACE|STORE|STOREDIST|MAXLEN|MINID)$/i;
+
+/** @param {string[]} words */
+const isDestructive = ([name, ...rest]) =>
+    DESTRUCTIVE.test(name) ||
+    DESTRUCTIVE_PAIR.test(`${name} ${rest[0]}`) ||
+    rest.slice(1).some((word) => OVERWRITING_OPTION.test(word));
+
+const WORD = /(?:"((?:\\.|[^"\\])*)"|'((?:\\'|[^'])*)'|([^ \t"'][^ \t]*))(?=[ \t]|$)|[^ \t]/g;
+/** @type {Record<string, string>} */
+const ESCAPES = { n: "\n", r: "\r", t: "\t", b: "\b", a: "\x07" };
+
+/**
+ * Splits a line into binary strings, with the quotes and escapes of redis-cli.
+ * @param {string} line
+ */
+function wordsOf(line) {
+    return Array.from(binaryOf(line).matchAll(WORD), ([, double, single, bare]) => {
+        const unescaped = double?.replace(/\\(?:x([0-9a-fA-F]{2})|(.))/g, (_, hex, letter) =>
+            hex ? String.fromCharCode(Number.parseInt(hex, 16)) : (ESCAPES[letter] ?? letter),
+        );
+        const word = unescaped ?? single?.replaceAll("\\'", "'") ?? bare;
+        if (word === undefined) throw new Error("A quote is not closed, or is not followed by a space.");
+        return word;
+    });
+}
+
+/**
+ * Each input runs on a new connection, so this refuses commands whose effect would silently be lost.
+ * @param {string} text
+ */
+function parse(text) {
+    const lines = text.split(/\r?\n/).map(wordsOf);
+    const commands = lines.filter((words) => words.length > 0);
+    const names = commands.map(([name]) => name.toUpperCase());
+    if (names.includes("SELECT")) throw new Error("Choose the database in the list of keyspaces.");
+    if (Math.max(names.lastIndexOf("MULTI"), names.lastIndexOf("WATCH")) > names.lastIndexOf("EXEC"))
+        throw new Error("Enter the whole transaction at once, up to EXEC. Shift+Enter starts a new line.");
+    return { text, commands };
+}
+
+/**
+ * @param {RedisReply} reply
+ * @returns {string}
+ */
+function print(reply) {
+    if (reply === null) return "(nil)";
+    if (reply instanceof Error) return `(error) ${reply.message}`;
+    if (typeof reply === "bigint") return `(integer) ${reply}`;
+    if (typeof reply === "string") return readable(reply, REPLY_LENGTH_MAX) || "(empty string)";
+    const lines = reply.slice(0, ELEMENTS_MAX).map((element, at, { length }) => {
+        const number = `${at + 1}) `.padStart(`${length}) `.length);
+        return number + print(element).replaceAll("\n", `\n${" ".repeat(number.length)}`);
+    });
+    if (reply.length > ELEMENTS_MAX) lines.push(`… and ${reply.length - ELEMENTS_MAX} more`);
+    return lines.join("\n") || "(empty array)";
+}
+
+/** @param {{history: string[], submit: (data: FormData) => Promise<unknown>}} props */
+function Prompt({ history, submit }) {
+    const field = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
+    const recalled = useRef(0);
+    useEffect(() => {
+        recalled.current = history.length;
+        field.current?.form?.scrollIntoView({ block: "nearest" });
+    }, [history]);
+    /** @param {KeyboardEvent & {currentTarget: HTMLTextAreaElement}} event */
+    const onKeyDown = (event) => {
+        const { key, currentTarget: input } = event;
+        const step = { ArrowUp: -1, ArrowDown: 1 }[key];
+        if (event.shiftKey || event.ctrlKey || event.metaKey || event.isComposing) return;
+        if (key === "Enter") input.form?.requestSubmit();
+        else if (step && input.value === (history[recalled.current] ?? "")) {
+            recalled.current = Math.max(0, Math.min(recalled.current + step, history.length));
+            input.value = history[recalled.current] ?? "";
+        } else return;
+        event.preventDefault();
+    };
+    return html`<${Form} class="row fields" submit=${submit}>
+        <label>Redis command <textarea name="command" class="mono" rows="2" ref=${field} required autofocus
+            autocapitalize="off" spellcheck=${false} placeholder="LRANGE jobs 0 9" onKeyDown=${onKeyDown}></textarea></label>
+        <button class="primary">Run</button>
+    <//>`;
+}
+
+/** @param {ViewProps} props */
+export function Console({ route: [keyspaceName] }) {
+    const { keyspaces, error, reload } = useKeyspaces(useAccess().keyspaces);
+    const [log, setLog] = useState(/** @type {Children[]} */ ([]));
+    const [history, setHistory] = useState(/** @type {string[]} */ ([]));
+    const [unconfirmed, setUnconfirmed] = useState(/** @type {Input | null} */ (null));
+    if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
+    const names = keyspaces.filter(({ family }) => !family).map(({ name }) => name);
+    const keyspace = names.find((name) => name === keyspaceName) ?? names[0];
+    if (!keyspace) return html`<h1>Console</h1><p>This node has no Redis database that you can use.</p>`;
+    /** @param {Input} input */
+    const run = async ({ text, commands }) => {
+        const replies = await pipeline(keyspace, commands);
+        const entry = html`<pre><strong>${`${keyspace}> ${text}`}</strong>
+            ${replies.map((reply) => html`<div class=${reply instanceof Error ? "error" : undefined}>${print(reply)}</div>`)}</pre>`;
+        setLog((old) => [...old, entry].slice(-HISTORY_MAX));
+        setHistory((old) => [...old, text].slice(-HISTORY_MAX));
+    };
+    /** @param {FormData} data */
+    const submit = async (data) => {
+        const input = parse(fieldOf(data, "command"));
+        if (input.commands.some(isDestructive)) setUnconfirmed(input);
+        else await run(input);
+    };
+    const isGlobal = unconfirmed?.commands.some(([name]) => name.toUpperCase() === "FLUSHALL");
+    return html`
+        <h1>Console</h1>
+        <label class="short">Keyspace <select value=${keyspace} onChange=${(event) => navigate("console", event.currentTarget.value)}>
+            ${names.map((name) => html`<option key=${name}>${name}</option>`)}</select></label>
+        <div role="log" aria-label="Replies" class=${log.length > 0 ? "card replies-log" : undefined}>${log}</div>
+        <${Prompt} history=${history} submit=${submit} />
+        <p class="quiet">Enter runs the command, Shift+Enter adds another, and the up arrow recalls earlier ones.</p>
+        ${
+            unconfirmed &&
+            html`<${Confirm} title="Run this command?" verb="Run" danger action=${() => run(unconfirmed)} onClose=${() => setUnconfirmed(null)}>
+            <pre>${unconfirmed.text}</pre>
+            <p>${isGlobal ? "It deletes the keys of all keyspaces." : `It runs in the keyspace ${keyspace}, and its effect cannot be undone.`}</p>
+        <//>`
+        }`;
+}
