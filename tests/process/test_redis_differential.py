@@ -22,8 +22,8 @@ from differential.grammar import Generator
 
 ROUND_COMMANDS = 60
 REPORTS_MAX = 5
-# These commands have no counterpart in Redis 7, or end the connection. test_redis.py tests them.
-NOT_COMPARED = {"DELEX", "DELIFEQ", "QUIT"}
+# These commands have no counterpart in Redis 7, or end the connection. Other suites test them.
+NOT_COMPARED = {"DELEX", "DELIFEQ", "IMPORT", "QUIT"}
 
 
 def seeds() -> range:
