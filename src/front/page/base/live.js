@@ -9,8 +9,15 @@ const listeners = new Set();
 /** @type {(() => void) | null} */
 let reconnect = null;
 
+/** @type {ClusterNode[]} */
+let nodes = [];
+
+/** The nodes in the last "cluster" event. The first one can arrive before any component has subscribed. */
+export const latestNodes = () => nodes;
+
 /** @type {ServerEventListener} */
 const dispatch = (type, data) => {
+    if (type === "cluster") nodes = /** @type {ClusterState} */ (data).nodes;
     for (const listener of listeners) listener(type, data);
 };
 

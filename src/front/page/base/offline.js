@@ -4,7 +4,7 @@ import { useStored } from "../offline/storage.js";
 import { getJson, request } from "./api.js";
 import { RelativeTime } from "./format.js";
 import { html, useEffect, useRef, useState } from "./library.js";
-import { restartEvents, useEvent } from "./live.js";
+import { latestNodes, restartEvents, useEvent } from "./live.js";
 
 const PROBE_INTERVAL_MS = 5000;
 const RARE_PROBE_INTERVAL_MS = 60000;
@@ -69,6 +69,7 @@ export function OfflineBanner({ showsNotes }) {
     const interrupted = useInterruptedSince(isOpen);
     const [nodes, setNodes] = useState(/** @type {ClusterNode[]} */ ([]));
     useEvent("cluster", (cluster) => setNodes(cluster.nodes));
+    useEffect(() => setNodes(latestNodes()), []);
     if (!since && interrupted)
         return html`<p class="offline" role="alert">Live updates are interrupted. The page shows data from ${interrupted.toLocaleTimeString()}.</p>`;
     if (!since) return null;
