@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "cli/backup/follow_loop.h"
 #include "cli/backup/import_compare.h"
+#include "cli/backup/sorted_batch.h"
 #include "cli/client/redis_url.h"
 #include "cli/keyfile/append_only.h"
 #include "cli/keyfile/key_file.h"
@@ -53,6 +54,7 @@ struct import {
     struct progress progress;
     struct worker_pool *pool;
     struct batch batch;
+    struct sorted_batch sorted;
     uint64_t submitted;
     _Atomic uint64_t written;
     _Atomic uint64_t existing; // existing keys that --if-absent left unchanged
@@ -258,6 +260,8 @@ static bool submit(struct import *import, const struct snapshot_entry *entry)
         import->written += ends_key;
         return true;
     }
+    if (import->is_snapshot)
+        return sorted_batch_add(&import->sorted, entry);
     if (!import->if_absent)
         return batch_add(&import->batch, entry->keyspace, entry);
     struct worker_job job = {.number = import->reader.line};
@@ -313,7 +317,9 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     if (error != ERR_OK)
         return error;
     batch_init(&import->batch, import->pool);
+    sorted_batch_init(&import->sorted, &import->batch);
     error = read_again(import, import_entry);
+    sorted_batch_end(&import->sorted);
     batch_end(&import->batch); // worker_pool_finish reports a failure
 
     struct errmsg problem = {""};
