@@ -10,8 +10,8 @@
 #include "base/random.h"
 
 #define CUTOFF_SAMPLES 512u
-// About one in this many keys is below the cutoff.
-#define CUTOFF_DIVISOR 8u
+// About one in this many keys is below the cutoff, so the scan visits that many per eviction.
+#define CUTOFF_DIVISOR 4u
 
 // A zeroed struct is ready for the first round, which takes only the rank 0.
 struct cutoff {

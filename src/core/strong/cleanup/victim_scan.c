@@ -1,6 +1,7 @@
 #include "core/strong/cleanup/victim_scan.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/txn/keys.h"
 
@@ -8,10 +9,19 @@
 #define RANK_USED (UINT64_C(1) << 63)
 
 enum {
+    CANDIDATES_MAX = 8,
     ROUND_KEYS = 65536,
     SELECTIVE_ROUNDS = 4,
     // The expiry index is read if fewer than one in this many keys have a TTL.
     RARE_DIVISOR = 8
+};
+
+// A key that the scan has passed, and whose last use is being loaded into the CPU cache.
+struct candidate {
+    uint64_t hash;
+    uint64_t
+        order; // ranks the key if none of its uses is remembered; 0 if it is expired or flushed
+    struct store_key name;
 };
 
 struct step {
@@ -19,12 +29,13 @@ struct step {
     struct execution *execution;
     const struct quota *quota;
     struct stamp flushed;
+    unsigned candidate_count;
+    struct candidate candidates[CANDIDATES_MAX];
 };
 
-// `order` ranks the key if none of its uses is remembered.
-static uint64_t rank_of(const struct execution *execution, struct slice name, uint64_t order)
+static uint64_t rank_of(const struct execution *execution, uint64_t hash, uint64_t order)
 {
-    uint64_t last_use = key_uses_last(execution->uses, name);
+    uint64_t last_use = recency_last_use(key_uses_recency(execution->uses), hash);
     return last_use != 0 ? RANK_USED + last_use : order / 2;
 }
 
@@ -36,40 +47,55 @@ static bool takes(const struct victim_scan *scan, uint64_t rank)
 bool victim_scan_confirm(const struct victim_scan *scan, const struct execution *execution,
                          struct slice name)
 {
-    return takes(scan, rank_of(execution, name, 0));
+    return takes(scan, rank_of(execution, hash64(name, 0), 0));
+}
+
+static void rank_candidates(struct step *step)
+{
+    struct victim_scan *scan = step->scan;
+    for (unsigned i = 0; i < step->candidate_count; i++) {
+        const struct candidate *key = &step->candidates[i];
+        uint64_t rank = key->order != 0 ? rank_of(step->execution, key->hash, key->order) : 0;
+        cutoff_visit(&scan->cutoff, &step->execution->rng, rank);
+        if (takes(scan, rank))
+            store_key_copy(&scan->victims[scan->victim_count++], store_key_slice(&key->name));
+    }
+    scan->pass_keys += step->candidate_count;
+    step->candidate_count = 0;
 }
 
 // Returns false to stop in front of the key.
-static bool consider(const struct step *step, struct slice name, uint64_t rank)
+static bool consider(struct step *step, struct slice name, uint64_t order)
 {
-    struct victim_scan *scan = step->scan;
     const struct tail_entry *newer = tail_find(&step->execution->storage->tail, name);
     if (newer != NULL && newer->write.record.dead)
         return true;
-    if (scan->victim_count == VICTIMS_MAX)
+    if (step->candidate_count == CANDIDATES_MAX)
+        rank_candidates(step);
+    if (step->scan->victim_count + step->candidate_count == VICTIMS_MAX)
         return false;
-    scan->pass_keys++;
-    cutoff_visit(&scan->cutoff, &step->execution->rng, rank);
-    if (takes(scan, rank))
-        store_key_copy(&scan->victims[scan->victim_count++], name);
+    struct candidate *key = &step->candidates[step->candidate_count++];
+    key->hash = hash64(name, 0);
+    key->order = order;
+    store_key_copy(&key->name, name);
+    recency_prefetch(key_uses_recency(step->execution->uses), key->hash);
     return true;
 }
 
 static bool visit_record(void *context, struct slice name, const struct record *record,
                          struct slice bytes)
 {
-    const struct step *step = context;
+    struct step *step = context;
     (void)bytes;
     if (!quota_may_evict(step->quota, name, record))
         return true;
     bool is_visible = key_is_visible(record, step->flushed, step->execution->time.now_ms);
-    return consider(step, name,
-                    is_visible ? rank_of(step->execution, name, record->stamp.counter) : 0);
+    return consider(step, name, is_visible ? record->stamp.counter : 0);
 }
 
 static bool visit_expiry(void *context, struct slice entry, struct slice value)
 {
-    const struct step *step = context;
+    struct step *step = context;
     struct expiry expiry;
     struct store_key key;
     (void)value;
@@ -77,8 +103,7 @@ static bool visit_expiry(void *context, struct slice entry, struct slice value)
         !slot_set_has(&step->quota->slots, expiry.slot))
         return true;
     store_key_of(&key, expiry.keyspace, RECORD_KEY, expiry.slot, expiry.key);
-    struct slice name = store_key_slice(&key);
-    return consider(step, name, rank_of(step->execution, name, expiry.at_ms));
+    return consider(step, store_key_slice(&key), expiry.at_ms);
 }
 
 static enum scan_result read_records(struct step *step, struct budget *budget)
@@ -132,14 +157,17 @@ static enum victim_result end_round(struct victim_scan *scan)
     scan->is_one_round = false;
     if (ends_pass)
         scan->pass = PASS_NONE;
-    return ++scan->idle_rounds > SELECTIVE_ROUNDS ? VICTIMS_NONE : VICTIMS_CONTINUE;
+    bool is_empty = ends_pass && scan->pass_keys == 0;
+    return ++scan->idle_rounds > SELECTIVE_ROUNDS || is_empty ? VICTIMS_NONE : VICTIMS_CONTINUE;
 }
 
 enum victim_result victim_scan_step(struct victim_scan *scan, struct execution *execution,
                                     const struct quota *quota, struct budget *budget)
 {
-    struct step step = {scan, execution, quota,
-                        shards_last_flush(execution->replication, quota->keyspace)};
+    struct step step = {.scan = scan,
+                        .execution = execution,
+                        .quota = quota,
+                        .flushed = shards_last_flush(execution->replication, quota->keyspace)};
     CHECK(scan->victim_count == 0);
     if (is_round_over(scan))
         return end_round(scan);
@@ -147,6 +175,7 @@ enum victim_result victim_scan_step(struct victim_scan *scan, struct execution *
         begin_pass(scan, execution->storage, quota);
     enum scan_result result =
         scan->pass == PASS_RECORDS ? read_records(&step, budget) : read_expiries(&step, budget);
+    rank_candidates(&step);
     if (result == SCAN_FINISHED || result == SCAN_FAILED)
         scan->pass = PASS_FINISHED;
     return result == SCAN_PAUSED && scan->victim_count == 0 ? VICTIMS_PAUSED : VICTIMS_CONTINUE;

@@ -12,7 +12,7 @@
 #include "core/strong/cleanup/cutoff.h"
 #include "core/strong/execution/execution.h"
 
-#define VICTIMS_MAX 32u
+#define VICTIMS_MAX 64u
 
 // A zeroed struct is a scan at its start.
 struct victim_scan {
@@ -34,7 +34,7 @@ struct victim_scan {
 enum victim_result {
     VICTIMS_CONTINUE,
     VICTIMS_PAUSED, // the budget is spent, or records are being fetched
-    VICTIMS_NONE    // a whole round at any rank has led to no eviction
+    VICTIMS_NONE    // there are no keys, or a whole round at any rank has led to no eviction
 };
 
 // Continues the scan. The list of victims must be empty.

@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/rule.h"
-#include "core/strong/execution/recency.h"
 
 #include <stdlib.h>
 
@@ -92,9 +91,9 @@ void key_uses_on_write(struct key_uses *uses, const struct txn_write *write)
         (void)recency_use(&uses->recency, hash64(write->name, 0));
 }
 
-uint64_t key_uses_last(const struct key_uses *uses, struct slice name)
+const struct recency *key_uses_recency(const struct key_uses *uses)
 {
-    return recency_last_use(&uses->recency, hash64(name, 0));
+    return &uses->recency;
 }
 
 // --- reports

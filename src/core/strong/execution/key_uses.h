@@ -5,10 +5,11 @@
 // they are neither acknowledged nor stored, and the loss of one can only lower the hit rate.
 //
 // The memory is fixed, and a node allocates it only while some keyspace evicts. Otherwise `uses` is
-// NULL, which all functions but key_uses_last accept.
+// NULL, which all functions but key_uses_recency accept.
 #ifndef BRUSIO_CORE_STRONG_EXECUTION_KEY_USES_H
 #define BRUSIO_CORE_STRONG_EXECUTION_KEY_USES_H
 
+#include "core/strong/execution/recency.h"
 #include "core/strong/storage/local_node.h"
 #include "core/txn/txn.h"
 
@@ -26,7 +27,7 @@ void key_uses_on_write(struct key_uses *uses, const struct txn_write *write);
 void key_uses_report(struct key_uses *uses, struct effects *effects);
 void key_uses_on_report(struct key_uses *uses, const struct message_keys_read *report);
 
-// Returns a number that is higher for a key that was used later, or 0 if no use is remembered.
-uint64_t key_uses_last(const struct key_uses *uses, struct slice name);
+// Returns the borrowed table of uses. A key's hash is hash64 of its store key, with the seed 0.
+const struct recency *key_uses_recency(const struct key_uses *uses);
 
 #endif

@@ -222,7 +222,7 @@ static void configure(struct quota *quota, const struct local_node *local,
     quota->slot_count = slot_set_count(&slots);
     quota->task_count = 0;
     quota->is_exhausted = false;
-    quota->needs_new_scan = true;
+    quota->needs_new_scan = quota->has_new_candidates = true;
 }
 
 void quota_set_on_map(struct quota_set *quotas)

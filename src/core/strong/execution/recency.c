@@ -71,6 +71,11 @@ uint64_t recency_last_use(const struct recency *recency, uint64_t hash)
     return time_of(recency, bucket, find(bucket, hash));
 }
 
+void recency_prefetch(const struct recency *recency, uint64_t hash)
+{
+    __builtin_prefetch(bucket_of(recency, hash));
+}
+
 uint64_t recency_use(struct recency *recency, uint64_t hash)
 {
     struct recency_bucket *bucket = bucket_of(recency, hash);

@@ -30,6 +30,8 @@ void recency_release(struct recency *recency);
 
 // Returns the time of a key's last use, or 0 if the table does not have the key.
 uint64_t recency_last_use(const struct recency *recency, uint64_t hash);
+// Loads the memory that recency_last_use needs into the CPU cache.
+void recency_prefetch(const struct recency *recency, uint64_t hash);
 // Records a use, and returns what recency_last_use returned before.
 uint64_t recency_use(struct recency *recency, uint64_t hash);
 void recency_forget(struct recency *recency, uint64_t hash);
