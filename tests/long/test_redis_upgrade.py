@@ -137,6 +137,9 @@ class RedisUpgrade(cluster.ClusterTest):
         self.assertEqual(client.info("server")["redis_version"], "7.2.4")
         refusal = self.nodes.client(node).post("/v1/tokens", TOKEN_WITH_CHANNELS)
         self.assertIn(b"not_yet", refusal.body)
+        self.assertRaisesRegex(redis.ResponseError, "older release", client.config_set, "maxmemory", "1mb")
+        refusal = self.nodes.client(node).post("/v1/keyspaces", {"name": "cache", "size_limit_bytes": 1})
+        self.assertIn(b"not_yet", refusal.body)
         client.execute_command("CLIENT TRACKING ON NOLOOP")
         self.assertTrue(client.set("tracked", 1))
 

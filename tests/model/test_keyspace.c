@@ -115,3 +115,28 @@ TEST(test_keyspace__refuses_every_cut)
     }
     buf_release(&buf);
 }
+
+TEST(test_keyspace__encodes_options_only_if_one_is_set)
+{
+    struct keyspace keyspace = sample;
+    struct keyspace back;
+    struct buf buf;
+    buf_init(&buf, 1024);
+    keyspace_encode(&buf, &keyspace);
+    size_t plain_length = buf.length;
+    assert_int_equal(buf.bytes[plain_length - 1], sample.min_in_sync);
+    keyspace.options = (struct keyspace_options){.size_limit_bytes = 1, .preferred_zone = "east"};
+    buf_clear(&buf);
+    keyspace_encode(&buf, &keyspace);
+    struct cursor in = cursor_of(buf_slice(&buf));
+    keyspace_decode(&in, &back);
+    assert_int_equal(cursor_finish(&in), ERR_OK);
+    assert_int_equal(keyspace_options_differences(&back.options, &keyspace.options), 0);
+    // The encoding of a map is canonical, so default options must not be spelled out.
+    buf.length = plain_length;
+    keyspace_options_encode(&buf, &sample.options);
+    in = cursor_of(buf_slice(&buf));
+    keyspace_decode(&in, &back);
+    assert_true(in.failed);
+    buf_release(&buf);
+}

@@ -105,12 +105,13 @@ class Eviction(cluster.ClusterTest):
     def test_an_eviction_is_notified_and_invalidates_caches(self) -> None:
         connection = self.limit("allkeys-lru")
         subscriber, reader = self.connect(2), self.connect(3)
-        channel = f"__keyevent@{self.database}__:evicted"
+        channel = f"__keyspace@{self.database}__:only"
         run(subscriber, f"SUBSCRIBE {channel}")
         run(connection, "SET only 1")
         self.assertEqual(run_all(reader, ["CLIENT TRACKING on", "GET only"]), [OK, b"$1"])
-        self.limit("allkeys-lru", 1)
-        self.assertEqual(subscriber.read(), [b">", b"$message", b"$" + channel.encode(), b"$only"])
+        cluster.wait_for("the eviction", lambda: fill(connection, "key", 400) and run(connection, "EXISTS only") == b":0")
+        for event in (b"$set", b"$evicted"):
+            self.assertEqual(subscriber.read(), [b">", b"$message", b"$" + channel.encode(), event])
         self.assertEqual(reader.read(), [b">", b"$invalidate", [b"*", b"$only"]])
 
     def test_a_lower_limit_spares_read_keys_but_not_inspected_ones(self) -> None:
