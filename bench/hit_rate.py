@@ -51,8 +51,8 @@ def limit_to(primary: Connection, held: int) -> None:
     primary.run([b"CONFIG SET maxmemory 100gb maxmemory-policy allkeys-lru"])
     for first in range(10 * held, 11 * held, PIPELINE):
         primary.write(list(range(first, first + PIPELINE)))
-    fields = dict(line.split(b":") for line in primary.run([b"INFO memory"])[0].split() if b":" in line)
-    primary.run([b"CONFIG SET maxmemory " + fields[b"used_memory"]])
+    used = primary.run([b"INFO memory"])[0].partition(b"used_memory:")[2].split()[0]
+    primary.run([b"CONFIG SET maxmemory " + used])
 
 
 def measure(group: servers.Servers, batches: list[list[int]], held: int) -> tuple[list[int], int]:

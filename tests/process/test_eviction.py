@@ -31,7 +31,8 @@ def count_existing(connection: Connection, prefix: str, count: int) -> int:
 
 
 def info(connection: Connection) -> dict[str, str]:
-    return dict(line.split(":", 1) for line in run(connection, "INFO memory stats").decode().splitlines() if ":" in line)
+    lines = run(connection, "INFO memory stats").decode().splitlines()
+    return dict(line.split(":", 1) for line in lines if ":" in line)
 
 
 class Eviction(cluster.ClusterTest):
@@ -109,7 +110,8 @@ class Eviction(cluster.ClusterTest):
         run(subscriber, f"SUBSCRIBE {channel}")
         run(connection, "SET only 1")
         self.assertEqual(run_all(reader, ["CLIENT TRACKING on", "GET only"]), [OK, b"$1"])
-        cluster.wait_for("the eviction", lambda: fill(connection, "key", 400) and run(connection, "EXISTS only") == b":0")
+        cluster.wait_for("the eviction",
+                         lambda: fill(connection, "key", 400) and run(connection, "EXISTS only") == b":0")
         for event in (b"$set", b"$evicted"):
             self.assertEqual(subscriber.read(), [b">", b"$message", b"$" + channel.encode(), event])
         self.assertEqual(reader.read(), [b">", b"$invalidate", [b"*", b"$only"]])
