@@ -14,7 +14,7 @@ static struct reply read_key(struct txn *txn, const struct request *request)
     struct reply reply = {.stamp = key.stamp, .expiry_ms = key.expiry_ms};
     if (key.type != VALUE_STRING)
         reply.error = ERR_TYPE;
-    else if (watches && key.is_paged)
+    else if (watches && key.value.length > VALUE_BYTES_MAX)
         return reply; // WATCH needs only the version
     else if (key.value.length > STRING_READ_BYTES_MAX)
         reply.error = ERR_TOO_LARGE;
