@@ -521,7 +521,7 @@ CLIENT GETREDIR
 """
 
 # What differs, and is in docs/redis.md.
-DIFFER = {"SETRANGE a 536870912 x", "INCRBYFLOAT n 5.0e3", "SENTINEL MASTERS x"}
+DIFFER = {"INCRBYFLOAT n 5.0e3", "SENTINEL MASTERS x"}
 
 
 class Connection:
