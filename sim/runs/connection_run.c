@@ -9,6 +9,7 @@
 
 enum {
     ROUNDS = 3,
+    HANDOVERS = 8,
     NODES_MOST = 4,
     CACHES_PER_NODE = 2,
     CACHED_KEYS = 24,
@@ -75,6 +76,7 @@ struct run {
     unsigned pipeline_count;
     unsigned active_clients;
     uint64_t healed_us; // when the last partition has ended completely
+    bool forbids_errors;
     bool is_quiet;
     bool has_checked;
 };
@@ -142,9 +144,10 @@ static void on_pipeline(void *context, struct cursor replies)
             (void)redis_reply_next(&replies);
         struct slice reply = redis_reply_next(&replies);
         enum err error = redis_reply_error(reply);
-        if (error == ERR_INVALID)
+        if (error == ERR_INVALID || (error != ERR_OK && run->forbids_errors))
             cluster_sim_violation(&run->script.cluster, "%s got %.*s", step->before_key,
-                                  (int)reply.length - 2, (const char *)reply.bytes);
+                                  reply.length > 0 ? (int)reply.length - 2 : 0,
+                                  reply.length > 0 ? (const char *)reply.bytes : "");
         if (step->writes && error == ERR_OK && writer->must_not_write)
             cluster_sim_violation(&run->script.cluster, "pipeline %u ran a stale write",
                                   writer->pipeline);
@@ -333,6 +336,28 @@ static void disconnect(struct run *run, struct sim_node *victim)
     }
 }
 
+static void on_handed_over(void *context, const struct reply *reply)
+{
+    struct run *run = context;
+    if (reply->error != ERR_OK)
+        cluster_sim_violation(&run->script.cluster, "a handover failed: %s",
+                              err_name(reply->error));
+}
+
+// Some of the handovers are concurrent.
+static void hand_over(struct run *run)
+{
+    for (unsigned i = 0; i < HANDOVERS; i++) {
+        const struct change change = {
+            .kind = CHANGE_HANDOVER,
+            .node = sim_node_status(scripted_run_any_node(&run->script)).self};
+        cluster_sim_request(scripted_run_any_node(&run->script),
+                            &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+                            on_handed_over, run);
+        scripted_run_wait(&run->script, 0, 100);
+    }
+}
+
 static const struct {
     const char *name;
     void (*inject)(struct run *run, struct sim_node *victim);
@@ -344,13 +369,10 @@ static const struct {
 
 // --- the run
 
-// Returns the name of the fault.
-static const char *run_round(struct run *run)
+static void begin_round(struct run *run)
 {
     struct scripted_run *script = &run->script;
     unsigned nodes = script->cluster.node_count;
-    unsigned fault = draw(run, sizeof faults / sizeof *faults);
-    struct sim_node *victim = scripted_run_any_node(script);
     run->is_quiet = false;
     run->active_clients = nodes * (1 + CACHES_PER_NODE);
     for (unsigned i = 0; i < nodes; i++)
@@ -358,14 +380,28 @@ static const char *run_round(struct run *run)
     for (unsigned i = 0; i < nodes * CACHES_PER_NODE; i++)
         think(run, use_cache, &run->caches[i]);
     scripted_run_wait(script, 200, 800);
-    cluster_sim_trace(&script->cluster, "%s at node %u", faults[fault].name, victim->index + 1);
-    faults[fault].inject(run, victim);
-    scripted_run_start(victim);
+}
+
+static void end_round(struct run *run)
+{
+    struct scripted_run *script = &run->script;
     scripted_run_wait(script, 0, 500);
     run->is_quiet = true;
     scripted_run_repair(script);
     scripted_run_wait(script, QUIET_MS, QUIET_MS);
     check_and_flush(run);
+}
+
+// Returns the name of the fault.
+static const char *run_round(struct run *run)
+{
+    unsigned fault = draw(run, sizeof faults / sizeof *faults);
+    struct sim_node *victim = scripted_run_any_node(&run->script);
+    begin_round(run);
+    cluster_sim_trace(&run->script.cluster, "%s at node %u", faults[fault].name, victim->index + 1);
+    faults[fault].inject(run, victim);
+    scripted_run_start(victim);
+    end_round(run);
     return faults[fault].name;
 }
 
@@ -394,6 +430,13 @@ void connection_run(uint64_t seed, bool traces, struct scripted_result *out)
     out->fault = "no fault";
     for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++)
         out->fault = run_round(run);
+    if (cluster->violation == NULL) {
+        out->fault = "handovers";
+        run->forbids_errors = true;
+        begin_round(run);
+        hand_over(run);
+        end_round(run);
+    }
     scripted_run_end(&run->script, out);
     free(run);
 }

@@ -7,6 +7,7 @@
 //  3. Every pipeline ends, and the data agrees with its replies.
 //  4. When the writes have ended, no client's cache is stale.
 //  5. A node that was cut off accepts connections only once it serves.
+//  6. A handover of the primary fails no command.
 #ifndef BRUSIO_SIM_RUNS_CONNECTION_RUN_H
 #define BRUSIO_SIM_RUNS_CONNECTION_RUN_H
 

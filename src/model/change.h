@@ -23,6 +23,7 @@ enum change_kind {
     CHANGE_TIME_LIMIT,        // time_limit_ms
     CHANGE_KEYSPACE_OPTIONS,  // keyspace, options, and min_in_sync unless it is 0
     CHANGE_REGROUP,           // keyspace: merges its scattered slots into few shards
+    CHANGE_HANDOVER,          // keyspace, node: makes that node the only primary
     CHANGE_KIND_COUNT
 };
 

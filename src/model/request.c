@@ -93,7 +93,8 @@ enum level request_level(const struct request *request)
         return LEVEL_0_3;
     if (request->kind == REQUEST_CHANGE && request->change->sets_options != 0)
         return LEVEL_0_3;
-    if (request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_REGROUP)
+    if (request->kind == REQUEST_CHANGE &&
+        (request->change->kind == CHANGE_REGROUP || request->change->kind == CHANGE_HANDOVER))
         return LEVEL_0_3;
     return request_slots(request).length > 0 ? LEVEL_0_3 : LEVEL_OLDEST;
 }

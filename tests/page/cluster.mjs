@@ -64,6 +64,16 @@ test("a view is shown if its module arrives before the placeholder is painted", 
     );
 });
 
+test("a keyspace can be handed over and back", () =>
+    open(async (page) => {
+        for (const node of ["Node 3", "Node 1"]) {
+            await button(page, "Hand over default").click();
+            await page.getByRole("dialog").getByLabel(node).check();
+            await button(page.getByRole("dialog"), "Hand over").click();
+            await card(page, node).getByRole("definition").filter({ hasText: "default" }).waitFor();
+        }
+    }));
+
 test("the placement can be changed and changed back", () =>
     open(async (page) => {
         await button(page, "Change placement of default").click();

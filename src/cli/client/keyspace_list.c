@@ -242,6 +242,21 @@ enum err keyspace_regroup(struct client *client, const char *name, struct copies
     return e;
 }
 
+enum err keyspace_hand_over(struct client *client, const char *name, uint64_t node, json_t **answer,
+                            struct errmsg *detail)
+{
+    struct buf path;
+    json_t *body = json_object();
+    if (node != 0)
+        members_put_number(body, "node_id", node);
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "/handover", detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, METHOD_POST, (const char *)path.bytes, body, answer, detail);
+    json_decref(body);
+    buf_release(&path);
+    return e;
+}
+
 enum err keyspace_delete(struct client *client, const char *name, struct errmsg *detail)
 {
     struct buf path;

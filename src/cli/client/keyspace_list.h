@@ -106,4 +106,9 @@ WARN_UNUSED enum err keyspace_delete(struct client *client, const char *name,
 WARN_UNUSED enum err keyspace_channels(struct client *client, const char *name, json_t **channels,
                                        struct errmsg *detail);
 
+// Makes `node` the keyspace's primary, or the next suitable node if it is 0. The caller owns
+// `answer`.
+WARN_UNUSED enum err keyspace_hand_over(struct client *client, const char *name, uint64_t node,
+                                        json_t **answer, struct errmsg *detail);
+
 #endif

@@ -1,6 +1,7 @@
 #include "cli/commands/keyspace_commands.h"
 
 #include "base/byte_size.h"
+#include "base/number.h"
 #include "cli/session/key_pages.h"
 #include "cli/client/keyspace_list.h"
 #include "json/members.h"
@@ -234,6 +235,25 @@ enum exit_code keyspaces_regroup_command(struct session *session)
         return EXIT_CODE_FAILED;
     e = keyspace_regroup(&session->client, name, &copies, &detail);
     return finish(session, e, "regrouped", &copies, &detail);
+}
+
+enum exit_code keyspaces_handover_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    json_t *answer = NULL;
+    uint64_t node = 0;
+    if (session->word_count > 1 && !number_parse(session->words[1], 1, INT64_MAX, &node))
+        return session_usage(session, "'%s' is not a node id", session->words[1]);
+    enum err e = keyspace_hand_over(&session->client, session->words[0], node, &answer, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    if (session->output.json)
+        output_json(json_incref(answer));
+    else
+        printf("node %" PRIu64 " is the primary of keyspace %s\n",
+               members_number(answer, "primary"), session->words[0]);
+    json_decref(answer);
+    return session_finish(session);
 }
 
 // --- deleting

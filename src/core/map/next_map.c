@@ -8,6 +8,7 @@
 #include "core/map/next_slots.h"
 #include "core/map/next_targets.h"
 #include "core/map/shard_epochs.h"
+#include "core/map/primary_handover.h"
 #include "core/map/suspects.h"
 #include "model/stamp.h"
 
@@ -251,6 +252,20 @@ static void raise_counters(struct cluster_map *map, const struct cluster_map *ba
     }
 }
 
+// The handover waits while the successor is unreachable, because it would stop all writes.
+static void hand_over(struct cluster_map *map, const struct change *change, node_set spared,
+                      struct progress *progress)
+{
+    unsigned index = keyspace_index(map, change->keyspace);
+    struct replica_set *set = &map->keyspaces[index].sets[0];
+    if (set->target_primary == change->node || node_set_has(spared, change->node) ||
+        (progress->changed_keyspaces >> index & 1) != 0)
+        return;
+    set->target_primary = change->node;
+    progress->changed_keyspaces |= UINT64_C(1) << index;
+    progress->changed = true;
+}
+
 static void apply_change(struct cluster_map *map, const struct change *change, node_set spared,
                          struct progress *progress)
 {
@@ -278,6 +293,8 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
         progress->changed = true;
     } else if (change->kind == CHANGE_PERMIT_MAKE || change->kind == CHANGE_PERMIT_REVOKE) {
         change_permits(map, change, progress);
+    } else if (change->kind == CHANGE_HANDOVER) {
+        hand_over(map, change, spared, progress);
     } else if (change->kind == CHANGE_REGROUP) {
         regroup(map, change->keyspace, progress);
     } else {
@@ -476,6 +493,8 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
         return check_permit(map, &change->permit);
     if (change->kind == CHANGE_KEYSPACE_DELETE)
         return check_deletion(map, change->keyspace);
+    if (change->kind == CHANGE_HANDOVER)
+        return primary_handover_check(map, change);
     if (change->kind == CHANGE_REMOVE)
         return check_removal(map, node_of(map, change));
     if (change->kind == CHANGE_FAIL || change->kind == CHANGE_RECOVER)
@@ -537,6 +556,8 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
     case CHANGE_MIN_IN_SYNC:
     case CHANGE_KEYSPACE_OPTIONS:
         return keyspace != NULL && has_options(&keyspace->keyspace, change);
+    case CHANGE_HANDOVER:
+        return keyspace != NULL && primary_handover_is_done(keyspace, change->node);
     case CHANGE_REGROUP:
         return keyspace != NULL && !cluster_map_is_scattered(map, keyspace);
     case CHANGE_NONE:

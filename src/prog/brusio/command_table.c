@@ -321,6 +321,18 @@ static const struct command keyspaces[] = {
      .words_max = 1,
      .connects = true,
      .run = keyspaces_regroup_command},
+    {.name = "keyspaces handover",
+     .operands = "NAME [NODE]",
+     .summary = "move a keyspace's primary",
+     .detail = "Makes NODE the primary, or the next node that is in sync. No request fails, and\n"
+               "no data is copied. If the keyspace has several primaries, set --preferred-node\n"
+               "or --preferred-zone with 'brusio keyspaces change' instead.",
+     .examples = "brusio keyspaces handover default 2",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 2,
+     .connects = true,
+     .run = keyspaces_handover_command},
     {.name = "keyspaces delete",
      .operands = "NAME",
      .summary = "delete a keyspace and all its keys",

@@ -49,6 +49,9 @@ void handle_events(struct exchange *exchange);
 // watch.c: what changes in a strong keyspace.
 void handle_watch(struct exchange *exchange);
 
+// handover.c: a planned change of a keyspace's primary.
+void handle_keyspace_handover(struct exchange *exchange);
+
 // durations.c: the lease length and the time limit.
 void handle_lease(struct exchange *exchange);
 void handle_lease_change(struct exchange *exchange);

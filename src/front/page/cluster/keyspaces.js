@@ -5,6 +5,7 @@ import { useAccess } from "../base/access.js";
 import { request, useResource } from "../base/api.js";
 import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
+import { HandoverButton } from "./handover.js";
 import { ConfirmPlan } from "./plan.js";
 import { KeyspaceSize, useSizes } from "./size.js";
 
@@ -44,7 +45,7 @@ function KeyspaceCard({ keyspace, nodes, sizes, onEdit }) {
         <p class="sentence">${details}.</p>
         <${KeyspaceSize} name=${name} sizes=${sizes} />
         <${DrillNotice} keyspace=${keyspace} nodes=${nodes} />
-        ${mode === "strong" && isAdmin && html`<p><button type="button" aria-label=${`Change placement of ${name}`} onClick=${onEdit}>Change placement</button></p>`}
+        ${mode === "strong" && isAdmin && html`<p class="row"><button type="button" aria-label=${`Change placement of ${name}`} onClick=${onEdit}>Change placement</button><${HandoverButton} keyspace=${keyspace} nodes=${nodes} /></p>`}
     </li>`;
 }
 

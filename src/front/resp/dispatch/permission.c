@@ -106,8 +106,10 @@ enum permission permission_check(const struct client *client, const struct comma
         return REFUSED_HTTP;
     if ((command->flags & NO_AUTH) != 0)
         return PERMITTED;
-    if (client->port == PORT_SENTINEL)
-        return (command->flags & DISCOVERY) != 0 ? PERMITTED : REFUSED_PORT;
+    if (client->port == PORT_SENTINEL && (command->flags & DISCOVERY) == 0)
+        return REFUSED_PORT;
+    if (client->port == PORT_SENTINEL && (command->flags & ADMINISTERS) == 0)
+        return PERMITTED;
     if (!role_includes(permit->role, command_role(command)))
         return REFUSED_ROLE;
     if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(permit))
@@ -152,7 +154,10 @@ void permission_refuse(struct client *client, const struct command *command,
                      command->name);
         break;
     case REFUSED_ROLE:
-        refuse_role(client, command);
+        if (client_has_token(client))
+            refuse_role(client, command);
+        else
+            writer_error(&client->out, "NOAUTH Authentication required.");
         break;
     case REFUSED_SCRIPTS:
         client_log_refusal(client, "the token may not run scripts");

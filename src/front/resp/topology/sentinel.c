@@ -1,7 +1,9 @@
 #include "front/resp/topology/sentinel.h"
 
 #include "base/address.h"
+#include "base/log.h"
 #include "core/command/help.h"
+#include "core/map/primary_handover.h"
 #include "front/resp/connection/client.h"
 #include "front/resp/pubsub/announcements.h"
 #include "front/resp/pubsub/topics.h"
@@ -11,6 +13,8 @@
 #include <stdio.h>
 
 enum { ID_BYTES = 40, EVENT_BYTES_MAX = 2048 };
+
+#define NO_SUCCESSOR "NOGOODSLAVE No suitable replica to promote"
 
 // --- events
 
@@ -224,6 +228,39 @@ static void sentinel_check_quorum(struct client *client)
         writer_status(&client->out, "OK Quorum and failover authorization can be reached");
 }
 
+static void respond_failover(struct client *client, unsigned place, const struct reply *reply)
+{
+    (void)place;
+    if (reply->error == ERR_OK)
+        writer_status(&client->out, "OK");
+    else if (reply->error == ERR_ILLEGAL)
+        writer_error(&client->out, NO_SUCCESSOR);
+    else
+        client_fail(client, reply->error);
+}
+
+// Unlike Sentinel, this replies only when the handover has been decided.
+static void sentinel_failover(struct client *client)
+{
+    node_id master = NODE_NONE;
+    if (!find_named(client, &master))
+        return;
+    const struct cluster_map *map = host_map(client->resp->host);
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, 0);
+    node_set others = roles_nodes(client->resp, PORT_STANDALONE) & ~node_bit(master);
+    const struct change change = {.kind = CHANGE_HANDOVER,
+                                  .node = primary_handover_successor(map, keyspace, others)};
+    if (change.node == NODE_NONE) {
+        writer_error(&client->out, NO_SUCCESSOR " for the keyspace 'default': %s",
+                     primary_handover_obstacle(map, keyspace, NODE_NONE));
+        return;
+    }
+    log_line(LOG_INFO, "\"%s\" has requested a handover to node %u with SENTINEL FAILOVER",
+             access_name(&client->access), change.node);
+    client_ask_unscoped(client, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+                        respond_failover);
+}
+
 static void sentinel_myid(struct client *client)
 {
     char id[ID_BYTES + 1];
@@ -276,6 +313,9 @@ static void handle_role(struct client *client)
 static const struct command sentinel_subcommands[] = {
     {"sentinel|ckquorum", NULL, 3, DISCOVERY, .serve = sentinel_check_quorum, .syntax = "name",
      .summary = "Check that this node can reach a quorum"},
+    {"sentinel|failover", NULL, 3, DISCOVERY | ADMINISTERS | UNSCOPED | NO_MULTI,
+     .serve = sentinel_failover, .level = LEVEL_0_3, .syntax = "name",
+     .summary = "Hand database 0 over to another primary"},
     {"sentinel|get-master-addr-by-name", NULL, 3, DISCOVERY, .serve = sentinel_get_master_address,
      .syntax = "name", .summary = "Return the address of the node that clients should use"},
     HELP_SUBCOMMAND("sentinel"),
