@@ -151,7 +151,7 @@ struct run_request {
     // The slot of each transaction of a REQUEST_RUN (slot_list.h), or empty if all run in `slot`.
     // The slots must belong to one shard. Otherwise the request fails with ERR_BUSY (rule 72).
     struct slice slots;
-    uint64_t epoch; // the only one in which a write with `slots` may run; set by the router
+    uint64_t epoch; // in which the gateway has made this attempt of a write; set by the router
 };
 
 // An export, import or exchange of an optimistic keyspace.

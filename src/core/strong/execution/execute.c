@@ -292,15 +292,15 @@ static enum outcome try_read(const struct call *call)
     return outcome;
 }
 
-// Rule 72. A write from an earlier epoch must not run even if its slots form one shard again,
+// Rule 72. A write that is older than the shard must not run even if its slots have merged again,
 // because a probe may have reported it as not applied.
 static bool fits_shard(const struct call *call)
 {
     const struct request *request = call->request;
     struct slice slots = request_slots(request);
-    return slots.length == 0 || (slot_list_has_one_shard(slots, call->shard->placement) &&
-                                 (!request_is_write(request) ||
-                                  request->run.epoch == local_epoch(call->execution->local)));
+    return slots.length == 0 ||
+           (slot_list_has_one_shard(slots, call->shard->placement) &&
+            (!request_is_write(request) || request->run.epoch >= call->shard->epoch));
 }
 
 static enum outcome try_call(struct call *call)

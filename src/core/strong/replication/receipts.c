@@ -121,7 +121,7 @@ enum err receipts_look_up(const struct receipts *receipts, const struct request 
     const struct write_identity *identity = &request->identity;
     struct slice slots = request_slots(request);
     *out = receipts_find(receipts, identity->gateway, identity->number, request_slot(request));
-    // Only a new map divides a receipt, and a first attempt is valid only in its own epoch.
+    // Only a split divides a receipt, and a first attempt is valid only in an unchanged shard.
     bool may_be_divided =
         *out != NULL ? (*out)->data.slots.length == 0 : identity->first_epoch != 0;
     for (size_t i = 1; may_be_divided && i < slot_list_count(slots); i++) {
