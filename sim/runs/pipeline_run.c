@@ -235,6 +235,14 @@ static void change_map(struct run *run, const struct change *change)
                         run);
 }
 
+// A preference merges the shards that the node stores, and its removal splits them again.
+static void prefer(struct run *run, node_id node)
+{
+    change_map(run, &(struct change){.kind = CHANGE_KEYSPACE_OPTIONS,
+                                     .sets_options = SETS_PREFERRED_NODE,
+                                     .options.preferred_node = node});
+}
+
 static void change_placement(struct run *run)
 {
     const struct cluster_sim *cluster = &run->script.cluster;
@@ -297,6 +305,8 @@ static const char *run_round(struct run *run, unsigned fault)
 {
     struct scripted_run *script = &run->script;
     struct sim_node *victim = scripted_run_any_node(script);
+    prefer(run, sim_node_status(scripted_run_any_node(script)).self);
+    await_rest(run);
     run->pipeline_count = 0;
     run->allows_errors = faults[fault].allows_errors;
     run->unfinished = script->cluster.node_count;
@@ -304,7 +314,9 @@ static const char *run_round(struct run *run, unsigned fault)
         send_pipeline(&run->senders[i], NULL);
     scripted_run_wait(script, 10, 50);
     cluster_sim_trace(&script->cluster, "%s at node %u", faults[fault].name, victim->index + 1);
-    change_placement(run);
+    prefer(run, NODE_NONE);
+    if (draw(run, 2) == 0)
+        change_placement(run);
     faults[fault].inject(run, victim);
     scripted_run_start(victim);
     scripted_run_wait(script, 1500, 1500);
