@@ -19,9 +19,10 @@ static void of_batch(struct coverage *coverage, const struct message *message)
     struct cursor in = cursor_of(message->batch.writes);
     struct txn_write write;
     struct slice delta;
+    struct store_key previous = {.length = 0};
     if (message->batch.first > 1 && message->batch.first < message->batch.last)
         coverage_met(coverage, COVERAGE_BATCHES_MERGED);
-    while (cursor_left(&in) > 0 && tail_decode_change(&in, &write, &delta)) {
+    while (cursor_left(&in) > 0 && tail_decode_change(&in, &previous, &write, &delta)) {
         if (write.record.dead)
             coverage_met(coverage, COVERAGE_CERTIFICATE);
         if (delta.length > 0)

@@ -10,7 +10,7 @@
 static inline void prefetch(const void *bytes, size_t length)
 {
     for (size_t at = 0; at < length; at += CACHE_LINE_BYTES)
-        __builtin_prefetch((const uint8_t *)bytes + at);
+        __builtin_prefetch((const void *)((uintptr_t)bytes + at));
 }
 
 #endif

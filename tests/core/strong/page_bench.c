@@ -5,6 +5,8 @@
 
 // The page starts with an empty extent, which makes it a valid head. Its text follows later.
 enum { TEXT_AT = 100, CACHE_BYTES = 1 << 20 };
+// A write of this letter stores a blank page.
+enum { NO_LETTER = ' ' };
 
 static struct executor bench_executor;
 
@@ -29,7 +31,8 @@ static void run_request(void *context, struct txn *txn, const struct request *re
     if (exists)
         buf_append_slice(&txn->output, text_of(loan.record));
     bool writes = request->value.length > 0;
-    uint8_t *bytes = exists && writes ? txn_edit(txn, name, PAGE_BYTES, PAGE_BYTES) : NULL;
+    bool appends = writes && request->value.bytes[0] != NO_LETTER;
+    uint8_t *bytes = exists && appends ? txn_edit(txn, name, PAGE_BYTES, PAGE_BYTES) : NULL;
     if (bytes != NULL)
         bytes[TEXT_AT + txn->output.length] = request->value.bytes[0];
     else if (writes)
@@ -47,7 +50,8 @@ struct strong_bench *page_bench_new(void)
         bench->nodes[id]->strong.execution.executor.run = run_request;
         bench->nodes[id]->strong.storage.cache.bytes_max = CACHE_BYTES;
     }
-    page_append(bench, ' '); // the first write only creates the page
+    page_append(bench, NO_LETTER);
+    page_append(bench, NO_LETTER);
     assert_true(page_reads(bench, P, ""));
     return bench;
 }

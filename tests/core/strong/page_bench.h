@@ -6,7 +6,7 @@
 
 enum { PAGE_BYTES = 1000 };
 
-// The page is blank, and is cached on P.
+// The page is blank, and is cached and warm on P.
 struct strong_bench *page_bench_new(void);
 
 // Sends a request that appends `letter` to the page's text, or reads the text if `letter` is 0.

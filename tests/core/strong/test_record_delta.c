@@ -1,6 +1,7 @@
 // The replication of changed pages as deltas.
 
 #include "broken_rule.h"
+#include "core/strong/replication/record_delta.h"
 #include "page_bench.h"
 #include "testing.h"
 
@@ -42,6 +43,17 @@ TEST(test_record_delta__is_not_sent_during_an_upgrade)
     (void)page_request(bench, P, 'a');
     assert_false(delivers_delta(bench, B));
     bench_free(bench);
+}
+
+TEST(test_record_delta__the_first_change_after_a_pause_has_the_whole_page)
+{
+    struct strong_bench *bench = page_bench_new();
+    bench_live(bench, 1, RECORD_DELTA_WARM_US);
+    (void)page_request(bench, P, 'a');
+    assert_false(delivers_delta(bench, B));
+    (void)page_request(bench, P, 'b');
+    assert_true(delivers_delta(bench, B));
+    expect_stored(bench, ALL, "ab");
 }
 
 static bool reads_an_uncommitted_page(void)

@@ -45,15 +45,17 @@ static void seal(struct replication *replication, struct effects *effects, struc
 {
     // At most one batch is open.
     CHECK(shard_newest_batch(shard) == shard->applied + 1);
+    struct slice previous = slice_of(NULL, 0);
     unsigned deltas_left =
         cluster_map_speaks(&replication->local->agreement->map, LEVEL_0_3) ? RECORD_DELTAS_MAX : 0;
     for (struct list *link = entries_after(shard, shard->applied); link != &shard->queue.entries;
          link = link->next) {
         struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
         if (deltas_left > 0 && entry->encoded.slice.length >= replication->delta_bytes_min)
-            deltas_left -= record_delta_make(replication->storage, entry, &replication->scratch);
+            deltas_left -= record_delta_make(replication->storage, entry, effects->now_us,
+                                             &replication->scratch);
         if (out != NULL)
-            tail_encode_entry(out, entry);
+            tail_encode_change(out, entry, &previous);
         shard_store(replication, effects, shard, entry);
     }
     shard_finish_batch(replication, effects, shard, shard->applied + 1, true,

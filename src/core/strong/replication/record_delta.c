@@ -3,19 +3,25 @@
 #include "base/delta.h"
 #include "base/rule.h"
 
-bool record_delta_make(struct storage *storage, struct tail_entry *entry, struct buf *scratch)
+bool record_delta_make(struct storage *storage, struct tail_entry *entry, uint64_t now_us,
+                       struct buf *scratch)
 {
     const struct txn_write *write = &entry->write;
     struct slice encoded = entry->encoded.slice;
     if (!write->former.exists || !collection_cache_takes(write->name, &write->record))
         return false;
-    const struct cached_record *base =
+    struct cached_record *base =
         collection_cache_find(&storage->cache, write->name, entry->node.hash);
+    bool is_warm = base != NULL && now_us < base->warm_until_us;
     if (base == NULL) {
         // A record that changes in every batch is read from the tail, so no read would cache it.
         collection_cache_put(&storage->cache, write->name, entry->node.hash, encoded);
-        return false;
+        base = collection_cache_find(&storage->cache, write->name, entry->node.hash);
     }
+    if (base != NULL)
+        base->warm_until_us = now_us + RECORD_DELTA_WARM_US;
+    if (!is_warm)
+        return false;
     buf_clear(scratch);
     delta_encode(cached_record_encoded(base), encoded, scratch);
     if (scratch->length > encoded.length - encoded.length / 4)
@@ -82,9 +88,10 @@ enum err record_deltas_apply(struct storage *storage, struct list *entries, uint
     struct list *link = entries->next;
     bool is_fetching = false;
     for (size_t count; (count = next_group(storage->data, entries, &link, group)) > 0;) {
+        bool may_miss = store_may_miss(storage->data);
         progress_report(storage->local->progress);
         for (size_t i = 0; i < count; i++) {
-            enum err error = apply(storage, group[i], ticket);
+            enum err error = apply(storage, group[i], may_miss ? ticket : NULL);
             if (error == ERR_INVALID)
                 return error;
             is_fetching |= error == ERR_BUSY;

@@ -13,12 +13,16 @@
 
 // For a shorter record, reading the base would cost a replica more than the delta saves.
 #define RECORD_DELTA_BYTES_MIN 256u
+// A base is warm for this long after it was written. A replica might have to read an older one from
+// its disk.
+#define RECORD_DELTA_WARM_US (UINT64_C(10) * 1000 * 1000)
 // Limits the deltas of a batch, and thus the disk reads for which its acknowledgment can wait.
 #define RECORD_DELTAS_MAX 2048u
 
-// Sets `entry->delta` and returns true if the base is cached and the delta is short enough. The
-// entry must be queued for the store next. The delta points into `scratch`.
-bool record_delta_make(struct storage *storage, struct tail_entry *entry, struct buf *scratch);
+// Sets `entry->delta` and returns true if the base is cached and warm, and the delta is short
+// enough. The entry must be queued for the store next. The delta points into `scratch`.
+bool record_delta_make(struct storage *storage, struct tail_entry *entry, uint64_t now_us,
+                       struct buf *scratch);
 
 // Computes the record of each entry in the list that has a delta. Returns ERR_INVALID if a base is
 // missing, damaged or different. If `ticket` is not NULL and bases are not in memory, fetches them

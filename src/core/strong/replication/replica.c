@@ -68,8 +68,9 @@ static bool decode(struct storage *storage, const struct shard *shard,
     struct cursor receipts = cursor_of(batch->receipts);
     struct txn_write write;
     struct slice delta;
+    struct store_key previous = {.length = 0};
     struct receipt_data receipt;
-    while (cursor_left(&writes) > 0 && tail_decode_change(&writes, &write, &delta)) {
+    while (cursor_left(&writes) > 0 && tail_decode_change(&writes, &previous, &write, &delta)) {
         struct tail_entry *entry = delta.length > 0
                                        ? tail_entry_allocate(&write, delta_result_length(delta))
                                        : tail_entry_new(&storage->tail, &write);

@@ -15,14 +15,9 @@ enum {
     BYTES_PER_GHOST = 1024,
     EVICTION_STEPS_MAX = 64,
     GROWTH_SHARE = 8,    // a record that has grown gets this part of its length as spare room
-    OVERHEAD_BYTES = 32, // of the allocator and the index
-    PREFETCHED_BYTES_MAX = 1280
+    OVERHEAD_BYTES = 48, // of the allocator and the index
+    PREFETCHED_BYTES = 1280
 };
-
-static struct cached_record *record_of(const struct table_node *node)
-{
-    return LIST_ITEM((uintptr_t)node, struct cached_record, node);
-}
 
 static struct shared *owner_of(struct cached_record *cached)
 {
@@ -33,11 +28,6 @@ static size_t size_of(size_t name_length, size_t capacity)
 {
     return sizeof(struct shared) + sizeof(struct cached_record) + name_length + capacity +
            OVERHEAD_BYTES;
-}
-
-static size_t partition_of(uint64_t hash)
-{
-    return (hash >> 32) % COLLECTION_CACHE_PARTITIONS;
 }
 
 static void enqueue(struct collection_cache *cache, struct cached_record *cached, bool is_in_main)
@@ -69,8 +59,7 @@ void collection_cache_release(struct collection_cache *cache)
     list_move_all(&cache->main, &cache->probation);
     for (struct list *link; (link = list_take_first(&cache->main)) != NULL;)
         shared_release(owner_of(LIST_ITEM(link, struct cached_record, link)));
-    for (size_t i = 0; i < COLLECTION_CACHE_PARTITIONS; i++)
-        table_release(&cache->partitions[i]);
+    cache_index_release(&cache->index);
     free(cache->ghosts);
 }
 
@@ -89,28 +78,20 @@ bool collection_cache_takes(struct slice name, const struct record *record)
 
 // --- lookups
 
-// A search of a page jumps through its bytes, so their cache misses are started together here.
-static bool has_name(const struct table_node *node, const void *name)
+static bool has_name(const struct cached_record *cached, struct slice name)
 {
-    const struct cached_record *cached = record_of(node);
-    size_t length = (size_t)cached->name_length + cached->length + CACHE_LINE_BYTES;
-    prefetch(cached->bytes, length < PREFETCHED_BYTES_MAX ? length : PREFETCHED_BYTES_MAX);
-    return slice_equal(slice_of(cached->bytes, cached->name_length), *(const struct slice *)name);
-}
-
-static struct cached_record *find_in_any_generation(const struct collection_cache *cache,
-                                                    struct slice name, uint64_t hash)
-{
-    struct table_node *node =
-        table_find(&cache->partitions[partition_of(hash)], hash, has_name, &name);
-    return node != NULL ? record_of(node) : NULL;
+    return slice_equal(slice_of(cached->bytes, cached->name_length), name);
 }
 
 struct cached_record *collection_cache_find(const struct collection_cache *cache, struct slice name,
                                             uint64_t hash)
 {
-    struct cached_record *cached = find_in_any_generation(cache, name, hash);
-    return cached != NULL && cached->generation == cache->generation ? cached : NULL;
+    struct cached_record *cached = cache_index_find(&cache->index, hash);
+    if (cached == NULL)
+        return NULL;
+    // A search jumps through a page, so all of its misses in the CPU cache are started together.
+    prefetch(owner_of(cached), PREFETCHED_BYTES);
+    return cached->generation == cache->generation && has_name(cached, name) ? cached : NULL;
 }
 
 bool collection_cache_lend(struct collection_cache *cache, struct slice name, uint64_t hash,
@@ -131,7 +112,7 @@ bool collection_cache_lend(struct collection_cache *cache, struct slice name, ui
 void collection_cache_remove(struct collection_cache *cache, struct cached_record *cached)
 {
     dequeue(cache, cached);
-    table_remove(&cache->partitions[partition_of(cached->node.hash)], &cached->node);
+    cache_index_remove(&cache->index, cached->hash);
     shared_release(owner_of(cached));
 }
 
@@ -154,7 +135,7 @@ static void advance_eviction(struct collection_cache *cache)
     if (oldest->generation != cache->generation ||
         oldest->uses < (is_in_main ? 1 : USES_TO_PROMOTE)) {
         if (!is_in_main)
-            *ghost_of(cache, oldest->node.hash) = (uint32_t)oldest->node.hash;
+            *ghost_of(cache, oldest->hash) = (uint32_t)oldest->hash;
         collection_cache_remove(cache, oldest);
         return;
     }
@@ -177,10 +158,11 @@ static bool make_room(struct collection_cache *cache, size_t size)
 static struct cached_record *allocate(struct collection_cache *cache, struct cached_record *old,
                                       struct slice name, uint64_t hash, size_t length)
 {
-    struct cached_record header = {.name_length = (uint16_t)name.length,
-                                   .capacity = (uint16_t)length};
+    struct cached_record header = {
+        .hash = hash, .name_length = (uint16_t)name.length, .capacity = (uint16_t)length};
     if (old != NULL) {
         header.capacity = (uint16_t)(length + length / GROWTH_SHARE);
+        header.warm_until_us = old->warm_until_us;
         header.uses = old->uses;
         header.is_in_main = old->is_in_main;
         collection_cache_remove(cache, old);
@@ -193,7 +175,7 @@ static struct cached_record *allocate(struct collection_cache *cache, struct cac
         (void *)shared_new(sizeof header + name.length + header.capacity)->bytes;
     *cached = header;
     memcpy(cached->bytes, name.bytes, name.length);
-    table_add(&cache->partitions[partition_of(hash)], &cached->node, hash);
+    cache_index_add(&cache->index, hash, cached);
     enqueue(cache, cached, header.is_in_main);
     return cached;
 }
@@ -202,8 +184,9 @@ void collection_cache_put(struct collection_cache *cache, struct slice name, uin
                           struct slice encoded)
 {
     CHECK(encoded.length <= COLLECTION_CACHE_VALUE_BYTES_MAX + RECORD_OVERHEAD_MAX);
-    struct cached_record *cached = find_in_any_generation(cache, name, hash);
-    if (cached == NULL || cached->capacity < encoded.length || owner_of(cached)->references > 1)
+    struct cached_record *cached = cache_index_find(&cache->index, hash);
+    if (cached == NULL || !has_name(cached, name) || cached->capacity < encoded.length ||
+        owner_of(cached)->references > 1)
         cached = allocate(cache, cached, name, hash, encoded.length);
     if (cached == NULL)
         return;

@@ -15,15 +15,15 @@
 #ifndef BRUSIO_CORE_STRONG_STORAGE_COLLECTION_CACHE_H
 #define BRUSIO_CORE_STRONG_STORAGE_COLLECTION_CACHE_H
 
+#include "core/strong/storage/cache_index.h"
 #include "core/txn/txn.h"
 
 // Longer values are not cached.
 #define COLLECTION_CACHE_VALUE_BYTES_MAX 8192u
-// The index is partitioned, so that enlarging a hash table does not stall the event loop.
-#define COLLECTION_CACHE_PARTITIONS 256u
 
 struct cached_record {
-    struct table_node node;
+    uint64_t hash;
+    uint64_t warm_until_us; // for record_delta.c; 0 at first
     uint32_t generation;
     uint16_t name_length;
     uint16_t length;   // of the encoded record
@@ -46,7 +46,7 @@ struct collection_cache {
     struct list probation;
     struct list main;
     uint32_t *ghosts; // hashes of records that were evicted on probation; NULL before the first
-    struct table partitions[COLLECTION_CACHE_PARTITIONS];
+    struct cache_index index;
 };
 
 void collection_cache_init(struct collection_cache *cache);

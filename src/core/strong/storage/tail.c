@@ -240,14 +240,17 @@ enum err tail_scan(const struct tail *tail, struct slice first, struct slice end
     return error == ERR_OK && scan.is_damaged ? ERR_CORRUPT : error;
 }
 
-static void encode_before_record(struct buf *out, const struct txn_write *write, size_t length,
-                                 bool is_delta)
+static uint8_t flags_of(const struct txn_write *write)
 {
-    buf_append_u8(out,
-                  (uint8_t)((write->former.exists ? HAS_FORMER : 0) | (is_delta ? IS_DELTA : 0) |
-                            (write->former.extended_ms != 0 ? WAS_EXTENDED : 0) |
-                            (write->former.length > 0 ? HAS_FORMER_LENGTH : 0) |
-                            (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
+    return (uint8_t)((write->former.exists ? HAS_FORMER : 0) |
+                     (write->former.extended_ms != 0 ? WAS_EXTENDED : 0) |
+                     (write->former.length > 0 ? HAS_FORMER_LENGTH : 0) |
+                     (write->long_key.length > 0 ? HAS_LONG_KEY : 0));
+}
+
+static void encode_before_record(struct buf *out, const struct txn_write *write, size_t length)
+{
+    buf_append_u8(out, flags_of(write));
     buf_append_counted(out, write->name);
     buf_append_varint(out, length);
 }
@@ -269,25 +272,53 @@ static void encode_after_record(struct buf *out, const struct txn_write *write)
 
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record)
 {
-    encode_before_record(out, write, record.length, false);
+    encode_before_record(out, write, record.length);
     buf_append_slice(out, record);
     encode_after_record(out, write);
 }
 
 void tail_encode_entry(struct rope *out, const struct tail_entry *entry)
 {
-    bool is_delta = entry->delta.length > 0;
-    struct shared_slice record =
-        is_delta ? (struct shared_slice){.slice = entry->delta} : entry->encoded;
-    encode_before_record(&out->own, &entry->write, record.slice.length, is_delta);
-    rope_append(out, record);
+    encode_before_record(&out->own, &entry->write, entry->encoded.slice.length);
+    rope_append(out, entry->encoded);
     encode_after_record(&out->own, &entry->write);
 }
 
-bool tail_decode_change(struct cursor *in, struct txn_write *out, struct slice *delta)
+void tail_encode_change(struct rope *out, const struct tail_entry *entry, struct slice *previous)
+{
+    if (entry->delta.length == 0) {
+        tail_encode_entry(out, entry);
+        return;
+    }
+    struct slice name = entry->write.name;
+    size_t shared = 0;
+    while (shared < name.length && shared < previous->length &&
+           name.bytes[shared] == previous->bytes[shared])
+        shared++;
+    buf_append_u8(&out->own, flags_of(&entry->write) | IS_DELTA);
+    buf_append_varint(&out->own, shared);
+    buf_append_counted(&out->own, slice_of(name.bytes + shared, name.length - shared));
+    buf_append_counted(&out->own, entry->delta);
+    encode_after_record(&out->own, &entry->write);
+    *previous = name;
+}
+
+static struct slice decode_delta_name(struct cursor *in, struct store_key *previous)
+{
+    size_t shared = cursor_varint_max(in, previous->length);
+    struct slice rest = cursor_bytes(in, cursor_varint_max(in, sizeof previous->bytes - shared));
+    uint8_t *at = previous->bytes + shared;
+    previous->length = shared + slice_copy_to(&at, rest).length;
+    return store_key_slice(previous);
+}
+
+bool tail_decode_change(struct cursor *in, struct store_key *previous, struct txn_write *out,
+                        struct slice *delta)
 {
     uint8_t flags = cursor_u8(in);
-    *out = (struct txn_write){.name = cursor_counted(in)};
+    bool is_delta = (flags & IS_DELTA) != 0;
+    *out =
+        (struct txn_write){.name = is_delta ? decode_delta_name(in, previous) : cursor_counted(in)};
     struct slice record = cursor_counted(in);
     out->events = cursor_varint(in);
     out->former.exists = (flags & HAS_FORMER) != 0;
@@ -303,7 +334,6 @@ bool tail_decode_change(struct cursor *in, struct txn_write *out, struct slice *
         out->former.length = (uint32_t)cursor_varint_max(in, VALUE_BYTES_MAX);
     in->failed |= (flags & ~FLAGS_KNOWN) != 0 || out->long_key.length > LONG_KEY_BYTES_MAX ||
                   !store_key_is_valid(out->name);
-    bool is_delta = (flags & IS_DELTA) != 0;
     *delta = is_delta ? record : slice_of(NULL, 0);
     in->failed |=
         is_delta ? delta_result_length(record) == 0 : record_decode(record, &out->record) != ERR_OK;
@@ -313,6 +343,10 @@ bool tail_decode_change(struct cursor *in, struct txn_write *out, struct slice *
 bool tail_decode_write(struct cursor *in, struct txn_write *out)
 {
     struct slice delta;
-    in->failed = !tail_decode_change(in, out, &delta) || delta.length > 0;
+    struct store_key previous;
+    previous.length = 0;
+    in->failed = !tail_decode_change(in, &previous, out, &delta) || delta.length > 0;
+    if (in->failed)
+        out->name = slice_of(NULL, 0);
     return !in->failed;
 }

@@ -116,8 +116,12 @@ WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, stru
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record);
 void tail_encode_entry(struct rope *out, const struct tail_entry *entry);
 bool tail_decode_write(struct cursor *in, struct txn_write *out);
-// Like tail_decode_write, but also accepts a delta in place of the record. Otherwise `delta` is
-// empty.
-bool tail_decode_change(struct cursor *in, struct txn_write *out, struct slice *delta);
+
+// These two also handle a delta in place of the record. Its name omits the prefix that it shares
+// with `previous`, the name of the message's previous delta, which starts empty. A decoded name may
+// point into `previous`, and `delta` is empty for a whole record.
+void tail_encode_change(struct rope *out, const struct tail_entry *entry, struct slice *previous);
+bool tail_decode_change(struct cursor *in, struct store_key *previous, struct txn_write *out,
+                        struct slice *delta);
 
 #endif
