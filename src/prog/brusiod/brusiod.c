@@ -11,6 +11,7 @@
 #include "adapter/tls/client_tls.h"
 #include "adapter/os/clock_os.h"
 #include "adapter/os/fiber_os.h"
+#include "adapter/os/heap.h"
 #include "adapter/net/net_tcp.h"
 #include "store/lmdb/store_lmdb.h"
 #include "store/engine/store_logged.h"
@@ -38,7 +39,6 @@
 #include "prog/offline/saved_copy.h"
 
 #include <errno.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
@@ -440,6 +440,13 @@ static void end_turn(struct daemon *daemon)
     host_turn_end(daemon->host);
 }
 
+static void on_busy(void)
+{
+    heap_follow_growth();
+    if (service_watchdog_ms() > 0)
+        service_feed_watchdog();
+}
+
 static void on_prepare(uv_prepare_t *handle)
 {
     struct daemon *daemon = handle->data;
@@ -451,6 +458,7 @@ static void on_prepare(uv_prepare_t *handle)
                                   &daemon->author);
     guest_service_turn(daemon->guests);
     end_turn(daemon);
+    heap_follow_growth();
     follow_level(daemon);
     report_long_turn(daemon);
     report(daemon);
@@ -623,7 +631,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),
                                .clock = clock_os_port(daemon->clock),
-                               .on_busy = service_watchdog_ms() > 0 ? service_feed_watchdog : NULL};
+                               .on_busy = on_busy};
     config.script_engine = daemon->script_engine = script_lua_open();
     config.cache_bytes = daemon->options->cache_bytes;
     config.fibers = &fiber_os_ops;
@@ -889,16 +897,6 @@ static int run(const struct daemon_options *options, struct exit_notifier *notif
     return EXIT_FAILURE;
 }
 
-// Every batch of writes allocates and frees buffers as large as its values. By default, glibc
-// returns such memory to the kernel at once, and each later batch then pays for page faults.
-static void keep_freed_memory(void)
-{
-#ifdef __GLIBC__
-    mallopt(M_MMAP_THRESHOLD, 17 << 20);
-    mallopt(M_TRIM_THRESHOLD, 48 << 20);
-#endif
-}
-
 static enum options_outcome read_options(int count, char **arguments, struct daemon_options *out)
 {
     enum options_outcome outcome = daemon_options_read(count, arguments, out);
@@ -911,7 +909,7 @@ static enum options_outcome read_options(int count, char **arguments, struct dae
 
 int main(int count, char **arguments)
 {
-    keep_freed_memory();
+    heap_init();
     struct daemon_options options;
     int status = EXIT_SUCCESS;
     struct exit_notifier notifier = {0};
