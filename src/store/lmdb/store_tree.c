@@ -3,6 +3,7 @@
 #include "adapter/os/page_guard.h"
 #include "base/check.h"
 
+#include <endian.h>
 #include <lmdb.h>
 
 _Static_assert(MDB_VERSION_MAJOR == 0, "LMDB 1.0 has another page format");
@@ -11,6 +12,8 @@ enum { NODE_OVERFLOWS = 1, KEY_BYTES_MAX = 511, HEADER_BYTES = sizeof(struct sto
 
 // LMDB rebalances a leaf that is less than a quarter full. A third leaves a margin.
 enum { UNDERFLOW_SHARE = 3 };
+
+enum { PREFETCHED_NODES_MAX = 64 };
 
 // In a branch page, `value_bytes` and `flags` are the low and high bits of a page number.
 struct node_header {
@@ -231,6 +234,29 @@ static struct store_level *descend(struct store_tree *tree, unsigned depth)
     return level;
 }
 
+// Like slice_compare. The first word of a record's key has its slot, and thus usually decides.
+static inline int compare_keys(struct slice left, struct slice right)
+{
+    uint64_t words[2] = {0};
+    if (left.length >= sizeof *words && right.length >= sizeof *words) {
+        memcpy(&words[0], left.bytes, sizeof *words);
+        memcpy(&words[1], right.bytes, sizeof *words);
+    }
+    if (words[0] == words[1])
+        return slice_compare(left, right);
+    return be64toh(words[0]) < be64toh(words[1]) ? -1 : 1;
+}
+
+// A leaf is rarely in the CPU cache, and each step of a search would wait for its own miss.
+static void prefetch_nodes(const struct store_level *leaf)
+{
+    for (unsigned i = 0; i < leaf->count && leaf->count <= PREFETCHED_NODES_MAX; i++) {
+        uint16_t offset;
+        memcpy(&offset, leaf->page + HEADER_BYTES + i * sizeof offset, sizeof offset);
+        __builtin_prefetch(leaf->page + offset);
+    }
+}
+
 // Returns the first entry of a leaf that is not below `key`, or the child of a branch that has it.
 static unsigned search(const struct store_tree *tree, const struct store_level *level,
                        struct slice key, bool is_leaf)
@@ -239,7 +265,7 @@ static unsigned search(const struct store_tree *tree, const struct store_level *
     unsigned high = level->count;
     while (low < high) {
         unsigned middle = (low + high) / 2;
-        int order = slice_compare(node_at(tree, level, middle).key, key);
+        int order = compare_keys(node_at(tree, level, middle).key, key);
         if (order == 0)
             return middle;
         if (order < 0)
@@ -264,6 +290,7 @@ bool store_tree_seek(struct store_tree *tree, struct slice key)
     if (!covers(leaf, key))
         for (unsigned depth = 0; descend(tree, depth) != leaf; depth++)
             tree->path[depth].index = search(tree, &tree->path[depth], key, false);
+    prefetch_nodes(leaf);
     leaf->index = search(tree, leaf, key, true);
     return true;
 }
