@@ -48,8 +48,7 @@ class PageDeltasTest(cluster.ClusterTest):
                 pipeline.hincrby(key, "visits")
             pipeline.execute()
         self.assertLess(self.sent_bytes() - before, keys * rounds * (NODES - 1) * record_bytes / 2)
-        for node in self.nodes.numbers():
-            self.nodes.kill(node)
+        self.nodes.kill_silently(*self.nodes.numbers())
         for node in self.nodes.numbers():
             self.nodes.spawn(node)
         self.nodes.await_serving(*self.nodes.numbers())
