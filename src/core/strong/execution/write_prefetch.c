@@ -1,9 +1,14 @@
 #include "core/strong/execution/write_prefetch.h"
 
+// The store learns that its fetches are needless only when the write has ended. A long script would
+// start millions of them until then.
+enum { FETCHES_MAX = 1024 };
+
 static void expect(void *source, const struct slice *keys, size_t count)
 {
     struct write_prefetch *write = LIST_ITEM(source, struct write_prefetch, view);
-    if (prefetch_keys(write->prefetch, write->view.shard->keyspace, keys, count) &&
+    if (write->prefetch->pending < FETCHES_MAX &&
+        prefetch_keys(write->prefetch, write->view.shard->keyspace, keys, count) &&
         !write->has_expected)
         txn_fail(&write->view.execution->txn, ERR_BUSY);
     write->has_expected = true;
