@@ -13,6 +13,9 @@
 // this many are left, so that a request that is already running cannot exhaust them.
 #define SEQUENCE_RESERVE (UINT64_C(1) << 28)
 
+// A request that misses the cache more often is a scan, whose records are not worth copying.
+enum { CACHED_MISSES_MAX = 8192 };
+
 static void depend_on(struct shard_view *view, uint64_t batch)
 {
     if (batch > view->batch && batch > view->shard->committed)
@@ -27,9 +30,10 @@ static void depend_on_entry(struct shard_view *view, const struct tail_entry *en
 
 // A read with a limit is cached only if it has returned the whole head of a collection. A page that
 // is read in this way is about to be replaced or deleted.
-static enum err read_stored(struct storage *storage, struct slice name, store_value_limit *limit,
+static enum err read_stored(struct shard_view *view, struct slice name, store_value_limit *limit,
                             struct record *out)
 {
+    struct storage *storage = view->execution->storage;
     struct slice encoded;
     if (limit != NULL)
         store_limit_values(storage->data, limit);
@@ -39,7 +43,8 @@ static enum err read_stored(struct storage *storage, struct slice name, store_va
     if (error == ERR_OK && collection_cache_takes(name, out) &&
         (limit == NULL || (out->type != 0 && encoded.length <= limit(name)))) {
         storage->cache.misses++;
-        collection_cache_put(&storage->cache, name, hash64(name, 0), encoded);
+        if (view->cache_misses++ < CACHED_MISSES_MAX)
+            collection_cache_put(&storage->cache, name, hash64(name, 0), encoded);
     }
     return error;
 }
@@ -57,7 +62,7 @@ static enum err read_record(struct shard_view *view, struct slice name, store_va
         depend_on_entry(view, entry);
         return tail_read(tail, entry, name, out);
     }
-    error = read_stored(view->execution->storage, name, limit, out);
+    error = read_stored(view, name, limit, out);
     if (error == ERR_CORRUPT && damage_admit(view->execution->storage, name) == ERR_BUSY)
         return ERR_BUSY;
     if (error == ERR_NOT_FOUND && store_key_kind(name) == RECORD_SYSTEM)

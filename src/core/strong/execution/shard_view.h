@@ -13,6 +13,7 @@ struct shard_view {
     // If not NULL, a scan of uncached records starts a background fetch with this ticket, and fails
     // the transaction with ERR_BUSY.
     uint64_t *ticket;
+    uint64_t cache_misses;
 };
 
 // Starts a request that runs in `slot`, and returns its transaction. All requests reuse the same
