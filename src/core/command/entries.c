@@ -17,26 +17,31 @@ static void write_entry(struct txn *txn, const struct snapshot_entry *entry)
     }
 }
 
-// Lets the cache misses for the next keys overlap.
-static void prefetch(const struct txn *txn, struct cursor in)
+// Lets the cache misses for the next keys overlap, and returns where those keys end. Consecutive
+// keys of one slot are stored close together, so the first of them stands for all.
+static const uint8_t *prefetch(const struct txn *txn, struct cursor in)
 {
     struct slice keys[TXN_EXPECTED_MAX];
     struct snapshot_entry entry;
     size_t count = 0;
-    for (size_t i = 0; i < TXN_EXPECTED_MAX && snapshot_entry_next(&in, &entry); i++)
-        if (key_is_valid(entry.key))
+    for (unsigned previous = SLOTS; count < TXN_EXPECTED_MAX && snapshot_entry_next(&in, &entry);) {
+        unsigned slot = slot_of_key(entry.key);
+        if (slot != previous && key_is_valid(entry.key))
             keys[count++] = entry.key;
-    if (count > 1 && txn->setting.ops->expect != NULL)
+        previous = slot;
+    }
+    if (count > 0 && txn->setting.ops->expect != NULL)
         txn->setting.ops->expect(txn->setting.source, keys, count);
+    return in.next;
 }
 
 void entries_write(struct txn *txn, struct slice entries, bool allows_libraries)
 {
     struct cursor in = cursor_of(entries);
-    for (size_t i = 0; cursor_left(&in) > 0 && txn_work(txn); i++) {
+    for (const uint8_t *prefetched = in.next; cursor_left(&in) > 0 && txn_work(txn);) {
         struct snapshot_entry entry;
-        if (i % TXN_EXPECTED_MAX == 0)
-            prefetch(txn, in);
+        if (in.next >= prefetched)
+            prefetched = prefetch(txn, in);
         if (!snapshot_entry_next(&in, &entry) || !snapshot_entry_is_known(&entry) ||
             entry.expiry_ms > REQUEST_EXPIRY_MS_MAX ||
             (entry.type == SNAPSHOT_LIBRARY && !allows_libraries))
