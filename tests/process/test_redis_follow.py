@@ -159,6 +159,16 @@ class Following(SourceTest):
             self.assertIn(f'"{command[0]} {command[1]} ..."', follower.await_exit(succeeds=False)["message"])
             self.assertEqual(self.target.mget("before", "after"), [b"1", None])
 
+    def test_an_unsuitable_keyspace_is_refused_with_a_remedy(self) -> None:
+        cases = (("cache", "--primaries one --size-limit 1MiB --eviction allkeys-lru", "--size-limit 0"),
+                 ("spread", "--primaries spread", "--strategy full --primaries one"))
+        for name, options, remedy in cases:
+            self.cluster.succeed("keyspaces", "create", name, *options.split())
+            self.addCleanup(self.cluster.succeed, "keyspaces", "delete", name, "--yes")
+            self.assertIn(remedy, self.cluster.command("import", self.url, "--follow", "--keyspace", name).errors)
+            self.cluster.succeed("keyspaces", "change", name, *remedy.split())
+            self.follow(self.url, "--keyspace", name).finish()
+
     def test_an_interrupt_resumes_expiry(self) -> None:
         follower = self.follow(f"{self.url}/0")
         self.target.set("overdue", 1, pxat=1000)

@@ -44,7 +44,8 @@ void follow_loop_catch_signal(void)
 // A background job would be stopped if it read from the terminal.
 static void await_request(struct loop *loop, int timeout_ms)
 {
-    bool may_read = loop->reads_terminal && tcgetpgrp(STDIN_FILENO) == getpgrp();
+    pid_t foreground = loop->reads_terminal ? tcgetpgrp(STDIN_FILENO) : -1;
+    bool may_read = loop->reads_terminal && (foreground < 0 || foreground == getpgrp());
     struct pollfd input = {.fd = may_read ? STDIN_FILENO : -1, .events = POLLIN};
     char byte = 0;
     if (poll(&input, 1, timeout_ms) <= 0)

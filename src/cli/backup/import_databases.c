@@ -67,18 +67,33 @@ static char *name_keyspace(const struct session *session, const struct keyspace_
     return memory_copy(name, strlen(name) + 1);
 }
 
+// A later command would recreate an evicted key with only a part of its value.
+static enum err refuse_eviction(const struct keyspace_entry *entry, struct errmsg *detail)
+{
+    if (entry->size_limit_bytes == 0 || strcmp(entry->eviction, "noeviction") == 0)
+        return ERR_OK;
+    return errmsg_set(detail, ERR_INVALID,
+                      "cannot follow into a keyspace that evicts keys: run 'brusio keyspaces "
+                      "change %.64s --size-limit 0', and set the limit again after the import",
+                      entry->name);
+}
+
 static enum err choose(struct import_databases *databases, struct session *session, unsigned number,
                        struct errmsg *detail)
 {
     struct keyspace_list list;
+    bool follows = options_have(&session->options, OPTION_FOLLOW);
     keyspace_list_init(&list);
-    enum err error =
-        is_given(session, number) ? ERR_OK : keyspace_list_fetch(&list, &session->client, detail);
+    enum err error = is_given(session, number) && !follows
+                         ? ERR_OK
+                         : keyspace_list_fetch(&list, &session->client, detail);
     free(databases->keyspaces[number]);
     const char *name = databases->keyspaces[number] = name_keyspace(session, &list, number);
-    if (error == ERR_OK && !is_given(session, number) && writes(session) &&
-        keyspace_list_find(&list, name) == NULL)
+    const struct keyspace_entry *entry = keyspace_list_find(&list, name);
+    if (error == ERR_OK && entry == NULL && !is_given(session, number) && writes(session))
         error = create(&session->client, &list, name, detail);
+    if (error == ERR_OK && entry != NULL && follows)
+        error = refuse_eviction(entry, detail);
     keyspace_list_release(&list);
     return error;
 }
