@@ -133,10 +133,23 @@ test-long: test-long-programs ## run many seeds, the models, linters and fuzzers
 		--optimized build/release --older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) \
 		$(call thorough,yes) $(if $(filter yes,$(DEEP)),--deep)
 
+# A node with a race keeps running, so the sanitizer's reports are checked after the tests. Older sanitizers cannot start
+# with the address randomization of newer kernels, which setarch turns off.
+.PHONY: test-threads
+test-threads: ## run the Redis process tests with I/O threads under ThreadSanitizer
+	@tools/install-deps test
+	$(call configure,threads)
+	$(call compile,build/threads,$(PROGRAMS))
+	@rm -f build/threads/report.*
+	@TSAN_OPTIONS="log_path='$(CURDIR)/build/threads/report' exitcode=0" setarch -R \
+		$(PYTHON) tools/run-tests --threads --build build/threads --jobs 1
+	@! grep -sh '' build/threads/report.*
+
 .PHONY: test-release
 test-release: ## before a release: run all tests, thousands of fresh seeds, and more fuzzing and static analysis
 	@CI=true $(MAKE) --no-print-directory test
 	@CI=true $(MAKE) --no-print-directory test-long DEEP=yes
+	@CI=true $(MAKE) --no-print-directory test-threads
 	@tools/smoke
 
 .PHONY: test-fresh

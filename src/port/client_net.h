@@ -68,6 +68,15 @@ struct client_net_ops {
     // Returns the number by which an operator can identify the socket.
     int (*descriptor)(const void *socket);
     void (*close)(void *socket);
+
+    // These three are NULL if `send` always passes its bytes straight to the operating system.
+    // Starts the work that the calls on sockets have queued.
+    void (*flush)(void *net);
+    // Returns false if `close` could lose bytes that `send` has accepted. `poll` then reports the
+    // socket when they have advanced.
+    bool (*is_flushed)(void *socket);
+    // Returns the bytes that are queued because the client does not read. `poll` reports changes.
+    size_t (*held)(const void *socket);
 };
 
 struct client_net {

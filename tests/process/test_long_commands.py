@@ -138,7 +138,9 @@ class LongCommandsTest(cluster.ClusterTest):
             reader.sendall(f"AUTH {self.cluster.token}\r\nGET large\r\n".encode())
             readers.register(reader, selectors.EVENT_READ, [size])
         while readers.get_map():
-            for key, _ in readers.select():
+            ready = readers.select(cluster.ANSWER_SECONDS)
+            self.assertTrue(ready, "a reply is incomplete")
+            for key, _ in ready:
                 received = len(key.fileobj.recv(1 << 20))
                 self.assertGreater(received, 0)
                 key.data[0] -= received

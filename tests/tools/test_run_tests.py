@@ -101,6 +101,7 @@ class Selection(unittest.TestCase):
 
     def test_ci_runs_every_file_once_and_leaves_the_release_tests(self):
         files = {os.path.relpath(path, ROOT) for path in glob.glob(f"{ROOT}/tests/**/test_*.py", recursive=True)}
+        files |= {f"tests/process/test_{name}.py{run_tests.THREADED}" for name in run_tests.THREADED_PROCESS_TESTS}
         release = {name for name in files if name.startswith("tests/release/")}
         self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release)
         self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files)

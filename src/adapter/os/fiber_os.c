@@ -23,6 +23,8 @@
 
 #ifdef HAS_ADDRESS_SANITIZER
 #include <sanitizer/asan_interface.h>
+#elif defined(__SANITIZE_THREAD__)
+#include <sanitizer/tsan_interface.h>
 #endif
 
 // Only the pages that a fiber touches take memory.
@@ -58,13 +60,24 @@ static void end_switch(struct side *from, const struct side *to)
 {
     __sanitizer_finish_switch_fiber(to->sanitizer_stack, &from->stack, &from->stack_bytes);
 }
+#elif defined(__SANITIZE_THREAD__)
+// As a function of its own, this would be entered on one shadow stack and left on another.
+__attribute__((always_inline)) static inline void begin_switch(struct side *from,
+                                                               const struct side *to)
+{
+    from->sanitizer_stack = __tsan_get_current_fiber();
+    __tsan_switch_to_fiber(
+        to->sanitizer_stack != NULL ? to->sanitizer_stack : __tsan_create_fiber(0), 0);
+}
 #else
 static void begin_switch(struct side *from, const struct side *to)
 {
     (void)from;
     (void)to;
 }
+#endif
 
+#ifndef HAS_ADDRESS_SANITIZER
 static void end_switch(struct side *from, const struct side *to)
 {
     (void)from;
@@ -139,6 +152,10 @@ static struct fiber *create(void (*run)(void *context), void *context)
 
 static void destroy(struct fiber *fiber)
 {
+#ifdef __SANITIZE_THREAD__
+    if (fiber->has_started)
+        __tsan_destroy_fiber(fiber->own.sanitizer_stack);
+#endif
     CHECK(munmap(fiber->mapping, GUARD_BYTES + STACK_BYTES) == 0);
     free(fiber);
 }

@@ -6,6 +6,7 @@
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,7 @@ struct certificate {
 };
 
 static struct certificate *current;
+static pthread_mutex_t current_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void release(struct certificate *certificate)
 {
@@ -29,6 +31,14 @@ static void release(struct certificate *certificate)
     if (certificate->key != NULL)
         gnutls_x509_privkey_deinit(certificate->key);
     free(certificate);
+}
+
+static void replace_current(struct certificate *certificate)
+{
+    CHECK(pthread_mutex_lock(&current_lock) == 0);
+    release(current);
+    current = certificate;
+    CHECK(pthread_mutex_unlock(&current_lock) == 0);
 }
 
 static enum err read_chain(struct certificate *certificate, const char *path, struct errmsg *detail)
@@ -86,15 +96,13 @@ enum err certificate_load(const char *certificate_path, const char *key_path, st
         release(fresh);
         return error;
     }
-    release(current);
-    current = fresh;
+    replace_current(fresh);
     return ERR_OK;
 }
 
 void certificate_release(void)
 {
-    release(current);
-    current = NULL;
+    replace_current(NULL);
 }
 
 int64_t certificate_expiry_s(void)
@@ -102,7 +110,7 @@ int64_t certificate_expiry_s(void)
     return current != NULL ? current->expiry_s : 0;
 }
 
-bool certificate_copy(gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t *key)
+static bool copy_current(gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t *key)
 {
     CHECK(current != NULL);
     if (gnutls_privkey_init(key) != 0)
@@ -116,4 +124,12 @@ bool certificate_copy(gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t
     gnutls_free(*chain);
     gnutls_privkey_deinit(*key);
     return false;
+}
+
+bool certificate_copy(gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t *key)
+{
+    CHECK(pthread_mutex_lock(&current_lock) == 0);
+    bool is_copied = copy_current(chain, count, key);
+    CHECK(pthread_mutex_unlock(&current_lock) == 0);
+    return is_copied;
 }

@@ -4,6 +4,7 @@
 //  1. A newly loaded certificate applies to the next handshake. Each handshake gets its own copy,
 //     so a reload never affects a connection that is already open.
 //  2. A failed load keeps the previous certificate.
+//  3. Any thread may call certificate_copy. The other functions belong to the event loop.
 //
 // The certificate is global, because GnuTLS passes no context to its certificate callback.
 #ifndef BRUSIO_ADAPTER_TLS_CERTIFICATE_H

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "front/entry/io_threads.h"
 #include "front/entry/listener.h"
 
 #include <errno.h>
@@ -10,10 +11,11 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
+
+enum { THREAD_EVENTS_MAX = CLIENT_NET_EVENTS_MAX / 2 };
 
 struct tcp_listener {
     int fd; // -1 if it is not open
@@ -27,15 +29,15 @@ struct client_tcp {
     int timer;
     int spare; // a reserved descriptor, closed briefly to reject a client after EMFILE
     const struct pipe_ops *pipes;
+    struct io_threads *threads; // NULL if the event loop does the I/O
     struct tcp_listener listeners[CLIENT_NET_LISTENERS_MAX];
 };
 
 struct tcp_socket {
     struct client_tcp *tcp;
-    int fd;
-    void *pipe; // the TLS session, or NULL
+    struct tcp_stream stream;
+    struct io_socket *threaded; // if not NULL, it owns the stream, and only `stream.fd` is valid
     void *owner;
-    bool has_hung_up;
 };
 
 static bool watch(const struct client_tcp *tcp, int fd, uint32_t events, void *source)
@@ -110,7 +112,7 @@ static void *accept_socket(void *net, unsigned index, bool *is_excess)
         return NULL;
     }
     struct tcp_socket *socket = memory_new(sizeof *socket);
-    *socket = (struct tcp_socket){.tcp = tcp, .fd = fd};
+    *socket = (struct tcp_socket){.tcp = tcp, .stream = {.fd = fd, .pipes = tcp->pipes}};
     return socket;
 }
 
@@ -118,32 +120,40 @@ static void *accept_socket(void *net, unsigned index, bool *is_excess)
 
 static struct socket_event event_of(struct tcp_socket *socket, uint32_t events)
 {
-    socket->has_hung_up |= (events & ~(uint32_t)(EPOLLIN | EPOLLOUT)) != 0;
-    // A TLS handshake runs inside reads, and may have been waiting for the socket to become
-    // writable.
-    return (struct socket_event){.owner = socket->owner,
-                                 .is_readable =
-                                     (events & ~(uint32_t)EPOLLOUT) != 0 || socket->pipe != NULL,
-                                 .is_writable = (events & ~(uint32_t)(EPOLLIN | EPOLLRDHUP)) != 0,
-                                 .has_hung_up = socket->has_hung_up};
+    struct socket_event event = socket->threaded != NULL
+                                    ? (struct socket_event){.has_hung_up = true}
+                                    : tcp_stream_event(&socket->stream, events);
+    event.owner = socket->owner;
+    return event;
 }
 
+// The threads' input is taken first, so the result has every hangup that preceded that input.
 static void poll_events(void *net, struct client_net_events *out)
 {
     struct client_tcp *tcp = net;
     struct epoll_event events[CLIENT_NET_EVENTS_MAX];
     uint64_t ticks;
-    int count = epoll_wait(tcp->epoll, events, CLIENT_NET_EVENTS_MAX, 0);
-    out->count = 0;
+    out->count =
+        tcp->threads != NULL ? io_threads_poll(tcp->threads, THREAD_EVENTS_MAX, out->sockets) : 0;
+    int count = epoll_wait(tcp->epoll, events, (int)(CLIENT_NET_EVENTS_MAX - out->count), 0);
     out->has_backlog = out->has_timer_fired = false;
     for (int i = 0; i < count; i++) {
         if (events[i].data.ptr == NULL)
             out->has_backlog = true;
         else if (events[i].data.ptr == &tcp->timer)
             out->has_timer_fired = read(tcp->timer, &ticks, sizeof ticks) > 0;
-        else
+        else if (events[i].data.ptr != tcp->threads)
             out->sockets[out->count++] = event_of(events[i].data.ptr, events[i].events);
     }
+    if (tcp->threads != NULL)
+        io_threads_rearm(tcp->threads);
+}
+
+static void flush(void *net)
+{
+    const struct client_tcp *tcp = net;
+    if (tcp->threads != NULL)
+        io_threads_flush(tcp->threads);
 }
 
 static void start_timer(void *net, uint64_t delay_us)
@@ -156,65 +166,64 @@ static void start_timer(void *net, uint64_t delay_us)
 
 // --- sockets
 
+// The event loop watches for a hangup even if a thread has the socket. A thread that reported it
+// late would let a blocked command pop an element for a client that has gone (rule 55).
 static bool start(void *self, void *owner)
 {
     struct tcp_socket *socket = self;
-    const struct pipe_ops *pipes = socket->tcp->pipes;
-    int yes = 1;
-    (void)setsockopt(socket->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    const struct client_tcp *tcp = socket->tcp;
     socket->owner = owner;
-    socket->pipe = pipes != NULL ? pipes->begin(socket->fd) : NULL;
-    return (pipes == NULL || socket->pipe != NULL) &&
-           watch(socket->tcp, socket->fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, socket);
+    if (tcp->threads == NULL)
+        return tcp_stream_start(&socket->stream) &&
+               watch(tcp, socket->stream.fd, TCP_STREAM_EVENTS, socket);
+    socket->threaded = io_threads_adopt(tcp->threads, socket->stream, owner);
+    return watch(tcp, socket->stream.fd, EPOLLRDHUP | EPOLLET, socket);
 }
 
 static bool is_established(const void *self)
 {
     const struct tcp_socket *socket = self;
-    return socket->pipe == NULL || socket->tcp->pipes->is_established(socket->pipe);
-}
-
-static struct socket_transfer transfer_of_errno(void)
-{
-    return (struct socket_transfer){.status = errno == EINTR    ? SOCKET_READY
-                                              : errno == EAGAIN ? SOCKET_BLOCKED
-                                                                : SOCKET_FAILED};
+    return socket->threaded != NULL ? io_socket_is_established(socket->threaded)
+                                    : tcp_stream_is_established(&socket->stream);
 }
 
 static struct socket_transfer receive(void *self, void *into, size_t room)
 {
     const struct tcp_socket *socket = self;
-    ssize_t got = socket->pipe != NULL ? socket->tcp->pipes->receive(socket->pipe, into, room)
-                                       : recv(socket->fd, into, room, 0);
-    if (got <= 0)
-        return got < 0 ? transfer_of_errno() : (struct socket_transfer){.status = SOCKET_ENDED};
-    // A short read normally means that the socket is drained, and epoll will report new data. Keep
-    // reading in two cases: after a hangup, which epoll reports only once, and with TLS, which
-    // returns one record per read and may have buffered more.
-    bool may_have_more = (size_t)got == room || socket->has_hung_up || socket->pipe != NULL;
-    return (struct socket_transfer){(size_t)got, may_have_more ? SOCKET_READY : SOCKET_BLOCKED};
+    return socket->threaded != NULL ? io_socket_receive(socket->threaded, into, room)
+                                    : tcp_stream_receive(&socket->stream, into, room);
 }
 
 static struct socket_transfer send_bytes(void *self, struct slice bytes)
 {
     const struct tcp_socket *socket = self;
-    ssize_t sent = socket->pipe != NULL
-                       ? socket->tcp->pipes->send(socket->pipe, bytes.bytes, bytes.length)
-                       : send(socket->fd, bytes.bytes, bytes.length, MSG_NOSIGNAL);
-    return sent < 0 ? transfer_of_errno() : (struct socket_transfer){(size_t)sent, SOCKET_READY};
+    return socket->threaded != NULL ? io_socket_send(socket->threaded, bytes)
+                                    : tcp_stream_send(&socket->stream, bytes);
+}
+
+static size_t unread(const void *self)
+{
+    const struct tcp_socket *socket = self;
+    return socket->threaded != NULL ? io_socket_unread(socket->threaded)
+                                    : tcp_stream_unread(&socket->stream);
+}
+
+static bool is_flushed(void *self)
+{
+    const struct tcp_socket *socket = self;
+    return socket->threaded == NULL || io_socket_is_flushed(socket->threaded);
+}
+
+static size_t held(const void *self)
+{
+    const struct tcp_socket *socket = self;
+    return socket->threaded != NULL ? io_socket_held(socket->threaded) : 0;
 }
 
 static int descriptor(const void *self)
 {
     const struct tcp_socket *socket = self;
-    return socket->fd;
-}
-
-static size_t unread(const void *socket)
-{
-    int bytes = 0;
-    (void)ioctl(descriptor(socket), FIONREAD, &bytes);
-    return bytes > 0 ? (size_t)bytes : 0;
+    return socket->stream.fd;
 }
 
 // Keepalive probes still detect a dead client.
@@ -235,17 +244,20 @@ static void find_address(const void *socket, bool is_peer, struct sockaddr_stora
 static void close_socket(void *self)
 {
     struct tcp_socket *socket = self;
-    if (socket->pipe != NULL)
-        socket->tcp->pipes->end(socket->pipe);
-    close(socket->fd);
+    if (socket->threaded != NULL) {
+        (void)epoll_ctl(socket->tcp->epoll, EPOLL_CTL_DEL, socket->stream.fd, NULL);
+        io_socket_close(socket->threaded);
+    } else {
+        tcp_stream_close(&socket->stream);
+    }
     reserve_spare(socket->tcp);
     free(socket);
 }
 
 // --- setup and teardown
 
-enum err client_tcp_open(const struct pipe_ops *pipes, struct client_tcp **out,
-                         struct errmsg *detail)
+enum err client_tcp_open(const struct pipe_ops *pipes, unsigned thread_count,
+                         struct client_tcp **out, struct errmsg *detail)
 {
     struct client_tcp *tcp = memory_new(sizeof *tcp);
     *tcp = (struct client_tcp){.epoll = epoll_create1(EPOLL_CLOEXEC),
@@ -254,8 +266,12 @@ enum err client_tcp_open(const struct pipe_ops *pipes, struct client_tcp **out,
                                .pipes = pipes};
     for (unsigned i = 0; i < CLIENT_NET_LISTENERS_MAX; i++)
         tcp->listeners[i].fd = -1;
-    if (tcp->epoll < 0 || tcp->timer < 0 || !watch(tcp, tcp->timer, EPOLLIN, &tcp->timer)) {
-        enum err error = fail_to_poll(detail);
+    enum err error = ERR_OK;
+    if (tcp->epoll < 0 || tcp->timer < 0 || !watch(tcp, tcp->timer, EPOLLIN, &tcp->timer))
+        error = fail_to_poll(detail);
+    else if (thread_count > 0)
+        error = io_threads_start(thread_count, tcp->epoll, &tcp->threads, detail);
+    if (error != ERR_OK) {
         client_tcp_close(tcp);
         return error;
     }
@@ -276,6 +292,7 @@ void client_tcp_close(struct client_tcp *tcp)
         return;
     for (unsigned i = 0; i < CLIENT_NET_LISTENERS_MAX; i++)
         close_if_open(tcp->listeners[i].fd);
+    io_threads_stop(tcp->threads);
     close_if_open(tcp->epoll);
     close_if_open(tcp->timer);
     close_if_open(tcp->spare);
@@ -295,6 +312,9 @@ struct client_net client_tcp_port(struct client_tcp *tcp)
                                               .receive = receive,
                                               .send = send_bytes,
                                               .unread = unread,
+                                              .flush = flush,
+                                              .is_flushed = is_flushed,
+                                              .held = held,
                                               .tolerate_pauses = tolerate_pauses,
                                               .address = find_address,
                                               .descriptor = descriptor,

@@ -1,4 +1,4 @@
-// Implements port/client_net.h with TCP sockets and epoll, and optionally TLS.
+// Implements port/client_net.h with TCP sockets and epoll, and optionally TLS and I/O threads.
 #ifndef BRUSIO_FRONT_ENTRY_CLIENT_TCP_H
 #define BRUSIO_FRONT_ENTRY_CLIENT_TCP_H
 
@@ -7,9 +7,10 @@
 
 struct client_tcp;
 
-// Borrows `pipes`, the TLS layer, which is NULL for plain TCP. The caller owns the result.
-WARN_UNUSED enum err client_tcp_open(const struct pipe_ops *pipes, struct client_tcp **out,
-                                     struct errmsg *detail);
+// Borrows `pipes`, the TLS layer, which is NULL for plain TCP. With a `thread_count` of 0, the
+// caller's thread does all I/O. The caller owns the result.
+WARN_UNUSED enum err client_tcp_open(const struct pipe_ops *pipes, unsigned thread_count,
+                                     struct client_tcp **out, struct errmsg *detail);
 // All accepted sockets must have been closed. Accepts NULL.
 void client_tcp_close(struct client_tcp *tcp);
 

@@ -233,6 +233,8 @@ void resp_server_run(struct resp_server *server)
         client_run(LIST_ITEM(turn, struct client, turn));
     for (struct client *client; (client = client_memory_find_excess(resp)) != NULL;)
         client_end(client);
+    if (resp->net.ops->flush != NULL)
+        resp->net.ops->flush(resp->net.self);
     if (needs_retry_timer(server))
         start_retry_timer(server);
 }

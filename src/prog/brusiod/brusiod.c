@@ -768,7 +768,7 @@ static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
                                         .host = daemon->host,
                                         .clock = clock_os_port(daemon->clock)};
     enum err error = client_tcp_open(daemon->options->redis_tls ? &client_tls_ops : NULL,
-                                     &daemon->redis_sockets, detail);
+                                     daemon->options->io_threads, &daemon->redis_sockets, detail);
     if (error != ERR_OK)
         return error;
     if (config.sentinel_address != NULL)

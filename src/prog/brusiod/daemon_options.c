@@ -8,6 +8,7 @@
 #include "base/option_spec.h"
 #include "base/secret_file.h"
 #include "base/text.h"
+#include "front/entry/io_threads.h"
 #include "front/resp/topology/sentinel.h"
 #include "prog/brusiod/daemon_addresses.h"
 #include "model/cluster_map.h"
@@ -44,6 +45,7 @@ enum {
     OPTION_HTTPS_CERTIFICATE,
     OPTION_HTTPS_KEY,
     OPTION_REDIS_TLS,
+    OPTION_IO_THREADS,
     OPTION_TRUSTED_PROXY,
     OPTION_INIT,
     OPTION_JOIN,
@@ -119,6 +121,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "PEM private key for --https-certificate"),
     [OPTION_REDIS_TLS] = SPEC_FLAG("redis-tls", "require TLS on all Redis ports, using the\n"
                                                 "HTTPS certificate"),
+    [OPTION_IO_THREADS] = SPEC_NUMBER("io-threads", "N", 0, IO_THREADS_MAX,
+                                      "extra threads for the sockets and TLS of Redis\n"
+                                      "clients; each needs a spare core (default 0)"),
     [OPTION_TRUSTED_PROXY] = SPEC_TEXT("trusted-proxy", "IP[/BITS]",
                                        "address or CIDR range of a reverse proxy whose\n"
                                        "X-Forwarded-For, -Host, -Proto and -Prefix headers\n"
@@ -429,6 +434,9 @@ static void take_number(size_t option, uint64_t number, struct daemon_options *o
     switch (option) {
     case OPTION_STRATEGY:
         out->strategy = (enum strategy)number;
+        break;
+    case OPTION_IO_THREADS:
+        out->io_threads = (unsigned)number;
         break;
     case OPTION_FACTOR:
         out->replication_factor = (uint8_t)number;

@@ -116,6 +116,19 @@ void client_send(struct client *client)
         spares_return(&client->resp->spares, bytes);
 }
 
+bool client_has_sent_all(const struct client *client)
+{
+    const struct client_net_ops *ops = client->stream.ops;
+    return client->out.bytes.length == 0 &&
+           (ops->is_flushed == NULL || ops->is_flushed(client->stream.socket));
+}
+
+size_t client_socket_held(const struct client *client)
+{
+    const struct client_net_ops *ops = client->stream.ops;
+    return ops->held != NULL ? ops->held(client->stream.socket) : 0;
+}
+
 static struct sockaddr_storage address_of(const struct client *client, bool is_peer)
 {
     struct sockaddr_storage address;

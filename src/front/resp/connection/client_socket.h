@@ -22,6 +22,10 @@ void client_consume_command(struct client *client);
 
 // Sends as much of `out` as the socket accepts.
 void client_send(struct client *client);
+// Returns whether the operating system has all output. Otherwise the client will run again.
+bool client_has_sent_all(const struct client *client);
+// Returns the bytes that have left `out`, but still take memory because the client does not read.
+size_t client_socket_held(const struct client *client);
 
 // Writes "host:port" of the client, or of this node's end of the connection.
 void client_address(const struct client *client, bool is_peer, char out[CLIENT_ADDRESS_BYTES]);

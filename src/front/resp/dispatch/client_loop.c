@@ -187,7 +187,9 @@ static bool begin_command(struct client *client)
     case COMMAND_PARTIAL:
         if (client_receive(client))
             return true;
-        if (client->closing == CLOSE_WHEN_IDLE && client->stream.in.length == client->stream.taken)
+        if (client->closing == CLOSE_WHEN_IDLE &&
+            client->stream.in.length == client->stream.taken &&
+            client->stream.ops->unread(client->stream.socket) == 0)
             client_close(client, CLOSE_AFTER_OUTPUT);
         return false;
     case COMMAND_BROKEN:
@@ -277,8 +279,8 @@ static bool is_finished(const struct client *client, bool has_more)
     if (client->closing == CLOSE_NOW ||
         (batch_is_blocked(client->batch) && (client->stream.hung_up || client->stream.has_ended)))
         return true;
-    return client->out.bytes.length == 0 &&
-           (client->closing >= CLOSE_AFTER_OUTPUT || (client->stream.has_ended && !waits));
+    return (client->closing >= CLOSE_AFTER_OUTPUT || (client->stream.has_ended && !waits)) &&
+           client_has_sent_all(client);
 }
 
 void client_run(struct client *client)

@@ -1,5 +1,6 @@
 #include "front/resp/dispatch/client_memory.h"
 
+#include "front/resp/connection/client_socket.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
 #include "front/resp/pubsub/broker.h"
@@ -20,7 +21,8 @@ void client_memory_count(struct client *client)
                   client->stream.news.capacity + client->profile.name.capacity +
                   client->profile.library.capacity + client->profile.library_version.capacity +
                   client->subscriber->bytes + command_reader_held(&client->reader) +
-                  transaction_held(client) + batch_held(client->batch) +
+                  client_socket_held(client) + transaction_held(client) +
+                  batch_held(client->batch) +
                   (client->query != NULL ? client->query->body.capacity : 0);
     client->resp->held_bytes += held - client->profile.held;
     client->profile.held = held;
