@@ -31,21 +31,22 @@ x-node: &node
     # Failures during this period do not count, so that a node has time to catch up.
     start_period: 1h
 
+# A Sentinel announces the port on which it listens, so each one is published under the same number.
 services:
   node1:
     <<: *node
-    command: [--init, --advertise-peer, "node1:5100", --advertise-sentinel, "127.0.0.1:6379"]
-    ports: ["127.0.0.1:5000:5000", "127.0.0.1:6379:6379"]
+    command: [--init, --advertise-peer, "node1:5100", --advertise-sentinel, "127.0.0.1:6379", --sentinel, ":26379"]
+    ports: ["127.0.0.1:5000:5000", "127.0.0.1:6379:6379", "127.0.0.1:26379:26379"]
     volumes: ["node1:/var/lib/brusio"]
   node2:
     <<: *node
-    command: [--init, --advertise-peer, "node2:5100", --advertise-sentinel, "127.0.0.1:6380"]
-    ports: ["127.0.0.1:5001:5000", "127.0.0.1:6380:6379"]
+    command: [--init, --advertise-peer, "node2:5100", --advertise-sentinel, "127.0.0.1:6380", --sentinel, ":26380"]
+    ports: ["127.0.0.1:5001:5000", "127.0.0.1:6380:6379", "127.0.0.1:26380:26380"]
     volumes: ["node2:/var/lib/brusio"]
   node3:
     <<: *node
-    command: [--init, --advertise-peer, "node3:5100", --advertise-sentinel, "127.0.0.1:6381"]
-    ports: ["127.0.0.1:5002:5000", "127.0.0.1:6381:6379"]
+    command: [--init, --advertise-peer, "node3:5100", --advertise-sentinel, "127.0.0.1:6381", --sentinel, ":26381"]
+    ports: ["127.0.0.1:5002:5000", "127.0.0.1:6381:6379", "127.0.0.1:26381:26381"]
     volumes: ["node3:/var/lib/brusio"]
 
 volumes:

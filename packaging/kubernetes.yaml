@@ -34,6 +34,7 @@ spec:
   ports:
     - {name: http, port: 5000, targetPort: http}
     - {name: redis, port: 6379, targetPort: redis}
+    - {name: sentinel, port: 26379, targetPort: sentinel}
 
 ---
 # Source: brusio/templates/nodes.yaml
@@ -92,6 +93,7 @@ spec:
             - --key-file=/etc/brusio/key
             - --http=:5000
             - --redis=:6379
+            - --sentinel=:26379
             - --listen=0.0.0.0:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
             - --advertise-http=$(POD_NAME).$(PEERS):5000
@@ -112,6 +114,7 @@ spec:
             - {name: http, containerPort: 5000}
             - {name: peer, containerPort: 5100}
             - {name: redis, containerPort: 6379}
+            - {name: sentinel, containerPort: 26379}
           # A pod serves on until the Service has stopped sending new connections to it.
           lifecycle:
             preStop:

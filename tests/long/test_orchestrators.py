@@ -52,7 +52,8 @@ class Compose(cluster.ClusterTest):
             mounts[service["volumes"][0].split(":")[1]] = volume(self.nodes, node)
             self.nodes.commands[node] = command_line(service["entrypoint"] + service["command"],
                                                      service["environment"], mounts)
-            self.assertEqual([port.split(":")[-1] for port in service["ports"]], [str(containers.HTTP_PORT), "6379"])
+            self.assertEqual([port.split(":")[-1] for port in service["ports"][:2]],
+                             [str(containers.HTTP_PORT), "6379"])
 
     def is_healthy(self, node: int) -> bool:
         kind, *check = list(self.services.values())[node - 1]["healthcheck"]["test"]
@@ -78,6 +79,10 @@ class Compose(cluster.ClusterTest):
                 self.assertEqual(client.get("key"), b"value")
                 announced = b":".join(client.execute_command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"))
                 self.assertIn(f"{announced.decode()}:6379", [each["ports"][1] for each in self.services.values()])
+        first, *others = (service["ports"][2].split(":") for service in self.services.values())
+        with redis.Redis(host=self.nodes.hosts[0], port=int(first[2]), password=self.nodes.token) as sentinel:
+            cluster.wait_for("the published Sentinel ports are announced", lambda: [each[:2] for each in others] == sorted(
+                [each["ip"], str(each["port"])] for each in sentinel.sentinel_sentinels("mymaster")))
 
 
 class Kubernetes(cluster.ClusterTest):
@@ -147,6 +152,8 @@ class Kubernetes(cluster.ClusterTest):
             self.await_ready(nodes, node)
         self.assertEqual(sorted(node["address"].split(".")[0] for node in nodes.client(1).nodes()),
                          ["brusio-0", "brusio-1", "brusio-2"])
+        with redis.Redis(host=nodes.hosts[0], port=self.ports["sentinel"], password=nodes.token) as sentinel:
+            cluster.wait_for("the sentinels meet", lambda: len(sentinel.sentinel_sentinels("mymaster")) == 2)
         values = {f"key-{number}": os.urandom(30000) for number in range(100)}
         for key, value in values.items():
             self.expect(nodes.client(1).put(key, value), 201)

@@ -5,6 +5,7 @@ import unittest
 import redis  # type: ignore[import]
 
 import cluster
+import ports
 import sentinels
 
 
@@ -44,6 +45,16 @@ class SentinelTest(cluster.ClusterTest):
         self.assertEqual(master.publish("secret", "text"), 0)
         nodes.stop_node(1)
         self.assertEqual(next(events.listen())["channel"], "+switch-master")
+
+    def test_a_local_cluster_keeps_its_sentinel_ports_and_gives_one_to_a_new_node(self) -> None:
+        first = ports.redis_block()
+        nodes = self.new_cluster(1, "--redis-port", ports.redis_block(), "--sentinel-port", first)
+        self.assertIn("requires --redis-port", nodes.command("cluster", "start", "--sentinel-port", first).errors)
+        nodes.stop()
+        nodes.start().add()
+        for node in nodes.succeed("--json", "cluster", "status").json()["nodes"]:
+            with redis.Redis(port=node["sentinel_port"], password=nodes.token) as sentinel:
+                cluster.wait_for("the sentinels meet", lambda: len(sentinel.sentinel_sentinels("mymaster")) == 1)
 
 
 if __name__ == "__main__":

@@ -55,6 +55,7 @@ spec:
             - --key-file=/etc/brusio/key
             - --http=:5000
             - --redis=:6379
+            - --sentinel=:26379
             - --listen={{ .Values.listenHost }}:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
             - --advertise-http=$(POD_NAME).$(PEERS):5000
@@ -90,6 +91,7 @@ spec:
             - {name: http, containerPort: 5000}
             - {name: peer, containerPort: 5100}
             - {name: redis, containerPort: 6379}
+            - {name: sentinel, containerPort: 26379}
           # A pod serves on until the Service has stopped sending new connections to it.
           lifecycle:
             preStop:

@@ -20,3 +20,4 @@ spec:
   ports:
     - {name: http, port: 5000, targetPort: http}
     - {name: redis, port: 6379, targetPort: redis}
+    - {name: sentinel, port: 26379, targetPort: sentinel}

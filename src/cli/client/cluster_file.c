@@ -12,12 +12,12 @@ static const char *const record_names[] = {"running", "stopped", "killed", "leav
 
 static json_t *encode_node(const struct cluster_file_node *node)
 {
-    return json_pack("{si sI ss sI si si si si ss}", "node_id", (int)node->number, "pid",
+    return json_pack("{si sI ss sI si si si si si ss}", "node_id", (int)node->number, "pid",
                      (json_int_t)node->process.pid, "boot_id", node->process.boot_id, "start_time",
                      (json_int_t)node->process.start_time, "http_port", (int)node->http_port,
                      "peer_port", (int)node->peer_port, "redis_port", (int)node->redis_port,
-                     "redis_cluster_port", (int)node->redis_cluster_port, "state",
-                     record_names[node->record]);
+                     "redis_cluster_port", (int)node->redis_cluster_port, "sentinel_port",
+                     (int)node->sentinel_port, "state", record_names[node->record]);
 }
 
 size_t cluster_file_find(const struct cluster_file *file, unsigned number)
@@ -52,10 +52,11 @@ json_t *cluster_file_encode(const struct cluster_file *file)
     json_t *nodes = json_array();
     for (size_t i = 0; i < file->node_count; i++)
         json_array_append_new(nodes, encode_node(&file->nodes[i]));
-    json_t *object = json_pack(
-        "{si sb ss sI ss si so}", "version", CLUSTER_FILE_VERSION, "complete", (int)file->complete,
-        "strategy", file->strategy, "replication_factor", (json_int_t)file->replication_factor,
-        "durability", file->durability, "redis_port", (int)file->redis_port, "nodes", nodes);
+    json_t *object = json_pack("{si sb ss sI ss si si so}", "version", CLUSTER_FILE_VERSION,
+                               "complete", (int)file->complete, "strategy", file->strategy,
+                               "replication_factor", (json_int_t)file->replication_factor,
+                               "durability", file->durability, "redis_port", (int)file->redis_port,
+                               "sentinel_port", (int)file->sentinel_port, "nodes", nodes);
     if (file->is_guest)
         json_object_set_new(object, "guest", json_true());
     if (file->host[0] != '\0')
@@ -109,6 +110,7 @@ static bool decode_node(struct cluster_file_node *node, const json_t *object, un
                  get_number(object, "peer_port", 1, PORT_MAX, &peer_port) &&
                  get_new_port(object, "redis_port", &node->redis_port) &&
                  get_new_port(object, "redis_cluster_port", &node->redis_cluster_port) &&
+                 get_new_port(object, "sentinel_port", &node->sentinel_port) &&
                  get_text(object, "state", record, sizeof record);
     if (!valid)
         return false;
@@ -132,7 +134,7 @@ static bool ports_differ(const struct cluster_file *file)
     for (size_t i = 0; i < file->node_count; i++) {
         const struct cluster_file_node *node = &file->nodes[i];
         const unsigned ports[] = {node->http_port, node->peer_port, node->redis_port,
-                                  node->redis_cluster_port};
+                                  node->redis_cluster_port, node->sentinel_port};
         for (size_t k = 0; k < sizeof ports / sizeof *ports; k++)
             differ = differ && (ports[k] == 0 || used[ports[k]]++ == 0);
     }
@@ -153,8 +155,9 @@ enum err cluster_file_decode(struct cluster_file *file, const json_t *object, st
         get_text(object, "strategy", file->strategy, sizeof file->strategy) &&
         get_text(object, "durability", file->durability, sizeof file->durability) &&
         get_number(object, "replication_factor", 0, UINT32_MAX, &file->replication_factor) &&
-        get_new_port(object, "redis_port", &file->redis_port) && json_array_size(nodes) >= 1 &&
-        json_array_size(nodes) <= CLUSTER_NODES_MAX;
+        get_new_port(object, "redis_port", &file->redis_port) &&
+        get_new_port(object, "sentinel_port", &file->sentinel_port) &&
+        json_array_size(nodes) >= 1 && json_array_size(nodes) <= CLUSTER_NODES_MAX;
     if (!valid)
         return errmsg_set(detail, ERR_CORRUPT, "its settings are invalid");
     file->complete = json_is_true(json_object_get(object, "complete"));

@@ -31,6 +31,7 @@ struct cluster_file_node {
     unsigned peer_port;
     unsigned redis_port;         // 0: it has none
     unsigned redis_cluster_port; // the same
+    unsigned sentinel_port;      // the same
     enum node_record record;
     struct process process; // the last one
 };
@@ -41,7 +42,8 @@ struct cluster_file {
     char strategy[CHOICE_BYTES];
     uint64_t replication_factor; // 0 when none was asked for
     char durability[CHOICE_BYTES];
-    unsigned redis_port; // the least that a node takes for Redis clients; 0: none takes any
+    unsigned redis_port;    // the least that a node takes for Redis clients; 0: none takes any
+    unsigned sentinel_port; // the same for Sentinel clients
     // The address at which other computers reach the nodes, in brackets if it is IPv6, and the
     // saved value of BRUSIOD_GUEST_LISTEN. Either may be empty.
     char host[CLUSTER_HOST_BYTES];

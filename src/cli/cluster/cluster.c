@@ -19,7 +19,7 @@ enum {
     LOCK_MS = CLUSTER_STOP_MS + 5000,
     POLL_MS = 100,
     ADDRESS_BYTES = 32,
-    ARGUMENTS_MAX = 28,
+    ARGUMENTS_MAX = 30,
 };
 
 // brusiod is what BRUSIOD names, or stands beside this program.
@@ -108,6 +108,7 @@ struct command_line {
     char join[ADDRESS_BYTES];
     char redis[ADDRESS_BYTES];
     char redis_cluster[ADDRESS_BYTES];
+    char sentinel[ADDRESS_BYTES];
     char *arguments[ARGUMENTS_MAX];
     size_t count;
 };
@@ -132,6 +133,7 @@ static enum err command_line_fill(struct command_line *line, const struct cluste
     snprintf(line->peer, ADDRESS_BYTES, "127.0.0.1:%u", node->peer_port);
     snprintf(line->redis, ADDRESS_BYTES, "127.0.0.1:%u", node->redis_port);
     snprintf(line->redis_cluster, ADDRESS_BYTES, "127.0.0.1:%u", node->redis_cluster_port);
+    snprintf(line->sentinel, ADDRESS_BYTES, "127.0.0.1:%u", node->sentinel_port);
     snprintf(line->join, ADDRESS_BYTES, "127.0.0.1:%u",
              cluster->file.nodes[join_through(cluster, at)].peer_port);
     enum err e = file_path(line->data, detail, "%s/node-%u", directory, node->number);
@@ -169,6 +171,8 @@ static void command_line_compose(struct command_line *line, struct cluster *clus
         add_option(line, "--redis", line->redis);
     if (node->redis_cluster_port > 0)
         add_option(line, "--redis-cluster", line->redis_cluster);
+    if (node->sentinel_port > 0)
+        add_option(line, "--sentinel", line->sentinel);
     if (line->addresses.advertised_http[0] != '\0')
         add_option(line, "--advertise-http", line->addresses.advertised_http);
     if (line->addresses.guest_listen[0] != '\0')

@@ -67,6 +67,8 @@ static void print_json(const struct cluster *cluster, const struct node_list *li
         if (node->redis_cluster_port > 0)
             json_object_set_new(object, "redis_cluster_port",
                                 json_integer(node->redis_cluster_port));
+        if (node->sentinel_port > 0)
+            json_object_set_new(object, "sentinel_port", json_integer(node->sentinel_port));
         json_object_set_new(object, "pid", running ? json_integer(node->process.pid) : json_null());
         json_object_set_new(object, "endpoint",
                             json_sprintf("http://127.0.0.1:%u", node->http_port));

@@ -71,15 +71,18 @@ static bool is_free(unsigned port)
     return descriptor >= 0;
 }
 
+static bool has_port(const struct cluster_file_node *node, unsigned port)
+{
+    return port == node->http_port || port == node->peer_port || port == node->redis_port ||
+           port == node->redis_cluster_port || port == node->sentinel_port;
+}
+
 // Returns true if a node other than the one at index `at` has the port, even a stopped node.
 static bool is_assigned(const struct cluster_file *file, size_t at, unsigned port)
 {
-    for (size_t i = 0; i < file->node_count; i++) {
-        const struct cluster_file_node *node = &file->nodes[i];
-        if (i != at && (node->http_port == port || node->peer_port == port ||
-                        node->redis_port == port || node->redis_cluster_port == port))
+    for (size_t i = 0; i < file->node_count; i++)
+        if (i != at && has_port(&file->nodes[i], port))
             return true;
-    }
     return false;
 }
 
@@ -190,16 +193,14 @@ static enum err give(const struct cluster_file *file, size_t at, unsigned least,
     if (least == 0 || (*out > 0 && !is_taken(file, at, *out)))
         return ERR_OK;
     for (unsigned port = least; port <= PORT_MAX; port++) {
-        if (port == node->http_port || port == node->peer_port || port == node->redis_port ||
-            port == node->redis_cluster_port || is_taken(file, at, port))
+        if (has_port(node, port) || is_taken(file, at, port))
             continue;
         *out = port;
         return ERR_OK;
     }
-    return errmsg_set(
-        detail, ERR_EXISTS,
-        "cannot find a free port for Redis clients at or above %u: choose a lower --redis-port",
-        least);
+    return errmsg_set(detail, ERR_EXISTS,
+                      "cannot find a free port for Redis clients at or above %u: choose a lower %s",
+                      least, out == &node->sentinel_port ? "--sentinel-port" : "--redis-port");
 }
 
 enum err cluster_ports_give_redis(struct cluster_file *file, size_t at, struct errmsg *detail)
@@ -208,6 +209,8 @@ enum err cluster_ports_give_redis(struct cluster_file *file, size_t at, struct e
     bool has_room = file->redis_port > 0 && file->redis_port <= PORT_MAX - REDIS_CLUSTER_DISTANCE;
     unsigned after = file->redis_port + (has_room ? REDIS_CLUSTER_DISTANCE : 0);
     enum err e = give(file, at, file->redis_port, &node->redis_port, detail);
+    if (e == ERR_OK)
+        e = give(file, at, file->sentinel_port, &node->sentinel_port, detail);
     return e == ERR_OK ? give(file, at, after, &node->redis_cluster_port, detail) : e;
 }
 
@@ -224,7 +227,7 @@ bool cluster_ports_any_in_use(const struct cluster_file *file)
     for (size_t i = 0; i < file->node_count; i++) {
         const struct cluster_file_node *node = &file->nodes[i];
         const unsigned ports[] = {node->http_port, node->peer_port, node->redis_port,
-                                  node->redis_cluster_port};
+                                  node->redis_cluster_port, node->sentinel_port};
         for (size_t k = 0; k < sizeof ports / sizeof *ports; k++) {
             if (ports[k] > 0 && !is_free(ports[k]))
                 return true;

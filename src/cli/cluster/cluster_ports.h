@@ -28,8 +28,8 @@ WARN_UNUSED enum err cluster_ports_pick(struct cluster_file *file,
 WARN_UNUSED enum err cluster_ports_add(struct cluster_file *file, size_t at,
                                        struct port_reservation *reservation, struct errmsg *detail);
 
-// Gives it a port for Redis clients, and one for those of a Redis Cluster, if the cluster is to
-// have them: those that it had, or else the next that are free. ERR_EXISTS when none is.
+// Assigns the node's Redis, Redis Cluster and Sentinel ports, if the cluster has such ports. The
+// node keeps its previous ones if they are free. Returns ERR_EXISTS if no port is free.
 WARN_UNUSED enum err cluster_ports_give_redis(struct cluster_file *file, size_t at,
                                               struct errmsg *detail);
 

@@ -54,6 +54,7 @@ static enum err fill_file(struct cluster_file *file, const struct options *optio
     snprintf(file->strategy, CHOICE_BYTES, "%s", text_or(options, OPTION_STRATEGY, "full"));
     snprintf(file->durability, CHOICE_BYTES, "%s", text_or(options, OPTION_DURABILITY, "commit"));
     file->redis_port = (unsigned)number_or(options, OPTION_REDIS_PORT, 0);
+    file->sentinel_port = (unsigned)number_or(options, OPTION_SENTINEL_PORT, 0);
     if (cluster_sharing_choose(file, options, detail) != ERR_OK)
         return ERR_INVALID;
     bool full = strcmp(file->strategy, "full") == 0;

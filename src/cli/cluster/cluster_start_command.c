@@ -45,6 +45,17 @@ static void print_page(const struct session *session, const struct cluster *clus
     cluster_sharing_print(&cluster->file);
 }
 
+static void print_sentinels(const struct cluster_file *file)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < file->node_count; i++)
+        if (file->nodes[i].sentinel_port > 0)
+            printf("%s127.0.0.1:%u", count++ == 0 ? "Sentinels: " : ", ",
+                   file->nodes[i].sentinel_port);
+    if (count > 0)
+        printf("\n");
+}
+
 static void print_redis(const struct cluster *cluster)
 {
     unsigned port = cluster->file.nodes[0].redis_port;
@@ -74,6 +85,7 @@ static void print_started(const struct session *session, const struct cluster *c
     output_printable(stdout, slice_of_text(cluster->directory));
     printf("/token; try:\n%.*s\n", (int)text.length, (const char *)text.bytes);
     print_redis(cluster);
+    print_sentinels(&cluster->file);
     buf_release(&text);
 }
 
@@ -100,6 +112,8 @@ static enum exit_code start_again(const struct session *session, struct cluster 
     // Those of its nodes that run already have none until they are started again.
     if (options_have(&session->options, OPTION_REDIS_PORT))
         cluster->file.redis_port = (unsigned)session->options.number[OPTION_REDIS_PORT];
+    if (options_have(&session->options, OPTION_SENTINEL_PORT))
+        cluster->file.sentinel_port = (unsigned)session->options.number[OPTION_SENTINEL_PORT];
     return e == ERR_OK ? cluster_return_all(session, cluster) : session_fail(session, e, &detail);
 }
 
@@ -127,6 +141,9 @@ static enum exit_code run(const struct session *session, struct cluster *cluster
 
 enum exit_code cluster_start_command(struct session *session)
 {
+    if (options_have(&session->options, OPTION_SENTINEL_PORT) &&
+        !options_have(&session->options, OPTION_REDIS_PORT))
+        return session_usage(session, "--sentinel-port requires --redis-port");
     const char *directory = session->options.text[OPTION_DIR];
     directory = directory != NULL ? directory : getenv("BRUSIO_DIR");
     if (directory == NULL || directory[0] == '\0')

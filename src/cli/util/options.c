@@ -89,6 +89,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                       "serve Redis clients on free ports starting\n"
                                       "at PORT, and Redis Cluster clients on free\n"
                                       "ports starting at PORT + 1000"),
+    [OPTION_SENTINEL_PORT] = SPEC_NUMBER("sentinel-port", "PORT", 1, 65535,
+                                         "with --redis-port: serve Redis Sentinel on\n"
+                                         "free ports starting at PORT"),
     [OPTION_PEER_PORT] =
         SPEC_NUMBER("peer-port", "PORT", 1, 65535,
                     "port of node 1 for traffic between nodes\n(default: HTTP port + 1000)"),

@@ -650,11 +650,11 @@ static const struct command local_cluster[] = {
                "code 1.",
      .examples = "brusio cluster start --dir run --nodes 3 --redis-port 6379",
      .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NODES) | OPTION_BIT(OPTION_HTTP_PORT) |
-                OPTION_BIT(OPTION_REDIS_PORT) | OPTION_BIT(OPTION_PEER_PORT) |
-                OPTION_BIT(OPTION_TOKEN) | OPTION_BIT(OPTION_TOKEN_FILE) |
-                OPTION_BIT(OPTION_STRATEGY) | OPTION_BIT(OPTION_REPLICATION_FACTOR) |
-                OPTION_BIT(OPTION_DURABILITY) | OPTION_BIT(OPTION_FOREGROUND) |
-                OPTION_BIT(OPTION_HOST),
+                OPTION_BIT(OPTION_REDIS_PORT) | OPTION_BIT(OPTION_SENTINEL_PORT) |
+                OPTION_BIT(OPTION_PEER_PORT) | OPTION_BIT(OPTION_TOKEN) |
+                OPTION_BIT(OPTION_TOKEN_FILE) | OPTION_BIT(OPTION_STRATEGY) |
+                OPTION_BIT(OPTION_REPLICATION_FACTOR) | OPTION_BIT(OPTION_DURABILITY) |
+                OPTION_BIT(OPTION_FOREGROUND) | OPTION_BIT(OPTION_HOST),
      .run = cluster_start_command},
     {.name = "cluster status",
      .alias = "cluster list",
