@@ -809,6 +809,8 @@ static void hasten_astray(const struct router *router, struct relay *relay)
                 holder->incarnation == relay->sent_incarnation;
     // One that is down may have left in good order, and its answer may be on its way.
     uint64_t again_us = router->now_us + (runs ? ASTRAY_AGAIN_US : LEFT_AGAIN_US);
+    if (holder != NULL && holder->down_reason == DOWN_SILENT)
+        again_us = router->now_us; // a crashed or unreachable node sends no answer
     if (again_us < relay->retry_us)
         relay->retry_us = again_us;
 }
