@@ -54,7 +54,8 @@ class ShardedUpgrade(cluster.ClusterTest):
             threads.stop()
 
     def homes(self) -> list[list[int]]:
-        return [self.nodes.client(1).ask("GET", f"/nodes_for_key/key-{number}").json()["nodes"] for number in range(200)]
+        client = self.nodes.client(1)
+        return [client.ask("GET", f"/nodes_for_key/key-{number}").json()["nodes"] for number in range(200)]
 
     def keyspace(self) -> typing.Any:
         return self.nodes.client(1).ask("GET", "/v1/keyspaces/default").json()["keyspace"]

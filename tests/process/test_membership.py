@@ -138,8 +138,8 @@ class Moves:
         for node in self.made.numbers():
             self.synced[node] = self.made.client(node).ask("GET", "/v1/nodes").json()["answered_by"]["sync_records"]
 
-    def step(self, what, gaining=None):
-        """A change has been waited for; if `gaining`, these new nodes were to get at least half of the copies."""
+    def step(self, what):
+        """A change has been waited for. It may copy twice as many keys as the nodes have gained."""
         homes, synced = self.homes, self.synced
         self.look()
         moved = sum(records - synced.get(node, 0) for node, records in self.synced.items())
@@ -149,9 +149,9 @@ class Moves:
         self.least += least
         # The few keys of the writers come and go besides.
         self.test.assertLessEqual(moved, least * RATIO_MAX + 2 * COUNTERS * len(self.synced), what)
-        if gaining is not None:
-            gained = sum(len(self.homes[key] & set(gaining)) for key in self.keys)
-            self.test.assertLessEqual(least, 2 * gained, what)
+        gains = [sum((node in self.homes[key]) - (node in homes[key]) for key in self.keys) for node in self.synced]
+        # The keys are only a sample of the slots.
+        self.test.assertLessEqual(least, 2 * RATIO_MAX * sum(gain for gain in gains if gain > 0), what)
 
     def end(self):
         print(f"in all {self.moved} records came, {self.least} had to: {self.moved / self.least:.3f}")
@@ -226,7 +226,7 @@ class UnderLoad(MembershipTest):
             made.add()
             self.assertIn(node, made.numbers())
             load.join(node)
-            moves.step(f"node {node} joins", gaining=[node])
+            moves.step(f"node {node} joins")
             load.go_on()
 
     def shrink(self, made, load, moves):
@@ -235,7 +235,7 @@ class UnderLoad(MembershipTest):
             self.assertTrue(node != 1 or self.members(made)[1]["voter"])
             load.leaving.add(node)
             made.remove(node)
-            moves.step(f"node {node} leaves", gaining=made.numbers())
+            moves.step(f"node {node} leaves")
             load.go_on()
 
     def switch(self, made, load, moves):

@@ -2,6 +2,7 @@
 #include "core/map/map_step.h"
 #include "core/map/next_map.h"
 #include "core/map/shares.h"
+#include "core/map/zones.h"
 #include "map_fixture.h"
 #include "map_walk.h"
 #include "testing.h"
@@ -140,6 +141,53 @@ TEST_WITH(test_next_shards__a_replaced_node_can_be_removed, map_walk_open, map_w
     assert_in_range(shares_of(walk).moves_left, 0, SLOTS / NODES); // the stand-ins keep their data
     settle(walk);
     assert_null(cluster_map_node(&walk->map, VICTIM));
+}
+
+// Asserts that every slot is assigned to enough available nodes in different zones, and that the
+// map survives its encoding.
+static void assert_well_placed(const struct cluster_map *map)
+{
+    const struct map_keyspace *keyspace = &map->keyspaces[0];
+    struct cluster_map decoded = {0};
+    struct zones zones;
+    struct buf bytes;
+    buf_init(&bytes, CLUSTER_MAP_BYTES_MAX);
+    cluster_map_encode(&bytes, map);
+    assert_int_equal(cluster_map_decode(buf_slice(&bytes), &decoded), ERR_OK);
+    zones_init(&zones, map, cluster_map_settlers(map));
+    unsigned replicas = keyspace->keyspace.replication_factor;
+    replicas = replicas < node_set_count(zones.nodes) ? replicas : node_set_count(zones.nodes);
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        node_set target = keyspace->sets[i].target;
+        assert_true(replica_set_equal(&decoded.keyspaces[0].sets[i], &keyspace->sets[i]));
+        assert_true(node_set_count(target) == replicas && (target & ~zones.nodes) == 0);
+        assert_in_range(zones_largest_share(&zones, target), 1, zones_even_share(&zones, replicas));
+    }
+    cluster_map_release(&decoded);
+    buf_release(&bytes);
+}
+
+TEST_WITH(test_next_shards__stand_ins_respect_the_zones_through_random_changes, map_walk_open,
+          map_walk_close)
+{
+    struct map_walk *walk = *state;
+    struct rng *rng = &walk->rng;
+    begin(walk, STRATEGY_CONSISTENT, PRIMARIES_SPREAD);
+    for (unsigned step = 0; step < testing_seeds(60); step++) {
+        node_id id = (node_id)(2 + rng_below(rng, NODES - 1));
+        const struct change change = {.kind = rng_one_in(rng, 2) ? CHANGE_STRATEGY : CHANGE_REGROUP,
+                                      .strategy = STRATEGY_CONSISTENT,
+                                      .replication_factor = (uint8_t)(1 + rng_below(rng, 5))};
+        wants_clear(&walk->wants);
+        walk->wants.fate =
+            (struct wants_fate){.down = node_bit(id), .up = node_bit(id), .repair = rng_u64(rng)};
+        if (rng_one_in(rng, 4))
+            wants_add_change(&walk->wants, &change);
+        if (rng_one_in(rng, 4))
+            assert_true(wants_add_zone(&walk->wants, id, slice_of(&"abcd"[rng_below(rng, 4)], 1)));
+        assert_true(map_walk_step(walk));
+        assert_well_placed(&walk->map);
+    }
 }
 
 TEST_WITH(test_next_shards__the_primary_stays_in_the_preferred_zone, map_walk_open, map_walk_close)
