@@ -23,7 +23,7 @@ enum {
     FALLS_MAX = 6
 };
 
-// Every new map interrupts the writes in progress. Learners that catch up on many shards request
+// A promotion interrupts the writes of its shard. Learners that catch up on many shards request
 // maps in quick succession, so after a burst of maps, each one is given time for writes to finish.
 enum { BURST_MAPS = 8, BURST_GAP_US_MAX = 60 * 1000, BURST_PAUSE_US = 30 * 1000 };
 

@@ -219,6 +219,7 @@ static void give(struct quotas *left, struct model *model, node_set group, uint6
 // end.
 static uint64_t scale_to_slots(uint64_t *size, uint64_t start, uint64_t units)
 {
+    CHECK(units > 0);
     uint64_t end = start + *size;
     *size = end * SLOTS / units - start * SLOTS / units;
     return end;
