@@ -231,9 +231,16 @@ void replica_apply_deferred(struct replication *replication, struct effects *eff
 
 void replica_drop_deferred(struct replication *replication)
 {
-    for (struct list *link; (link = list_take_first(&replication->deferred)) != NULL;)
-        free(LIST_ITEM(link, struct deferred_batch, link));
-    replication->deferred_bytes = 0;
+    struct list *all = &replication->deferred;
+    for (struct list *link = all->next, *next; link != all; link = next) {
+        struct deferred_batch *deferred = LIST_ITEM(link, struct deferred_batch, link);
+        next = link->next;
+        if (deferred->shard->is_continued)
+            continue;
+        list_remove(link);
+        replication->deferred_bytes -= deferred->size;
+        free(deferred);
+    }
 }
 
 // --- messages

@@ -18,7 +18,7 @@ void replica_on_fetched(struct replication *replication, struct effects *effects
 // busy shard.
 void replica_apply_deferred(struct replication *replication, struct effects *effects,
                             const struct shard *shard);
-// Discards the deferred batches, as if the network had lost them.
+// Discards the deferred batches of the shards that are not continued.
 void replica_drop_deferred(struct replication *replication);
 
 // Reports this node's progress to the primary, which answers with any commit that was missed.

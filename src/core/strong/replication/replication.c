@@ -48,10 +48,10 @@ void replication_end_epoch(struct replication *replication, struct effects *effe
         if (!shard->is_continued)
             primary_seal(replication, effects, shard);
     }
+    replica_drop_deferred(replication);
     held_abandon(replication, effects);
     shards_discard(replication);
     replication->sequence = 0;
-    replica_drop_deferred(replication);
     replication->stuck = 0;
     replication->settle_us = 0;
     replication->ready = false;
