@@ -34,6 +34,7 @@ class Call(cluster.ClusterTest):
                      '{"commands": [["SET", "bad", 1], []]}', '{"commands": [["SET", "bad", 1.5]]}', '{"x": 1}'):
             self.expect_error(self.cluster.client(1).ask("POST", PATH, body.encode()), 400, body[:40])
         self.expect_error(self.cluster.client(1).ask("POST", "/v1/call/absent", b"PING"), 404)
+        self.expect_error(self.cluster.client(1).ask("POST", PATH, b"INCR bad", Idempotency_Key="once"), 400)
         self.assertEqual(self.call("EXISTS bad"), [0])
 
     def test_no_command_outlives_the_request(self) -> None:

@@ -43,7 +43,9 @@ static void respond(struct exchange *exchange, void *context)
                       "less at a time",
                       REPLIES_BYTES_MAX >> 20);
     } else if (!has_all_replies(&work->call)) {
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_UNKNOWN});
+        exchange_fail(exchange, 504, "outcome_unknown",
+                      "the Redis server has closed the connection before its last reply, and the "
+                      "commands may have taken effect: repeat them only if that is harmless");
     } else if (work->wants_json) {
         struct buf *out = exchange_json(exchange, 200, replies.length);
         json_append_raw(out, "{\"status\":\"success\",\"replies\":");
@@ -95,6 +97,9 @@ static enum err start(struct exchange *exchange, struct work *work, struct errms
 {
     struct front *front = exchange->front;
     struct buf body;
+    if (exchange_header(exchange, "Idempotency-Key").bytes != NULL)
+        return errmsg_set(problem, ERR_INVALID,
+                          "Redis commands do not support Idempotency-Key: omit it, or use /v1/txn");
     front_look_for_pause(front);
     if (exchange_is_outdated(exchange))
         return ERR_RETRY;
