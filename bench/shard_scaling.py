@@ -21,6 +21,7 @@ SIMULATED_NODES = (3, 64)
 CLIENTS_PER_NODE = 32
 KEYS_PER_NODE = 256
 CLIENT_PACKETS = 2  # a request and its reply
+IDLE_SECONDS = 4
 
 
 def get(group: servers.Servers, port: int, path: str) -> str:
@@ -63,6 +64,13 @@ def write_for(clients: selectors.BaseSelector, seconds: float) -> int:
     return writes
 
 
+def idle_packets_per_second() -> float:
+    """Heartbeats grow with the square of the nodes, whereas the writes of nodes that share a CPU do not grow."""
+    packets = count_packets()
+    time.sleep(IDLE_SECONDS)
+    return (count_packets() - packets) / IDLE_SECONDS
+
+
 def measure(group: servers.Servers, seconds: float) -> dict[str, float]:
     with contextlib.ExitStack() as stack:
         clients = stack.enter_context(selectors.DefaultSelector())
@@ -72,12 +80,14 @@ def measure(group: servers.Servers, seconds: float) -> dict[str, float]:
                 client = stack.enter_context(socket.create_connection(("127.0.0.1", port)))
                 client.sendall(f"AUTH {group.token}\r\n".encode())
                 clients.register(client, selectors.EVENT_READ, supply)
+        heartbeats = idle_packets_per_second() * seconds
         write_for(clients, 1)
         fsyncs, packets = count_fsyncs(group), count_packets()
         writes = write_for(clients, seconds)
         packets, fsyncs = count_packets() - packets, count_fsyncs(group) - fsyncs
     shards = json.loads(get(group, group.ports["http"][0], "/v1/keyspaces/default"))["keyspace"]["shards"]
-    return {"shards": shards, "packets": packets / writes - CLIENT_PACKETS, "fsyncs": fsyncs / writes}
+    return {"shards": shards, "packets": packets / writes - CLIENT_PACKETS, "fsyncs": fsyncs / writes,
+            "heartbeats": heartbeats / writes}
 
 
 def run(bench: servers.Bench, *words: str) -> bytes:
@@ -85,11 +95,13 @@ def run(bench: servers.Bench, *words: str) -> bytes:
 
 
 def row(label: str, result: typing.Mapping[str, float]) -> str:
-    return f"| {label} | {result['shards']} | {result['packets']:.2f} | {result['fsyncs']:.2f} |"
+    heartbeats = f"{result['heartbeats']:.2f}" if "heartbeats" in result else ""
+    return f"| {label} | {result['shards']} | {result['packets']:.2f} | {heartbeats} | {result['fsyncs']:.2f} |"
 
 
 def table(bench: servers.Bench, seconds: float) -> list[str]:
-    lines = ["| Nodes | Shards | Packets per write | fsyncs per write |", "| ---: | ---: | ---: | ---: |"]
+    lines = ["| Nodes | Shards | Packets per write | Of these, heartbeats | fsyncs per write |",
+             "| ---: | ---: | ---: | ---: | ---: |"]
     for nodes in NODES:
         group = bench.start_brusio("commit", nodes)
         run(bench, "brusio", "keyspaces", "change", "default", "--strategy", "consistent", "--replication-factor", "3",
