@@ -81,7 +81,7 @@ class Compose(cluster.ClusterTest):
                 self.assertIn(f"{announced.decode()}:6379", [each["ports"][1] for each in self.services.values()])
         first, *others = (service["ports"][2].split(":") for service in self.services.values())
         with redis.Redis(host=self.nodes.hosts[0], port=int(first[2]), password=self.nodes.token) as sentinel:
-            cluster.wait_for("the published Sentinel ports are announced", lambda: [each[:2] for each in others] == sorted(
+            cluster.wait_for("the published ports are announced", lambda: [each[:2] for each in others] == sorted(
                 [each["ip"], str(each["port"])] for each in sentinel.sentinel_sentinels("mymaster")))
 
 

@@ -95,7 +95,7 @@ class Failover(cluster.ClusterTest):
         if failure == "power":
             self.network.cut_way(1, namespaces.TEST_NUMBER)
             self.network.cut([1], [2, 3])
-        self.nodes.kill(1)
+        self.nodes.kill_silently(1)
 
     def await_jobs(self, added_after, seconds):
         """Returns when each application first finished a job that was added after that time."""
