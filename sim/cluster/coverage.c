@@ -25,9 +25,7 @@ static void of_batch(struct coverage *coverage, const struct message *message)
     while (cursor_left(&in) > 0 && tail_decode_change(&in, &previous, &write, &delta)) {
         if (write.record.dead)
             coverage_met(coverage, COVERAGE_CERTIFICATE);
-        if (delta.length > 0)
-            coverage_met(coverage, COVERAGE_DELTA);
-        else if (stamp_epoch(write.record.stamp) < message->epoch)
+        if (delta.length == 0 && stamp_epoch(write.record.stamp) < message->epoch)
             coverage_met(coverage, COVERAGE_RECORD_SENT_AGAIN);
     }
 }

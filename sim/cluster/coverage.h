@@ -38,7 +38,6 @@
     X(RECORD_SENT_AGAIN, "a record of an older epoch is sent again")                               \
     X(BATCHES_MERGED, "several batches are sent again as one")                                     \
     X(CERTIFICATE, "a tombstone is replicated")                                                    \
-    X(DELTA, "a record is replicated as a delta")                                                  \
     X(SYNC_SENT, "a learner receives records")                                                     \
     X(NODE_STARTED_AGAIN, "a node restarts with its data")                                         \
     X(SUSPECT_ADMITTED, "a node serves again after it lost data")                                  \
