@@ -57,6 +57,10 @@ class Liveness(seeds.SeedsTest):
 class Pipelines(seeds.SeedsTest):
     command = ["pipelines"]
 
+    def test_a_slot_that_a_pipeline_only_read_keeps_the_receipt(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "58")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
     def test_each_write_is_applied_once_while_shards_split(self) -> None:
         run = self.simulate(seeds.FAST, "--seeds", "1..10")
         self.assertEqual(run.returncode, 0, run.stdout)

@@ -53,6 +53,9 @@ static void start_batches(struct replication *replication, struct effects *effec
     if (list_empty(&shard->queue.entries)) {
         shard->applied = shard->durable = 1;
         shard_commit(replication, effects, shard, 1);
+        // A part of a split shard can have a receipt without any record (rule 72).
+        if (!list_empty(&shard->receipts) && shard->placement->set_count > 1)
+            primary_send(replication, effects, shard, shard->followers);
         return;
     }
     shard_finish_batch(replication, effects, shard, 1, true, &shard->receipts);
@@ -201,7 +204,9 @@ static node_set uninformed_followers(const struct shard *shard)
     node_set all = shard->followers;
     node_set found = 0;
     for (node_id id = node_set_first(all); id != NODE_NONE; id = node_set_after(all, id))
-        found |= shard->progress[id].committed < shard->committed ? node_bit(id) : 0;
+        if (shard->progress[id].committed < shard->committed ||
+            shard->progress[id].applied < shard->progress[id].sent)
+            found |= node_bit(id);
     return found;
 }
 
