@@ -57,9 +57,10 @@ class Liveness(seeds.SeedsTest):
 class Pipelines(seeds.SeedsTest):
     command = ["pipelines"]
 
-    def test_a_slot_that_a_pipeline_only_read_keeps_the_receipt(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "58")
-        self.assertEqual(run.returncode, 0, run.stdout)
+    def test_the_parts_of_a_split_shard_agree_on_a_request(self) -> None:
+        for seed in "58", "66":
+            run = self.simulate(seeds.FAST, "--seeds", seed)
+            self.assertEqual(run.returncode, 0, run.stdout)
 
     def test_each_write_is_applied_once_while_shards_split(self) -> None:
         run = self.simulate(seeds.FAST, "--seeds", "1..10")

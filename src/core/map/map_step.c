@@ -1,7 +1,10 @@
 #include "core/map/map_step.h"
 
+#include "base/check.h"
 #include "core/map/shard_epochs.h"
 #include "model/request.h"
+
+#include <stdlib.h>
 
 // An id and a store stay together: another store under an old id would inherit what the old one
 // held.
@@ -230,4 +233,32 @@ node_set map_step_relied_on(const struct cluster_map *base, const struct cluster
     if (next->voters != base->voters && node_set_count(next->voters) == 1)
         relied_on |= next->voters;
     return relied_on & ~restarted(base, next);
+}
+
+static node_set split_primaries(const struct map_keyspace *before, const struct map_keyspace *after)
+{
+    // For each old shard: 1 + the new shard of the last of its slots so far.
+    uint32_t *successors = memory_zeroed(before->set_count, sizeof *successors);
+    node_set primaries = 0;
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        uint16_t shard = before->set_of_slot[slot];
+        uint32_t successor = after->set_of_slot[slot] + 1u;
+        if (successors[shard] != 0 && successors[shard] != successor)
+            primaries |= node_bit(before->sets[shard].primary);
+        successors[shard] = successor;
+    }
+    free(successors);
+    return primaries;
+}
+
+node_set map_step_split_primaries(const struct cluster_map *base, const struct cluster_map *next)
+{
+    node_set primaries = 0;
+    for (unsigned i = 0; cluster_map_speaks(base, LEVEL_0_3) && i < base->keyspace_count; i++) {
+        const struct map_keyspace *before = &base->keyspaces[i];
+        const struct map_keyspace *after = cluster_map_keyspace(next, before->keyspace.id);
+        if (after != NULL && after->set_count > 1)
+            primaries |= split_primaries(before, after);
+    }
+    return primaries & cluster_map_live(next) & ~restarted(base, next);
 }

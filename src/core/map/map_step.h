@@ -32,4 +32,8 @@ node_set map_step_restricted(const struct cluster_map *base, const struct cluste
 // drops a replica that is down, and on a node that becomes a voter, or the only one.
 node_set map_step_relied_on(const struct cluster_map *base, const struct cluster_map *next);
 
+// Returns the running primaries of the shards that the step splits. They should first finish their
+// writes, which may use several of the new shards (rule 72).
+node_set map_step_split_primaries(const struct cluster_map *base, const struct cluster_map *next);
+
 #endif

@@ -164,7 +164,10 @@ void agreement_propose(struct agreement *agreement, struct effects *effects,
         return;
     note_restricted(agreement, next);
     agreement->insisted = insisted & agreement->restricted;
-    agreement->relied_on = map_step_relied_on(&agreement->map, next) & ~unheard;
+    // A failover does not wait for writes, which the failed node could not acknowledge anyway.
+    node_set draining = insisted == 0 ? map_step_split_primaries(&agreement->map, next) : 0;
+    agreement->leaving |= draining; // they drain like a node that leaves (rule 34)
+    agreement->relied_on = (map_step_relied_on(&agreement->map, next) | draining) & ~unheard;
     agreement->retry_us =
         effects->now_us + cluster_map_paced_us(&agreement->map, ABANDON_RELEASE_US);
     agreement->insist_us = effects->now_us + cluster_map_paced_us(&agreement->map, INSIST_US);
