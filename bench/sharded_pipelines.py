@@ -55,7 +55,8 @@ def targets(group: servers.Servers, finds_primary: bool) -> list[Target]:
 
 def encode(keys: list[bytes]) -> bytes:
     value = b"v" * servers.VALUE_BYTES
-    return b"".join(b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (len(key), key, len(value), value) for key in keys)
+    return b"".join(b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (len(key), key, len(value), value)
+                    for key in keys)
 
 
 def send_all(pipelines: dict[socket.socket, list[bytes]], depth: int) -> None:
@@ -119,7 +120,7 @@ def main() -> None:
             print("| --- " + "| ---: " * 5 + "|")
             for case in CASES:
                 runs = [[measure(group, case, options.writes) for group in groups] for _ in range(options.runs)]
-                single, sharded = map(statistics.median, zip(*runs))
+                single, sharded = (statistics.median(run[side] for run in runs) for side in (0, 1))
                 ratios.append(sharded / single)
                 print(f"| {'Their primary' if case[0] else 'Any node'} | {case[1]} | {case[2]} | {single:.1f} "
                       f"| {sharded:.1f} | {ratios[-1]:.2f} |", flush=True)
