@@ -204,7 +204,7 @@ static void resume(struct replication *replication, struct effects *effects,
     list_move_all(&all, &replication->deferred);
     for (struct list *link; (link = list_take_first(&all)) != NULL;) {
         struct deferred_batch *deferred = LIST_ITEM(link, struct deferred_batch, link);
-        bool may_wait = deferred->shard != urgent;
+        bool may_wait = urgent == NULL || deferred->shard != urgent;
         bool waits = may_wait &&
                      (!background_is_ready(&replication->storage->background, deferred->ticket) ||
                       first_deferred(replication, deferred->shard) != NULL);
