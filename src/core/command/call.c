@@ -87,7 +87,9 @@ void call_prefetch_keys(struct call *call, size_t i, size_t step)
     const struct txn_setting *setting = &call->txn->setting;
     struct slice keys[TXN_EXPECTED_MAX];
     size_t count = 0;
-    if ((i - 1) / step % TXN_EXPECTED_MAX != 0 || setting->ops->expect == NULL)
+    // A script's cleanup deletes mostly absent keys, for which the extra lookups are pure cost.
+    if (call->origin == ORIGIN_SCRIPT || (i - 1) / step % TXN_EXPECTED_MAX != 0 ||
+        setting->ops->expect == NULL)
         return;
     for (size_t end = i + step * TXN_EXPECTED_MAX; i < end && i < call_count(call); i += step)
         if (key_is_valid(call_argument(call, i)))
