@@ -36,6 +36,8 @@ class BadInput(cluster.ClusterTest):
         """What a client can see of nodes, keyspaces and keys."""
         client = self.cluster.client(1)
         keyspaces = client.ask("GET", "/v1/keyspaces").json()["keyspaces"]
+        for keyspace in keyspaces:
+            keyspace.pop("size_bytes", None)  # the other primaries report their sizes with a delay
         records = {entry["key"]: (entry["etag"], entry["size"]) for entry in client.pages()}
         return client.nodes(), keyspaces, records
 

@@ -20,7 +20,7 @@ PARALLEL_RUNS = [
     (3, "epidemic run --quiet-network --peers 1000"),
 ]
 SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks"), (400, "damage"),
-             (60, "connections"), (100, "crashes"), (90, "eviction")]
+             (60, "connections"), (100, "crashes"), (90, "eviction"), (100, "expiry"), (100, "pipelines")]
 SANITIZED_RUNS = [(6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run")]
 
 
