@@ -73,7 +73,7 @@ class PartialFailuresTest(cluster.ClusterTest):
         self.assertEqual({node: member["zone"] for node, member in nodes.members(1).items()}, zones)
         version = cluster.run_program(cluster.BRUSIOD, "--version").output.split()[1]
         cluster.wait_for("node 6 reports its version", lambda: self.member(6, through=1)["version"] == version)
-        self.assertRegex(self.listing(through=1), rf"VERSION +ZONE\n +1 .* {version} +a\n")
+        self.assertRegex(self.listing(through=1), rf"VERSION +ZONE( +ACK)?\n +1 .* {version} +a\b")
         values = {f"key-{number}": "value" for number in range(60)}
         self.write_all(values, nodes)
         nodes.destroy(1, 2)
