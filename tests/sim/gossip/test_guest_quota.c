@@ -80,7 +80,8 @@ TEST(test_guest_quota__notes_beyond_the_limit_wait_until_the_person_deletes_othe
     assert_true(guest_bench_shows(scene.world, scene.guest, PERSON, LIMIT, "one too many"));
     assert_true(guest_bench_shows(scene.world, scene.member, OTHER, 0, "unaffected"));
     guest_bench_write(scene.world, scene.guest, PERSON, 0, "");
-    guest_bench_run(scene.world, 90);
+    // The guest retries every minute, and the tombstone may still count at its first retry.
+    guest_bench_run(scene.world, 130);
     assert_true(guest_bench_shows(scene.world, scene.member, PERSON, 0, ""));
     assert_true(guest_bench_shows(scene.world, scene.member, PERSON, LIMIT, "one too many"));
     guest_bench_free(scene.world);
