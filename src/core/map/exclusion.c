@@ -171,6 +171,12 @@ static bool is_held_for_disk(const struct health *health, const struct cluster_m
 
 // --- slow links
 
+static const char *zone_of(const struct cluster_map *map, node_id id)
+{
+    const struct map_node *node = cluster_map_node(map, id);
+    return node != NULL ? node->zone : "";
+}
+
 // Returns whether the other live in-sync replicas are all in one zone, and the node is outside it.
 static bool is_only_distant_copy(const struct cluster_map *map, const struct replica_set *set,
                                  node_id id)
@@ -178,12 +184,12 @@ static bool is_only_distant_copy(const struct cluster_map *map, const struct rep
     node_set others = set->in_sync & cluster_map_live(map) & ~node_bit(id);
     if (others == 0 || !node_set_has(set->in_sync | set->target, id))
         return false;
-    const char *zone = cluster_map_node(map, node_set_first(others))->zone;
+    const char *zone = zone_of(map, node_set_first(others));
     for (node_id other = node_set_first(others); other != NODE_NONE;
          other = node_set_after(others, other))
-        if (strcmp(cluster_map_node(map, other)->zone, zone) != 0)
+        if (strcmp(zone_of(map, other), zone) != 0)
             return false;
-    return zone[0] != '\0' && strcmp(cluster_map_node(map, id)->zone, zone) != 0;
+    return zone[0] != '\0' && strcmp(zone_of(map, id), zone) != 0;
 }
 
 // A learner stays, because its own catch-up may be what fills the link.
