@@ -152,6 +152,9 @@ static bool message_is_spared(unsigned kind)
     // damage_run.c causes damage.
     if (kind == MESSAGE_DAMAGE || kind == MESSAGE_COMPARE_WANT)
         return true;
+    // Only eviction_run.c sets an eviction policy.
+    if (kind == MESSAGE_KEYS_READ)
+        return true;
     // recovery_run.c causes missed rollbacks.
     if (kind == MESSAGE_HALT || kind == MESSAGE_HALT_CHOICE)
         return true;
