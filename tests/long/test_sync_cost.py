@@ -8,7 +8,8 @@ import unittest
 BUILD = os.environ.get("BRUSIO_MUTANTS_DIR") or os.environ.get("BRUSIO_BUILD_DIR") or "build"
 SECONDS_MAX = 600
 CONTROL_BYTES_MAX = 80  # for each record that changed
-DIGEST_BYTES_MAX = 30   # more for each of them if the digests must find its slot
+DIGEST_BYTES_MAX = 10   # for each slot of the shard, if the digests must find the changes
+SLOTS = 16384
 REQUESTS_MAX = 15       # for a thousand changes; up to eight are in flight together
 
 
@@ -30,7 +31,7 @@ class SyncCost(unittest.TestCase):
 
     def test_without_a_journal(self):
         result = self.run_sync(100000, 1000, "--no-journal")
-        self.assertLess(result["control_bytes_per_change"], CONTROL_BYTES_MAX + DIGEST_BYTES_MAX)
+        self.assertLess(result["control_bytes"], 1000 * CONTROL_BYTES_MAX + SLOTS * DIGEST_BYTES_MAX)
         self.assertLessEqual(result["requests"], 2 * REQUESTS_MAX)
         self.assertEqual(result["sent"], 1000)
 
