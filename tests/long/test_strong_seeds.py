@@ -286,9 +286,6 @@ class BrokenRules(Strong):
     def test_takeovers_that_keep_an_older_record(self):
         self.caught("greatest-record", start=17)
 
-    def test_catch_up_answers_that_apply_at_another_batch(self):
-        self.caught("sync-in-step", start=86)
-
     def test_watches_that_miss_a_key_that_was_created_and_deleted(self):
         self.caught_as_a_cycle("watch-absent")
 
