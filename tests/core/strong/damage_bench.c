@@ -34,15 +34,20 @@ void damage_revert(struct strong_bench *bench, node_id id, const char *key)
         &(struct record){.stamp = stamp_make(1, 0, P), .value = slice_of_text("old")});
 }
 
-void damage_forget_digests(struct strong_bench *bench, node_id id)
+void damage_drop_notes(struct strong_bench *bench, node_id id, const char *prefix)
 {
     struct memory_disk *disk = &bench->nodes[id]->memory;
     struct store_key name;
     for (size_t i = disk->pair_count; i-- > 0;) {
         store_key_copy(&name, disk_pair_key(&disk->pairs[i]));
-        if (slice_begins(store_key_slice(&name), slice_of_text(NOTE_DIGESTS)))
+        if (slice_begins(store_key_slice(&name), slice_of_text(prefix)))
             memory_disk_remove(disk, STORE_META, store_key_slice(&name));
     }
+}
+
+void damage_forget_digests(struct strong_bench *bench, node_id id)
+{
+    damage_drop_notes(bench, id, NOTE_DIGESTS);
     bench_restart(bench, id);
 }
 

@@ -13,6 +13,9 @@ void damage_drop(struct strong_bench *bench, node_id id, const char *key);
 // Gives the key the value "old", in a version below that of every write.
 void damage_revert(struct strong_bench *bench, node_id id, const char *key);
 
+// Removes the pairs of STORE_META whose keys start with `prefix`.
+void damage_drop_notes(struct strong_bench *bench, node_id id, const char *prefix);
+
 // Restarts a node without its digests, as after an upgrade. It gets no map.
 void damage_forget_digests(struct strong_bench *bench, node_id id);
 

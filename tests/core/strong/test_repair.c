@@ -3,6 +3,7 @@
 #include "broken_rule.h"
 #include "damage_bench.h"
 #include "testing.h"
+#include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
 
 #include <stdio.h>
@@ -198,6 +199,25 @@ TEST(test_repair__the_digests_survive_restarts_at_any_place_in_their_ring)
                             sizeof loaded->sums);
         damage_map(bench, ALL, ALL, 0, P);
     }
+    bench_free(bench);
+}
+
+TEST(test_repair__a_scrub_restores_the_notes_that_the_disk_has_dropped)
+{
+    struct strong_bench *bench = damage_bench_new();
+    struct key_count count;
+    damage_drop_notes(bench, B, NOTE_DIGESTS);
+    damage_drop_notes(bench, B, NOTE_COUNTS);
+    damage_start_scrub(bench, B);
+    damage_settle(bench);
+    bench_restart(bench, B);
+    const struct storage *storage = &bench->nodes[B]->strong.storage;
+    const struct digests *loaded = digests_find(storage, BENCH_KEYSPACE);
+    assert_true(loaded != NULL && loaded->built == SLOTS);
+    assert_memory_equal(loaded->sums,
+                        digests_find(&bench->nodes[P]->strong.storage, BENCH_KEYSPACE)->sums,
+                        sizeof loaded->sums);
+    assert_true(key_counts_sum(storage, BENCH_KEYSPACE, NULL, &count) && count.keys == 3);
     bench_free(bench);
 }
 

@@ -23,16 +23,19 @@ static bool pass_pair(void *context, struct slice key, struct slice value)
     return true;
 }
 
-// Arranges for a note to be written again. Returns false if the node cannot do without it.
-static bool restore_note(struct storage *storage, struct slice key)
+static bool is_rewritten_note(struct slice key)
 {
-    if (slice_begins(key, slice_of_text(NOTE_DIGESTS)))
-        digest_notes_rewrite(storage);
-    else if (slice_begins(key, slice_of_text(NOTE_COUNTS)))
-        key_counts_rewrite(storage);
-    else
-        return false;
-    return true;
+    return slice_begins(key, slice_of_text(NOTE_DIGESTS)) ||
+           slice_begins(key, slice_of_text(NOTE_COUNTS));
+}
+
+// No checksum reveals a note that the disk has dropped or reverted, so all are written again.
+static void rewrite_notes(struct table_check *check, struct storage *storage,
+                          struct effects *effects)
+{
+    digest_notes_rewrite(storage);
+    key_counts_rewrite(storage);
+    check->token = effects_token(effects, EFFECT_DATA);
 }
 
 static bool visit_damaged(void *context, struct slice key)
@@ -41,7 +44,7 @@ static bool visit_damaged(void *context, struct slice key)
     enum store_table table = step->check->scan.table;
     bool is_index = table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
     bool is_optimistic = table == STORE_OPERATIONS || table == STORE_VERSIONS;
-    if (!is_index && !is_optimistic && !(table == STORE_META && restore_note(step->storage, key))) {
+    if (!is_index && !is_optimistic && !(table == STORE_META && is_rewritten_note(key))) {
         step->check->unrepaired++;
         return true;
     }
@@ -67,6 +70,8 @@ bool table_check_step(struct table_check *check, struct storage *storage, struct
         if (table_scan_step(&check->scan, &storage->background, none, &visitor, budget) !=
             SCAN_FINISHED)
             break;
+        if (check->scan.table == STORE_META)
+            rewrite_notes(check, storage, effects);
         table_scan_begin(&check->scan, check->scan.table + 1, none);
     }
     return false;

@@ -1,5 +1,5 @@
 // Verifies the checksums of the tables other than STORE_RECORDS, and removes the damaged pairs that
-// can be restored from other data.
+// can be restored from other data. Replaces the stored digests and key counts with those in memory.
 #ifndef BRUSIO_CORE_STRONG_REPAIR_TABLE_CHECK_H
 #define BRUSIO_CORE_STRONG_REPAIR_TABLE_CHECK_H
 

@@ -62,6 +62,9 @@ static void save(struct buf *note, struct effects *effects, struct digests *dige
     }
     digests->has_note[last] = true;
     digests->next_note = (last + 1) % DIGEST_NOTES;
+    // The only note of a ring has no older entries to override, so it omits the empty slots.
+    if (first == 0 && last == DIGEST_NOTES - 1)
+        slot_set_clear(&digests->changed);
     for (unsigned slot = first * CHUNK_SLOTS; slot < (last + 1) * CHUNK_SLOTS; slot++)
         if (digests->sums[slot] != 0 || digests->sizes[slot] != 0 || flags_of(digests, slot) != 0)
             slot_set_add(&digests->changed, slot);
