@@ -6,8 +6,8 @@ enum {
     // The reports about a crashed node arrive within one heartbeat interval of each other. Until
     // all have arrived, the crash looks like a broken link. This time scales with the lease length.
     LINKS_STABLE_US = 400 * 1000,
-    // If the whole network becomes slow, its links are reported within this time of each other.
-    SLOW_LINKS_STABLE_US = 3000 * 1000,
+    // If the whole network becomes slow, its links are reported within this many report intervals.
+    SLOW_LINKS_STABLE_REPORTS = 3,
     COPIES_MIN = 2,      // a slow node is excluded only if this many replicas remain
     SLOWER_TIMES_MIN = 4 // how much slower than other disks a disk must be to be excluded
 };
@@ -247,7 +247,8 @@ static node_set slow_minority(const struct health *health, const struct cluster_
 static node_id choose_for_slow_links(const struct health *health, const struct cluster_map *map,
                                      uint64_t now_us)
 {
-    if (now_us < health->slow_links_changed_us + cluster_map_paced_us(map, SLOW_LINKS_STABLE_US))
+    uint64_t stable_us = SLOW_LINKS_STABLE_REPORTS * health_report_interval_us(map);
+    if (now_us < health->slow_links_changed_us + stable_us)
         return NODE_NONE;
     node_set slow = slow_minority(health, map, cluster_map_live(map));
     for (node_id id = node_set_first(slow); id != NODE_NONE; id = node_set_after(slow, id))

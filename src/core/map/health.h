@@ -53,6 +53,15 @@ struct health {
     uint64_t slow_links_changed_us;
 };
 
+// Returns the time between a member's reports. It does not exceed a second with a longer lease,
+// because the reports also measure the links (rule 73).
+static inline uint64_t health_report_interval_us(const struct cluster_map *map)
+{
+    enum { INTERVAL_US = 1000 * 1000 };
+    uint64_t paced_us = cluster_map_paced_us(map, INTERVAL_US);
+    return paced_us < INTERVAL_US ? paced_us : INTERVAL_US;
+}
+
 void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us);
 
 // Records that a message from `member` has arrived.

@@ -1,8 +1,7 @@
 #include "core/node/health_reporter.h"
 
-// Intervals between health reports: normally, and just after a change. Both scale with the lease
-// length.
-enum { REPORT_INTERVAL_US = 1000 * 1000, REPEAT_INTERVAL_US = 200 * 1000 };
+// For one interval after a change, reports are sent this many times as often.
+enum { REPEATS = 5 };
 
 // Copies the program version into a health report. Versions are displayed in terminals and web
 // pages, so a version that is too long or not printable ASCII is dropped.
@@ -133,9 +132,9 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     own->disk_latency_us = reporter->disk.latency_us;
     own->has_slow_disk = reporter->disk.slowness.is_slow;
     health_on_own_report(reporter->health, self, own, now_us);
-    bool repeats = now_us < reporter->changed_us + cluster_map_paced_us(map, REPORT_INTERVAL_US);
-    uint64_t interval_us =
-        cluster_map_paced_us(map, repeats ? REPEAT_INTERVAL_US : REPORT_INTERVAL_US);
+    uint64_t interval_us = health_report_interval_us(map);
+    if (now_us < reporter->changed_us + interval_us)
+        interval_us /= REPEATS;
     if (has_changed || now_us >= reporter->sent_us + interval_us)
         send_report(reporter, effects);
 }

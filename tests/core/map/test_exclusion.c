@@ -173,6 +173,15 @@ TEST(test_exclusion__takes_a_primary_with_slow_links_out_unless_all_links_are_sl
     cluster_map_release(&map);
 }
 
+TEST(test_exclusion__of_a_slow_link_takes_no_longer_with_a_long_lease)
+{
+    begin(3);
+    map.lease_ms = 10 * LEASE_MS_DEFAULT;
+    report_slow_links(1, node_bit(3));
+    assert_int_equal(excluded(), 3);
+    cluster_map_release(&map);
+}
+
 TEST(test_exclusion__keeps_the_only_copy_in_another_zone_despite_a_slow_link)
 {
     begin(3);
