@@ -20,7 +20,8 @@ enum {
     // grow.
     FLUSH_ONE_IN = 8,
     FINAL_ATTEMPTS_MAX = 20,
-    FINAL_PAUSE_US = 100 * 1000
+    FINAL_PAUSE_US = 100 * 1000,
+    RETRIES_US = 5 * 1000 * 1000 // for how long a gateway retries a write (rule 26)
 };
 
 struct client {
@@ -327,9 +328,11 @@ static void on_scripts_flushed(void *context, struct cursor replies)
     on_final_call(context, redis_reply_error(redis_reply_next(&replies)) == ERR_OK);
 }
 
-// The Redis server stores the scripts that it runs.
+// The Redis server stores the scripts that it runs, but no reply waits for that write.
 static void flush_scripts(struct command_load *load)
 {
+    if (load->cluster->has_redis)
+        timeline_run_until(load->cluster->timeline, now_us(load) + RETRIES_US);
     for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && load->cluster->has_redis; i++) {
         struct final_reply reply = {0};
         struct redis_client *client =
