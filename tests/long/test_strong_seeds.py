@@ -39,12 +39,10 @@ class Liveness(seeds.SeedsTest):
     command = ["liveness"]
 
     def test_writes_continue_during_lasting_faults(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..20")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..20")
 
     def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1600127")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1600127")
 
     @seeds.needs_mutants
     def test_partial_failures_stall_writes_without_exclusions(self):
@@ -58,56 +56,50 @@ class Pipelines(seeds.SeedsTest):
     command = ["pipelines"]
 
     def test_the_parts_of_a_split_shard_agree_on_a_request(self) -> None:
-        for seed in "58", "66":
-            run = self.simulate(seeds.FAST, "--seeds", seed)
-            self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("58", "66")
 
     def test_each_write_is_applied_once_while_shards_split(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "1..10")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..10")
 
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule in "probe-shards", "divide-receipt":
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 100))
-            self.assertTrue(any("failed with" in run.stdout for run in runs), rule)
+            self.assert_found(rule, range(1, 100), "failed with")
 
 
 class Damage(seeds.SeedsTest):
     command = ["damage"]
 
     def test_every_key_with_an_intact_copy_is_repaired(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..100")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..100")
+
+    def test_a_lost_digest_note_does_not_hide_later_damage(self) -> None:
+        self.assert_pass("27120010")
 
     @seeds.needs_mutants
     def test_each_missing_check_is_found(self):
         for rule in ("check-digest", "hold-damaged", "check-source", "compare-learner", "journal-version"):
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 101))
-            self.assertTrue(any(run.returncode == 1 for run in runs), rule)
+            self.assert_found(rule, range(1, 101))
 
 
 class Eviction(seeds.SeedsTest):
     command = ["eviction"]
 
     def test_limits_hold_through_failovers(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "1..9")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..9")
 
     @seeds.needs_mutants
     def test_each_wrong_choice_of_keys_is_found(self) -> None:
         for rule, symptom in (("evict-by-policy", "has version 0"), ("reclaim-first", "with no fault"),
                               ("report-reads", "hot key")):
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(2, 30, 3))
-            self.assertTrue(any(symptom in run.stdout for run in runs), rule)
+            self.assert_found(rule, range(2, 30, 3), symptom)
 
 
 class Jobs(seeds.SeedsTest):
     command = ["jobs"]
 
     def test_only_a_crash_loses_a_job(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..15")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..15")
 
     @seeds.needs_mutants
     def test_a_pop_without_a_confirmation_is_found(self):
@@ -116,50 +108,42 @@ class Jobs(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_an_exit_before_the_replies_is_found(self) -> None:
-        runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", "finish-writes") for seed in range(1, 40))
-        self.assertTrue(any("during a long step: job" in run.stdout for run in runs))
+        self.assert_found("finish-writes", range(1, 40), "during a long step: job")
 
 
 class Expiry(seeds.SeedsTest):
     command = ["expiry"]
 
     def test_keys_and_fields_expire_on_time_and_for_good(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "1..9")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..9")
 
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule in "early-entry", "field-primary", "field-timer":
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 200))
-            self.assertTrue(any(run.returncode == 1 for run in runs), rule)
+            self.assert_found(rule, range(1, 200))
 
 
 class Connections(seeds.SeedsTest):
     command = ["connections"]
 
     def test_pipelines_keep_their_order_and_caches_are_invalidated(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "1..40")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..40")
 
     def test_a_publisher_does_not_wait_for_a_timeout_after_a_quick_restart(self) -> None:
-        for seed in "5520014", "5520215":
-            run = self.simulate(seeds.FAST, "--seeds", seed)
-            self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("5520014", "5520215")
 
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule, finding in (("stale-input", "ran a stale write"), ("flush-caches", "missed an invalidation"),
                               ("stay-withdrawn", "accepts clients before it serves")):
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(1, 200))
-            self.assertTrue(any(finding in run.stdout for run in runs), rule)
+            self.assert_found(rule, range(1, 200), finding)
 
 
 class Crashes(seeds.SeedsTest):
     command = ["crashes"]
 
     def test_a_notice_ends_the_lease_of_its_process_at_once(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "1..12")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..12")
 
     @seeds.needs_mutants
     def test_a_notice_that_hits_a_later_process_is_found(self) -> None:
@@ -171,8 +155,7 @@ class Busy(seeds.SeedsTest):
     command = ["busy"]
 
     def test_long_steps_only_make_clients_wait(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..16")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..16")
 
     @seeds.needs_mutants
     def test_ignored_busy_messages_and_early_timeouts_are_found(self):
@@ -185,8 +168,7 @@ class Clocks(seeds.SeedsTest):
     command = ["clocks"]
 
     def test_one_wrong_clock_does_not_move_the_cluster_time(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..15")
-        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assert_pass("1..15")
 
     @seeds.needs_mutants
     def test_expiry_by_the_primarys_clock_is_found(self):
@@ -207,8 +189,7 @@ class Recovery(seeds.SeedsTest):
     def test_each_mutant_is_found(self):
         for rule, first, fault in (("keep-minimum", 3, "the loss of the last replica"),
                                    ("newest-copy", 1, "recover-voters"), ("halt-on-rollback", 2, "a rollback")):
-            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(first, 150, 3))
-            self.assertTrue(any(f"failed with {fault}" in run.stdout for run in runs), rule)
+            self.assert_found(rule, range(first, 150, 3), f"failed with {fault}")
 
 
 class Coverage(Strong):

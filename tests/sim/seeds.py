@@ -37,6 +37,17 @@ class SeedsTest(unittest.TestCase):
         print("\n".join(run.stdout.splitlines()[:LINES_SHOWN]))
         return run.stdout
 
+    def assert_pass(self, *ranges: str) -> None:
+        """Runs each range of seeds in one process, for the commands that lack --jobs."""
+        for seeds in ranges:
+            run = self.simulate(FAST, "--seeds", seeds)
+            self.assertEqual(run.returncode, 0, run.stdout)
+
+    def assert_found(self, rule: str, seeds: range, symptom: str = "failed with") -> None:
+        """Searches for a seed that reports the symptom if the rule is disabled."""
+        runs = (self.simulate(FAST, "--seeds", str(seed), "--break", rule) for seed in seeds)
+        self.assertTrue(any(run.returncode == 1 and symptom in run.stdout for run in runs), rule)
+
     def caught(self, rule, *more, start=1):
         """Returns the first seed from `start` on that fails without the rule. `more` has further arguments of the runs.
 
