@@ -12,10 +12,12 @@
 
 #define SIGN_BIT (UINT64_C(1) << 63)
 #define PLAIN_INTEGER_MAX 0x1p62 // Redis prints integers up to this one with all their digits
+#define LOG_2 0.3010299956639812 // the logarithms are decimal
+#define LOG_4_THIRDS 0.12493873660829993
 
 enum {
     LOCAL_TEXT_BYTES = 64,
-    FIXED_FRACTION_BITS_MAX = 123, // leaves room for a decimal digit and a carry in 128 bits
+    FRACTION_BITS_MAX = 101, // needs 31 decimal places, and 5^31 times a significand fits 128 bits
     PLAIN_ZEROS_MAX = 7,
     PLAIN_FRACTION_DIGITS_MAX = 6,
     PLAIN_EXPONENT_MAX = 3
@@ -92,32 +94,42 @@ bool score_parse_bound(struct slice text, uint64_t *out)
     return parse(text, false, out);
 }
 
-// Finds the fewest digits that read back as `value`, with the free-format algorithm of Steele and
-// White in exact fixed-point arithmetic. Returns false unless the value is between 2^-69 and 2^52.
-// Debian's libraries for this task are all written in C++.
+static fixed_point power_of_five(int exponent)
+{
+    static const uint64_t powers[] = {1, 5, 25, 125, 625, 3125, 15625, 78125};
+    static const uint64_t eighth_powers[] = {1, 390625, 152587890625, 59604644775390625};
+    return (fixed_point)eighth_powers[exponent / 8] * powers[exponent % 8];
+}
+
+// Finds the fewest digits that read back as `value`, with Giulietti's Schubfach method in exact
+// fixed-point arithmetic. Returns false unless the value is between 2^-49 and 2^52. Debian's
+// libraries for this task are all written in C++.
 static bool find_digits_quickly(double value, struct digits *out)
 {
     int exponent;
     uint64_t significand = (uint64_t)(frexp(value, &exponent) * 0x1p53);
-    int bits = DBL_MANT_DIG - exponent + 2; // the unit is a quarter of the last bit
-    if (exponent >= DBL_MANT_DIG || bits > FIXED_FRACTION_BITS_MAX)
+    int bits = DBL_MANT_DIG - exponent;                            // after the binary point
+    bool is_power_of_two = (significand & (significand - 1)) == 0; // its lower neighbor is closer
+    if (bits <= 0 || bits > FRACTION_BITS_MAX)
         return false;
-    const fixed_point one = (fixed_point)1 << bits;
-    fixed_point rest = ((fixed_point)significand << 2) & (one - 1);
-    // Half the distances to the neighboring doubles. They are closer below a power of two.
-    fixed_point above = 2;
-    fixed_point below = (significand & (significand - 1)) == 0 ? 1 : 2;
-    int64_t digits = (int64_t)value;
-    for (out->exponent = 0; rest >= below && rest + above <= one; out->exponent--) {
-        rest *= 10;
-        above *= 10;
-        below *= 10;
-        digits = digits * 10 + (int64_t)(rest >> bits);
-        rest &= one - 1;
+    // With this many decimal places, one to ten numbers read back as the value.
+    int places = (int)(bits * LOG_2 + (is_power_of_two ? LOG_4_THIRDS : 0)) + 1;
+    int shift = bits + 2 - places;
+    fixed_point quarter_bit = power_of_five(places);
+    fixed_point exact = 4 * significand * quarter_bit;
+    uint64_t lowest = (uint64_t)((exact - (is_power_of_two ? 1 : 2) * quarter_bit) >> shift) + 1;
+    uint64_t highest = (uint64_t)((exact + 2 * quarter_bit) >> shift);
+    uint64_t digits = highest / 10 * 10;
+    if (digits < lowest) {
+        fixed_point half = (fixed_point)1 << (shift - 1);
+        digits = (uint64_t)((exact + half - 1 + (exact >> shift & 1)) >> shift); // ties go to even
+        digits += digits < lowest;
     }
-    bool is_nearer_above = 2 * rest + (unsigned)(digits & 1) > one; // ties round to even
-    digits += rest >= below || (rest + above > one && is_nearer_above);
-    out->count = (int)integer_write(digits, out->text);
+    for (out->exponent = -places; digits % 10000 == 0; out->exponent += 4)
+        digits /= 10000;
+    for (; digits % 10 == 0; out->exponent++)
+        digits /= 10;
+    out->count = (int)integer_write((int64_t)digits, out->text);
     return true;
 }
 
