@@ -38,6 +38,13 @@ struct cached_record *cache_index_find(const struct cache_index *index, uint64_t
     return partition->count > 0 ? partition->slots[probe(partition, hash)].record : NULL;
 }
 
+void cache_index_prefetch(const struct cache_index *index, uint64_t hash)
+{
+    const struct cache_partition *partition = &index->partitions[partition_of(hash)];
+    if (partition->count > 0)
+        __builtin_prefetch(&partition->slots[hash & (partition->capacity - 1)]);
+}
+
 static void grow(struct cache_partition *partition)
 {
     const struct cache_partition old = *partition;

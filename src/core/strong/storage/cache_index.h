@@ -25,6 +25,8 @@ void cache_index_release(struct cache_index *index);
 
 // Returns NULL if the hash is absent.
 struct cached_record *cache_index_find(const struct cache_index *index, uint64_t hash);
+// Starts to load the memory that cache_index_find will read for the hash.
+void cache_index_prefetch(const struct cache_index *index, uint64_t hash);
 // The hash must be absent for cache_index_add, and present for cache_index_remove.
 void cache_index_add(struct cache_index *index, uint64_t hash, struct cached_record *record);
 void cache_index_remove(struct cache_index *index, uint64_t hash);

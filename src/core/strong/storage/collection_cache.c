@@ -1,6 +1,7 @@
 #include "core/strong/storage/collection_cache.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/prefetch.h"
 #include "base/rule.h"
 #include "model/value_type.h"
@@ -16,7 +17,8 @@ enum {
     EVICTION_STEPS_MAX = 64,
     GROWTH_SHARE = 8,    // a record that has grown gets this part of its length as spare room
     OVERHEAD_BYTES = 48, // of the allocator and the index
-    PREFETCHED_BYTES = 1280
+    PREFETCHED_BYTES = 1280,
+    BLOBS_AHEAD = 2
 };
 
 static struct shared *owner_of(struct cached_record *cached)
@@ -94,9 +96,21 @@ struct cached_record *collection_cache_find(const struct collection_cache *cache
     return cached->generation == cache->generation && has_name(cached, name) ? cached : NULL;
 }
 
+// Blobs have odd numbers (core/tree/pager.h), and a range of a list or stream reads them in order.
+static void prefetch_later_blob(const struct collection_cache *cache, struct slice name)
+{
+    struct store_key later;
+    if (store_key_kind(name) != RECORD_PAGE || name.bytes[name.length - 1] % 2 == 0)
+        return;
+    store_key_copy(&later, name);
+    later.bytes[name.length - 1] += 2 * BLOBS_AHEAD; // a lost carry only wastes the prefetch
+    cache_index_prefetch(&cache->index, hash64(store_key_slice(&later), 0));
+}
+
 bool collection_cache_lend(struct collection_cache *cache, struct slice name, uint64_t hash,
                            struct txn_loan *out)
 {
+    prefetch_later_blob(cache, name);
     struct cached_record *cached = collection_cache_find(cache, name, hash);
     if (cached == NULL)
         return false;
