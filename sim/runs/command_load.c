@@ -1,6 +1,7 @@
 #include "sim/runs/command_load.h"
 
 #include "base/check.h"
+#include "core/node/router.h"
 #include "sim/runs/bursts.h"
 #include "sim/runs/command_call.h"
 #include "sim/runs/redis_client.h"
@@ -20,8 +21,7 @@ enum {
     // grow.
     FLUSH_ONE_IN = 8,
     FINAL_ATTEMPTS_MAX = 20,
-    FINAL_PAUSE_US = 100 * 1000,
-    RETRIES_US = 5 * 1000 * 1000 // for how long a gateway retries a write (rule 26)
+    FINAL_PAUSE_US = 100 * 1000
 };
 
 struct client {
@@ -332,7 +332,7 @@ static void on_scripts_flushed(void *context, struct cursor replies)
 static void flush_scripts(struct command_load *load)
 {
     if (load->cluster->has_redis)
-        timeline_run_until(load->cluster->timeline, now_us(load) + RETRIES_US);
+        timeline_run_until(load->cluster->timeline, now_us(load) + RELAY_AGE_MAX_US);
     for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && load->cluster->has_redis; i++) {
         struct final_reply reply = {0};
         struct redis_client *client =

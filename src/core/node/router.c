@@ -14,7 +14,6 @@ enum {
     LEASELESS_AGE_MAX_US = 500 * 1000,
     ASTRAY_AGAIN_US = 250 * 1000,
     LEFT_AGAIN_US = 50 * 1000,
-    RELAY_AGE_MAX_US = 5 * 1000 * 1000,
     STOP_GRACE_US = 1000 * 1000, // a stopping node begins writes for this long
     LOOK_US_MAX = 250 * 1000,    // all requests are looked at this often at least
     // The more commands are blocked, the more of them are checked together.
