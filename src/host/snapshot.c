@@ -185,6 +185,8 @@ static enum err get_record(void *context, struct slice name, struct record *out)
     enum err error =
         snapshot_view_get(&reading->snapshot->view, reading->background->store, name, &value);
     budget_charge(&reading->budget, 0);
+    // The order of a tree's pages is unknown, so they cannot be fetched ahead and may be slow.
+    reading->snapshot->collection.reader.ends_early = budget_is_spent(&reading->budget);
     if (error != ERR_OK)
         return error;
     if (record_decode(value, out) != ERR_OK || out->type == VALUE_LOST)

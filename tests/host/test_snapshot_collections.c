@@ -14,6 +14,7 @@ static struct store store;
 static struct snapshot *snapshot;
 static struct txn txn;
 static struct rng rng;
+static struct progress_hook *progress;
 
 static enum err get(void *self, struct slice name, struct record *out)
 {
@@ -55,6 +56,7 @@ static int set_up(void **state)
     memory_disk_init(&disk);
     store = memory_disk_reader(&disk);
     snapshot = NULL;
+    progress = NULL;
     rng_init(&rng, 1);
     txn_init(&txn);
     txn_begin(&txn, &(struct txn_setting){.ops = &ops,
@@ -119,9 +121,10 @@ static bool read_page(struct tally *tally)
     struct chunk_item item;
     struct buf out;
     bool over;
+    struct snapshot_source *source = SOURCE_OF(&store);
+    source->progress = progress;
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
-    assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), ++tally->pages, &out, &over),
-                     ERR_OK);
+    assert_int_equal(snapshot_read(snapshot, source, ++tally->pages, &out, &over), ERR_OK);
     struct cursor in = cursor_of(buf_slice(&out));
     while (snapshot_entry_next(&in, &entry)) {
         struct cursor chunk = cursor_of(entry.value);
@@ -151,6 +154,28 @@ SNAPSHOT_TEST(test_snapshot_collections__a_list_is_read_as_it_was)
             push(key, 0, BATCH, BATCH);
     while (read_page(&tally));
     assert_in_range(tally.pages, 3, 4);
+    assert_int_equal(tally.keys, 1);
+    assert_int_equal(tally.elements, ELEMENTS);
+}
+
+// The reader reports its progress after every eight records.
+static void take_a_millisecond(struct progress_hook *hook)
+{
+    hook->work_us += 1000;
+}
+
+SNAPSHOT_TEST(test_snapshot_collections__a_slow_disk_ends_a_chunk_early)
+{
+    struct progress_hook slow_disk = {.report = take_a_millisecond};
+    struct tally tally = {0};
+    push(slice_of_text("queue"), 0, ELEMENTS, 0);
+    begin_snapshot(SNAPSHOT_BYTES_MAX);
+    progress = &slow_disk;
+    for (bool has_more = true; has_more;) {
+        slow_disk.work_us = 0;
+        has_more = read_page(&tally);
+        assert_in_range(slow_disk.work_us, 1, 5000);
+    }
     assert_int_equal(tally.keys, 1);
     assert_int_equal(tally.elements, ELEMENTS);
 }

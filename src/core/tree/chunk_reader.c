@@ -15,7 +15,7 @@ static bool read_tree(struct chunk_reader *reader, struct tree *tree, uint64_t f
     for (; has_more; has_more = tree_next(&at)) {
         size_t bytes = items->length + tree_key_length(&at) + tree_value_length(&at);
         if (reader->position - first >= items_max ||
-            (items->length > 0 && bytes > CHUNK_FULL_BYTES)) {
+            (items->length > 0 && (bytes > CHUNK_FULL_BYTES || reader->ends_early))) {
             reader->bookmark = tree_bookmark(&at);
             return false;
         }

@@ -14,6 +14,7 @@ struct chunk_reader {
     uint64_t position;
     unsigned tree;
     struct tree_bookmark bookmark;
+    bool ends_early; // the source of the pages may set this to end a chunk at the next item
 };
 
 // Returns the type of the backup entries for a key whose record has this type and value.
