@@ -8,14 +8,15 @@
 // The model checks three invariants:
 //  1. If the gateway returns the reply, both slots have committed the write.
 //  2. If the gateway sends the commands again, neither slot ever commits the first attempt.
-//  3. The outcome is unknown only if the old primary has failed.
+//  3. The outcome is unknown only if the old primary has failed, and a second fault has prevented
+//     the split from draining or dropping it.
 
 #define PENDING 0
 #define APPLIED 1
 #define NOT_APPLIED 2
 #define UNKNOWN 3
 
-bit is_split, has_run, is_down, has_failed;
+bit is_split, has_run, is_down, has_failed, has_second_fault;
 bit at_primary[2], at_follower[2], is_dropped[2], is_committed[2];
 byte probed, first, outcome;
 
@@ -44,6 +45,19 @@ inline recover(s) {
     is_committed[s] = at_follower[s]
 }
 
+inline split() {
+    is_split = 1;
+#ifndef MUTANT_SPLIT_UNDRAINED
+    at_follower[0] = at_follower[0] || (has_run && !is_down);
+    at_follower[1] = at_follower[0];
+#endif
+#ifndef MUTANT_SPLIT_BESIDE_DOWN
+    is_dropped[0] = is_down;
+    is_dropped[1] = is_down;
+#endif
+    skip
+}
+
 inline probe() {
     recover(probed);
     first = (probed == 0 -> is_committed[0] : first);
@@ -55,7 +69,7 @@ inline probe() {
 inline check() {
     assert(outcome != APPLIED || (is_committed[0] && is_committed[1]));
     assert(outcome != NOT_APPLIED || (!is_committed[0] && !is_committed[1]));
-    assert(outcome != UNKNOWN || has_failed);
+    assert(outcome != UNKNOWN || (has_failed && has_second_fault));
 #ifdef WITNESS_PARTLY_APPLIED
     assert(outcome != UNKNOWN)
 #endif
@@ -65,7 +79,8 @@ active proctype cluster() {
     do
     :: d_step { MAY_RUN -> has_run = 1; at_primary[0] = 1; at_primary[1] = 1 }
     :: d_step { has_run && !is_split -> at_follower[0] = 1; at_follower[1] = 1 }
-    :: d_step { !is_split -> is_split = 1 }
+    :: d_step { !is_split -> split() }
+    :: d_step { !is_split -> is_split = 1; has_second_fault = 1 }
     :: d_step { is_down = !is_down; has_failed = 1 }
     :: d_step { is_split && is_down -> is_dropped[0] = 1 }
     :: d_step { is_split && is_down -> is_dropped[1] = 1 }

@@ -17,6 +17,7 @@ enum {
     SURE_AFTER_US = 300 * 1000, // longer than a member is silent
     REPORT_AGE_MAX_US = 1000 * 1000,
     BACK_AGE_MAX_US = 450 * 1000,      // who asked for a lease this recently is back
+    SPLIT_WAIT_US = 2000 * 1000,       // long enough for a silent member to be marked as down
     STAND_IN_US = 400 * 1000,          // each voter waits this much longer than the one before it
     HOLD_US = 500 * 1000,              // down for this long after a second fall, then doubling
     FALL_MEMORY_US = 60 * 1000 * 1000, // falls before this are forgotten
@@ -95,6 +96,7 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
     coordinator->burst_maps =
         now_us < coordinator->map_us + BURST_GAP_US_MAX ? coordinator->burst_maps + 1 : 0;
     coordinator->map_us = now_us;
+    coordinator->split_us = 0;
     wants_clear(&coordinator->wants);
     coordinator->wants_hash = 0;
     prefixes_on_map(&coordinator->prefixes, map);
@@ -438,6 +440,22 @@ static struct wants_fate fate_with_requests(const struct coordinator *coordinato
     return fate;
 }
 
+// A shard whose primary is unreachable splits only when that primary can drain again, or is marked
+// as down (rule 72). The wait is bounded, because the other voters may still reach the primary.
+static bool postpones_split(struct coordinator *coordinator, const struct cluster_map *map,
+                            const struct cluster_map *next, struct effects *effects)
+{
+    if (coordinator->wants.fate.down != 0 || (coordinator->spared & cluster_map_live(map)) == 0 ||
+        (map_step_split_primaries(map, next) & coordinator->spared) == 0)
+        return false;
+    if (coordinator->split_us == 0)
+        coordinator->split_us = effects->now_us + cluster_map_paced_us(map, SPLIT_WAIT_US);
+    if (effects->now_us >= coordinator->split_us)
+        return false;
+    effects_wake(effects, coordinator->split_us);
+    return true;
+}
+
 static void look_for_next(struct coordinator *coordinator, struct agreement *agreement,
                           struct effects *effects)
 {
@@ -456,10 +474,12 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     wants->prefixes = &coordinator->prefixes;
     if (!next_map_compute(&agreement->map, wants, &next))
         return;
-    agreement_propose(agreement, effects, &next, wants->fate.down, wants->spared);
+    if (!postpones_split(coordinator, &agreement->map, &next, effects)) {
+        agreement_propose(agreement, effects, &next, wants->fate.down, wants->spared);
+        // If it comes to nothing, the wishes are still here.
+        coordinator->look = true;
+    }
     cluster_map_release(&next);
-    // If it comes to nothing, the wishes are still here.
-    coordinator->look = true;
 }
 
 void coordinator_tick(struct coordinator *coordinator, struct agreement *agreement,
@@ -468,6 +488,8 @@ void coordinator_tick(struct coordinator *coordinator, struct agreement *agreeme
     bool again =
         coordinator->told_again && effects->now_us >= coordinator->looked_us + LOOK_AGAIN_US;
     again |= coordinator->proven_us != 0 && effects->now_us >= coordinator->proven_us;
+    again |=
+        coordinator->looked_us < coordinator->split_us && effects->now_us >= coordinator->split_us;
     if ((!coordinator->look && !again) || !agreement_is_voter(agreement))
         return;
     ask_suspects(coordinator, agreement, effects);

@@ -37,6 +37,7 @@ struct coordinator {
     uint64_t heard_us[NODES_MAX + 1]; // when each member was last heard
     node_set spared;                  // who was not heard, or is restarted, at the last look
     uint64_t proven_us;               // when the next member may begin to vote; 0: none waits
+    uint64_t split_us;                // when a postponed split stops waiting; 0 if none has waited
 
     struct member_seen seen[NODES_MAX + 1]; // what the newest map says of each
     node_set lapsed[NODES_MAX + 1];         // by voter: whom it reported

@@ -192,14 +192,26 @@ node_set map_step_restricted(const struct cluster_map *base, const struct cluste
     return restricted & ~restarted(base, next);
 }
 
+// Returns for each shard of `before` whether the step splits it. The caller frees the result.
+static bool *find_splits(const struct map_keyspace *before, const struct map_keyspace *after)
+{
+    if (after->set_count == 1)
+        return memory_zeroed(before->set_count, sizeof(bool));
+    struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
+    map_keyspace_expand(after, slots);
+    bool *splits = map_keyspace_find_splits(before, slots);
+    free(slots);
+    return splits;
+}
+
 // Returns whether the remaining replicas of a slot must confirm the step (rule 36). They need not
 // if a primary has requested the shrink, or if a learner takes the place of a replica that is down.
 static bool needs_confirmation(const struct replica_set *before, const struct replica_set *after,
-                               node_set live, bool merges_sets)
+                               node_set live, bool merges_or_splits)
 {
     node_set dropped = before->in_sync & ~after->in_sync;
     bool is_smaller = node_set_count(after->in_sync) < node_set_count(before->in_sync);
-    bool is_for_placement = merges_sets || (dropped & ~after->target) != 0;
+    bool is_for_placement = merges_or_splits || (dropped & ~after->target) != 0;
     return (dropped & live) != 0 || (is_smaller && is_for_placement);
 }
 
@@ -207,14 +219,17 @@ static node_set staying(const struct map_keyspace *before, const struct map_keys
                         node_set live)
 {
     bool merges_sets = keyspace_has_one_primary(&after->keyspace) && !before->keyspace.together;
+    bool *splits = find_splits(before, after);
     node_set nodes = 0;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         const struct replica_set *old_set = map_keyspace_slot(before, (uint16_t)slot);
         const struct replica_set *new_set = map_keyspace_slot(after, (uint16_t)slot);
         if (old_set->in_sync != new_set->in_sync &&
-            needs_confirmation(old_set, new_set, live, merges_sets))
+            needs_confirmation(old_set, new_set, live,
+                               merges_sets || splits[before->set_of_slot[slot]]))
             nodes |= old_set->in_sync & new_set->in_sync;
     }
+    free(splits);
     return nodes;
 }
 
@@ -237,17 +252,11 @@ node_set map_step_relied_on(const struct cluster_map *base, const struct cluster
 
 static node_set split_primaries(const struct map_keyspace *before, const struct map_keyspace *after)
 {
-    // For each old shard: 1 + the new shard of the last of its slots so far.
-    uint32_t *successors = memory_zeroed(before->set_count, sizeof *successors);
+    bool *splits = find_splits(before, after);
     node_set primaries = 0;
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        uint16_t shard = before->set_of_slot[slot];
-        uint32_t successor = after->set_of_slot[slot] + 1u;
-        if (successors[shard] != 0 && successors[shard] != successor)
-            primaries |= node_bit(before->sets[shard].primary);
-        successors[shard] = successor;
-    }
-    free(successors);
+    for (unsigned i = 0; i < before->set_count; i++)
+        primaries |= splits[i] ? node_bit(before->sets[i].primary) : 0;
+    free(splits);
     return primaries;
 }
 
@@ -257,7 +266,7 @@ node_set map_step_split_primaries(const struct cluster_map *base, const struct c
     for (unsigned i = 0; cluster_map_speaks(base, LEVEL_0_3) && i < base->keyspace_count; i++) {
         const struct map_keyspace *before = &base->keyspaces[i];
         const struct map_keyspace *after = cluster_map_keyspace(next, before->keyspace.id);
-        if (after != NULL && after->set_count > 1)
+        if (after != NULL)
             primaries |= split_primaries(before, after);
     }
     return primaries & cluster_map_live(next) & ~restarted(base, next);

@@ -11,8 +11,8 @@
 //
 // What a step does, slot by slot
 //  1. joiners that are not live targets stop joining; reported ones are promoted;
-//  2. in a shard where a record waits to commit, nodes that are not live leave the list (lazy
-//     shrink, rule 17). They stay while fewer than `min_in_sync` replicas are live;
+//  2. nodes that are not live leave the in-sync set of a shard that has a write to commit (rule 17)
+//     or that splits (rule 72). They stay while fewer than `min_in_sync` replicas are live;
 //  3. when all targets are live and in sync, others leave the list;
 //  4. live targets that are not in sync begin to join, all of one slot by one join id: others wait
 //     until these have ended;

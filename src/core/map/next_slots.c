@@ -117,9 +117,16 @@ node_set next_slots_retained(const struct cluster_map *map, const struct keyspac
     return retained;
 }
 
+// Which replicas that are not live leave an in-sync set.
+enum shrink {
+    SHRINK_NONE,
+    SHRINK_EARLIER, // those that were not live in the previous map either
+    SHRINK_ALL
+};
+
 // `slot` is SLOTS where all share one set, and do each step together.
 static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned slot,
-                      node_set live, bool shrink, struct replica_set *set)
+                      node_set live, enum shrink shrink, struct replica_set *set)
 {
     node_set promoted = set->joining != 0 ? reported(step, keyspace, set, slot) : 0;
     settle_doubt(step, keyspace, slot, live, set);
@@ -135,8 +142,8 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
     // this very map is not whom a shrink was asked for; it may be one that asked.
     node_set stays = in_sync_before & live & (step->holders | step->suspects);
     node_set down = set->in_sync & ~live;
-    if (shrink && stays != 0)
-        set->in_sync &= live | step->was_live;
+    if (shrink != SHRINK_NONE && stays != 0)
+        set->in_sync &= shrink == SHRINK_ALL ? live : live | step->was_live;
     if ((set->target & ~(set->in_sync & live)) == 0 && (set->target & stays) != 0)
         set->in_sync &= set->target | (live & step->spared);
     if ((down & ~set->in_sync) != 0)
@@ -159,22 +166,33 @@ static node_set often_dropped(const struct map_keyspace *keyspace, node_set live
     return nodes;
 }
 
-// Returns for each replica set of the keyspace whether it is to drop its down members. The caller
-// frees the result. A shard that nobody has written is never reduced to a single copy.
-static bool *choose_shrinks(const struct slots_step *step, const struct map_keyspace *keyspace)
+// Returns the shrink of each replica set of the keyspace, whose slots have their next targets in
+// `slots`. The caller frees the result. Only a write reduces a shard to a single copy.
+static enum shrink *choose_shrinks(const struct slots_step *step,
+                                   const struct map_keyspace *keyspace,
+                                   const struct replica_set *slots)
 {
     const struct slot_set *asked = shrinks_of(step->wants, keyspace->keyspace.id);
     node_set live = cluster_map_live(step->map);
     node_set dropped = asked != NULL ? often_dropped(keyspace, live) : 0;
-    bool *shrinks = memory_new(keyspace->set_count * sizeof *shrinks);
+    bool orders_slots = cluster_map_speaks(step->map, LEVEL_0_3) &&
+                        keyspace->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
+    bool *splits = map_keyspace_find_splits(keyspace, slots);
+    enum shrink *shrinks = memory_zeroed(keyspace->set_count, sizeof *shrinks);
+    for (unsigned slot = 0; asked != NULL && slot_set_find(asked, &slot); slot++)
+        shrinks[keyspace->set_of_slot[slot]] = SHRINK_EARLIER;
     for (unsigned i = 0; i < keyspace->set_count; i++) {
         node_set in_sync = keyspace->sets[i].in_sync;
-        // Lists that are to become one wait for nobody.
-        shrinks[i] = keyspace_has_one_primary(&keyspace->keyspace) ||
-                     ((in_sync & dropped) != 0 && node_set_count(in_sync & step->holders) > 1);
+        bool keeps_copies = node_set_count(in_sync & step->holders) > 1;
+        // A down replica may have the only copy of a request for several parts (rule 72).
+        if (splits[i] && orders_slots && keeps_copies)
+            shrinks[i] = SHRINK_ALL;
+        // Replica sets that are being merged do not wait for a write.
+        else if (keyspace_has_one_primary(&keyspace->keyspace) ||
+                 ((in_sync & dropped) != 0 && keeps_copies))
+            shrinks[i] = SHRINK_EARLIER;
     }
-    for (unsigned slot = 0; asked != NULL && slot_set_find(asked, &slot); slot++)
-        shrinks[keyspace->set_of_slot[slot]] = true;
+    free(splits);
     return shrinks;
 }
 
@@ -183,7 +201,8 @@ static bool step_together(const struct slots_step *step, const struct keyspace *
 {
     node_set live = cluster_map_live(step->map);
     struct replica_set set = slots[0];
-    step_slot(step, keyspace->id, SLOTS, live, shrinks_of(step->wants, keyspace->id) != NULL, &set);
+    bool is_asked = shrinks_of(step->wants, keyspace->id) != NULL;
+    step_slot(step, keyspace->id, SLOTS, live, is_asked ? SHRINK_EARLIER : SHRINK_NONE, &set);
     set.primary = choose_primary(&set, live, primary_preference_of(step->map, keyspace), 0);
     bool changed = !replica_set_equal(&set, &slots[0]);
     for (unsigned slot = 0; slot < SLOTS && changed; slot++)
@@ -199,7 +218,7 @@ static bool is_stable(const struct slots_step *step, const struct keyspace *keys
     if (set->joining != 0 || (set->in_sync & step->suspects) != 0)
         return false;
     struct replica_set next = *set;
-    step_slot(step, keyspace->id, 0, live, may_shrink, &next);
+    step_slot(step, keyspace->id, 0, live, may_shrink ? SHRINK_EARLIER : SHRINK_NONE, &next);
     next.primary = choose_primary(&next, live, primary_preference_of(step->map, keyspace), 0);
     return replica_set_equal(&next, set);
 }
@@ -224,7 +243,7 @@ bool next_slots_compute(const struct slots_step *step, const struct map_keyspace
     if (placed->together)
         return step_together(step, placed, slots);
     node_set live = cluster_map_live(step->map);
-    bool *shrinks = choose_shrinks(step, keyspace);
+    enum shrink *shrinks = choose_shrinks(step, keyspace, slots);
     bool changed = false;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct replica_set before = slots[slot];

@@ -6,7 +6,7 @@
 #include "core/map/wants.h"
 
 // Once a down node has left the in-sync sets of this many shards of a keyspace, the next shrink
-// also removes it from the shards that nobody has written (rule 17).
+// also removes it from the shards without writes (rule 17).
 #define SHRINKS_ONE_BY_ONE 2
 
 struct slots_step {

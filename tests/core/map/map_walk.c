@@ -75,12 +75,19 @@ static bool was_reported(const struct map_walk *walk, uint32_t keyspace, uint64_
 }
 
 // Marks the replica sets of `before` that may lose a member that is not live: those with a slot for
-// which that is wished, and all of them if enough shards have lost one already.
+// which that is wished, all of them if enough shards have lost one already, and those that split
+// and keep two live replicas.
 static void find_shrinks(const struct map_walk *walk, const struct map_keyspace *before,
-                         bool *may_shrink)
+                         const struct map_keyspace *after, bool *may_shrink)
 {
+    static struct replica_set slots[SLOTS];
     node_set live = cluster_map_live(&walk->next);
     unsigned shrunk = 0;
+    map_keyspace_expand(after, slots);
+    bool *splits = map_keyspace_find_splits(before, slots);
+    for (unsigned i = 0; cluster_map_speaks(&walk->next, LEVEL_0_3) && i < before->set_count; i++)
+        may_shrink[i] = splits[i] && node_set_count(before->sets[i].in_sync & live) > 1;
+    free(splits);
     for (unsigned i = 0; i < before->set_count; i++)
         shrunk += (before->sets[i].target & ~live & ~before->sets[i].in_sync) != 0;
     for (unsigned i = 0; i < walk->wants.shrink_count; i++) {
@@ -133,7 +140,7 @@ static void assert_keyspace_explained(const struct map_walk *walk, const struct 
     node_set same = same_processes(walk);
     bool may_shrink[SLOTS] = {false};
     if (before != NULL)
-        find_shrinks(walk, before, may_shrink);
+        find_shrinks(walk, before, after, may_shrink);
     for (unsigned slot = 0; before != NULL && slot < SLOTS; slot++) {
         const struct replica_set *set = map_keyspace_slot(after, (uint16_t)slot);
         assert_slot_explained(walk, after->keyspace.id, slot,

@@ -110,6 +110,46 @@ TEST_WITH(test_coordinator__proposes_what_is_wished, open_bench, close_bench)
     cluster_map_release(&proposed);
 }
 
+// Asks for a change that splits the only shard, whose primary is node 2.
+static void wish_split(struct bench *bench)
+{
+    static struct wants wants;
+    struct cluster_map *map = &bench->voter.agreement.map;
+    struct replica_set set = fixture_settled(fixture_nodes(3));
+    set.primary = set.target_primary = 2;
+    map->level = LEVEL_0_3;
+    for (unsigned i = 0; i < map->node_count; i++)
+        map->nodes[i].level = LEVEL_0_3;
+    fixture_add_keyspace(map, &set);
+    map->keyspaces[0].keyspace.options.preferred_node = 2;
+    wants_clear(&wants);
+    wants_add_change(&wants, &(struct change){.kind = CHANGE_KEYSPACE_OPTIONS,
+                                              .sets_options = SETS_PREFERRED_NODE});
+    wish(bench, &wants);
+    coordinator_on_heard(&bench->coordinator, 3, LONE_START_US);
+    tick(bench, LONE_START_US);
+}
+
+TEST_WITH(test_coordinator__a_split_waits_until_the_primary_can_drain, open_bench, close_bench)
+{
+    struct bench *bench = *state;
+    wish_split(bench);
+    assert_false(proposes(bench));
+    coordinator_on_heard(&bench->coordinator, 2, LONE_START_US);
+    tick(bench, LONE_START_US);
+    assert_int_equal(bench->voter.agreement.phase, PROPOSER_RELEASING);
+}
+
+TEST_WITH(test_coordinator__a_split_waits_for_at_most_two_leases, open_bench, close_bench)
+{
+    struct bench *bench = *state;
+    wish_split(bench);
+    tick(bench, LONE_START_US + 2 * LEASE_MS_DEFAULT * 1000 - 1);
+    assert_false(proposes(bench));
+    tick(bench, LONE_START_US + 2 * LEASE_MS_DEFAULT * 1000);
+    assert_true(proposes(bench));
+}
+
 // The leader brings in sync who should be, unasked; another voter does not.
 TEST_WITH(test_coordinator__only_the_leader_acts_unasked, open_bench, close_bench)
 {

@@ -106,6 +106,37 @@ TEST_WITH(test_next_shards__only_unaffected_shards_continue, map_walk_open, map_
     }
 }
 
+// Returns the number of slots that keep the victim in sync if one map both marks it as down and
+// splits its shard.
+static unsigned slots_kept_in_a_split(struct map_walk *walk, enum pipeline_order order)
+{
+    struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
+                            .sets_options = SETS_PREFERRED_NODE | SETS_PIPELINE_ORDER,
+                            .options = {.preferred_node = VICTIM, .pipeline_order = order}};
+    const struct map_keyspace *keyspace = begin(walk, STRATEGY_FULL, PRIMARIES_SPREAD);
+    assert_true(map_walk_change(walk, &change));
+    assert_int_equal(keyspace->set_count, 1);
+    change.options.preferred_node = NODE_NONE;
+    wants_clear(&walk->wants);
+    wants_add_change(&walk->wants, &change);
+    walk->wants.fate.down = node_bit(VICTIM);
+    assert_true(map_walk_step(walk));
+    assert_int_equal(keyspace->set_count, NODES);
+    return shares_of(walk).in_sync[VICTIM];
+}
+
+TEST_WITH(test_next_shards__a_split_removes_a_down_replica_from_all_parts, map_walk_open,
+          map_walk_close)
+{
+    assert_int_equal(slots_kept_in_a_split(*state, PIPELINE_ORDER_CONNECTION), 0);
+}
+
+TEST_WITH(test_next_shards__a_split_keeps_a_down_replica_if_pipelines_are_ordered_by_slot,
+          map_walk_open, map_walk_close)
+{
+    assert_int_equal(slots_kept_in_a_split(*state, PIPELINE_ORDER_SLOT), SLOTS);
+}
+
 static void replace(struct map_walk *walk, node_set nodes)
 {
     decide(walk, (struct wants_fate){.down = nodes});

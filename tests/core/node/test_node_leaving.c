@@ -221,7 +221,8 @@ TEST(test_node_leaving__a_removal_is_not_of_the_next_node_under_the_same_id)
     assert_true(is_removed_in_time(bench, 1, 3));
     node_bench_kill(bench, 3);
     node_bench_join(bench, 4);
-    for (unsigned i = 0; i < 1000 && node_bench_status(bench, 4).self != 3; i++)
+    // The join splits a shard whose primary is unreachable, so it waits for two leases (rule 72).
+    for (unsigned i = 0; i < 3000 && node_bench_status(bench, 4).self != 3; i++)
         node_bench_run(bench, BENCH_MS);
     assert_int_equal(node_bench_status(bench, 4).self, 3);
     assert_int_equal(node_bench_error(bench, change), ERR_COUNT);
