@@ -55,6 +55,17 @@ const struct map_keyspace *cluster_map_keyspace(const struct cluster_map *map, u
     return NULL;
 }
 
+const struct map_keyspace *cluster_map_keyspace_from(const struct cluster_map *map, uint64_t least)
+{
+    const struct map_keyspace *found = NULL;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        uint32_t id = map->keyspaces[i].keyspace.id;
+        if (id >= least && (found == NULL || id < found->keyspace.id))
+            found = &map->keyspaces[i];
+    }
+    return found;
+}
+
 const struct map_keyspace *cluster_map_keyspace_named(const struct cluster_map *map,
                                                       struct slice name)
 {

@@ -168,6 +168,8 @@ void cluster_map_copy(struct cluster_map *to, const struct cluster_map *from);
 const struct map_node *cluster_map_node(const struct cluster_map *map, node_id id);
 const struct map_node *cluster_map_node_of_store(const struct cluster_map *map, uint64_t store_id);
 const struct map_keyspace *cluster_map_keyspace(const struct cluster_map *map, uint32_t id);
+// The keyspace with the lowest ID that is at least `least`.
+const struct map_keyspace *cluster_map_keyspace_from(const struct cluster_map *map, uint64_t least);
 const struct map_keyspace *cluster_map_keyspace_named(const struct cluster_map *map,
                                                       struct slice name);
 

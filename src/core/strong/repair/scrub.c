@@ -52,14 +52,10 @@ void scrub_on_map(struct scrub *scrub, struct effects *effects)
 // none.
 static bool seek_keyspace(struct scrub *scrub, uint64_t least)
 {
-    const struct cluster_map *map = map_of(scrub);
-    uint64_t found = UINT64_MAX;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        if (map->keyspaces[i].keyspace.id >= least && map->keyspaces[i].keyspace.id < found)
-            found = map->keyspaces[i].keyspace.id;
-    scrub->keyspace = (uint32_t)found;
+    const struct map_keyspace *found = cluster_map_keyspace_from(map_of(scrub), least);
+    scrub->keyspace = found != NULL ? found->keyspace.id : UINT32_MAX;
     scrub->windows = 0;
-    return found != UINT64_MAX;
+    return found != NULL;
 }
 
 static void begin_window(struct scrub *scrub)

@@ -29,13 +29,20 @@ static bool is_rewritten_note(struct slice key)
            slice_begins(key, slice_of_text(NOTE_COUNTS));
 }
 
-// No checksum reveals a note that the disk has dropped or reverted, so all are written again.
-static void rewrite_notes(struct table_check *check, struct storage *storage,
-                          struct effects *effects)
+// No checksum reveals a note that the disk has dropped or reverted, so all are written again. A
+// step takes one keyspace, whose notes have up to 300 KB. Returns false if no keyspace is left.
+static bool rewrite_next_notes(struct table_check *check, struct storage *storage,
+                               struct effects *effects)
 {
-    digest_notes_rewrite(storage);
-    key_counts_rewrite(storage);
+    const struct map_keyspace *next =
+        cluster_map_keyspace_from(&storage->local->agreement->map, check->next_keyspace);
+    if (next == NULL)
+        return false;
+    digest_notes_rewrite(storage, next->keyspace.id);
+    key_counts_rewrite(storage, next->keyspace.id);
+    check->next_keyspace = (uint64_t)next->keyspace.id + 1;
     check->token = effects_token(effects, EFFECT_DATA);
+    return true;
 }
 
 static bool visit_damaged(void *context, struct slice key)
@@ -65,13 +72,13 @@ bool table_check_step(struct table_check *check, struct storage *storage, struct
         .pair = pass_pair, .damaged = visit_damaged, .context = &step};
     struct slice none = slice_of(NULL, 0);
     while (storage->durable_token >= check->token) {
+        if (check->scan.table > STORE_META && rewrite_next_notes(check, storage, effects))
+            break;
         if (check->scan.table == STORE_TABLE_COUNT)
             return true;
         if (table_scan_step(&check->scan, &storage->background, none, &visitor, budget) !=
             SCAN_FINISHED)
             break;
-        if (check->scan.table == STORE_META)
-            rewrite_notes(check, storage, effects);
         table_scan_begin(&check->scan, check->scan.table + 1, none);
     }
     return false;

@@ -7,9 +7,10 @@
 
 struct table_check {
     struct table_scan scan;
-    uint64_t token;      // the scan waits until this is durable
-    uint64_t removed;    // index entries; the records must be checked for missing entries again
-    uint64_t unrepaired; // damaged pairs that nothing can restore
+    uint64_t token;         // the scan waits until this is durable
+    uint64_t next_keyspace; // the notes of lower IDs have been replaced
+    uint64_t removed;       // index entries; the records must be checked for missing entries again
+    uint64_t unrepaired;    // damaged pairs that nothing can restore
     bool has_lost_optimistic; // a pair of an optimistic keyspace was removed
 };
 

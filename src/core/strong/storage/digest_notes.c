@@ -99,9 +99,10 @@ static void rewrite(struct digests *digests)
     digests->is_changed = true;
 }
 
-void digest_notes_rewrite(struct storage *storage)
+void digest_notes_rewrite(struct storage *storage, uint32_t keyspace)
 {
-    for (struct digests *digests = NULL; (digests = digests_next(storage, digests)) != NULL;)
+    struct digests *digests = digests_find(storage, keyspace);
+    if (digests != NULL)
         rewrite(digests);
 }
 

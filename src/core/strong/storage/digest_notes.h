@@ -20,7 +20,7 @@ WARN_UNUSED enum err digest_notes_load(struct storage *storage);
 // Writes the changed digests. Must be called before each store batch ends.
 void digest_notes_save(struct storage *storage, struct effects *effects);
 
-// Makes the next digest_notes_save replace all notes.
-void digest_notes_rewrite(struct storage *storage);
+// Makes the next digest_notes_save replace all notes of the keyspace.
+void digest_notes_rewrite(struct storage *storage, uint32_t keyspace);
 
 #endif

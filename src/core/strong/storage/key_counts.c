@@ -293,13 +293,11 @@ void key_counts_save(struct storage *storage, struct effects *effects)
             save(storage, effects, LIST_ITEM(link, struct keyspace_counts, link));
 }
 
-void key_counts_rewrite(struct storage *storage)
+void key_counts_rewrite(struct storage *storage, uint32_t keyspace)
 {
-    struct list *all = &storage->key_counts;
-    for (struct list *link = all->next; link != all; link = link->next) {
-        struct keyspace_counts *counts = LIST_ITEM(link, struct keyspace_counts, link);
+    struct keyspace_counts *counts = find(storage, keyspace);
+    if (counts != NULL)
         counts->is_changed = counts->needs_full_note = true;
-    }
 }
 
 // If a note is missing or malformed, the keyspace is counted again. The scrub corrects the counters

@@ -30,8 +30,8 @@ struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace
 // Replaces the counters of a finished tally's slots, which must match their digests.
 void key_counts_correct(struct storage *storage, const struct tally *tally);
 
-// Makes the next key_counts_save replace all notes.
-void key_counts_rewrite(struct storage *storage);
+// Makes the next key_counts_save replace all notes of the keyspace.
+void key_counts_rewrite(struct storage *storage, uint32_t keyspace);
 
 // Updates the key counters for a write. Must be called for every record that is queued for the
 // store, before the `token` of its tail entry is set.
