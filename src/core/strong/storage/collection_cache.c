@@ -100,7 +100,8 @@ struct cached_record *collection_cache_find(const struct collection_cache *cache
 static void prefetch_later_blob(const struct collection_cache *cache, struct slice name)
 {
     struct store_key later;
-    if (store_key_kind(name) != RECORD_PAGE || name.bytes[name.length - 1] % 2 == 0)
+    if (name.length == 0 || store_key_kind(name) != RECORD_PAGE ||
+        name.bytes[name.length - 1] % 2 == 0)
         return;
     store_key_copy(&later, name);
     later.bytes[name.length - 1] += 2 * BLOBS_AHEAD; // a lost carry only wastes the prefetch
