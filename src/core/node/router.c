@@ -50,8 +50,11 @@ static void look_at_time(struct router *router, uint64_t now_us)
     uint64_t held_until_us = router->agreement->lease.held_until_us;
     uint64_t held_us = held_until_us < now_us ? held_until_us : now_us;
     router->now_us = now_us;
-    if (held_until_us < now_us)
-        router->leaseless_us = now_us;
+    // A change of the voters can end a lease early, although no contact was lost.
+    if (held_until_us > router->granted_us)
+        router->granted_us = held_until_us;
+    if (router->granted_us < now_us)
+        router->expired_us = now_us;
     // A lease that is missing because this node or a voter is busy will come back.
     if (router->agreement->busy.any_turn_us > held_us)
         held_us = router->agreement->busy.any_turn_us;
@@ -281,7 +284,7 @@ static bool is_known_unreachable(const struct router *router, node_id member)
 {
     uint64_t lease_us = router->agreement->map.lease_ms * UINT64_C(1000);
     return node_set_has(router->unreachable, member) &&
-           router->now_us >= router->leaseless_us + lease_us;
+           router->now_us >= router->expired_us + lease_us;
 }
 
 bool router_takes_of_peers(const struct request *request)

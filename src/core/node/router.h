@@ -26,7 +26,8 @@ struct router {
     struct rng rng;
     uint64_t now_us;        // of this step
     uint64_t leased_us;     // until when this node held a lease, as far as it was looked at
-    uint64_t leaseless_us;  // when this node was last seen without a lease
+    uint64_t granted_us;    // the latest end of any lease that this node has held
+    uint64_t expired_us;    // when this node was last seen past `granted_us`
     bool hears_voters;      // most of them, lately; the node sets it
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
