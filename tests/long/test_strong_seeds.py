@@ -44,6 +44,12 @@ class Liveness(seeds.SeedsTest):
     def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
         self.assert_pass("1600127")
 
+    def test_an_excluded_node_refuses_writes_at_once_after_losing_its_vote(self):
+        self.assert_pass("28135016")
+
+    def test_a_primary_is_replaced_if_only_it_knows_that_it_has_no_quorum(self):
+        self.assert_pass("28135093")
+
     @seeds.needs_mutants
     def test_partial_failures_stall_writes_without_exclusions(self):
         run = self.simulate(seeds.FAST, "--seeds", "1..16", "--break", "exclusion")

@@ -9,6 +9,7 @@ static void forget(struct health *health, node_id id)
     for (node_id other = 1; other <= NODES_MAX; other++) {
         health->members[other].report.unheard &= ~node_bit(id);
         health->members[other].latency.slow_links &= ~node_bit(id);
+        health->members[other].latency.unheard_by &= ~node_bit(id);
     }
 }
 
@@ -71,6 +72,8 @@ void health_on_latency(struct health *health, node_id member, const struct laten
 {
     if (health->members[member].latency.slow_links != report->slow_links)
         health->slow_links_changed_us = now_us;
+    if (health->members[member].latency.unheard_by != report->unheard_by)
+        health->links_changed_us = now_us;
     health->members[member].latency = *report;
 }
 
@@ -84,14 +87,23 @@ node_set health_running(const struct health *health, const struct cluster_map *m
     return heard & cluster_map_members(map);
 }
 
-node_set health_unreachable(const struct health *health, node_id id)
+node_set health_unheard_by(const struct health *health, node_id id)
 {
     node_set reporting = health->reporting;
-    node_set nodes = node_set_has(reporting, id) ? health->members[id].report.unheard : 0;
+    node_set nodes = 0;
     for (node_id other = node_set_first(reporting); other != NODE_NONE;
          other = node_set_after(reporting, other))
         if (node_set_has(health->members[other].report.unheard, id))
             nodes |= node_bit(other);
+    return nodes;
+}
+
+node_set health_unreachable(const struct health *health, node_id id)
+{
+    const struct member_health *member = &health->members[id];
+    node_set nodes = health_unheard_by(health, id);
+    if (node_set_has(health->reporting, id))
+        nodes |= member->report.unheard | member->latency.unheard_by;
     return nodes & ~node_bit(id);
 }
 

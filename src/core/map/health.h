@@ -33,6 +33,7 @@ struct damage_report {
 
 struct latency_report {
     node_set slow_links; // the members to which the round trip has become slow (rule 73)
+    node_set unheard_by; // the members that have reported to the sender that they do not hear it
     uint64_t
         ack_us; // how long the member needs to acknowledge a batch; 0 if it has had none lately
 };
@@ -86,6 +87,9 @@ void health_on_latency(struct health *health, node_id member, const struct laten
 // Returns the members that are known to be running: those that send health reports, and those from
 // which a reporting member receives messages.
 node_set health_running(const struct health *health, const struct cluster_map *map);
+
+// Returns the members whose current reports say that they receive no messages from `id`.
+node_set health_unheard_by(const struct health *health, node_id id);
 
 // Returns the members whose link with `id` has failed in either direction, according to the health
 // reports.

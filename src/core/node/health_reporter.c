@@ -56,7 +56,9 @@ void health_reporter_on_latency(struct health_reporter *reporter, const struct m
     link_monitor_on_message(&reporter->links, from, latency, own_us > peer_us ? own_us : peer_us,
                             now_us);
     reporter->own_ack_us[from->id] = latency->receiver_ack_us;
-    const struct latency_report report = {latency->slow_links, latency->ack_us};
+    const struct latency_report report = {.slow_links = latency->slow_links,
+                                          .unheard_by = latency->unheard_by,
+                                          .ack_us = latency->ack_us};
     health_on_latency(reporter->health, from->id, &report, now_us);
 }
 
@@ -76,7 +78,8 @@ static void send_latency(struct health_reporter *reporter, struct effects *effec
                                   .latency = {.slow_links = own.slow_links,
                                               .receiver_ack_us = ack_time_us(
                                                   &reporter->ack_times[to->id], effects->now_us),
-                                              .ack_us = own.ack_us}};
+                                              .ack_us = own.ack_us,
+                                              .unheard_by = reporter->unheard_by}};
         link_monitor_stamp(&reporter->links, to, effects->now_us, &message.latency);
         if (to->id != self)
             agreement_send(reporter->agreement, effects, to->id, &message);
@@ -124,11 +127,14 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     bool has_new_damage = memcmp(damage, &reporter->damage, sizeof *damage) != 0;
     *damage = reporter->damage;
     reporter->has_had_damage |= has_new_damage;
+    node_set unheard_by = health_unheard_by(reporter->health, self) & ~unheard;
     bool has_changed = has_new_damage || reporter->changed_us == 0 || unheard != own->unheard ||
+                       unheard_by != reporter->unheard_by ||
                        reporter->disk.slowness.is_slow != own->has_slow_disk;
     if (has_changed)
         reporter->changed_us = now_us;
     own->unheard = unheard;
+    reporter->unheard_by = unheard_by;
     own->disk_latency_us = reporter->disk.latency_us;
     own->has_slow_disk = reporter->disk.slowness.is_slow;
     health_on_own_report(reporter->health, self, own, now_us);

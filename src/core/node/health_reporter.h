@@ -20,6 +20,7 @@ struct health_reporter {
     struct disk_monitor disk;
     struct link_monitor links;
     struct health_report own;
+    node_set unheard_by; // the members that last reported that they do not hear this node
     // When `own` last reported a change in reachability or disk state; 0: never.
     uint64_t changed_us;
     uint64_t sent_us;

@@ -77,6 +77,22 @@ TEST(test_exclusion__prefers_the_node_with_the_most_broken_links)
     cluster_map_release(&map);
 }
 
+TEST(test_exclusion__learns_of_a_one_way_link_from_the_end_that_it_hears)
+{
+    begin(5);
+    mark_down(3, DOWN_BROKEN_LINK);
+    mark_down(4, DOWN_BROKEN_LINK);
+    mark_down(5, DOWN_BROKEN_LINK);
+    health_on_own_report(&health, 2, &(struct health_report){.unheard = node_bit(3) | node_bit(4)},
+                         REPORT_US);
+    report_unheard(1, node_bit(3));
+    report_unheard(5, node_bit(1));
+    assert_int_equal(excluded(), NODE_NONE);
+    health_on_latency(&health, 1, &(struct latency_report){.unheard_by = node_bit(4)}, REPORT_US);
+    assert_int_equal(excluded(), 1);
+    cluster_map_release(&map);
+}
+
 TEST(test_exclusion__does_not_mistake_a_crash_for_broken_links)
 {
     begin(3);
