@@ -137,20 +137,6 @@ void map_keyspace_expand(const struct map_keyspace *keyspace, struct replica_set
         out[slot] = keyspace->sets[keyspace->set_of_slot[slot]];
 }
 
-bool *map_keyspace_find_splits(const struct map_keyspace *keyspace, const struct replica_set *slots)
-{
-    bool *splits = memory_zeroed(keyspace->set_count, sizeof *splits);
-    uint16_t *samples = memory_zeroed(keyspace->set_count, sizeof *samples); // one slot of each set
-    for (uint16_t slot = 0; slot < SLOTS; slot++)
-        samples[keyspace->set_of_slot[slot]] = slot;
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        uint16_t set = keyspace->set_of_slot[slot];
-        splits[set] |= !replica_set_equal(&slots[slot], &slots[samples[set]]);
-    }
-    free(samples);
-    return splits;
-}
-
 bool address_copy(char to[ADDRESS_BYTES_MAX + 1], struct slice from)
 {
     if (from.length > ADDRESS_BYTES_MAX ||

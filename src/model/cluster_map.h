@@ -229,11 +229,6 @@ static inline bool cluster_map_is_scattered(const struct cluster_map *map,
 // Writes each slot's set to `out` (SLOTS entries).
 void map_keyspace_expand(const struct map_keyspace *keyspace, struct replica_set *out);
 
-// Returns for each of the keyspace's replica sets whether its slots differ from each other in
-// `slots` (SLOTS entries). The caller frees the result.
-bool *map_keyspace_find_splits(const struct map_keyspace *keyspace,
-                               const struct replica_set *slots);
-
 // Replaces the keyspace's sets by what `slots` (SLOTS entries) says, sharing equal ones.
 void map_keyspace_intern(struct map_keyspace *keyspace, const struct replica_set *slots);
 

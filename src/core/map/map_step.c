@@ -195,12 +195,16 @@ node_set map_step_restricted(const struct cluster_map *base, const struct cluste
 // Returns for each shard of `before` whether the step splits it. The caller frees the result.
 static bool *find_splits(const struct map_keyspace *before, const struct map_keyspace *after)
 {
+    bool *splits = memory_zeroed(before->set_count, sizeof *splits);
     if (after->set_count == 1)
-        return memory_zeroed(before->set_count, sizeof(bool));
-    struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
-    map_keyspace_expand(after, slots);
-    bool *splits = map_keyspace_find_splits(before, slots);
-    free(slots);
+        return splits;
+    uint16_t *successors = memory_zeroed(before->set_count, sizeof *successors);
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        successors[before->set_of_slot[slot]] = after->set_of_slot[slot];
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        splits[before->set_of_slot[slot]] |=
+            successors[before->set_of_slot[slot]] != after->set_of_slot[slot];
+    free(successors);
     return splits;
 }
 

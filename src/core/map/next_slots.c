@@ -166,8 +166,24 @@ static node_set often_dropped(const struct map_keyspace *keyspace, node_set live
     return nodes;
 }
 
+// Returns whether the slots of one replica set differ from each other in `slots`.
+static bool is_split(const struct map_keyspace *keyspace, unsigned set,
+                     const struct replica_set *slots)
+{
+    const struct replica_set *first = NULL;
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        if (keyspace->set_of_slot[slot] != set)
+            continue;
+        if (first == NULL)
+            first = &slots[slot];
+        else if (!replica_set_equal(first, &slots[slot]))
+            return true;
+    }
+    return false;
+}
+
 // Returns the shrink of each replica set of the keyspace, whose slots have their next targets in
-// `slots`. The caller frees the result. Only a write reduces a shard to a single copy.
+// `slots`. The caller frees the result. Only a write or a merge reduces a shard to a single copy.
 static enum shrink *choose_shrinks(const struct slots_step *step,
                                    const struct map_keyspace *keyspace,
                                    const struct replica_set *slots)
@@ -175,9 +191,9 @@ static enum shrink *choose_shrinks(const struct slots_step *step,
     const struct slot_set *asked = shrinks_of(step->wants, keyspace->keyspace.id);
     node_set live = cluster_map_live(step->map);
     node_set dropped = asked != NULL ? often_dropped(keyspace, live) : 0;
-    bool orders_slots = cluster_map_speaks(step->map, LEVEL_0_3) &&
-                        keyspace->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
-    bool *splits = map_keyspace_find_splits(keyspace, slots);
+    bool requests_span_slots =
+        cluster_map_speaks(step->map, LEVEL_0_3) &&
+        keyspace->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
     enum shrink *shrinks = memory_zeroed(keyspace->set_count, sizeof *shrinks);
     for (unsigned slot = 0; asked != NULL && slot_set_find(asked, &slot); slot++)
         shrinks[keyspace->set_of_slot[slot]] = SHRINK_EARLIER;
@@ -185,14 +201,14 @@ static enum shrink *choose_shrinks(const struct slots_step *step,
         node_set in_sync = keyspace->sets[i].in_sync;
         bool keeps_copies = node_set_count(in_sync & step->holders) > 1;
         // A down replica may have the only copy of a request for several parts (rule 72).
-        if (splits[i] && orders_slots && keeps_copies)
+        if (requests_span_slots && keeps_copies && (in_sync & ~live) != 0 &&
+            is_split(keyspace, i, slots))
             shrinks[i] = SHRINK_ALL;
         // Replica sets that are being merged do not wait for a write.
         else if (keyspace_has_one_primary(&keyspace->keyspace) ||
                  ((in_sync & dropped) != 0 && keeps_copies))
             shrinks[i] = SHRINK_EARLIER;
     }
-    free(splits);
     return shrinks;
 }
 

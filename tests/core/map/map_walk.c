@@ -76,18 +76,23 @@ static bool was_reported(const struct map_walk *walk, uint32_t keyspace, uint64_
 
 // Marks the replica sets of `before` that may lose a member that is not live: those with a slot for
 // which that is wished, all of them if enough shards have lost one already, and those that split
-// and keep two live replicas.
+// and keep two live replicas, unless pipelines are ordered per slot.
 static void find_shrinks(const struct map_walk *walk, const struct map_keyspace *before,
                          const struct map_keyspace *after, bool *may_shrink)
 {
-    static struct replica_set slots[SLOTS];
+    static const struct replica_set *successors[SLOTS];
     node_set live = cluster_map_live(&walk->next);
     unsigned shrunk = 0;
-    map_keyspace_expand(after, slots);
-    bool *splits = map_keyspace_find_splits(before, slots);
-    for (unsigned i = 0; cluster_map_speaks(&walk->next, LEVEL_0_3) && i < before->set_count; i++)
-        may_shrink[i] = splits[i] && node_set_count(before->sets[i].in_sync & live) > 1;
-    free(splits);
+    bool is_ordered = cluster_map_speaks(&walk->next, LEVEL_0_3) &&
+                      before->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
+    memset(successors, 0, before->set_count * sizeof(void *));
+    for (uint16_t slot = 0; is_ordered && slot < SLOTS; slot++) {
+        unsigned set = before->set_of_slot[slot];
+        may_shrink[set] |= successors[set] != NULL &&
+                           successors[set] != map_keyspace_slot(after, slot) &&
+                           node_set_count(before->sets[set].in_sync & live) > 1;
+        successors[set] = map_keyspace_slot(after, slot);
+    }
     for (unsigned i = 0; i < before->set_count; i++)
         shrunk += (before->sets[i].target & ~live & ~before->sets[i].in_sync) != 0;
     for (unsigned i = 0; i < walk->wants.shrink_count; i++) {
