@@ -26,7 +26,7 @@ uint64_t garbage_pop(struct pager *pager, struct buf *stack)
     stack->length -= NUMBER_BYTES;
     struct cursor in = cursor_of(slice_of(stack->bytes + stack->length, NUMBER_BYTES));
     uint64_t number = cursor_u64_be(&in);
-    if (pager_is_blob(number))
+    if (extent_is_blob(number))
         return number;
     if (!page_decode(pager_read(pager, number), &page) ||
         !page_list_references(&page, 0, page.count, stack) || stack->overflown)

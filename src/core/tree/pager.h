@@ -22,11 +22,6 @@ struct pager {
     struct txn_mark opened; // taken after the collection's key was read
 };
 
-static inline bool pager_is_blob(uint64_t number)
-{
-    return number % 2 == 1;
-}
-
 // Returns the number for a new page or blob.
 uint64_t pager_allocate(struct pager *pager, bool is_blob);
 

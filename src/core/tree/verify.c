@@ -85,7 +85,8 @@ static void reach(struct check *check, struct pager *pager, struct tree *tree, s
         buf_append_slice(&check->reached, store_key_slice(&name));
         require(check, check->reached.length <= check->stored.length,
                 "there are more references than pages");
-        if (tree != NULL && !pager_is_blob(number) && page_decode(pager_read(pager, number), &page))
+        if (tree != NULL && !extent_is_blob(number) &&
+            page_decode(pager_read(pager, number), &page))
             check_weights(check, tree, &page);
     }
 }

@@ -54,6 +54,11 @@ struct extent_batch {
     uint64_t next; // the number of the following page, if `has_more` is true
 };
 
+static inline bool extent_is_blob(uint64_t number)
+{
+    return number % 2 == 1;
+}
+
 // Returns how many pages one step of a background task may handle. Tests that use tiny pages also
 // get tiny steps, so that other transactions run between the steps.
 static inline unsigned extent_batch_limit(const struct txn *txn)

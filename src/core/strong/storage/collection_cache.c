@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/prefetch.h"
 #include "base/rule.h"
+#include "core/txn/extent.h"
 #include "model/value_type.h"
 
 #include <stdlib.h>
@@ -96,12 +97,13 @@ struct cached_record *collection_cache_find(const struct collection_cache *cache
     return cached->generation == cache->generation && has_name(cached, name) ? cached : NULL;
 }
 
-// Blobs have odd numbers (core/tree/pager.h), and a range of a list or stream reads them in order.
+// A range of a list or stream reads its blobs in order. A name ends with the page number's low
+// byte.
 static void prefetch_later_blob(const struct collection_cache *cache, struct slice name)
 {
     struct store_key later;
     if (name.length == 0 || store_key_kind(name) != RECORD_PAGE ||
-        name.bytes[name.length - 1] % 2 == 0)
+        !extent_is_blob(name.bytes[name.length - 1]))
         return;
     store_key_copy(&later, name);
     later.bytes[name.length - 1] += 2 * BLOBS_AHEAD; // a lost carry only wastes the prefetch
