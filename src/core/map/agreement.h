@@ -178,6 +178,15 @@ void agreement_send(const struct agreement *agreement, struct effects *effects, 
 void agreement_send_all(const struct agreement *agreement, struct effects *effects, node_set to,
                         struct message *message);
 
+// Returns when a periodic message that was last sent at `sent_us` is due. All of a node's periods
+// have the same origin, so that messages to the same member share packets.
+static inline uint64_t agreement_period_end_us(const struct agreement *agreement, uint64_t sent_us,
+                                               uint64_t period_us)
+{
+    uint64_t origin_us = (uint32_t)agreement->identity.store_id;
+    return sent_us + period_us - (sent_us + origin_us) % period_us;
+}
+
 // Sends this node's newest map; asks a peer for its own (at most once in 20 ms).
 void agreement_send_map(const struct agreement *agreement, struct effects *effects, uint64_t peer);
 void agreement_ask_map(struct agreement *agreement, struct effects *effects, uint64_t peer);

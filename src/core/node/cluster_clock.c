@@ -108,7 +108,8 @@ void cluster_clock_tick(struct cluster_clock *clock, struct effects *effects)
         struct message ask = {.kind = MESSAGE_CLOCK_ASK, .clock_ask.asked_us = effects->now_us};
         update(clock, effects->now_us);
         agreement_send_all(clock->agreement, effects, electors_of(&clock->agreement->map), &ask);
-        clock->ask_us = effects->now_us + (is_known(clock) ? ASK_US : ASK_UNKNOWN_US);
+        clock->ask_us = agreement_period_end_us(clock->agreement, effects->now_us,
+                                                is_known(clock) ? ASK_US : ASK_UNKNOWN_US);
     }
     effects_wake(effects, clock->ask_us);
 }

@@ -141,7 +141,8 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     uint64_t interval_us = health_report_interval_us(map);
     if (now_us < reporter->changed_us + interval_us)
         interval_us /= REPEATS;
-    if (has_changed || now_us >= reporter->sent_us + interval_us)
+    if (has_changed ||
+        now_us >= agreement_period_end_us(reporter->agreement, reporter->sent_us, interval_us))
         send_report(reporter, effects);
 }
 

@@ -470,6 +470,22 @@ static void look_for_lapsed(struct membership *membership, struct effects *effec
                  grants_next_lapse_us(&agreement->grants, &agreement->map, effects->now_us));
 }
 
+// The pings between nodes that are not voters grow with the square of the cluster's size, so they
+// are sent half as often.
+static void ping_as_member(struct membership *membership, struct effects *effects, bool full)
+{
+    const struct agreement *agreement = membership->agreement;
+    uint64_t period_us = paced(membership, PING_INTERVAL_US);
+    if (effects->now_us >= agreement_period_end_us(agreement, membership->ping_us, period_us)) {
+        bool is_for_all = agreement_is_voter(agreement) ||
+                          effects->now_us >= agreement_period_end_us(agreement, membership->ping_us,
+                                                                     2 * period_us);
+        send_ping(membership, effects,
+                  is_for_all ? cluster_map_members(&agreement->map) : agreement->map.voters, full);
+    }
+    effects_wake(effects, agreement_period_end_us(agreement, membership->ping_us, period_us));
+}
+
 // A lease that was lost, or that other voters are to grant now, is asked for soon again.
 static void renew_lease(struct membership *membership, struct effects *effects)
 {
@@ -479,11 +495,13 @@ static void renew_lease(struct membership *membership, struct effects *effects)
                             : LEASE_AGAIN_US;
     if (membership->leaves || agreement_self(membership->agreement) == NODE_NONE)
         return;
-    if (asked_us == 0 || effects->now_us >= asked_us + pause_us) {
+    if (asked_us == 0 ||
+        effects->now_us >= agreement_period_end_us(membership->agreement, asked_us, pause_us)) {
         agreement_ask_leases(membership->agreement, effects);
         membership->leases_asked_us = effects->now_us;
     }
-    effects_wake(effects, membership->leases_asked_us + pause_us);
+    effects_wake(effects, agreement_period_end_us(membership->agreement,
+                                                  membership->leases_asked_us, pause_us));
 }
 
 void membership_tick(struct membership *membership, struct effects *effects, bool full)
@@ -507,8 +525,6 @@ void membership_tick(struct membership *membership, struct effects *effects, boo
     if (membership->asks)
         return;
     look_for_lapsed(membership, effects);
-    if (effects->now_us >= membership->ping_us + paced(membership, PING_INTERVAL_US))
-        send_ping(membership, effects, cluster_map_members(&membership->agreement->map), full);
-    effects_wake(effects, membership->ping_us + paced(membership, PING_INTERVAL_US));
+    ping_as_member(membership, effects, full);
     renew_lease(membership, effects);
 }

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 
-enum { TELL_INTERVAL_US = 1000 * 1000 };
+enum { TELL_INTERVAL_US_MIN = 1000 * 1000, TELL_INTERVAL_US_MAX = 8 * TELL_INTERVAL_US_MIN };
 
 void redis_addresses_init(struct redis_addresses *addresses, const char *own)
 {
@@ -26,11 +26,15 @@ void redis_addresses_tick(struct redis_addresses *addresses, const struct agreem
                               .entrance = {.address = slice_of_text(addresses->own)}};
     if (addresses->own[0] == '\0' || agreement->map.epoch == 0)
         return;
-    if (addresses->told_us == 0 || effects->now_us >= addresses->told_us + TELL_INTERVAL_US) {
+    if (addresses->told_us == 0 || effects->now_us >= addresses->told_us + addresses->interval_us) {
+        if (addresses->told_us == 0)
+            addresses->interval_us = TELL_INTERVAL_US_MIN;
+        else if (addresses->interval_us < TELL_INTERVAL_US_MAX)
+            addresses->interval_us *= 2;
         agreement_send_all(agreement, effects, cluster_map_live(&agreement->map), &message);
         addresses->told_us = effects->now_us;
     }
-    effects_wake(effects, addresses->told_us + TELL_INTERVAL_US);
+    effects_wake(effects, addresses->told_us + addresses->interval_us);
 }
 
 void redis_addresses_record(struct redis_addresses *addresses, const struct map_node *from,

@@ -1,5 +1,5 @@
-// The Redis Cluster address of each member. A member that has such an address broadcasts it every
-// second and after each new cluster map.
+// The Redis Cluster address of each member. A member that has such an address broadcasts it after
+// each new cluster map, and repeats it at intervals that grow from one second to eight.
 //
 // An address is returned only if it came from the member's current process, as listed in the
 // cluster map. Just after a start no addresses are known, and callers must handle that.
@@ -18,6 +18,7 @@ struct redis_addresses {
     char own[ADDRESS_BYTES_MAX + 1]; // empty if this node has no Redis Cluster address
     // time of the last broadcast of `own`; 0 if there was none since the last cluster map
     uint64_t told_us;
+    uint64_t interval_us; // until the next broadcast
     struct redis_address heard[NODES_MAX + 1]; // indexed by node id
 };
 
