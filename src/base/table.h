@@ -43,10 +43,12 @@ void table_remove(struct table *table, struct table_node *node);
 struct table_node *table_first(const struct table *table);
 struct table_node *table_next(const struct table *table, const struct table_node *node);
 
-// Spreads consecutive numbers over the buckets of a hash table.
+// Spreads numbers over the buckets of a hash table. The low bits choose the bucket, so they must
+// depend on all bits of the number.
 static inline uint64_t table_hash_number(uint64_t number)
 {
-    return number * UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t product = (number ^ number >> 32) * UINT64_C(0x9e3779b97f4a7c15);
+    return product ^ product >> 32;
 }
 
 #endif

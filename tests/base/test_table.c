@@ -117,3 +117,13 @@ TEST(test_table__iterates_over_each_once_while_removing)
     table_release(&table);
     free(items);
 }
+
+TEST(test_table__spreads_numbers_that_differ_only_in_high_bits)
+{
+    enum { COUNT = 1024, CHAIN_MAX = 16 };
+    for (unsigned shift = 0; shift <= 54; shift++) {
+        unsigned chains[COUNT] = {0};
+        for (uint64_t number = 0; number < COUNT; number++)
+            assert_true(++chains[table_hash_number(number << shift) % COUNT] <= CHAIN_MAX);
+    }
+}
