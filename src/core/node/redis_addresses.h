@@ -18,7 +18,7 @@ struct redis_addresses {
     char own[ADDRESS_BYTES_MAX + 1]; // empty if this node has no Redis Cluster address
     // time of the last broadcast of `own`; 0 if there was none since the last cluster map
     uint64_t told_us;
-    uint64_t interval_us; // until the next broadcast
+    uint64_t interval_us;                      // until the next broadcast
     struct redis_address heard[NODES_MAX + 1]; // indexed by node id
 };
 
