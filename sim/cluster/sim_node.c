@@ -135,7 +135,9 @@ static void end_turn(void *context, void *argument)
         return;
     host_turn_end(node->host);
     check_integrity(node);
-    if (node->cluster->watch != NULL && !node->disk_fails && store_sim_is_even(node->data))
+    // A failed host discards its writes, so its state in memory is ahead of its store.
+    bool is_durable = host_failure(node->host) == ERR_OK && store_sim_is_even(node->data);
+    if (node->cluster->watch != NULL && is_durable)
         node->cluster->watch(node->cluster->watch_context, node, true);
     note_failure(node);
     if (has_client_work(node))

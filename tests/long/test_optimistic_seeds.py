@@ -23,6 +23,9 @@ class Seeds(Optimistic):
     def test_more_members_than_voters(self) -> None:
         self.run_all(seeds.FAST, 1, 4, "--nodes", "9")
 
+    def test_damage_found_after_a_restart_discards_received_operations(self) -> None:
+        self.assert_pass("148")
+
 
 class Repeatability(Optimistic, seeds.RepeatabilityTest):
     trace_lines_least = 1000
