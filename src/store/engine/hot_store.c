@@ -364,6 +364,13 @@ bool hot_store_has(struct hot_store *store, enum store_table table, struct slice
     return find(store, table, key) != NULL;
 }
 
+bool hot_store_is_in_memory(struct hot_store *store, enum store_table table, struct slice key)
+{
+    struct slice value;
+    return hot_store_has(store, table, key) ||
+           read_cache_find(&store->cache, hash64(key, store->config.seed), table, key, &value);
+}
+
 struct hot_position hot_store_position(const struct hot_store *store)
 {
     return (struct hot_position){.sequence = store->sequence, .file = store->log.latest};

@@ -137,6 +137,9 @@ void hot_store_retry(struct hot_store *store);
 // Whether the tables say anything of a key, so that what the base has does not count.
 bool hot_store_has(struct hot_store *store, enum store_table table, struct slice key);
 
+// Returns whether a memtable or the read cache would answer a read of the key.
+bool hot_store_is_in_memory(struct hot_store *store, enum store_table table, struct slice key);
+
 // What was appended to the log: the number of the last record, and which file has it.
 struct hot_position {
     uint64_t sequence;

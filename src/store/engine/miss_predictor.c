@@ -11,6 +11,7 @@ enum {
     // A fault stalls the event loop for about as long as it takes to hand over this many fetches.
     FETCHES_PER_FAULT = 32,
     CREDIT_MAX = 4096,
+    RECENT_FETCHES_MAX = 128,
     FETCHED_MAX = 1 << 16
 };
 
@@ -23,6 +24,7 @@ static void add_faults(struct miss_predictor *predictor, uint64_t faults)
 {
     uint64_t credit = predictor->credit + faults * FETCHES_PER_FAULT;
     predictor->credit = credit < CREDIT_MAX ? credit : CREDIT_MAX;
+    predictor->recent_faults += faults;
 }
 
 // The coarse clock needs no system call, and advances only every few milliseconds.
@@ -63,4 +65,14 @@ void miss_predictor_on_fetched(struct miss_predictor *predictor, const struct st
     predictor->fetched[hash % FETCHED_MAX] = (uint32_t)(hash >> 32);
     predictor->credit -= predictor->credit > 0;
     add_faults(predictor, faults);
+    if (++predictor->recent_fetches == RECENT_FETCHES_MAX) {
+        predictor->recent_fetches /= 2;
+        predictor->recent_faults /= 2;
+    }
+}
+
+size_t miss_predictor_batch_size(const struct miss_predictor *predictor)
+{
+    size_t size = (size_t)(predictor->recent_fetches / (predictor->recent_faults + 1));
+    return size < FETCHES_PER_FAULT ? size : FETCHES_PER_FAULT;
 }

@@ -16,6 +16,8 @@ struct miss_predictor {
     uint64_t credit;      // the number of fetches that faults have paid for
     uint64_t loop_faults; // the event loop's faults at the last sample
     uint64_t sampled_ns;
+    uint64_t recent_fetches; // this count and the next one are halved together
+    uint64_t recent_faults;
     uint32_t *fetched; // the hashes of recently fetched spans; NULL before the first fetch
 };
 
@@ -25,5 +27,9 @@ void miss_predictor_release(struct miss_predictor *predictor);
 bool miss_predictor_expects_miss(struct miss_predictor *predictor, const struct store_span *span);
 void miss_predictor_on_fetched(struct miss_predictor *predictor, const struct store_span *span,
                                uint64_t faults);
+
+// Returns how many fetches are expected to cause one fault between them. A single thread finishes
+// that many about as soon as several would, and costs only one wake-up.
+size_t miss_predictor_batch_size(const struct miss_predictor *predictor);
 
 #endif

@@ -267,14 +267,19 @@ static bool is_cached(void *self, const struct store_span *span)
     struct store_logged *store = self;
     return store->config.fetched == NULL || !miss_predictor_expects_miss(&store->predictor, span) ||
            (span != NULL && span->count == 0 &&
-            hot_store_has(store->hot, span->table, span->first));
+            hot_store_is_in_memory(store->hot, span->table, span->first));
 }
 
 static void fetch(void *self, const struct store_span *span, uint64_t tag)
 {
     struct store_logged *store = self;
     CHECK(store->config.fetched != NULL);
-    store_fetcher_add(store->fetcher, store_lmdb_env(store->lmdb), span, tag);
+    size_t batched = store_fetcher_add(store->fetcher, span, tag);
+    // A scan can cause many faults by itself. An incomplete batch is submitted by the next poll.
+    if (span->count > 0 || batched >= miss_predictor_batch_size(&store->predictor))
+        store_fetcher_submit(store->fetcher, store_lmdb_env(store->lmdb));
+    else if (batched == 1)
+        store->config.notify(store->config.context);
 }
 
 static enum store_room room(void *self)
@@ -498,6 +503,7 @@ void store_logged_poll(struct store_logged *store)
         tick(store);
     continue_trim(store);
     hot_store_poll(store->hot);
+    store_fetcher_submit(store->fetcher, store_lmdb_env(store->lmdb));
     store_fetcher_poll(store->fetcher, on_fetched);
     hurry(store);
     preallocate(store);

@@ -26,6 +26,8 @@ struct store_fetcher {
     pthread_t threads[STORE_FETCHER_THREADS_MAX];
     unsigned thread_count;
     size_t unreported;
+    struct list batch; // the fetches that have not been submitted yet
+    size_t batch_count;
 
     pthread_mutex_t mutex; // guards the following fields
     pthread_cond_t has_work;
@@ -135,6 +137,7 @@ struct store_fetcher *store_fetcher_new(void (*notify)(void *context), void *con
     fetcher->context = context;
     CHECK(pthread_mutex_init(&fetcher->mutex, NULL) == 0);
     CHECK(pthread_cond_init(&fetcher->has_work, NULL) == 0);
+    list_init(&fetcher->batch);
     list_init(&fetcher->queued);
     list_init(&fetcher->finished);
     return fetcher;
@@ -155,6 +158,7 @@ void store_fetcher_free(struct store_fetcher *fetcher)
         atomic_fetch_sub(&fetch->env->fetches, 1);
         free(fetch);
     }
+    list_move_all(&fetcher->finished, &fetcher->batch);
     while ((fetch = take_first(&fetcher->finished)) != NULL)
         free(fetch);
     pthread_cond_destroy(&fetcher->has_work);
@@ -176,25 +180,35 @@ static void start_thread(struct store_fetcher *fetcher)
     pthread_sigmask(SIG_SETMASK, &former, NULL);
 }
 
-void store_fetcher_add(struct store_fetcher *fetcher, struct store_env *env,
-                       const struct store_span *span, uint64_t tag)
+size_t store_fetcher_add(struct store_fetcher *fetcher, const struct store_span *span, uint64_t tag)
 {
     struct fetch *fetch = memory_new(sizeof *fetch + span->first.length + span->end.length);
     uint8_t *at = fetch->bytes;
-    *fetch = (struct fetch){.env = env, .span = *span, .tag = tag};
+    *fetch = (struct fetch){.span = *span, .tag = tag};
     fetch->span.first = slice_copy_to(&at, span->first);
     fetch->span.end = slice_copy_to(&at, span->end);
-    atomic_fetch_add(&env->fetches, 1);
-    if (++fetcher->unreported > fetcher->thread_count &&
+    list_append(&fetcher->batch, &fetch->link);
+    return ++fetcher->batch_count;
+}
+
+void store_fetcher_submit(struct store_fetcher *fetcher, struct store_env *env)
+{
+    if (fetcher->batch_count == 0)
+        return;
+    for (struct list *at = fetcher->batch.next; at != &fetcher->batch; at = at->next) {
+        LIST_ITEM(at, struct fetch, link)->env = env;
+        atomic_fetch_add(&env->fetches, 1);
+    }
+    fetcher->unreported += fetcher->batch_count;
+    fetcher->batch_count = 0;
+    if (fetcher->unreported > fetcher->thread_count &&
         fetcher->thread_count < STORE_FETCHER_THREADS_MAX)
         start_thread(fetcher);
     // If the system refuses even one thread, the event loop takes the page faults itself.
-    if (fetcher->thread_count == 0) {
-        finish(fetcher, fetch);
-        return;
-    }
+    while (fetcher->thread_count == 0 && !list_empty(&fetcher->batch))
+        finish(fetcher, take_first(&fetcher->batch));
     pthread_mutex_lock(&fetcher->mutex);
-    list_append(&fetcher->queued, &fetch->link);
+    list_move_all(&fetcher->queued, &fetcher->batch);
     pthread_mutex_unlock(&fetcher->mutex);
     pthread_cond_signal(&fetcher->has_work);
 }

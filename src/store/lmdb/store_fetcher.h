@@ -2,7 +2,7 @@
 // they read is discarded: the event loop reads it again from the page cache.
 //
 // Guarantees
-//  1. Every fetch is reported exactly once by store_fetcher_poll, unless the fetcher is freed.
+//  1. store_fetcher_poll reports every submitted fetch exactly once, unless the fetcher is freed.
 //  2. A fetch holds a read transaction only while it runs.
 //  3. Threads are started on demand, so a store that fits into memory has none.
 //
@@ -28,9 +28,11 @@ struct store_fetcher *store_fetcher_new(void (*notify)(void *context), void *con
 // Waits for the running fetches and drops the others. Accepts NULL.
 void store_fetcher_free(struct store_fetcher *fetcher);
 
-// Queues a copy of `span`. store_env_close waits for the fetch.
-void store_fetcher_add(struct store_fetcher *fetcher, struct store_env *env,
-                       const struct store_span *span, uint64_t tag);
+// Adds a copy of `span` to the next batch, and returns the number of fetches in that batch.
+size_t store_fetcher_add(struct store_fetcher *fetcher, const struct store_span *span,
+                         uint64_t tag);
+// Queues the batch and wakes one thread for it. store_env_close waits for its fetches.
+void store_fetcher_submit(struct store_fetcher *fetcher, struct store_env *env);
 void store_fetcher_poll(struct store_fetcher *fetcher, store_fetcher_report *report);
 
 // Returns how many page faults of the calling thread have waited for the disk.

@@ -61,6 +61,27 @@ TEST_WITH(test_fetches__each_is_reported_once, make_scratch, remove_scratch)
     assert_int_equal(fixture.fetched_count, 2 * KEYS);
 }
 
+// After many fetches without a fault, one fetch no longer fills a batch.
+TEST_WITH(test_fetches__an_incomplete_batch_asks_for_a_poll, make_scratch, remove_scratch)
+{
+    const struct store_span span = span_of(slice_of_text("key-0000"), 0);
+    open_with_values(1, slice_of_text("value"));
+    for (unsigned i = 1; i <= KEYS; i++) {
+        while (sem_trywait(&fixture.notified) == 0)
+            store_fixture_poll(&fixture);
+        fixture.port.ops->fetch(fixture.port.self, &span, i);
+        if (i == KEYS) {
+            assert_int_equal(sem_trywait(&fixture.notified), 0);
+            store_fixture_poll(&fixture);
+        }
+        while (fixture.fetched_count < i)
+            wait_and_poll();
+    }
+    fixture.port.ops->fetch(fixture.port.self, &span, 0);
+    store_fixture_close(&fixture);
+    assert_int_equal(fixture.fetched_count, KEYS);
+}
+
 TEST_WITH(test_fetches__go_on_while_a_compaction_replaces_the_file, make_scratch, remove_scratch)
 {
     open_with_values(KEYS, slice_of_text("value"));
@@ -129,6 +150,20 @@ TEST(test_fetches__misses_are_expected_only_while_there_are_faults)
     for (unsigned fetches = 0; miss_predictor_expects_miss(&predictor, &other); fetches++) {
         assert_true(fetches < 100000);
         miss_predictor_on_fetched(&predictor, &fetched, 0);
+    }
+    miss_predictor_release(&predictor);
+}
+
+TEST(test_fetches__a_batch_has_about_one_fault)
+{
+    static const unsigned fetches_per_fault[] = {1, 16, 4, 1};
+    struct miss_predictor predictor = {0};
+    const struct store_span span = span_of(slice_of_text("key"), 0);
+    for (size_t i = 0; i < sizeof fetches_per_fault / sizeof *fetches_per_fault; i++) {
+        unsigned period = fetches_per_fault[i];
+        for (unsigned fetch = 0; fetch < 500; fetch++)
+            miss_predictor_on_fetched(&predictor, &span, fetch % period == 0);
+        assert_in_range(miss_predictor_batch_size(&predictor), period / 2, period);
     }
     miss_predictor_release(&predictor);
 }

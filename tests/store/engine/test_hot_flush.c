@@ -77,6 +77,7 @@ static int recover(void)
                                                      .seed = 1,
                                                      .durability = DURABILITY_INTERVAL,
                                                      .table_bytes_max = TABLE_BYTES,
+                                                     .cache_bytes_max = TABLE_BYTES,
                                                      .log_bytes_max = LOG_BYTES,
                                                      .log_room_bytes = 4096,
                                                      .base = base_port,
@@ -191,4 +192,18 @@ TEST_WITH(test_hot_flush__the_first_change_after_a_flush_is_logged_whole, open_s
     rule_broken = RULE_COUNT;
     assert_false(replays);
 #endif
+}
+
+TEST_WITH(test_hot_flush__a_flushed_key_is_in_memory_again_after_a_read, open_store, close_store)
+{
+    const struct store port = hot_store_port(store);
+    struct slice key = slice_of_text("key");
+    struct slice value = slice_of_text("value");
+    port.ops->put(port.self, STORE_RECORDS, key, value);
+    port.ops->commit(port.self);
+    assert_true(hot_store_is_in_memory(store, STORE_RECORDS, key));
+    assert_int_equal(hot_store_settle(store), ERR_OK);
+    assert_false(hot_store_is_in_memory(store, STORE_RECORDS, key));
+    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &value), ERR_OK);
+    assert_true(hot_store_is_in_memory(store, STORE_RECORDS, key));
 }
