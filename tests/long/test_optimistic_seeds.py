@@ -46,7 +46,7 @@ class BrokenRules(Optimistic):
         self.caught("fresh-origin")
 
     def test_no_full_repair_after_missed_garbage_collection(self) -> None:
-        self.caught("behind", start=19)
+        self.caught("behind", start=155)
 
     def test_versions_collected_elsewhere_are_kept(self) -> None:
         self.caught("drop-under-horizon", start=73)
