@@ -53,6 +53,31 @@ TEST(test_router__knows_no_outcome_of_a_change_once_it_is_cut_off)
     node_bench_free(bench);
 }
 
+// Node 3 loses its vote when the repair delay ends, and has no lease until node 4 grants one.
+TEST(test_router__an_excluded_node_refuses_writes_at_once_while_its_voters_change)
+{
+    struct node_bench *bench = node_bench_new(3);
+    bench->repair_delay_ms = 10 * 1000;
+    for (unsigned number = 1; number <= 3; number++) {
+        node_bench_kill(bench, number);
+        node_bench_start(bench, number);
+    }
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    node_bench_join(bench, 4);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    bench->cut[1][3] = bench->cut[3][1] = true;
+    node_bench_run(bench, 7 * BENCH_SECOND);
+    assert_int_equal(node_bench_state(bench, 2, 3), NODE_DOWN);
+    assert_true(node_set_has(node_map(bench->nodes[3].node)->voters, 3));
+    for (unsigned i = 0; i < 40; i++) {
+        uint64_t put = node_bench_put(bench, 3, node_bench_key_of(bench, 1), "1");
+        node_bench_run(bench, 300 * BENCH_MS);
+        assert_int_equal(node_bench_error(bench, put), ERR_CUT_OFF);
+    }
+    assert_false(node_set_has(node_map(bench->nodes[3].node)->voters, 3));
+    node_bench_free(bench);
+}
+
 // Takes all records from a disk that is not in use.
 static void lose_records(struct memory_disk *disk)
 {
