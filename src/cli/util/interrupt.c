@@ -1,15 +1,16 @@
 #include "cli/util/interrupt.h"
 
 #include <signal.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <time.h>
 
-static volatile sig_atomic_t seen;
+static atomic_bool seen; // other threads read it too
 
 static void note(int signal)
 {
     (void)signal;
-    seen = 1;
+    seen = true;
 }
 
 static void handle(void (*handler)(int))
@@ -36,7 +37,7 @@ void interrupt_end(void)
 
 bool interrupt_seen(void)
 {
-    return seen != 0;
+    return seen;
 }
 
 int interrupt_stops(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
@@ -47,7 +48,7 @@ int interrupt_stops(void *context, curl_off_t a, curl_off_t b, curl_off_t c, cur
 
 void interrupt_clear(void)
 {
-    seen = 0;
+    seen = false;
 }
 
 uint64_t interrupt_now_ms(void)
