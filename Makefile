@@ -141,9 +141,9 @@ test-threads: ## run the Redis process tests with I/O threads under ThreadSaniti
 	$(call configure,threads)
 	$(call compile,build/threads,$(PROGRAMS))
 	@rm -f build/threads/report.*
-	@TSAN_OPTIONS="log_path='$(CURDIR)/build/threads/report' exitcode=0" setarch -R \
-		$(PYTHON) tools/run-tests --threads --build build/threads --jobs 1
-	@! grep -sh '' build/threads/report.*
+	@status=0; TSAN_OPTIONS="log_path='$(CURDIR)/build/threads/report' exitcode=0" setarch -R \
+		$(PYTHON) tools/run-tests --threads --build build/threads --jobs 1 || status=$$?; \
+		! grep -sh '' build/threads/report.* && exit $$status
 
 .PHONY: test-release
 test-release: ## before a release: run all tests, thousands of fresh seeds, and more fuzzing and static analysis
