@@ -56,8 +56,9 @@ static void greet(struct gossip *gossip, struct effects *effects, uint64_t peer,
     buf_release(&spaces);
 }
 
-void hello_meet(struct gossip *gossip, struct effects *effects, uint64_t store_id,
-                struct slice address, bool is_member)
+// Adds a peer or updates its address. Returns NULL in the cases that peers_add lists.
+static struct peer *learn(struct gossip *gossip, struct effects *effects, uint64_t store_id,
+                          struct slice address, bool is_member)
 {
     bool changed = false;
     struct peer *peer = peers_add(&gossip->peers, store_id, address, is_member, &changed);
@@ -66,6 +67,15 @@ void hello_meet(struct gossip *gossip, struct effects *effects, uint64_t store_i
         effects_route(effects, displaced, NULL);
     if (peer != NULL && changed)
         effects_route(effects, store_id, peer->address);
+    return peer;
+}
+
+void hello_meet(struct gossip *gossip, struct effects *effects, uint64_t store_id,
+                struct slice address, bool is_member)
+{
+    struct peer *peer = learn(gossip, effects, store_id, address, is_member);
+    if (peer != NULL)
+        peer->is_introduced = !is_member;
 }
 
 void hello_on_beacon(struct gossip *gossip, struct effects *effects, uint64_t store_id,
@@ -77,7 +87,7 @@ void hello_on_beacon(struct gossip *gossip, struct effects *effects, uint64_t st
     if (address.length == 0 || (is_heard && !known->is_elusive))
         return;
     if (known == NULL || !known->is_member)
-        hello_meet(gossip, effects, store_id, address, false);
+        (void)learn(gossip, effects, store_id, address, false);
     struct peer *peer = peers_find(&gossip->peers, store_id);
     if (peer == NULL || is_heard || list_empty(&gossip->replicas) ||
         effects->now_us < gossip->next_found_us)
@@ -94,7 +104,7 @@ static void on_told(void *context, uint64_t store_id, struct slice address)
     // This address is second-hand: it comes from another node's peer list. Ignore it if `store_id`
     // is a cluster member or is in direct contact with this node.
     if (known == NULL || (!known->is_member && !peer_is_heard(known, gossip->now_us)))
-        hello_meet(gossip, gossip->effects, store_id, address, false);
+        (void)learn(gossip, gossip->effects, store_id, address, false);
 }
 
 // Parses the replica list of a hello message. Stores the replicas' ids in `peer`, and reports
@@ -134,8 +144,8 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
 {
     const struct peer *before = peers_find(&gossip->peers, from);
     bool was_away = before == NULL || !before->greeted || !peer_is_heard(before, gossip->now_us);
-    hello_meet(gossip, effects, from, hello->address, before != NULL && before->is_member);
-    struct peer *peer = peers_find(&gossip->peers, from);
+    struct peer *peer =
+        learn(gossip, effects, from, hello->address, before != NULL && before->is_member);
     if (peer == NULL || !take_spaces(gossip, peer, hello->spaces))
         return;
     peer->greeted = true;

@@ -4,8 +4,8 @@
 
 #include "core/gossip/state.h"
 
-// Adds a peer that was learned from the cluster map, the command line or a discovery broadcast
-// (beacon).
+// Introduces a peer from the cluster map, the command line or the list of the previous run. It is
+// kept in preference to the peers that hello messages and discovery broadcasts name.
 void hello_meet(struct gossip *gossip, struct effects *effects, uint64_t store_id,
                 struct slice address, bool is_member);
 

@@ -83,6 +83,8 @@ static bool goes_before(const struct peer *a, const struct peer *b)
 {
     if (a->is_member != b->is_member)
         return b->is_member;
+    if (a->is_introduced != b->is_introduced)
+        return b->is_introduced;
     return a->heard_us < b->heard_us;
 }
 
@@ -240,20 +242,47 @@ static struct peer *pick_here(struct peers *peers, const struct wish *wish)
     return picked;
 }
 
+// Returns whether this peer is known only from other peers, and has not been tried yet.
+static bool is_new(const struct peer *peer)
+{
+    return peer->tried_us == 0 && !peer->greeted && !peer->is_member && !peer->is_introduced;
+}
+
+// The newest peer was named by the latest contact. Successive choices thus walk away from this
+// peer's neighborhood, which shortens the paths through the network.
+static struct peer *pick_newest(const struct peers *peers, const struct wish *wish)
+{
+    for (uint32_t i = peers->count; i > 0; i--)
+        if (is_new(peers->list[i - 1]) && suits(peers->list[i - 1], wish))
+            return peers->list[i - 1];
+    return NULL;
+}
+
 // Who was tried longest ago, so that each gets its turn however many never answer.
-static struct peer *pick_away(struct peers *peers, const struct wish *wish)
+static struct peer *pick_longest_ago(struct peers *peers, const struct wish *wish)
 {
     struct peer *picked = NULL;
     uint64_t equals = 0;
     for (uint32_t i = 0; i < peers->count; i++) {
         struct peer *peer = peers->list[i];
-        if (!suits(peer, wish) || (picked != NULL && peer->tried_us > picked->tried_us))
+        if (is_new(peer) || !suits(peer, wish) ||
+            (picked != NULL && peer->tried_us > picked->tried_us))
             continue;
         equals = picked != NULL && peer->tried_us == picked->tried_us ? equals + 1 : 1;
         if (rng_below(&peers->rng, equals) == 0)
             picked = peer;
     }
     return picked;
+}
+
+// New peers alternate with the others. A large network names new peers faster than they can be
+// tried, so a peer that has once failed to answer would otherwise never be tried again.
+static struct peer *pick_away(struct peers *peers, const struct wish *wish)
+{
+    struct peer *newest = pick_newest(peers, wish);
+    struct peer *other = pick_longest_ago(peers, wish);
+    peers->picked_new = newest != NULL && (other == NULL || !peers->picked_new);
+    return peers->picked_new ? newest : other;
 }
 
 static struct peer *pick(struct peers *peers, const struct wish *wish)

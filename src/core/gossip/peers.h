@@ -6,7 +6,9 @@
 // map; only who is heard is spoken of, so that nobody is kept alive by rumor alone.
 //
 // Invariants
-//  1. At most `peers_max` peers; past it, who was not heard for longest goes, members last.
+//  1. There are at most `peers_max` peers. A new one replaces the one that has been silent longest,
+//     but an introduced peer only if no other is left, and members last. The introductions connect
+//     the network; without them, peers drift into groups that know only each other.
 //  2. Neither this peer nor store id 0 is among them.
 //  3. What a peer keeps is in ascending order, without repetition, at most PEER_SPACES_MAX.
 //
@@ -35,6 +37,7 @@ struct peer {
     uint64_t store_id;
     char address[ADDRESS_BYTES_MAX + 1]; // "host:port"; empty: not known, it reaches us
     bool is_member;                      // of the map
+    bool is_introduced;                  // by hello_meet, not by a hello or a beacon
     bool told;                           // it was told what this peer keeps now
     bool greeted;                        // it has said what it keeps
     bool is_elusive;                     // it names no address itself: others say where it is
@@ -57,6 +60,7 @@ struct peers {
     uint64_t self;      // its store id
     uint64_t hash_seed;
     struct rng rng;
+    bool picked_new; // the last choice of an absent peer was a new one
 };
 
 // `peers_max`: 1 to PEERS_MAX.
@@ -91,7 +95,8 @@ bool peer_is_heard(const struct peer *peer, uint64_t now_us);
 // A random peer that was greeted, is heard and keeps the space; for 0, which asks for somebody to
 // greet, any space. One draw in eight (for 0, one in two), and every draw when there is no such
 // peer, goes to one that is away: not greeted yet, or not heard and keeps the space; of these to
-// who was tried longest ago. NULL when there is nobody to try.
+// who was tried longest ago. Every second of those draws goes to the newest peer that others have
+// named and that has not been tried, if there is one. NULL when there is nobody to try.
 struct peer *peers_choose(struct peers *peers, uint64_t space, uint64_t now_us);
 
 // Appends up to PEERS_TOLD_MAX random peers that are heard and have an address: store id and

@@ -292,6 +292,27 @@ TEST(test_hello__are_routed_as_long_as_they_are_known)
     gossip_bench_free(bench);
 }
 
+TEST(test_hello__keeps_an_introduced_peer_that_has_not_answered)
+{
+    struct gossip_bench *bench = gossip_bench_new_quiet(2);
+    struct peers *peers = &gossip_bench_core(bench, A)->peers;
+    const uint64_t introduced = 1;
+    struct buf told;
+    buf_init(&told, PEERS_TOLD_BYTES_MAX);
+    meet(bench, A, introduced, false);
+    for (uint64_t id = 2; id < 2 * (uint64_t)peers->peers_max; id++) {
+        buf_clear(&told);
+        buf_append_u64_be(&told, id);
+        buf_append_counted(&told, slice_of_text("there:1"));
+        say_hello(bench, B, A, slice_of(NULL, 0), buf_slice(&told));
+        assert_non_null(peers_find(peers, id));
+    }
+    assert_non_null(peers_find(peers, introduced));
+    assert_null(peers_find(peers, 2));
+    buf_release(&told);
+    gossip_bench_free(bench);
+}
+
 // The map routes members, however many there are.
 TEST(test_hello__leave_the_routes_of_members)
 {

@@ -115,6 +115,22 @@ TEST(test_peers__of_those_away_each_gets_its_turn)
     peers_release(&peers);
 }
 
+TEST(test_peers__retries_a_silent_peer_while_new_ones_keep_arriving)
+{
+    struct peers peers;
+    unsigned retries = 0;
+    peers_init(&peers, PEER_MAKER_SELF, 100, 1);
+    peer_maker_add_silent(&peers, 1, 7)->tried_us = 1;
+    for (uint64_t id = 2; id < 22; id++) {
+        peer_maker_add(&peers, id);
+        struct peer *peer = peers_choose(&peers, 7, PEER_MAKER_NOW_US);
+        peer->tried_us = id;
+        retries += peer->store_id == 1;
+    }
+    assert_true(retries >= 2);
+    peers_release(&peers);
+}
+
 // --- what is said of others
 
 struct heard {
