@@ -1,6 +1,7 @@
 #include "sim/runs/eviction_run.h"
 
 #include "base/check.h"
+#include "sim/ports/held_kinds.h"
 #include "sim/runs/redis_client.h"
 #include "sim/runs/replica_checks.h"
 
@@ -43,6 +44,7 @@ struct writer_client {
 
 struct run {
     struct scripted_run script;
+    struct held_kinds held;
     enum eviction_policy policy;
     bool is_loading;
     unsigned writes;
@@ -252,7 +254,8 @@ static void read_hot_keys(struct run *run)
 
 // --- the run
 
-// Returns the name of the fault.
+// Returns the name of the fault. In half of the rounds, the primaries' size reports are lost from
+// the fault until all nodes are in sync again.
 static const char *run_round(struct run *run)
 {
     static const char *const names[] = {"a crash", "a planned stop", "a pause"};
@@ -263,6 +266,8 @@ static const char *run_round(struct run *run)
     start_load(run);
     scripted_run_wait(script, 100, 500);
     cluster_sim_trace(&script->cluster, "%s of node %u", names[fault], victim->index + 1);
+    if (draw(run, 2) == 0)
+        held_kinds_begin(&run->held, script->cluster.net, kind_bit(MESSAGE_KEYSPACE_SIZE), 0, 4, 0);
     if (fault == CRASH)
         sim_node_crash(victim);
     else if (fault == SHUT_DOWN)
@@ -273,6 +278,7 @@ static const char *run_round(struct run *run)
     if (fault == PAUSE)
         sim_node_continue(victim);
     scripted_run_repair(script);
+    held_kinds_end(&run->held, script->cluster.net);
     stop_load(run);
     check_size(run, LIMIT_BYTES);
     return names[fault];

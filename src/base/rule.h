@@ -61,6 +61,7 @@
     X(REPAIR_IN_STEP, "repair-in-step")   /* a repair never undoes a later commit */               \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
+    X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \
     X(REPORT_READS, "report-reads")       /* a read at any replica protects a key */               \
     X(UPDATE_CACHE, "update-cache")       /* a write replaces the cached record */                 \
     X(CLEAR_CACHE, "clear-cache")         /* damage and new maps invalidate the cache */           \

@@ -100,6 +100,10 @@ class Eviction(seeds.SeedsTest):
                               ("report-reads", "hot key")):
             self.assert_found(rule, range(2, 30, 3), symptom)
 
+    @seeds.needs_mutants
+    def test_writes_that_exceed_the_limit_while_reports_are_lost_are_found(self) -> None:
+        self.assert_found("estimate-sizes", range(15, 90, 3), "the size is")
+
 
 class Jobs(seeds.SeedsTest):
     command = ["jobs"]

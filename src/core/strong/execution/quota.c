@@ -67,10 +67,19 @@ static int64_t share_bytes(const struct quota *quota)
     return (int64_t)(quota->limit_bytes * quota->slot_count / SLOTS);
 }
 
+// Estimates the size of the slots whose primaries have not reported in this epoch.
+static int64_t unreported_bytes(const struct quota *quota)
+{
+    bool applies = quota->unheard != 0 && RULE(ESTIMATE_SIZES);
+    return applies && quota->remainder_bytes > 0 ? quota->remainder_bytes : 0;
+}
+
 static int64_t allowance_bytes(const struct quota *quota)
 {
     int64_t left = (int64_t)quota->limit_bytes - quota->others_bytes;
-    return quota->policy == EVICT_NOTHING || left > share_bytes(quota) ? left : share_bytes(quota);
+    if (quota->policy == EVICT_NOTHING)
+        return left - unreported_bytes(quota);
+    return left > share_bytes(quota) ? left : share_bytes(quota);
 }
 
 static int64_t excess_bytes(const struct quota *quota)
@@ -156,6 +165,7 @@ static int64_t open_growth(const struct shard *shard)
 static void count(const struct replication *replication, struct quota *quota)
 {
     const struct list *shards = &replication->shards.all;
+    int64_t former_bytes = quota->own_bytes;
     uint64_t stored_bytes;
     (void)slot_sizes_sum(replication->storage, quota->keyspace, &quota->slots, &stored_bytes);
     quota->own_bytes = (int64_t)stored_bytes;
@@ -164,8 +174,10 @@ static void count(const struct replication *replication, struct quota *quota)
         if (shard->keyspace == quota->keyspace && shard->is_primary)
             quota->own_bytes += open_growth(shard);
     }
-    if (quota->count_us == 0)
-        quota->backlog_bytes = excess_bytes(quota);
+    if (quota->count_us != 0)
+        return;
+    quota->remainder_bytes -= quota->own_bytes - former_bytes;
+    quota->backlog_bytes = excess_bytes(quota);
 }
 
 // --- a new cluster map
@@ -202,13 +214,29 @@ static void reset_reports(struct quota *quota, const struct local_node *local,
     memset(quota->bytes_of, 0, sizeof quota->bytes_of);
 }
 
-static void configure(struct quota *quota, const struct local_node *local,
+// Returns the size of the whole keyspace, as far as this node knows it when a new map arrives. The
+// reports of a keyspace without a limit can be seconds old, so they are not used.
+static int64_t estimate_size(const struct storage *storage, const struct quota *quota)
+{
+    uint64_t stored_bytes;
+    if (local_has_all(storage->local, quota->keyspace) &&
+        slot_sizes_sum(storage, quota->keyspace, NULL, &stored_bytes))
+        return (int64_t)stored_bytes;
+    if (quota->limit_bytes == 0)
+        return 0;
+    return quota->own_bytes + quota->others_bytes + unreported_bytes(quota);
+}
+
+static void configure(struct quota *quota, const struct storage *storage,
                       const struct map_keyspace *placement)
 {
+    const struct local_node *local = storage->local;
     const struct keyspace_options *options = &placement->keyspace.options;
     struct slot_set slots = {0};
     bool was_limited = quota->limit_bytes != 0;
     quota->keyspace = placement->keyspace.id;
+    if (options->size_limit_bytes != 0)
+        quota->remainder_bytes = estimate_size(storage, quota) - quota->own_bytes;
     quota->limit_bytes = options->size_limit_bytes;
     quota->count_us = 0;
     reset_reports(quota, local, placement);
@@ -227,8 +255,7 @@ static void configure(struct quota *quota, const struct local_node *local,
 
 void quota_set_on_map(struct quota_set *quotas)
 {
-    const struct local_node *local = quotas->replication->local;
-    const struct cluster_map *map = &local->agreement->map;
+    const struct cluster_map *map = &quotas->replication->local->agreement->map;
     struct list previous;
     list_init(&previous);
     list_move_all(&previous, &quotas->limited);
@@ -239,7 +266,7 @@ void quota_set_on_map(struct quota_set *quotas)
             list_remove(&quota->link);
         else
             quota = memory_zeroed(1, sizeof *quota);
-        configure(quota, local, &map->keyspaces[i]);
+        configure(quota, quotas->replication->storage, &map->keyspaces[i]);
         if (quota->limit_bytes != 0)
             count(quotas->replication, quota);
         list_append(quota->limit_bytes != 0 ? &quotas->limited : &quotas->unlimited, &quota->link);
@@ -306,9 +333,11 @@ void quota_set_on_report(struct quota_set *quotas, struct effects *effects, node
         return;
     quota->others_bytes += (int64_t)report->bytes - quota->bytes_of[from];
     quota->bytes_of[from] = (int64_t)report->bytes;
-    if (node_set_has(quota->unheard, from))
+    if (node_set_has(quota->unheard, from)) {
+        quota->unheard &= ~node_bit(from);
+        quota->remainder_bytes -= (int64_t)report->bytes;
         quota->backlog_bytes = excess_bytes(quota);
-    quota->unheard &= ~node_bit(from);
+    }
     if (quota->limit_bytes != 0 && quota_is_exceeded(quota))
         effects_wake(effects, effects->now_us);
 }

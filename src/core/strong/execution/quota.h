@@ -6,8 +6,9 @@
 // so that only the primaries that are above their shares evict.
 //
 // Invariants
-//  1. A size that is not known counts as zero, so a missing report never causes an eviction.
-//  2. A write waits only for space that cleanup/eviction.h can free.
+//  1. A missing report never causes an eviction: in a keyspace that evicts, it counts as zero.
+//  2. A new map frees no space: in other keyspaces, an estimate replaces the missing reports.
+//  3. A write waits only for space that cleanup/eviction.h can free.
 #ifndef BRUSIO_CORE_STRONG_EXECUTION_QUOTA_H
 #define BRUSIO_CORE_STRONG_EXECUTION_QUOTA_H
 
@@ -36,6 +37,9 @@ struct quota {
     node_set unheard; // the other primaries that have not reported in this epoch
     int64_t bytes_of[NODES_MAX + 1];
     int64_t others_bytes;
+    // The keyspace's size at the start of this epoch, minus the first size of each primary that has
+    // been counted or reported since then.
+    int64_t remainder_bytes;
 
     // The background tasks that are about to free space, after FLUSHDB or the deletion of a large
     // collection.
