@@ -97,6 +97,11 @@ void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t
                             .steady_ms = steady_ms};
 }
 
+void clocks_forget(struct clocks *clocks, unsigned index)
+{
+    clocks->others[index] = clocks->others[--clocks->count];
+}
+
 uint64_t clocks_own_ms(const struct clocks *clocks, uint64_t now_us)
 {
     return clocks->is_told ? shown_ms(now_us, clocks->own_ahead_ms) : 0;

@@ -55,6 +55,8 @@ void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms);
 // reading of 0.
 void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t asked_us,
                  uint64_t utc_ms, uint64_t steady_ms);
+// Removes the reading others[index]. The last reading takes its place.
+void clocks_forget(struct clocks *clocks, unsigned index);
 
 // clocks_own_ms returns the uncorrected local time. clocks_steady_ms returns how long the local
 // clock has run without a jump. These and the following functions return 0 before the first

@@ -129,11 +129,24 @@ static bool take_spaces(struct gossip *gossip, struct peer *peer, struct slice b
     return peer_set_spaces(peer, buf_slice(&gossip->scratch)) == ERR_OK;
 }
 
+// A machine that starts with an empty store gets a new store id. Its clock must still have only one
+// vote, so this discards the readings of the peers that had the same address before.
+static void forget_predecessors(struct gossip *gossip, const struct peer *peer)
+{
+    struct clocks *clocks = &gossip->clocks;
+    for (unsigned i = clocks->count; i > 0 && peer->address[0] != '\0'; i--) {
+        const struct peer *other = peers_find(&gossip->peers, clocks->others[i - 1].peer);
+        if (other != NULL && other != peer && strcmp(other->address, peer->address) == 0)
+            clocks_forget(clocks, i - 1);
+    }
+}
+
 // Records the clock reading in the peer's hello message. The round-trip time bounds the age of the
 // reading.
 static void hear_clock(struct gossip *gossip, struct peer *peer,
                        const struct message_peer_hello *hello)
 {
+    forget_predecessors(gossip, peer);
     clocks_hear(&gossip->clocks, gossip->now_us, peer->store_id, peer->asked_us, hello->utc_ms,
                 hello->steady_ms);
     peer->asked_us = 0;

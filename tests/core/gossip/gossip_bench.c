@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "testing.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -284,11 +285,18 @@ void gossip_bench_run(struct gossip_bench *bench, uint64_t pass_us)
 
 // --- runs
 
+static const char *address_of(unsigned number)
+{
+    static char addresses[GOSSIP_BENCH_PEERS_MAX][16];
+    snprintf(addresses[number], sizeof addresses[number], "here:%u", number + 1);
+    return addresses[number];
+}
+
 void gossip_bench_start_bare(struct gossip_bench *bench, unsigned number)
 {
     struct gossip_bench_peer *peer = &bench->peers[number];
     struct gossip_config config = {.self = GOSSIP_BENCH_ID(number),
-                                   .address = "here:1",
+                                   .address = address_of(number),
                                    .seed = rng_u64(&bench->rng),
                                    .peers_max = 100,
                                    .bytes_per_s = bench->bytes_per_s};
@@ -418,7 +426,8 @@ void gossip_bench_free(struct gossip_bench *bench)
 void gossip_bench_meet(struct gossip_bench *bench, unsigned peer, unsigned other)
 {
     struct gossip_bench_peer *one = at(bench, peer);
-    hello_meet(&one->gossip, &one->effects, GOSSIP_BENCH_ID(other), slice_of_text("here:1"), false);
+    hello_meet(&one->gossip, &one->effects, GOSSIP_BENCH_ID(other),
+               slice_of_text(address_of(other)), false);
     gossip_bench_carry(bench, peer);
 }
 

@@ -94,6 +94,27 @@ TEST(test_hello__both_sides_read_the_other_clock_at_first_contact)
     gossip_bench_free(bench);
 }
 
+TEST(test_hello__a_machine_with_a_new_store_has_one_clock)
+{
+    struct gossip_bench *bench = gossip_bench_new_quiet(3);
+    struct clocks *clocks = &gossip_bench_core(bench, A)->clocks;
+    const uint64_t utc_ms = UINT64_C(1) << 40;
+    const struct message hello = {
+        .kind = MESSAGE_PEER_HELLO,
+        .peer_hello = {.answer = true, .utc_ms = utc_ms, .address = slice_of_text("here:2")}};
+    int64_t ahead_ms;
+    gossip_bench_run(bench, SECOND);
+    clocks_tell(clocks, bench->now_us, utc_ms);
+    for (unsigned store = B; store <= C; store++) {
+        gossip_bench_meet(bench, A, store);
+        known(bench, A, store)->asked_us = bench->now_us;
+        gossip_bench_deliver(bench, store, A, &hello);
+        assert_true(clocks_ahead_of_own(clocks, bench->now_us, GOSSIP_BENCH_ID(store), &ahead_ms));
+        assert_int_equal(clocks_compare(clocks, bench->now_us).others, 1);
+    }
+    gossip_bench_free(bench);
+}
+
 TEST(test_hello__exchange_at_once_when_they_meet)
 {
     struct gossip_bench *bench = gossip_bench_new_quiet(2);
