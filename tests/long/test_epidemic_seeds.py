@@ -21,6 +21,9 @@ class Seeds(Epidemic):
         for fault in re.search(r"faults: (.*)", printed).group(1).split(", "):
             self.assertFalse(fault.startswith("0 "), f"never met: {fault}")
 
+    def test_large_values_on_links_with_seconds_of_delay(self):
+        self.assert_pass("264923695", "264924150", "264925014")
+
     def test_fifty_peers(self):
         self.run_all(seeds.FAST, 1, 4, "--peers", "50")
 

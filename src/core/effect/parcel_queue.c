@@ -58,6 +58,7 @@ static void begin_stream(struct parcel_queue *queue, uint64_t now_us, uint64_t s
     queue->stream = stream;
     queue->taken = queue->sent = queue->reached = queue->end = 0;
     queue->again_from = UINT64_MAX;
+    queue->is_forgotten = false;
     queue->timed_to = 0;
     queue->moved_us = now_us;
 }
@@ -171,7 +172,10 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
                            const struct message_pieces_taken *taken)
 {
     uint64_t position = taken->position;
-    if (taken->stream != queue->stream || position < queue->taken || position > queue->reached)
+    if (taken->stream != queue->stream || position > queue->reached)
+        return;
+    queue->is_forgotten = position < queue->taken;
+    if (queue->is_forgotten)
         return;
     if (position > queue->taken) {
         note_answer(queue, effects->now_us, position);
@@ -184,11 +188,23 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
     parcel_queue_pump(queue, effects);
 }
 
+// A strong keyspace fails over instead of waiting for a slow peer. An optimistic one may have no
+// better link, so a queue that holds only its messages waits longer.
+static bool has_timed_out(const struct parcel_queue *queue, uint64_t now_us)
+{
+    if (now_us < queue->moved_us + PARCEL_PATIENCE_US)
+        return false;
+    for (struct list *link = queue->parcels.next; link != &queue->parcels; link = link->next)
+        if (!message_is_optimistic(parcel_of(link)->kind))
+            return true;
+    return queue->is_forgotten || now_us >= queue->moved_us + PARCEL_OPTIMISTIC_PATIENCE_US;
+}
+
 void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects)
 {
     if (list_empty(&queue->parcels))
         return;
-    if (effects->now_us >= queue->moved_us + PARCEL_PATIENCE_US) {
+    if (has_timed_out(queue, effects->now_us)) {
         take_to(queue, queue->end);
         queue->reached = queue->end;
         congestion_on_timeout(&queue->congestion);

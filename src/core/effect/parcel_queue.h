@@ -24,8 +24,10 @@
 // sends all of its uncommitted records in one message.
 #define MEMBER_MESSAGE_BYTES_MAX (768u << 20)
 #define PARCEL_QUEUE_BYTES_MAX (64u << 20)
-// A peer's send queue is discarded if the peer acknowledges nothing for this long.
+// A peer's send queue is discarded if the peer acknowledges nothing for this long. The second time
+// applies if all of its messages belong to optimistic keyspaces, unless the peer has restarted.
 #define PARCEL_PATIENCE_US (3 * 1000 * 1000)
+#define PARCEL_OPTIMISTIC_PATIENCE_US (15 * 1000 * 1000)
 
 struct effects;
 
@@ -44,6 +46,7 @@ struct parcel_queue {
     // The stream position where the last resend began. If the peer reports a gap at this position
     // again, the report is ignored.
     uint64_t again_from;
+    bool is_forgotten; // the last acknowledgement was below `taken`, as after the peer's restart
     uint64_t timed_to; // the stream position whose round trip is being measured; 0 if none
     uint64_t timed_us;
     uint64_t timed_bytes; // the bytes that were in flight at `timed_us`

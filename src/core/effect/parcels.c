@@ -7,6 +7,12 @@
 
 // A peer's send queue and reassembly state are freed after this long without a large transfer.
 enum { IDLE_US = 30 * 1000 * 1000 };
+enum { BACKLOG_US = 3 * 1000 * 1000 };
+
+struct stream_start {
+    uint64_t stream;
+    uint64_t us;
+};
 
 struct parcel_peer {
     struct table_node node;
@@ -14,6 +20,9 @@ struct parcel_peer {
     struct parcel_stream stream;
     uint64_t heard_us;
     uint64_t used_us;
+    struct stream_start incoming;
+    struct stream_start outgoing;
+    uint64_t backlog_us;
 };
 
 void parcels_init(struct parcels *parcels, uint64_t self)
@@ -89,6 +98,16 @@ size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t p
     return length;
 }
 
+// A stream ends when the sender's queue is empty, so one that lasts long indicates a backlog.
+static void note_activity(struct parcel_peer *peer, struct stream_start *start, uint64_t stream,
+                          uint64_t now_us)
+{
+    if (start->us == 0 || start->stream != stream)
+        *start = (struct stream_start){.stream = stream, .us = now_us};
+    else if (now_us >= start->us + BACKLOG_US)
+        peer->backlog_us = now_us;
+}
+
 struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *effects,
                                        uint64_t store_id, const struct message *message,
                                        bool is_member)
@@ -100,6 +119,7 @@ struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *
     if (!parcel_stream_take(stream, message))
         return NULL;
     peer->heard_us = parcels->moved_us = effects->now_us;
+    note_activity(peer, &peer->incoming, stream->number, effects->now_us);
     struct message taken = {.kind = MESSAGE_PIECES_TAKEN,
                             .pieces_taken = {.stream = stream->number,
                                              .position = parcel_stream_reach(stream),
@@ -116,6 +136,7 @@ void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t
     if (peer == NULL)
         return;
     peer->used_us = parcels->moved_us = effects->now_us;
+    note_activity(peer, &peer->outgoing, taken->stream, effects->now_us);
     parcel_queue_on_taken(&peer->queue, effects, taken);
 }
 
@@ -168,6 +189,12 @@ uint64_t parcels_heard_us(const struct parcels *parcels, uint64_t store_id)
 {
     const struct parcel_peer *peer = find(parcels, store_id);
     return peer != NULL ? peer->heard_us : 0;
+}
+
+uint64_t parcels_backlog_us(const struct parcels *parcels, uint64_t store_id)
+{
+    const struct parcel_peer *peer = find(parcels, store_id);
+    return peer != NULL ? peer->backlog_us : 0;
 }
 
 uint64_t parcels_deadline_us(uint64_t since_us, uint64_t age_us, uint64_t moved_us)

@@ -91,6 +91,16 @@ void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct repl
     buf_release(&wanted);
 }
 
+// A peer repeats its request every ASKED_US. On a link that needs longer for a large reply, the
+// copies would fill the send queue, so anti-entropy delivers such operations instead.
+static bool would_add_to_backlog(const struct effects *effects, uint64_t peer, size_t bytes)
+{
+    uint64_t backlog_us = parcels_backlog_us(effects->parcels, peer);
+    return bytes >= PARCEL_BYTES_MIN && backlog_us != 0 &&
+           effects->now_us < backlog_us + SESSION_IDLE_US &&
+           parcels_has(effects->parcels, peer, UINT64_MAX);
+}
+
 static void send_operations(struct gossip *gossip, struct effects *effects, struct replica *replica,
                             uint64_t peer)
 {
@@ -98,11 +108,11 @@ static void send_operations(struct gossip *gossip, struct effects *effects, stru
                               .rumor_operations = {.space = replica->space.id,
                                                    .operations = buf_slice(&gossip->scratch)}};
     size_t bytes = gossip->scratch.length;
-    if (bytes == 0)
-        return;
-    effects_send(effects, peer, 0, &message);
-    gossip->counts.payload_bytes += bytes;
-    gossip->world.allowance_bytes -= (int64_t)bytes;
+    if (bytes > 0 && !would_add_to_backlog(effects, peer, bytes)) {
+        effects_send(effects, peer, 0, &message);
+        gossip->counts.payload_bytes += bytes;
+        gossip->world.allowance_bytes -= (int64_t)bytes;
+    }
     buf_clear(&gossip->scratch);
 }
 

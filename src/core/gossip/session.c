@@ -291,11 +291,22 @@ void session_on_message(struct session *session, struct effects *effects,
     session_pump(session, effects);
 }
 
+// The next message may be slow to cross the link, or may wait behind one that is.
+static bool has_timed_out(const struct session *session, const struct effects *effects)
+{
+    uint64_t now_us = effects->now_us;
+    if (now_us < session->touched_us + SESSION_IDLE_US)
+        return false;
+    uint64_t backlog_us = parcels_backlog_us(effects->parcels, session->peer);
+    return backlog_us == 0 || now_us >= backlog_us + SESSION_IDLE_US ||
+           now_us >= session->touched_us + SESSION_BACKLOG_US;
+}
+
 void session_pump(struct session *session, struct effects *effects)
 {
     if (session->over)
         return;
-    if (session->space->forgetting || effects->now_us >= session->touched_us + SESSION_IDLE_US) {
+    if (session->space->forgetting || has_timed_out(session, effects)) {
         session_break(session, effects, SESSION_BROKEN, true);
         return;
     }

@@ -39,8 +39,10 @@
 #define SESSION_PORTION_BYTES (128u << 10)
 #define SESSION_WINDOW 8u
 #define SESSION_WINDOW_BYTES (1u << 20)
-// A value of the greatest size may take so long.
+// A session waits this long for the next message, or up to SESSION_BACKLOG_US while large messages
+// are crossing a slow link.
 #define SESSION_IDLE_US (UINT64_C(30) * 1000 * 1000)
+#define SESSION_BACKLOG_US (UINT64_C(600) * 1000 * 1000)
 // Live versions of one slot, past which it cannot be compared.
 #define SESSION_SLOT_ITEMS_MAX (1u << 17)
 // Versions that one session has to send because they were asked for, and that it drops at its
@@ -186,7 +188,7 @@ void session_on_message(struct session *session, struct effects *effects,
 // Answers what is durable by now. To be followed by session_pump.
 void session_on_durable(struct session *session, struct effects *effects, uint64_t token);
 
-// Sends what may be sent; ends a session in which nothing came for SESSION_IDLE_US.
+// Sends what may be sent; ends a session that has timed out (SESSION_IDLE_US).
 void session_pump(struct session *session, struct effects *effects);
 
 // Whether it has ended, and may be freed; then the verdicts and `audit.clean` say how.

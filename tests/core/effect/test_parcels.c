@@ -318,6 +318,49 @@ TEST(test_parcels__are_given_up_when_nobody_takes_them)
     bench_free(bench);
 }
 
+static void give_operations(struct bench *bench)
+{
+    static const uint8_t operations[2 * CONGESTION_WINDOW_FIRST];
+    struct message message = {
+        .kind = MESSAGE_RUMOR_OPERATIONS,
+        .rumor_operations = {.operations = slice_of(operations, sizeof operations)}};
+    effects_send(&bench->ends[ONE].effects, store_of(OTHER), 0, &message);
+    carry(bench, ONE);
+}
+
+TEST(test_parcels__wait_longer_for_optimistic_messages_only)
+{
+    struct bench *bench = bench_new(1);
+    const struct parcels *parcels = &bench->ends[ONE].parcels;
+    bench->lose_one_in = 1;
+    give_operations(bench);
+    pass(bench, PARCEL_OPTIMISTIC_PATIENCE_US - 1);
+    assert_true(parcels_has(parcels, store_of(OTHER), UINT64_MAX));
+    pass(bench, 1);
+    assert_false(parcels_has(parcels, store_of(OTHER), UINT64_MAX));
+
+    give_operations(bench);
+    give(bench, ONE, 1, PARCEL_BYTES_MIN);
+    pass(bench, PARCEL_PATIENCE_US);
+    assert_false(parcels_has(parcels, store_of(OTHER), UINT64_MAX));
+    bench_free(bench);
+}
+
+TEST(test_parcels__do_not_wait_longer_for_a_peer_that_has_restarted)
+{
+    struct bench *bench = bench_new(1);
+    give_operations(bench);
+    for (unsigned pieces = bench->under_way, i = 0; i <= pieces; i++)
+        deliver_one(bench);
+    parcels_release(&bench->ends[OTHER].parcels);
+    parcels_init(&bench->ends[OTHER].parcels, store_of(OTHER));
+    while (bench->under_way > 0)
+        deliver_one(bench);
+    pass(bench, PARCEL_PATIENCE_US);
+    assert_false(parcels_has(&bench->ends[ONE].parcels, store_of(OTHER), UINT64_MAX));
+    bench_free(bench);
+}
+
 TEST(test_parcels__keep_a_bounded_queue)
 {
     struct bench *bench = bench_new(1);

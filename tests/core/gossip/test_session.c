@@ -297,6 +297,40 @@ TEST(test_session__ends_when_nothing_comes)
     session_bench_free(bench);
 }
 
+// Returns how long A's session lasts while it receives only one fragment per second.
+static uint64_t lasts_beside_fragments_us(bool is_one_stream)
+{
+    struct session_bench *bench = session_bench_new(2, NULL);
+    struct parcels parcels;
+    struct effects effects;
+    uint64_t seconds = 0;
+    bench_put(bench->spaces, A, "k", "v");
+    session_bench_open(bench, A, B, false);
+    session_bench_lose_all(bench);
+    parcels_init(&parcels, A + 1);
+    effects_init(&effects);
+    bench_effects(bench->spaces, A)->parcels = &parcels;
+    for (; session_bench_count(bench, A) > 0; seconds++) {
+        const struct message piece = {.kind = MESSAGE_PIECE,
+                                      .piece = {.stream = is_one_stream ? 1 : 1 + seconds,
+                                                .position = is_one_stream ? seconds : 0,
+                                                .bytes = slice_of_text("x")}};
+        assert_null(
+            parcels_on_piece(&parcels, effects_at(&effects, bench->now_us), B + 1, &piece, false));
+        session_bench_wait(bench, 1000000);
+    }
+    session_bench_free(bench);
+    effects_release(&effects);
+    parcels_release(&parcels);
+    return seconds * 1000000;
+}
+
+TEST(test_session__waits_for_a_slow_transfer_but_not_for_many_quick_ones)
+{
+    assert_int_equal(lasts_beside_fragments_us(true), SESSION_BACKLOG_US);
+    assert_int_equal(lasts_beside_fragments_us(false), SESSION_IDLE_US);
+}
+
 TEST(test_session__ends_when_the_other_knows_it_no_more)
 {
     struct session_bench *bench = session_bench_new(2, NULL);
