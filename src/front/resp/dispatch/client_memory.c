@@ -8,6 +8,7 @@
 
 enum {
     STALLED_US = 3 * 1000 * 1000,
+    LONG_RUN_US = STALLED_US / 2,
     FULL_US_MAX = 20 * 1000 * 1000,
     // The replies to commands that were already submitted can exceed the limit by this factor.
     EXCESS_FACTOR_MAX = 8,
@@ -37,7 +38,8 @@ static bool is_stalled(const struct client *client)
     bool waits_for_node = client->task.asked > 0 || !list_empty(&client->turn);
     return client->profile.held >= resp->held_bytes_max / SMALL_SHARE_DIVISOR &&
            (has_unread_replies || !waits_for_node) &&
-           resp->run_us >= client->stream.moved_us + STALLED_US;
+           resp->run_us >= client->stream.moved_us + STALLED_US &&
+           resp->run_us >= resp->long_run_end_us + STALLED_US;
 }
 
 static struct client *find_largest(struct resp *resp, bool only_stalled)
@@ -60,6 +62,10 @@ struct client *client_memory_find_excess(struct resp *resp)
     }
     if (resp->full_us == 0)
         resp->full_us = resp->run_us;
+    // I/O threads get the replies only at the end of a run, so no client could read them earlier.
+    uint64_t now_us = resp_now_us(resp);
+    if (now_us >= resp->run_us + LONG_RUN_US)
+        resp->long_run_end_us = now_us;
     bool is_urgent = resp->run_us - resp->full_us >= FULL_US_MAX ||
                      resp->held_bytes / EXCESS_FACTOR_MAX > resp->held_bytes_max;
     // After a long turn, all clients look stalled.
