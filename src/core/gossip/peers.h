@@ -95,8 +95,8 @@ bool peer_is_heard(const struct peer *peer, uint64_t now_us);
 // A random peer that was greeted, is heard and keeps the space; for 0, which asks for somebody to
 // greet, any space. One draw in eight (for 0, one in two), and every draw when there is no such
 // peer, goes to one that is away: not greeted yet, or not heard and keeps the space; of these to
-// who was tried longest ago. Every second of those draws goes to the newest peer that others have
-// named and that has not been tried, if there is one. NULL when there is nobody to try.
+// who was tried longest ago. Those draws alternate with the most recently discovered untried peer,
+// if there is one. Returns NULL if no peer qualifies.
 struct peer *peers_choose(struct peers *peers, uint64_t space, uint64_t now_us);
 
 // Appends up to PEERS_TOLD_MAX random peers that are heard and have an address: store id and
