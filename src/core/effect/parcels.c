@@ -191,10 +191,11 @@ uint64_t parcels_heard_us(const struct parcels *parcels, uint64_t store_id)
     return peer != NULL ? peer->heard_us : 0;
 }
 
-uint64_t parcels_backlog_us(const struct parcels *parcels, uint64_t store_id)
+bool parcels_had_backlog(const struct parcels *parcels, uint64_t store_id, uint64_t now_us,
+                         uint64_t within_us)
 {
     const struct parcel_peer *peer = find(parcels, store_id);
-    return peer != NULL ? peer->backlog_us : 0;
+    return peer != NULL && peer->backlog_us != 0 && now_us < peer->backlog_us + within_us;
 }
 
 uint64_t parcels_deadline_us(uint64_t since_us, uint64_t age_us, uint64_t moved_us)

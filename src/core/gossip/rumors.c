@@ -95,9 +95,8 @@ void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct repl
 // copies would fill the send queue, so anti-entropy delivers such operations instead.
 static bool would_add_to_backlog(const struct effects *effects, uint64_t peer, size_t bytes)
 {
-    uint64_t backlog_us = parcels_backlog_us(effects->parcels, peer);
-    return bytes >= PARCEL_BYTES_MIN && backlog_us != 0 &&
-           effects->now_us < backlog_us + SESSION_IDLE_US &&
+    return bytes >= PARCEL_BYTES_MIN &&
+           parcels_had_backlog(effects->parcels, peer, effects->now_us, SESSION_IDLE_US) &&
            parcels_has(effects->parcels, peer, UINT64_MAX);
 }
 

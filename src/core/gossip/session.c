@@ -297,8 +297,7 @@ static bool has_timed_out(const struct session *session, const struct effects *e
     uint64_t now_us = effects->now_us;
     if (now_us < session->touched_us + SESSION_IDLE_US)
         return false;
-    uint64_t backlog_us = parcels_backlog_us(effects->parcels, session->peer);
-    return backlog_us == 0 || now_us >= backlog_us + SESSION_IDLE_US ||
+    return !parcels_had_backlog(effects->parcels, session->peer, now_us, SESSION_IDLE_US) ||
            now_us >= session->touched_us + SESSION_BACKLOG_US;
 }
 
