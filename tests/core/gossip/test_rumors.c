@@ -1,5 +1,6 @@
 // How news spreads among peers that are all there.
 
+#include "core/effect/parcels.h"
 #include "gossip_bench.h"
 #include "testing.h"
 
@@ -296,6 +297,54 @@ TEST(test_rumors__give_no_more_than_may_be_sent)
     assert_true(gossip_bench_all_equal(bench));
     assert_in_range(payloads(bench), COUNT, COUNT + 2);
     gossip_bench_free(bench);
+}
+
+// Writes a value at A, lets B request it, and returns whether A sends it.
+static bool sends_value(struct gossip_bench *bench, size_t bytes)
+{
+    const struct gossip_counts *counts = &gossip_bench_core(bench, A)->counts;
+    uint64_t before = counts->payload_bytes;
+    struct buf dots;
+    gossip_bench_put_bytes(bench, A, "k", bytes);
+    gossip_bench_sync(bench, A);
+    buf_init(&dots, 1 << 16);
+    append_dot(&dots, dot_of(bench, A));
+    ask_for(bench, B, A, buf_slice(&dots));
+    buf_release(&dots);
+    return counts->payload_bytes > before;
+}
+
+// Returns whether A queues a value behind a large one, when a transfer from B has been advancing
+// for `transfer_us`.
+static bool sends_behind_a_large_value(size_t bytes, uint64_t transfer_us)
+{
+    struct gossip_bench *bench = bench_new(2, 0);
+    struct parcels parcels;
+    struct effects effects;
+    gossip_bench_isolate(bench, A, true);
+    parcels_init(&parcels, GOSSIP_BENCH_ID(A));
+    effects_init(&effects);
+    for (uint64_t i = 0; i < 2; i++) {
+        const struct message piece = {
+            .kind = MESSAGE_PIECE,
+            .piece = {.stream = 1, .position = i, .bytes = slice_of_text("x")}};
+        effects_at(&effects, bench->now_us - (1 - i) * transfer_us);
+        assert_null(parcels_on_piece(&parcels, &effects, GOSSIP_BENCH_ID(B), &piece, false));
+    }
+    bench->peers[A].effects.parcels = &parcels;
+    assert_true(sends_value(bench, PARCEL_BYTES_MIN));
+    bool is_sent = sends_value(bench, bytes);
+    gossip_bench_free(bench);
+    effects_release(&effects);
+    parcels_release(&parcels);
+    return is_sent;
+}
+
+TEST(test_rumors__add_no_large_value_to_the_queue_of_a_slow_link)
+{
+    assert_false(sends_behind_a_large_value(PARCEL_BYTES_MIN, 5 * SECOND));
+    assert_true(sends_behind_a_large_value(PARCEL_BYTES_MIN, 1 * SECOND));
+    assert_true(sends_behind_a_large_value(PARCEL_BYTES_MIN / 2, 5 * SECOND));
 }
 
 static struct operation operation_of(uint64_t sequence, const char *key)
