@@ -138,10 +138,12 @@ COMMAND_TEST(test_field_expiry__restore_keeps_the_times_once_all_nodes_know_them
 COMMAND_TEST(test_field_expiry__nothing_expires_while_an_import_follows_its_source)
 {
     add_expiring(2);
+    EXPECT("set k v px 100", "+OK");
     import_state_write(memory_source_begin(&fixture.source), (struct import_state){.id = 1});
     assert_int_equal(txn_commit(&fixture.source.txn), ERR_OK);
     setting->now_ms += 200;
     run_tasks();
+    EXPECT("exists k", ":1");
     EXPECT("hpexpireat h 5 fields 1 f0", "[:1]");
     EXPECT("hpttl h fields 2 f0 f1", "[:0, :0]");
     for (unsigned i = 0; i < 2; i++) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/txn/flush.h"
+#include "core/txn/import_state.h"
 #include "core/txn/keys.h"
 
 #include <stdlib.h>
@@ -126,12 +127,21 @@ struct txn *memory_source_begin(struct memory_source *source)
     return &source->txn;
 }
 
+// An import suspends the expiry of keys, so collecting an overdue key would never remove it.
+static bool is_suspended(struct memory_source *source, struct slice name)
+{
+    struct import_state import;
+    return store_key_kind(name) == RECORD_KEY &&
+           import_state_read(memory_source_begin(source), &import);
+}
+
 static bool find_due(struct memory_source *source, struct store_key *out)
 {
     struct ordered_node *node = ordered_seek(&source->records, slice_of(NULL, 0));
     for (; node != NULL; node = ordered_next(node)) {
         uint64_t expiry_ms = stored_of(node)->record.expiry_ms;
-        if (expiry_ms != 0 && expiry_ms <= source->txn.setting.now_ms) {
+        if (expiry_ms != 0 && expiry_ms <= source->txn.setting.now_ms &&
+            !is_suspended(source, node->key)) {
             store_key_copy(out, node->key);
             return true;
         }
