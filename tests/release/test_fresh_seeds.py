@@ -2,6 +2,7 @@
 
 import secrets
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import seeds
 
@@ -25,25 +26,29 @@ SANITIZED_RUNS = [(6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epide
 
 
 class FreshSeeds(seeds.SeedsTest):
-    def check(self, program: str, runs: list[tuple[int, str]], *options: str) -> None:
-        failures = []
-        for count, command in runs:
-            first = 1 + secrets.randbelow(10**9)
-            arguments = [*command.split(), "--seeds", f"{first}..{first + count - 1}", *options]
-            print("brusio-sim", *arguments, flush=True)
-            run = self.simulate(program, *arguments)
-            if run.returncode != 0:
-                failures.append(f"{command}: {run.stdout}")
-        self.assertFalse(failures, "\n".join(failures))
+    def failure(self, program: str, count: int, command: str, *options: str) -> str:
+        """Returns the output of a run that failed, or an empty string."""
+        first = 1 + secrets.randbelow(10**9)
+        arguments = [*command.split(), "--seeds", f"{first}..{first + count - 1}", *options]
+        print(" ".join(["brusio-sim", *arguments]), flush=True)
+        run = self.simulate(program, *arguments)
+        return f"{command}: {run.stdout}\n" if run.returncode != 0 else ""
+
+    def check(self, program: str, runs: list[tuple[int, str]]) -> None:
+        failures = "".join(self.failure(program, *run, "--jobs", seeds.JOBS) for run in runs)
+        self.assertFalse(failures, failures)
 
     def test_random_faults(self) -> None:
-        self.check(seeds.FAST, PARALLEL_RUNS, "--jobs", seeds.JOBS)
+        self.check(seeds.FAST, PARALLEL_RUNS)
 
     def test_scenarios(self) -> None:
-        self.check(seeds.FAST, SCENARIOS)
+        # The scenarios lack --jobs, so several of them run at once.
+        with ThreadPoolExecutor(int(seeds.JOBS)) as pool:
+            failures = "".join(pool.map(lambda run: self.failure(seeds.FAST, *run), SCENARIOS))
+        self.assertFalse(failures, failures)
 
     def test_under_the_sanitizers(self) -> None:
-        self.check(seeds.CHECKED, SANITIZED_RUNS, "--jobs", seeds.JOBS)
+        self.check(seeds.CHECKED, SANITIZED_RUNS)
 
 
 if __name__ == "__main__":
