@@ -95,6 +95,20 @@ static node_id choose_for_links(const struct health *health, const struct cluste
     return chosen;
 }
 
+// Returns whether `self` has seen for itself that a member which `id` cannot reach is running. The
+// reports do not prove that: a paused node does not report a crash, and it counts the messages that
+// it reads after the pause as new. The crash then looks like a broken link to the third node.
+static bool is_link_confirmed(const struct health *health, const struct cluster_map *map,
+                              node_id self, node_id id)
+{
+    uint64_t since_us = health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) / 2;
+    node_set ends = conflicts_of(health, map, id);
+    for (node_id end = node_set_first(ends); end != NODE_NONE; end = node_set_after(ends, end))
+        if (end == self || health->members[end].heard_us >= since_us)
+            return true;
+    return false;
+}
+
 static bool is_held_for_links(const struct health *health, const struct cluster_map *map,
                               const struct map_node *node)
 {
@@ -278,7 +292,8 @@ struct exclusion exclusion_next(const struct health *health, const struct cluste
         !reaches_quorum(health, map, self))
         return (struct exclusion){.node = NODE_NONE};
     node_id id = choose_for_links(health, map);
-    if (id != NODE_NONE)
+    if (id != NODE_NONE &&
+        (!reaches_quorum(health, map, id) || is_link_confirmed(health, map, self, id)))
         return (struct exclusion){.node = id, .reason = DOWN_BROKEN_LINK};
     id = choose_for_disk(health, map);
     if (id != NODE_NONE)

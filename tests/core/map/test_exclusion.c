@@ -16,8 +16,10 @@ static void begin(node_id nodes)
     fixture_add_keyspace(&map, &set);
     health = (struct health){0};
     health_on_map(&health, &map, 1);
-    for (node_id id = 1; id <= nodes; id++)
+    for (node_id id = 1; id <= nodes; id++) {
         health_on_report(&health, id, &(struct health_report){.disk_latency_us = FAST_US}, 1);
+        health_on_heard(&health, id, LATER_US);
+    }
 }
 
 static void report_unheard(node_id reporter, node_set unheard)
@@ -100,6 +102,25 @@ TEST(test_exclusion__does_not_mistake_a_crash_for_broken_links)
     health_on_own_report(&health, 2, &(struct health_report){.unheard = node_bit(1)}, REPORT_US);
     assert_int_equal(excluded(), NODE_NONE);
     assert_false(health_has_faults(&health, &map));
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__keeps_the_replica_of_a_crashed_primary_while_the_third_node_is_paused)
+{
+    // Node 2 has the report that node 3 sent before the pause, which says that it hears node 1.
+    begin(3);
+    health_on_heard(&health, 1, 1);
+    health_on_own_report(&health, 2, &(struct health_report){.unheard = node_bit(1)}, REPORT_US);
+    assert_int_equal(excluded(), NODE_NONE);
+    cluster_map_release(&map);
+
+    // Node 2 resumes, and reads the last messages of node 1 together with the report of node 3.
+    begin(3);
+    report_unheard(3, node_bit(1));
+    health_on_heard(&health, 1, REPORT_US + 1000);
+    assert_int_equal(excluded(), NODE_NONE);
+    health_on_heard(&health, 1, LATER_US);
+    assert_int_equal(excluded(), 3);
     cluster_map_release(&map);
 }
 
