@@ -450,8 +450,11 @@ static void continue_trim(struct store_logged *store)
     if (store->trim != ERR_BUSY)
         return;
     store->trim = hot_store_trim(store->hot);
-    if (store->trim == ERR_OK)
-        store_lmdb_compact(store->lmdb);
+    if (store->trim != ERR_OK)
+        return;
+    // The copy must not be preallocated for the memtables that have just been flushed.
+    preallocate(store);
+    store_lmdb_compact(store->lmdb);
 }
 
 static uint64_t disk_bytes(const struct store_logged *store)

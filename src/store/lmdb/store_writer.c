@@ -258,12 +258,21 @@ static void end_compaction(struct store_writer *writer, enum err error)
 static int measure_file(struct store_writer *writer)
 {
     MDB_txn *txn = NULL;
+    uint64_t former_bytes = writer->budget.used_bytes;
     writer->budget.file_bytes_max = writer->config.env->file_bytes_max;
     int result = mdb_txn_begin(writer->config.env->lmdb, NULL, MDB_RDONLY, &txn);
     if (result == MDB_SUCCESS)
         result = store_env_measure(writer->config.env, txn, &writer->budget);
     if (txn != NULL)
         mdb_txn_abort(txn);
+    // The loop's estimate includes the pages of the replaced file. Preallocating that much would
+    // take back the space that a compaction has saved.
+    uint64_t used_bytes = writer->budget.used_bytes;
+    uint64_t saved_bytes = former_bytes > used_bytes ? former_bytes - used_bytes : 0;
+    pthread_mutex_lock(&writer->mutex);
+    uint64_t expected_bytes = writer->expected_bytes;
+    writer->expected_bytes = expected_bytes > saved_bytes ? expected_bytes - saved_bytes : 0;
+    pthread_mutex_unlock(&writer->mutex);
     look_after_disk(writer);
     return result;
 }

@@ -15,6 +15,7 @@ enum {
     LONG_BYTES = 20000, // stored in chunks
     SHORT_BYTES = 200,
     LIMIT_BYTES = 64 << 20, // makes the memtables small, so that they are flushed during the copy
+    RESERVE_BYTES_MAX = STORE_RESERVE_DISK_BYTES / 4 * 3 + (1 << 20),
     BATCH_KEYS = 20,
     POLL_US = 1000
 };
@@ -123,9 +124,31 @@ TEST_WITH(test_compaction__returns_the_space_of_an_emptied_store, make_scratch, 
     struct compaction_status status = compact(false);
     assert_int_equal(status.state, COMPACTION_DONE);
     // Only the preallocated reserve remains.
-    assert_in_range(status.disk_bytes, 1, STORE_RESERVE_DISK_BYTES / 4 * 3 + (1 << 20));
+    assert_in_range(status.disk_bytes, 1, RESERVE_BYTES_MAX);
     assert_contents();
     assert_int_not_equal(access(copy_path(), F_OK), 0);
+    store_fixture_close(&fixture);
+}
+
+TEST_WITH(test_compaction__returns_the_space_of_partly_filled_pages, make_scratch, remove_scratch)
+{
+    enum { RECORDS = 24000, RECORD_BYTES = 400 };
+    assert_int_equal(open_store(), ERR_OK);
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned number = 0; number < RECORDS; number++) {
+            struct slice key = slice_of(&number, sizeof number);
+            if (round == 0)
+                fixture.port.ops->put(fixture.port.self, STORE_RECORDS, key,
+                                      slice_of(value, RECORD_BYTES));
+            else if (number / 256 % 2 == 0)
+                fixture.port.ops->remove(fixture.port.self, STORE_RECORDS, key);
+            if (number % 1000 == 999)
+                assert_int_equal(commit(), ERR_OK);
+        }
+        struct compaction_status status = compact(false);
+        assert_int_equal(status.state, COMPACTION_DONE);
+        assert_in_range(status.disk_bytes, 1, status.used_bytes + RESERVE_BYTES_MAX);
+    }
     store_fixture_close(&fixture);
 }
 
