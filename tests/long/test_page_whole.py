@@ -66,16 +66,18 @@ class Page(unittest.TestCase):
         path = "/v1/annotations/" + self.ask(HERE, "POST", "/v1/annotations", note).json()["annotation"]["id"]
         self.assertEqual(self.ask(THERE, "POST", "/v1/channels", {"name": "apart"}).status // 100, 2)
         cluster.wait_for("the other peer has it", lambda: self.ask(THERE, "GET", path).status == 200)
-        nodes.kill(THERE)
-        for member in range(1, MEMBERS + 1):
-            nodes.send(member, signal.SIGSTOP)
-        self.assertEqual(self.ask(HERE, "PATCH", path, {"text": "said here"}).status, 200)
-        nodes.send(HERE, signal.SIGSTOP)
-        nodes.launch(THERE, "--peer")
-        cluster.wait_for("the other peer answers", lambda: self.answers(THERE))
-        self.assertEqual(self.ask(THERE, "PATCH", path, {"text": "said there"}).status, 200)
-        for node in range(1, HERE + 1):
-            nodes.send(node, signal.SIGCONT)
+        nodes.stop_node(THERE)  # a peer shows a received note before it is durable, so a kill could lose it
+        try:
+            for member in range(1, MEMBERS + 1):
+                nodes.send(member, signal.SIGSTOP)
+            self.assertEqual(self.ask(HERE, "PATCH", path, {"text": "said here"}).status, 200)
+            nodes.send(HERE, signal.SIGSTOP)
+            nodes.launch(THERE, "--peer")
+            cluster.wait_for("the other peer answers", lambda: self.answers(THERE))
+            self.assertEqual(self.ask(THERE, "PATCH", path, {"text": "said there"}).status, 200)
+        finally:
+            for node in range(1, HERE + 1):
+                nodes.send(node, signal.SIGCONT)
         nodes.await_serving(*range(1, MEMBERS + 1))
         cluster.wait_for("both versions", lambda: self.ask(HERE, "GET", path).json()["annotation"]["conflicts"])
 
