@@ -24,6 +24,9 @@ class Seeds(Epidemic):
     def test_large_values_on_links_with_seconds_of_delay(self):
         self.assert_pass("264923695", "264924150", "264925014")
 
+    def test_a_disk_loses_the_only_copy_of_a_write_that_superseded_stable_versions(self):
+        self.assert_pass("316970463")
+
     def test_fifty_peers(self):
         self.run_all(seeds.FAST, 1, 4, "--peers", "50")
 

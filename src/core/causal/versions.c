@@ -242,8 +242,15 @@ static bool take_if_room(struct versions *versions, const struct operation *oper
     return taken;
 }
 
+// A value that was retained for stable reads is not live. If a damaged disk has lost the operation
+// that superseded it, it counts as missing, so that an audit makes it live again (rule R13c).
+static bool lacks_value(const struct version *version, bool covered)
+{
+    return version->state == VERSION_BARE || (version->state == VERSION_KEPT && !covered);
+}
+
 static enum presence presence_of(const struct versions *versions, struct dot dot,
-                                 const struct sha256 *id)
+                                 const struct sha256 *id, bool covered)
 {
     enum presence presence = PRESENCE_NONE;
     for (uint32_t i = 0; i < versions->count; i++) {
@@ -251,7 +258,7 @@ static enum presence presence_of(const struct versions *versions, struct dot dot
         if (version->is_gone || !dot_equal(version->header.dot, dot))
             continue;
         if (is_of(version, dot, id))
-            return version->state == VERSION_BARE ? PRESENCE_BARE : PRESENCE_WHOLE;
+            return lacks_value(version, covered) ? PRESENCE_BARE : PRESENCE_WHOLE;
         presence = PRESENCE_OTHER;
     }
     return presence;
@@ -262,8 +269,8 @@ struct arrival_result versions_apply(struct versions *versions, const struct ope
                                      bool audit, const struct knowledge *stable)
 {
     CHECK((unsigned)form < OPERATION_FORM_COUNT && operation->dead == (form == OPERATION_DELETE));
-    enum presence presence = presence_of(versions, operation->dot, id);
     bool covered = versions_cover(versions, operation->dot);
+    enum presence presence = presence_of(versions, operation->dot, id, covered);
     const struct row *row = row_of(form, known, audit, presence, covered);
     if (row->state != VERSION_STATE_COUNT &&
         !take_if_room(versions, operation, id, row->state, stable, VERSIONS_MAX))

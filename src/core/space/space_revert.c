@@ -24,7 +24,7 @@ void space_revert(struct space *space, struct effects *effects, struct slice key
     for (uint32_t i = 0; i < space->versions.count; i++) {
         struct version *version = &space->versions.list[i];
         // Drop the values of the removed versions, and of superseded versions that were retained
-        // for reads. A repair restores a version only if its value is missing here.
+        // for reads, so that no read returns such a version until a repair has restored it.
         if (state_has_value(version->state) && (version->is_gone || version->state == VERSION_KEPT))
             version->state = VERSION_BARE;
     }

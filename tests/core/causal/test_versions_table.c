@@ -159,3 +159,17 @@ TEST(test_versions_table__arrivals_are_those_of_the_table)
     for (size_t i = 0; i < sizeof seen; i++)
         assert_true(seen[i]);
 }
+
+TEST(test_versions_table__an_audit_revives_a_retained_value_whose_successor_is_lost)
+{
+    struct versions versions;
+    versions_init(&versions);
+    struct operation put = key_put(A);
+    struct sha256 id = operation_id_of(&put);
+    key_load(&versions, &put, VERSION_KEPT);
+    struct arrival_result result =
+        versions_apply(&versions, &put, &id, OPERATION_PUT, true, true, &nothing);
+    assert_int_equal(result.arrival, ARRIVAL_REVIVED);
+    assert_int_equal(key_state(&versions, &put), VERSION_LIVE);
+    key_finish(&versions);
+}
