@@ -316,7 +316,7 @@ const struct model_operation model_operations[] = {
     {"lpop KEY", FAMILY_LIST, MODEL_WRITES, lpop, NULL},
     {"lrange KEY 0 -1", FAMILY_QUEUE, MODEL_READS, lrange, NULL},
     {"rpush KEY VALUE ; ltrim KEY -20 -1", FAMILY_QUEUE, MODEL_WRITES, rpush_one, NULL},
-    {"blpop KEY 0", FAMILY_QUEUE, MODEL_BLOCKS, blpop, NULL},
+    {"blpopappend KEY 0", FAMILY_QUEUE, MODEL_BLOCKS, blpop, NULL},
     {"sort_ro KEY", FAMILY_SET, MODEL_READS, sorted_members, NULL},
     {"sadd KEY F0 F1 F2", FAMILY_SET, MODEL_WRITES, add_fields, NULL},
     {"smove KEY OTHER F0", FAMILY_SET, MODEL_WRITES, smove, NULL},

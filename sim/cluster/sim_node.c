@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
+#include "sim/cluster/pop_command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -148,6 +149,7 @@ static void end_turn(void *context, void *argument)
 static void after_event(struct sim_node *node)
 {
     struct cluster_sim *cluster = node->cluster;
+    pop_command_install(node->host);
     cluster_sim_look(node);
     watcher_sim_look(node);
     if (cluster->watch != NULL)

@@ -9,12 +9,6 @@
 
 enum { ARGUMENTS_MAX = MODEL_FIELDS + 2, TEXT_BYTES_MAX = 1 << 16 };
 
-// Records a blocking pop in the journal key, which lists the order of all writes. A blocking pop
-// cannot be part of a MULTI, so it is recorded by the next transaction of the same request. A pop
-// succeeds on a full disk, where a plain APPEND would fail, so this script uses `allow-oom`.
-static const char journal_script[] = "#!lua flags=allow-oom\n"
-                                     "return redis.call('append', KEYS[1], ARGV[1])";
-
 static bool is_blocking(const struct command_transaction *transaction)
 {
     return transaction->steps[0].operation->access == MODEL_BLOCKS;
@@ -107,12 +101,14 @@ static void add_step(struct encoder *encoder, const struct model_step *step)
     char *text = memory_copy(step->operation->commands, strlen(step->operation->commands) + 1);
     for (char *rest = text; rest != NULL;)
         expand(encoder, step, strsep(&rest, " "));
-    end_command(encoder, slice_of(NULL, 0));
+    if (step->operation->access != MODEL_BLOCKS)
+        end_command(encoder, slice_of(NULL, 0));
     free(text);
 }
 
 // Adds a command that returns the length of the journal key, which lists the order of all writes.
 // If the transaction writes, the command first appends the transaction's `number` to that key.
+// A blocking pop does this itself (pop_command.h), and only needs its last two arguments.
 static void add_journal_command(struct encoder *encoder,
                                 const struct command_transaction *transaction, uint32_t number)
 {
@@ -120,13 +116,8 @@ static void add_journal_command(struct encoder *encoder,
     buf_init(&entry, COMMAND_JOURNAL_ENTRY_BYTES);
     if (transaction->writes)
         buf_append_u32_be(&entry, number);
-    if (is_blocking(transaction)) {
-        add_word(encoder, "eval");
-        add_script(encoder, journal_script);
-        add_number(encoder, 1);
-    } else {
+    if (!is_blocking(transaction))
         add_word(encoder, transaction->writes ? "append" : "strlen");
-    }
     add_word(encoder, COMMAND_JOURNAL_KEY);
     end_command(encoder, buf_slice(&entry));
     buf_release(&entry);
@@ -193,6 +184,16 @@ static void flatten(struct slice reply, struct buf *out)
     }
 }
 
+// Appends all elements of an array but the last to `replies`, and returns the last one.
+static struct slice read_elements(struct slice array, struct buf *replies)
+{
+    struct cursor in = redis_reply_elements(array);
+    struct slice last = redis_reply_next(&in);
+    for (; cursor_left(&in) > 0; last = redis_reply_next(&in))
+        flatten(last, replies);
+    return last;
+}
+
 // Reads the results of one transaction. Returns false if the transaction did not run. Otherwise,
 // appends the replies of its commands to `replies`, and sets `last` to the final reply, the length
 // of the journal key.
@@ -204,9 +205,7 @@ static bool read_results(const struct command_transaction *transaction, struct c
         result.kind != (is_blocking(transaction) ? RESULT_REPLY : RESULT_REPLIES))
         return false;
     if (is_blocking(transaction)) {
-        flatten(result.body, replies);
-        CHECK(result_next(in, &result));
-        *last = result.body;
+        *last = read_elements(result.body, replies);
         return true;
     }
     struct cursor body = cursor_of(result.body);
@@ -288,10 +287,7 @@ static void on_resp_replies(void *context, struct cursor in)
             record_failure(call, i, redis_reply_error(last));
             continue;
         }
-        struct cursor body = redis_reply_elements(last);
-        for (last = redis_reply_next(&body); cursor_left(&body) > 0; last = redis_reply_next(&body))
-            flatten(last, &replies);
-        record_commit(call, i, &replies, last);
+        record_commit(call, i, &replies, read_elements(last, &replies));
     }
     buf_release(&replies);
     call->on_end(call->context, call->committed);
@@ -332,7 +328,7 @@ void command_call_send(struct command_call *call, struct sim_node *node)
     request.value = buf_slice(&program);
     cluster_sim_trace(call->cluster, "T%u goes to node %u", call->first_number, node->index + 1);
     call->position = call->committed = 0;
-    // The Redis server would separate a blocked pop from the transaction that records it.
+    // The Redis server does not know the command that records a blocking pop.
     if (client_net_sim_accepts(node->client_net) && !is_blocking(&call->transactions[0]))
         send_as_resp(call, node, request.value);
     else

@@ -17,6 +17,9 @@ class Seeds(Commands):
     def test_a_rollback_is_detected_while_the_only_other_replica_fails(self) -> None:
         self.run_all(seeds.FAST, 2801768, 2801768)
 
+    def test_a_request_stops_after_a_blocking_pop(self) -> None:
+        self.run_all(seeds.FAST, 613986461, 613986461)
+
 
 class Repeatability(Commands, seeds.RepeatabilityTest):
     trace_lines_least = 1000
