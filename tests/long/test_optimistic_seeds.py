@@ -26,6 +26,9 @@ class Seeds(Optimistic):
     def test_damage_found_after_a_restart_discards_received_operations(self) -> None:
         self.assert_pass("148")
 
+    def test_a_key_on_a_damaged_page_does_not_read_as_missing(self) -> None:
+        self.assert_pass("596309407")
+
 
 class Repeatability(Optimistic, seeds.RepeatabilityTest):
     trace_lines_least = 1000

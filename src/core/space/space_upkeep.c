@@ -248,6 +248,15 @@ static bool gather_entries(void *context, struct slice name, struct slice value)
     return true;
 }
 
+// A failed store reports keys as corrupt too. Their removal could not be committed, and they would
+// read as missing until the node exits.
+static bool is_torn_key(struct space *space, struct slice key)
+{
+    const struct store *store = space->store->base;
+    return space_hand_load(space, key) == ERR_CORRUPT &&
+           store->ops->room(store->self) != STORE_ROOM_NONE;
+}
+
 // A key that has lost one of its operations can be neither read nor written. It is removed whole,
 // so that an audit restores it. Returns whether the slot had such a key.
 static bool remove_torn_keys(struct space *space, struct effects *effects, uint16_t slot)
@@ -268,8 +277,7 @@ static bool remove_torn_keys(struct space *space, struct effects *effects, uint1
         struct space_entry entry;
         struct space_key operation;
         struct slice key;
-        if (!space_key_read_versions(name, &slot, &key) ||
-            space_hand_load(space, key) != ERR_CORRUPT)
+        if (!space_key_read_versions(name, &slot, &key) || !is_torn_key(space, key))
             continue;
         while (space_entry_next(&entries, &entry)) {
             space_key_operation(&operation, space->id, entry.dot, entry.id_head);
