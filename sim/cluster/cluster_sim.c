@@ -172,7 +172,7 @@ static void keep_newest(struct cluster_sim *cluster, const struct cluster_map *m
         cluster->creation_epoch = map->epoch;
     cluster_map_release(&cluster->newest);
     cluster_map_copy(&cluster->newest, map);
-    cluster->relied_on = cluster->confirmed = 0;
+    cluster->confirmed = 0;
     cluster->is_accepting = false;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct map_node *member = cluster_map_node_of_store(map, cluster->nodes[i].store_id);
@@ -228,8 +228,7 @@ void cluster_sim_look(struct sim_node *node)
     if (map->epoch != cluster->newest.epoch)
         return;
     if (agreement->phase != PROPOSER_IDLE)
-        cluster->relied_on |= agreement->relied_on;
-    cluster->confirmed |= cluster->relied_on & agreement->confirmed;
+        cluster->confirmed |= agreement->relied_on & agreement->confirmed;
     cluster->is_accepting |= agreement->phase == PROPOSER_ACCEPTING;
 }
 

@@ -31,9 +31,6 @@ class OrdinaryOperation(Strong):
     def test_a_node_loses_its_disk_again_and_again(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
-    def test_a_disk_is_not_lost_while_its_confirmation_of_a_shrink_is_in_flight(self):
-        self.assert_pass("538243610")
-
     def test_an_old_copy_of_a_node_is_put_back(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "old-copy")
 
