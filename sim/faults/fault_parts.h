@@ -29,8 +29,8 @@ bool fault_may_end(const struct faults *faults, struct rng *rng);
 bool fault_is_had_elsewhere(const struct faults *faults, const struct sim_node *node);
 
 // Whether most voters run, on the stores by which the map knows them, without this one: else nobody
-// could agree that another comes in its place. Returns false for a node that has confirmed a
-// proposal in progress, because that proposal may make it the only voter or replica.
+// could agree that another comes in its place. Returns false for a node that has been asked for its
+// last confirmation of a proposal, because that proposal may make it the only voter or replica.
 bool fault_most_vote_without(const struct faults *faults, const struct sim_node *node);
 
 // Starts a dead node's process now, unless it is to stay away.

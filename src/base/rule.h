@@ -32,6 +32,7 @@
     X(RESTART_WAIT, "restart-wait")       /* a restarted voter waits for one lease */              \
     X(NEW_VOTER_WAIT, "new-voter-wait")   /* so does one of a changed set of voters */             \
     X(RELEASE_EPOCH, "release-epoch")     /* a release is for one base epoch */                    \
+    X(CONFIRM_BALLOT, "confirm-ballot")   /* a shrink is confirmed again just before ACCEPT */     \
     X(LONGEST_PREFIX, "longest-prefix")   /* of suspects the one with the greatest stamp counts */ \
     X(PREFIX_MARKS, "prefix-marks")       /* who was only joining has no prefix */                 \
     X(PREFIX_SWEPT, "prefix-swept")   /* a prefix reaches as far as the deletes swept from it */   \

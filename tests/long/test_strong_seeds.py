@@ -289,6 +289,9 @@ class BrokenRules(Strong):
     def test_deleted_keyspaces_that_leave_their_data(self):
         self.caught("clear-deleted", start=5)
 
+    def test_a_shrink_trusts_the_release_of_a_node_that_has_lost_its_disk(self):
+        self.caught("confirm-ballot", start=538243610)
+
     def test_older_copies_that_claim_to_be_whole(self):
         self.caught("known-data", "--only", "old-copy")
 

@@ -95,6 +95,16 @@ static void on_lease_want(struct agreement *agreement, struct effects *effects,
     effects_send(effects, from->store_id, from->incarnation, &lease);
 }
 
+// Only the process that the map records can vouch for the node's data (rule 36).
+static void on_confirm_want(const struct agreement *agreement, struct effects *effects,
+                            uint64_t peer, const struct message *message)
+{
+    struct message confirm = {.kind = MESSAGE_CONFIRM,
+                              .confirm = {.counter = message->confirm_want.counter}};
+    if (agreement_is_named(agreement))
+        effects_send(effects, peer, message->from_incarnation, &confirm);
+}
+
 void agreement_on_message(struct agreement *agreement, struct effects *effects, uint64_t peer,
                           const struct message *message)
 {
@@ -122,6 +132,8 @@ void agreement_on_message(struct agreement *agreement, struct effects *effects, 
                 message->from_incarnation == from->incarnation ? node_bit(from->id) : 0;
             agreement->grants.refused_until_us[from->id] = 0;
             proposer_on_release(agreement, effects);
+        } else if (message->kind == MESSAGE_CONFIRM_WANT) {
+            on_confirm_want(agreement, effects, peer, message);
         } else if (message->kind == MESSAGE_PREPARE || message->kind == MESSAGE_ACCEPT) {
             acceptor_on_message(agreement, effects, peer, message);
         } else if (message->from_incarnation >= agreement->heard[from->id]) {

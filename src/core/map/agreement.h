@@ -34,6 +34,7 @@ enum proposer_phase {
     PROPOSER_IDLE,
     PROPOSER_RELEASING, // until every restricted node has released, or is not waited for
     PROPOSER_PREPARING,
+    PROPOSER_CONFIRMING, // until the nodes in `relied_on` have confirmed this ballot (rule 36)
     PROPOSER_ACCEPTING
 };
 
@@ -86,7 +87,7 @@ struct agreement {
     node_set leaving;      // of these, who is not live any more
     node_set insisted;     // of these, who is to lose its lease if it does not release
     node_set relied_on;    // by it: who says by a release that its process is the one that is named
-    node_set answered;     // voters that promised, or accepted, in this phase
+    node_set answered;     // nodes that promised, confirmed or accepted in this phase
     node_set relied_votes; // voters that did in this ballot
     struct ballot adopted; // the highest acceptance among the promises
     uint64_t resend_us;
@@ -95,7 +96,7 @@ struct agreement {
     uint64_t map_asked_us;
     unsigned refusals; // of this instance: each doubles the back-off
     unsigned resends;  // of this phase: each doubles the pause
-    node_set missed;   // whose releases did not come in time
+    node_set missed;   // whose releases or confirmations did not come in time
     bool foreign_seen; // a map of another cluster came
 };
 

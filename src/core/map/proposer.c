@@ -1,6 +1,7 @@
-// The proposer of the instance that decides the next map: releases, prepare, accept, decided.
+// The proposer of the instance that decides the next map: releases, prepare, confirm, accept.
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/map/agreement_parts.h"
 #include "core/map/map_step.h"
 
@@ -41,6 +42,7 @@ static bool is_voided_by(const struct agreement *agreement, node_id member, uint
                         incarnation > cluster_map_node(&agreement->map, member)->incarnation;
     return (agreement->phase == PROPOSER_RELEASING && must_confirm) ||
            (agreement->phase == PROPOSER_PREPARING && (must_confirm || has_voted)) ||
+           (agreement->phase == PROPOSER_CONFIRMING && (must_confirm || has_voted)) ||
            (agreement->phase == PROPOSER_ACCEPTING && has_voted);
 }
 
@@ -61,12 +63,12 @@ node_set agreement_take_missed(struct agreement *agreement)
     return missed;
 }
 
-// To every voter, this node's own acceptor included: the host hands a node its own messages.
-static void send_to_voters(const struct agreement *agreement, struct effects *effects,
-                           struct message *message)
+// `nodes` may include this node, because the host delivers a node's messages to itself.
+static void send_to_unanswered(const struct agreement *agreement, struct effects *effects,
+                               node_set nodes, struct message *message)
 {
-    node_set voters = agreement->map.voters & ~agreement->answered;
-    for (node_id id = node_set_first(voters); id != NODE_NONE; id = node_set_after(voters, id))
+    nodes &= ~agreement->answered;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
         agreement_send(agreement, effects, id, message);
 }
 
@@ -99,14 +101,18 @@ static void send_phase(struct agreement *agreement, struct effects *effects)
         message.prepare = (struct message_prepare){.counter = ballot->counter,
                                                    .store_id = ballot->store_id,
                                                    .incarnation = ballot->incarnation};
-        send_to_voters(agreement, effects, &message);
+        send_to_unanswered(agreement, effects, agreement->map.voters, &message);
+    } else if (agreement->phase == PROPOSER_CONFIRMING) {
+        message.kind = MESSAGE_CONFIRM_WANT;
+        message.confirm_want.counter = ballot->counter;
+        send_to_unanswered(agreement, effects, agreement->relied_on, &message);
     } else if (agreement->phase == PROPOSER_ACCEPTING) {
         message.kind = MESSAGE_ACCEPT;
         message.accept = (struct message_accept){.counter = ballot->counter,
                                                  .store_id = ballot->store_id,
                                                  .incarnation = ballot->incarnation,
                                                  .map = buf_slice(&agreement->value)};
-        send_to_voters(agreement, effects, &message);
+        send_to_unanswered(agreement, effects, agreement->map.voters, &message);
     }
 }
 
@@ -208,6 +214,20 @@ static bool adopt(struct agreement *agreement, struct slice bytes)
     return legal;
 }
 
+// Rule 36: a release can be arbitrarily old, because the proposer may have waited for other nodes
+// or retried since. The nodes therefore confirm again while the map can still be withdrawn.
+static void confirm_or_accept(struct agreement *agreement, struct effects *effects)
+{
+    if (agreement->relied_on == 0 || !cluster_map_speaks(&agreement->map, LEVEL_0_3) ||
+        !RULE(CONFIRM_BALLOT)) {
+        enter(agreement, effects, PROPOSER_ACCEPTING);
+        return;
+    }
+    agreement->retry_us =
+        effects->now_us + cluster_map_paced_us(&agreement->map, ABANDON_RELEASE_US);
+    enter(agreement, effects, PROPOSER_CONFIRMING);
+}
+
 static void on_promise(struct agreement *agreement, struct effects *effects, node_id from,
                        const struct message_promise *promise)
 {
@@ -227,6 +247,18 @@ static void on_promise(struct agreement *agreement, struct effects *effects, nod
     agreement->answered |= node_bit(from);
     agreement->relied_votes |= node_bit(from);
     if (is_majority(agreement, agreement->answered))
+        confirm_or_accept(agreement, effects);
+}
+
+static void on_confirm(struct agreement *agreement, struct effects *effects, node_id from,
+                       const struct message *message)
+{
+    if (agreement->phase != PROPOSER_CONFIRMING ||
+        !is_current(agreement, message->confirm.counter, agreement->identity.store_id,
+                    message->to_incarnation))
+        return;
+    agreement->answered |= node_bit(from);
+    if ((agreement->relied_on & ~agreement->answered) == 0)
         enter(agreement, effects, PROPOSER_ACCEPTING);
 }
 
@@ -256,9 +288,8 @@ static void on_refuse(struct agreement *agreement, uint64_t now_us,
                               .incarnation = refuse->incarnation};
     if (promised.counter > agreement->counter_seen && promised.counter < UINT64_MAX / 2)
         agreement->counter_seen = promised.counter;
-    bool preparing =
-        agreement->phase == PROPOSER_PREPARING || agreement->phase == PROPOSER_ACCEPTING;
-    if (preparing && ballot_compare(&promised, &agreement->ballot) > 0)
+    bool has_ballot = agreement->phase != PROPOSER_IDLE && agreement->phase != PROPOSER_RELEASING;
+    if (has_ballot && ballot_compare(&promised, &agreement->ballot) > 0)
         give_up(agreement, now_us);
 }
 
@@ -267,6 +298,8 @@ void proposer_on_message(struct agreement *agreement, struct effects *effects, n
 {
     if (message->kind == MESSAGE_PROMISE)
         on_promise(agreement, effects, from, &message->promise);
+    else if (message->kind == MESSAGE_CONFIRM)
+        on_confirm(agreement, effects, from, message);
     else if (message->kind == MESSAGE_ACCEPTED)
         on_accepted(agreement, effects, from, &message->accepted);
     else if (message->kind == MESSAGE_REFUSE)
@@ -292,6 +325,9 @@ void proposer_tick(struct agreement *agreement, struct effects *effects)
         prepare(agreement, effects);
     } else if (agreement->phase == PROPOSER_RELEASING && effects->now_us >= agreement->retry_us) {
         agreement->missed |= awaited(agreement, effects->now_us);
+        give_up(agreement, effects->now_us);
+    } else if (agreement->phase == PROPOSER_CONFIRMING && effects->now_us >= agreement->retry_us) {
+        agreement->missed |= agreement->relied_on & ~agreement->answered;
         give_up(agreement, effects->now_us);
     } else if (agreement->phase != PROPOSER_IDLE) {
         if (effects->now_us >= agreement->resend_us)

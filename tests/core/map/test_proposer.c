@@ -204,6 +204,84 @@ TEST_WITH(test_proposer__misses_whom_it_relied_on_in_vain, lone_voter_open, lone
     assert_int_equal(agreement_take_missed(&voter->agreement), node_bit(2));
 }
 
+// Takes the shrink to node 2 as far as the promises of a quorum.
+static void prepare_shrink(struct lone_voter *voter, uint32_t level)
+{
+    struct cluster_map *map = &voter->agreement.map;
+    map->level = voter->effects.level = level;
+    for (unsigned i = 0; i < map->node_count; i++)
+        map->nodes[i].level = level;
+    propose_alone(voter, 0);
+    lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
+    promise(voter, 1, 0, slice_of(NULL, 0));
+    promise(voter, 3, 0, slice_of(NULL, 0));
+}
+
+static void confirm(struct lone_voter *voter, node_id from, uint64_t counter, uint64_t incarnation)
+{
+    lone_voter_tell(voter, from,
+                    (struct message){.kind = MESSAGE_CONFIRM,
+                                     .to_incarnation = incarnation,
+                                     .confirm = {counter}});
+}
+
+TEST_WITH(test_proposer__needs_a_confirmation_of_its_ballot, lone_voter_open, lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    prepare_shrink(voter, LEVEL_0_3);
+    struct ballot ballot = voter->agreement.ballot;
+    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM_WANT), 1);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_CONFIRM_WANT), 0);
+    lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
+    confirm(voter, 2, ballot.counter - 1, ballot.incarnation);
+    confirm(voter, 2, ballot.counter, ballot.incarnation - 1);
+    confirm(voter, 3, ballot.counter, ballot.incarnation);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 0);
+    confirm(voter, 2, ballot.counter, ballot.incarnation);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 1);
+}
+
+// The node has lost its disk since its release, so the map would drop the last copy.
+TEST_WITH(test_proposer__abandons_an_unconfirmed_ballot, lone_voter_open, lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    prepare_shrink(voter, LEVEL_0_3);
+    agreement_tick(&voter->agreement, effects_at(&voter->effects, voter->now_us + SECOND_US));
+    assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
+    assert_int_equal(agreement_take_missed(&voter->agreement), node_bit(2));
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 0);
+}
+
+TEST_WITH(test_proposer__a_restart_voids_the_ballot_that_awaits_confirmation, lone_voter_open,
+          lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    prepare_shrink(voter, LEVEL_0_3);
+    hear(voter, 2, 2);
+    assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
+}
+
+TEST_WITH(test_proposer__does_not_ask_0_2_to_confirm_a_ballot, lone_voter_open, lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    prepare_shrink(voter, LEVEL_0_2);
+    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM_WANT), 0);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 1);
+}
+
+TEST_WITH(test_proposer__only_the_recorded_process_confirms, lone_voter_open, lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    const struct message want = {.kind = MESSAGE_CONFIRM_WANT, .confirm_want = {5}};
+    voter->effects.level = LEVEL_0_3;
+    lone_voter_tell(voter, 2, want);
+    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM), 1);
+    assert_int_equal(voter->last.confirm.counter, 5);
+    voter->agreement.identity.incarnation++;
+    lone_voter_tell(voter, 3, want);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_CONFIRM), 0);
+}
+
 TEST_WITH(test_proposer__gives_way_and_comes_back_higher, lone_voter_open, lone_voter_close)
 {
     struct lone_voter *voter = *state;
