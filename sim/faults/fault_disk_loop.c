@@ -2,7 +2,7 @@
 // nodes must keep their quorum.
 #include "sim/faults/fault_parts.h"
 
-enum { MILLISECOND_US = 1000, LOSSES_MAX = 10 };
+enum { MILLISECOND_US = 1000, LOSSES_MAX = 10, POLL_US = 200, RELEASE_WAIT_US = 1000 * 1000 };
 
 static void lose_next(struct disk_loop *loop, uint64_t us);
 
@@ -28,10 +28,39 @@ static void on_loss(void *context, void *argument)
         lose_next(loop, rng_below(&loop->rng, loop->gap_us_max));
 }
 
+// Destroys the disk as soon as the node has released its epoch, which may confirm a shrink.
+static void await_release(void *context, void *argument)
+{
+    struct disk_loop *loop = context;
+    struct cluster_sim *cluster = loop->faults->cluster;
+    const struct sim_node *node = &cluster->nodes[loop->node];
+    uint64_t now_us = timeline_now_us(cluster->timeline);
+    bool has_released =
+        fault_runs(node) && host_map(node->host) != NULL && host_agreement(node->host)->releasing;
+    if (has_released || now_us >= loop->release_due_us)
+        on_loss(loop, argument);
+    else
+        loop->event = timeline_add(cluster->timeline, now_us + POLL_US, await_release, loop, NULL);
+}
+
+// Rule 36: a change of the strategy can leave the node as the only replica of some slots.
+static void on_loss_during_shrink(void *context, void *argument)
+{
+    struct disk_loop *loop = context;
+    loop->release_due_us = timeline_now_us(loop->faults->cluster->timeline) + RELEASE_WAIT_US;
+    fault_strategy(loop->faults, &loop->rng);
+    await_release(loop, argument);
+}
+
 static void lose_next(struct disk_loop *loop, uint64_t us)
 {
-    struct timeline *timeline = loop->faults->cluster->timeline;
-    loop->event = timeline_add(timeline, timeline_now_us(timeline) + us, on_loss, loop, NULL);
+    struct cluster_sim *cluster = loop->faults->cluster;
+    struct timeline *timeline = cluster->timeline;
+    // This loss tests the second confirmation, which the protocol of 0.2.0 lacks.
+    bool during_shrink =
+        cluster_map_speaks(cluster_sim_map(cluster), LEVEL_0_3) && rng_one_in(&loop->rng, 3);
+    loop->event = timeline_add(timeline, timeline_now_us(timeline) + us,
+                               during_shrink ? on_loss_during_shrink : on_loss, loop, NULL);
 }
 
 // Adds a node and makes it lose its disk repeatedly. If the cluster already has its maximum size,

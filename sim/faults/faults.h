@@ -55,6 +55,7 @@ struct disk_loop {
     uint64_t event; // while it goes on
     struct rng rng;
     uint64_t gap_us_max;
+    uint64_t release_due_us; // until then, the next loss waits for the node's release
     unsigned node;
     uint64_t left;
 };

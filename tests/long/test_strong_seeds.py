@@ -290,7 +290,7 @@ class BrokenRules(Strong):
         self.caught("clear-deleted", start=5)
 
     def test_a_shrink_trusts_the_release_of_a_node_that_has_lost_its_disk(self):
-        self.caught("confirm-ballot", start=538243610)
+        self.caught("confirm-ballot", "--only", "disk-lost-in-a-loop")
 
     def test_older_copies_that_claim_to_be_whole(self):
         self.caught("known-data", "--only", "old-copy")
