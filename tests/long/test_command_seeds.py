@@ -29,7 +29,8 @@ class Repeatability(Commands, seeds.RepeatabilityTest):
 class BrokenRules(Commands):
     def expect_anomaly(self, rule: str, anomaly: str) -> None:
         """The history checker must find the broken rule. Seeds 6, 12, 18 and so on consist of failovers."""
-        for seed in range(6, 200, 6):
+        # Another check usually fails first. Without takeovers, only one seed in 20 gets as far as the history checker.
+        for seed in range(6, 2000, 6):
             run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule)
             if re.search(rf"not strictly serializable: T\d+ {anomaly}", run.stdout):
                 self.run_all(seeds.FAST, seed, seed)
