@@ -20,6 +20,9 @@ class Seeds(Commands):
     def test_a_request_stops_after_a_blocking_pop(self) -> None:
         self.run_all(seeds.FAST, 613986461, 613986461)
 
+    def test_a_write_waits_on_a_busy_node_until_that_node_is_its_primary_again(self) -> None:
+        self.run_all(seeds.FAST, 635496371, 635496371)
+
 
 class Repeatability(Commands, seeds.RepeatabilityTest):
     trace_lines_least = 1000

@@ -71,7 +71,7 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
     scrub_on_map(&strong->scrub, effects);
     failover_begin(&strong->replication, effects);
     continuation_ask_again(&strong->replication, effects);
-    execute_unblock_all(&strong->execution);
+    execute_on_map(&strong->execution);
     execute_waiting(&strong->execution, effects);
 }
 

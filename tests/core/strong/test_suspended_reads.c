@@ -304,6 +304,32 @@ TEST(test_suspended_reads__writes_and_listings_wait_for_the_disk_before_they_run
     bench_free(bench);
 }
 
+// Returns the result of a write that waits for P's disk during two maps. `between` is the primary
+// of the first, and P that of the second.
+static enum err write_across_maps(node_id between, bool p_skips_first)
+{
+    struct strong_bench *bench = new_bench();
+    bench_live(bench, 1, PROBE_US);
+    evict(bench, P, ONE);
+    uint64_t put = bench_put(bench, P, ONE, "2");
+    scenario_map(bench, p_skips_first ? WITHOUT(P) : ALL, bench_set(ALL, 0, 0, between));
+    bench_run(bench);
+    scenario_map(bench, ALL, bench_set(ALL, 0, 0, P));
+    bench_run(bench);
+    finish(bench, P, put);
+    enum err error = bench_error(bench, put);
+    bench_free(bench);
+    return error;
+}
+
+// Rule 26: B may have applied a retry of the write, and removed its receipt since.
+TEST(test_suspended_reads__a_waiting_write_does_not_run_after_another_node_was_its_primary)
+{
+    assert_int_equal(write_across_maps(P, false), ERR_OK);
+    assert_int_equal(write_across_maps(B, false), ERR_RETRY);
+    assert_int_equal(write_across_maps(B, true), ERR_RETRY);
+}
+
 TEST(test_suspended_reads__requests_stop_waiting_for_fetches_that_have_stalled)
 {
     struct strong_bench *bench = new_bench();

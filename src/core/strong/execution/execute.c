@@ -368,7 +368,7 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                         .needs_confirmation =
                             needs_confirmation(execution, effects->now_us, waiter)};
     CHECK(waiter->state != WAITER_FETCHING);
-    enum outcome outcome = try_call(&call);
+    enum outcome outcome = waiter->has_lost_primary ? refuse(&call, ERR_RETRY) : try_call(&call);
     if (must_wait(outcome))
         postpone(&call, waiter, outcome);
     else
@@ -608,6 +608,14 @@ uint64_t execute_delayed_since_us(const struct execution *execution)
 
 // --- time and maps
 
+static void unblock_all(struct execution *execution)
+{
+    struct waiting *waiting = &execution->waiting;
+    while (!list_empty(&waiting->blocked))
+        waiting_park(waiting, LIST_ITEM(waiting->blocked.next, struct queued_request, link));
+    waiting->may_proceed = true;
+}
+
 void execute_tick(struct execution *execution, struct effects *effects)
 {
     struct waiting *waiting = &execution->waiting;
@@ -616,7 +624,7 @@ void execute_tick(struct execution *execution, struct effects *effects)
     effects_wake(effects, waiting_resume_queues(waiting, effects->now_us));
     // The gateways send their commands elsewhere, or tell their clients that there is no primary.
     if (!agreement_serves(execution->local->agreement) && !execution->is_resuming)
-        execute_unblock_all(execution);
+        unblock_all(execution);
     if (effects->now_us < waiting->deadline_us)
         return;
     waiting->deadline_us = UINT64_MAX;
@@ -633,18 +641,38 @@ void execute_tick(struct execution *execution, struct effects *effects)
         waiting->deadline_us = next_us;
 }
 
-void execute_unblock_all(struct execution *execution)
+// Rule 26. Another primary may apply a retry of a waiting write, and its receipt is gone once the
+// gateway has the reply. A backlog or a fetch can hold the write until this node is primary again.
+static void mark_lost_primaries(const struct local_node *local, struct list *waiters,
+                                bool has_skipped)
 {
-    struct waiting *waiting = &execution->waiting;
-    while (!list_empty(&waiting->blocked))
-        waiting_park(waiting, LIST_ITEM(waiting->blocked.next, struct queued_request, link));
-    waiting->may_proceed = true;
+    for (struct list *link = waiters->next; link != waiters; link = link->next) {
+        struct queued_request *waiter = LIST_ITEM(link, struct queued_request, link);
+        const struct request *request = &waiter->request;
+        if (!request_is_write(request))
+            continue;
+        const struct map_keyspace *keyspace =
+            cluster_map_keyspace(&local->agreement->map, request->keyspace);
+        waiter->has_lost_primary |=
+            has_skipped || keyspace == NULL ||
+            !local_is_primary(local, map_keyspace_slot(keyspace, request_slot(request)));
+    }
+}
+
+void execute_on_map(struct execution *execution)
+{
+    uint64_t epoch = execution->local->agreement->map.epoch;
+    bool has_skipped = epoch > execution->epoch + 1;
+    execution->epoch = epoch;
+    unblock_all(execution);
+    mark_lost_primaries(execution->local, &execution->waiting.parked, has_skipped);
+    mark_lost_primaries(execution->local, &execution->waiting.fetching, has_skipped);
 }
 
 void execute_give_back(struct execution *execution, struct effects *effects)
 {
     struct list *link;
-    execute_unblock_all(execution);
+    unblock_all(execution);
     for (struct queued_request *waiter;
          (waiter = waiting_first_fetching(&execution->waiting)) != NULL;)
         waiting_park(&execution->waiting, waiter);

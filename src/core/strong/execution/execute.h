@@ -32,8 +32,8 @@ void execute_tick(struct execution *execution, struct effects *effects);
 // that they are sent again. None of them has had any effect.
 void execute_give_back(struct execution *execution, struct effects *effects);
 
-// Schedules all waiting blocking commands to run again. This is necessary after each change of the
-// cluster map.
-void execute_unblock_all(struct execution *execution);
+// Schedules all waiting blocking commands to run again, and marks the waiting writes that must no
+// longer run here. Call it for each new cluster map, after the shards are placed.
+void execute_on_map(struct execution *execution);
 
 #endif

@@ -32,6 +32,7 @@ struct execution {
     struct read_pool reads;
     struct quota_set quotas;
     struct key_uses *uses;
+    uint64_t epoch;           // of the last map for which execute_on_map ran
     uint64_t fetched_us;      // when the store last finished a fetch
     node_set full;            // the members that have reported a full store
     struct cluster_time time; // set by the node

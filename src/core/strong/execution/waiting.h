@@ -31,6 +31,7 @@ struct queued_request {
     unsigned pending_fetches; // 0 unless it is fetching
     unsigned restarts;        // how often it was abandoned as a suspended read (reads.h)
     bool has_blocked;         // it is or has been in WAITER_BLOCKED
+    bool has_lost_primary;    // another node may have been this write's primary since it arrived
     size_t size;
     size_t place_count;
     struct wait_place *places; // the request's position in the queue of each key that it waits for
