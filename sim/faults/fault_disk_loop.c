@@ -54,11 +54,8 @@ static void on_loss_during_shrink(void *context, void *argument)
 
 static void lose_next(struct disk_loop *loop, uint64_t us)
 {
-    struct cluster_sim *cluster = loop->faults->cluster;
-    struct timeline *timeline = cluster->timeline;
-    // This loss tests the second confirmation, which the protocol of 0.2.0 lacks.
-    bool during_shrink =
-        cluster_map_speaks(cluster_sim_map(cluster), LEVEL_0_3) && rng_one_in(&loop->rng, 3);
+    struct timeline *timeline = loop->faults->cluster->timeline;
+    bool during_shrink = rng_one_in(&loop->rng, 3);
     loop->event = timeline_add(timeline, timeline_now_us(timeline) + us,
                                during_shrink ? on_loss_during_shrink : on_loss, loop, NULL);
 }
