@@ -88,7 +88,7 @@ struct agreement {
     node_set insisted;     // of these, who is to lose its lease if it does not release
     node_set relied_on;    // by it: who says by a release that its process is the one that is named
     node_set answered;     // nodes that promised, confirmed or accepted in this phase
-    node_set relied_votes; // voters that did in this ballot
+    node_set relied_votes; // voters that promised or accepted in this ballot
     struct ballot adopted; // the highest acceptance among the promises
     uint64_t resend_us;
     uint64_t retry_us;  // no new proposal before

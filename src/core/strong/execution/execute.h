@@ -33,7 +33,7 @@ void execute_tick(struct execution *execution, struct effects *effects);
 void execute_give_back(struct execution *execution, struct effects *effects);
 
 // Schedules all waiting blocking commands to run again, and marks the waiting writes that must no
-// longer run here. Call it for each new cluster map, after the shards are placed.
+// longer run here. Call it for each new cluster map, after `local` is updated.
 void execute_on_map(struct execution *execution);
 
 #endif
