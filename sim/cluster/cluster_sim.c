@@ -227,11 +227,7 @@ void cluster_sim_look(struct sim_node *node)
         check_outdated_lease(node, agreement);
     if (map->epoch != cluster->newest.epoch)
         return;
-    // Version 0.2.0 has no second confirmation, so a release is its last check.
-    bool is_last_check = cluster_map_speaks(map, LEVEL_0_3)
-                             ? agreement->phase >= PROPOSER_CONFIRMING
-                             : agreement->phase != PROPOSER_IDLE;
-    if (is_last_check)
+    if (agreement->phase >= PROPOSER_CONFIRMING)
         cluster->confirmed |= agreement->relied_on & agreement->confirmed;
     cluster->is_accepting |= agreement->phase == PROPOSER_ACCEPTING;
 }

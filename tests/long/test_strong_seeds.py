@@ -31,6 +31,10 @@ class OrdinaryOperation(Strong):
     def test_a_node_loses_its_disk_again_and_again(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
+    def test_a_disk_is_lost_during_a_shrink_in_a_cluster_with_an_older_member(self):
+        for seed in (38, 80, 185):
+            self.run_all(seeds.FAST, seed, seed, "--only", "disk-lost-in-a-loop")
+
     def test_an_old_copy_of_a_node_is_put_back(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "old-copy")
 

@@ -261,11 +261,30 @@ TEST_WITH(test_proposer__a_restart_voids_the_ballot_that_awaits_confirmation, lo
     assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
 }
 
-TEST_WITH(test_proposer__does_not_ask_0_2_to_confirm_a_ballot, lone_voter_open, lone_voter_close)
+static void tell_clock(struct lone_voter *voter, node_id from, uint64_t asked_us,
+                       uint64_t from_incarnation, uint64_t to_incarnation)
+{
+    lone_voter_tell_as(voter, from, from_incarnation,
+                       (struct message){.kind = MESSAGE_CLOCK,
+                                        .to_incarnation = to_incarnation,
+                                        .clock = {.asked_us = asked_us}});
+}
+
+TEST_WITH(test_proposer__asks_0_2_for_its_clock_as_a_confirmation, lone_voter_open,
+          lone_voter_close)
 {
     struct lone_voter *voter = *state;
     prepare_shrink(voter, LEVEL_0_2);
+    uint64_t own = voter->agreement.identity.incarnation;
     assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM_WANT), 0);
+    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CLOCK_ASK), 1);
+    uint64_t asked_us = voter->last.clock_ask.asked_us;
+    tell_clock(voter, 2, asked_us - 1, 1, own);
+    tell_clock(voter, 2, asked_us, 2, own);
+    tell_clock(voter, 2, asked_us, 1, own + 1);
+    tell_clock(voter, 3, asked_us, 1, own);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 0);
+    tell_clock(voter, 2, asked_us, 1, own);
     assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 1);
 }
 
