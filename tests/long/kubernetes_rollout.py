@@ -10,6 +10,7 @@ not run it:
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -130,6 +131,20 @@ class Rollout(unittest.TestCase):
 
         self.kubectl("apply", "--filename", PACKAGING / "kubernetes.yaml")
         self.finish(self.roll_out("repaired"), "repaired", together=True)
+
+    def test_all_pods_are_replaced_if_the_outage_period_ends_between_two_evictions(self) -> None:
+        self.kubectl("apply", "--filename", PACKAGING / "kubernetes.yaml")
+        cluster.wait_for("the pods exist", lambda: len(self.images()) == 3)
+        for name in self.images():
+            self.set_ready(name, False)
+        slow = pathlib.Path("slow/kubectl").absolute()
+        slow.parent.mkdir()
+        slow.write_text(f'#!/bin/sh\ncase "$*" in *brusio-1/eviction*) sleep 17;; esac\n'
+                        f'exec {shutil.which("kubectl")} "$@"\n')
+        slow.chmod(0o755)
+        self.kubectl("set", "image", "statefulset/brusio", "brusiod=repaired")
+        script = self.spawn("env", f"PATH={slow.parent}:{os.environ['PATH']}", PACKAGING / "kubernetes-rollout")
+        self.finish(script, "repaired")
 
     def finish(self, script: subprocess.Popen[bytes], image: str, together: bool = False) -> None:
         """Makes the pods with `image` ready, one by one or all together, and expects the script to succeed."""
