@@ -178,7 +178,7 @@ static void make_map(struct cluster_map *map)
     cluster_map_init(map);
     map->cluster = (struct cluster_id){1, 2};
     map->epoch = EPOCH;
-    map->level = LEVEL_0_2;
+    map->level = LEVEL_OLDEST;
     map->lease_ms = 1000;
     map->voters = 7;
     map->next_keyspace_id = 2;
@@ -187,7 +187,7 @@ static void make_map(struct cluster_map *map)
         map->nodes[i] = (struct map_node){.id = (node_id)(i + 1),
                                           .store_id = STORE_ID_FIRST + i,
                                           .incarnation = INCARNATION,
-                                          .level = LEVEL_0_2,
+                                          .level = LEVEL_OLDEST,
                                           .peer_address = "127.0.0.1:5100",
                                           .http_address = "127.0.0.1:5000"};
     // Few slots that join: what a step costs grows with the runs of equal slots.

@@ -124,8 +124,7 @@ static const char *check_size(struct node_records *replica, const struct storage
     bool is_right = replica_scan(replica, store_key_slice(&first), store_key_slice(&end), add_size,
                                  &found) == ERR_OK &&
                     slot_sizes_sum(storage, 0, &slots, &counted) && counted == found;
-    return is_right || !digests_are_kept(storage->local) ? NULL
-                                                         : "the sizes of its slots are wrong";
+    return is_right ? NULL : "the sizes of its slots are wrong";
 }
 
 // Checks every node's records. Returns NULL if all are valid. Otherwise returns a description of

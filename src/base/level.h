@@ -22,15 +22,15 @@
 #define BRUSIO_BASE_LEVEL_H
 
 enum level {
-    LEVEL_0_2 = 13, // the builds of release 0.1.0 used the lower numbers
-    LEVEL_0_3,
+    LEVEL_0_3 = 14, // earlier releases used the lower numbers
+    LEVEL_0_4,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
     LEVEL_END
 };
 
-#define LEVEL_OLDEST LEVEL_0_2
+#define LEVEL_OLDEST LEVEL_0_3
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
 // Expands to its arguments in test builds, which have the dummy cluster version LEVEL_MADE_UP, and

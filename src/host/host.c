@@ -245,7 +245,6 @@ static void step(struct host *host, struct node_event *event)
     event->now_us = host->stepped_us = host->timer.reported_us;
     event->busy_us = turn_timer_take_busy_us(&host->timer);
     event->utc_ms = host->ports.clock.ops->wall_ms(host->ports.clock.self);
-    host->data.repairs = host->effects.level >= LEVEL_0_3;
     event->needs_scrub = host->data.needs_scrub;
     host->data.needs_scrub = false;
     node_step(host->node, event, &host->effects);
@@ -468,8 +467,7 @@ enum err host_new(const struct node_config *config, const struct host_ports *por
     host->config.progress = host_progress(host);
     host->timer.progress.report = on_progress;
     host->ports = *ports;
-    host->data =
-        (struct watched_store){.inner = ports->data, .repairs = true, .scrubs = !config->roams};
+    host->data = (struct watched_store){.inner = ports->data, .scrubs = !config->roams};
     host->data_port = watched_store_port(&host->data);
     host->wake_us = UINT64_MAX;
     effects_init(&host->effects);

@@ -4,7 +4,7 @@ static bool is_repairable(const struct watched_store *watched, enum store_table 
 {
     bool is_strong = table == STORE_RECORDS || table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
     bool is_optimistic = table == STORE_OPERATIONS || table == STORE_VERSIONS;
-    return watched->repairs && (is_strong || (is_optimistic && watched->scrubs)) &&
+    return (is_strong || (is_optimistic && watched->scrubs)) &&
            watched->inner.ops->room(watched->inner.self) != STORE_ROOM_NONE;
 }
 
@@ -65,7 +65,7 @@ static void limit_values(void *self, store_value_limit *limit)
 static void visit_damaged(void *self, store_visit_damaged *visit)
 {
     struct watched_store *watched = self;
-    store_on_damaged(&watched->inner, watched->repairs ? visit : NULL);
+    store_on_damaged(&watched->inner, visit);
 }
 
 static void visit_skipped(void *self, store_visit_skipped *visit)

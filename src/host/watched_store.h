@@ -10,9 +10,8 @@
 
 struct watched_store {
     struct store inner;
-    enum err error; // ERR_OK while every read went well
-    bool repairs;   // the core repairs damaged records and index entries, so they are no error here
-    bool scrubs;    // the node is a member, so its scrub also removes damaged optimistic pairs
+    enum err error;   // ERR_OK while every read went well
+    bool scrubs;      // the node is a member, so its scrub also removes damaged optimistic pairs
     bool needs_scrub; // a read has met damage that only a scrub repairs
 };
 

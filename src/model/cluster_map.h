@@ -55,7 +55,7 @@ enum down_reason {
     DOWN_STUCK,       // it renewed its lease but did not acknowledge writes
     DOWN_BROKEN_LINK, // it could not exchange messages with another live node
     DOWN_SLOW_DISK,
-    DOWN_SLOW_LINK, // needs LEVEL_0_3
+    DOWN_SLOW_LINK,
     DOWN_REASON_COUNT
 };
 
@@ -135,7 +135,7 @@ struct map_keyspace {
     struct replica_set *sets; // owned, distinct
     uint16_t set_count;       // 1 to SLOTS
     uint16_t *set_of_slot;    // owned, SLOTS entries below set_count
-    bool is_grouped;          // the last placement formed few replica groups; needs LEVEL_0_3
+    bool is_grouped;          // the last placement formed few replica groups
 };
 
 struct cluster_map {

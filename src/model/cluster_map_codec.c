@@ -93,20 +93,17 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_varint(out, map->lease_ms);
     buf_append_varint(out, map->next_keyspace_id);
     buf_append_varint(out, map->level);
-    if (cluster_map_speaks(map, LEVEL_0_2))
-        buf_append_varint(out, map->time_limit_ms);
+    buf_append_varint(out, map->time_limit_ms);
     buf_append_u8(out, map->node_count);
     for (unsigned i = 0; i < map->node_count; i++) {
         encode_node(out, &map->nodes[i]);
         encode_node_extension(out, &map->nodes[i]);
-        if (cluster_map_speaks(map, LEVEL_0_2))
-            encode_restarts(out, &map->nodes[i]);
+        encode_restarts(out, &map->nodes[i]);
     }
     buf_append_u8(out, map->keyspace_count);
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         encode_keyspace(out, &map->keyspaces[i]);
-        if (cluster_map_speaks(map, LEVEL_0_3))
-            encode_keyspace_extension(out, &map->keyspaces[i]);
+        encode_keyspace_extension(out, &map->keyspaces[i]);
     }
     buf_append_u8(out, map->optimistic_count);
     for (unsigned i = 0; i < map->optimistic_count; i++)
@@ -116,8 +113,13 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
         permit_encode(out, &map->permits[i]);
 }
 
-// The cluster versions from which stored maps have tokens, and zones and reasons for being down.
-enum { STORED_LEVEL_PERMITS = 5, STORED_LEVEL_ZONES = 12 };
+// The cluster versions from which stored maps have these fields.
+enum {
+    STORED_LEVEL_PERMITS = 5,
+    STORED_LEVEL_ZONES = 12,    // and reasons for being down
+    STORED_LEVEL_RESTARTS = 13, // and the time limit
+    STORED_LEVEL_OPTIONS = 14   // of keyspaces, and shard epochs
+};
 
 static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
 {
@@ -213,7 +215,7 @@ static void decode_keyspace(struct cursor *in, uint32_t level, struct map_keyspa
     for (unsigned i = 0; i < out->set_count && !in->failed; i++)
         decode_set(in, &out->sets[i]);
     decode_runs(in, out);
-    if (level >= LEVEL_0_3)
+    if (level >= STORED_LEVEL_OPTIONS)
         decode_keyspace_extension(in, out);
     in->failed = in->failed || !map_keyspace_sets_are_distinct(out);
 }
@@ -254,7 +256,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
         cluster_map_release(out);
         return ERR_VERSION;
     }
-    if (cluster_map_speaks(out, LEVEL_0_2))
+    if (out->level >= STORED_LEVEL_RESTARTS)
         out->time_limit_ms = (uint32_t)cursor_varint_max(&in, TIME_LIMIT_MS_MOST);
     unsigned nodes = cursor_u8(&in);
     in.failed |= nodes > NODES_MAX;
@@ -262,7 +264,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
         decode_node(&in, format, &out->nodes[out->node_count++]);
         if (out->level >= STORED_LEVEL_ZONES)
             decode_node_extension(&in, &out->nodes[i]);
-        if (cluster_map_speaks(out, LEVEL_0_2))
+        if (out->level >= STORED_LEVEL_RESTARTS)
             decode_restarts(&in, &out->nodes[i]);
     }
     unsigned keyspaces = cursor_u8(&in);

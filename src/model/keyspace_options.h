@@ -1,6 +1,6 @@
 // The options of a strong keyspace that do not affect which nodes store it.
 //
-// Every default is zero. Any other value needs LEVEL_0_3.
+// Every default is zero.
 #ifndef BRUSIO_MODEL_KEYSPACE_OPTIONS_H
 #define BRUSIO_MODEL_KEYSPACE_OPTIONS_H
 

@@ -33,7 +33,7 @@ struct permit {
     uint8_t prefix_bytes;
     uint8_t prefix[PERMIT_PREFIX_BYTES_MAX];
     // Further pub/sub channels of a restricted token, separated by commas. A name that ends in '*'
-    // is a prefix. Needs LEVEL_0_3.
+    // is a prefix.
     char pubsub[PERMIT_PUBSUB_BYTES_MAX + 1];
 };
 

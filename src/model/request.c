@@ -88,15 +88,8 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    if (request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_PERMIT_MAKE &&
-        request->change->permit.pubsub[0] != '\0')
-        return LEVEL_0_3;
-    if (request->kind == REQUEST_CHANGE && request->change->sets_options != 0)
-        return LEVEL_0_3;
-    if (request->kind == REQUEST_CHANGE &&
-        (request->change->kind == CHANGE_REGROUP || request->change->kind == CHANGE_HANDOVER))
-        return LEVEL_0_3;
-    return request_slots(request).length > 0 ? LEVEL_0_3 : LEVEL_OLDEST;
+    (void)request;
+    return LEVEL_OLDEST;
 }
 
 // --- copies

@@ -106,8 +106,7 @@ struct store_ops {
     void (*put_shared)(void *store, enum store_table table, struct slice key,
                        struct shared_slice value);
     // Like put_shared, with a delta (base/delta.h) from the key's previous value, which the store
-    // may log instead. Releases before LEVEL_0_3 cannot replay such a log. NULL: put_shared is
-    // used.
+    // may log instead. NULL: put_shared is used.
     void (*put_delta)(void *store, enum store_table table, struct slice key,
                       struct shared_slice value, struct slice delta);
     void (*remove)(void *store, enum store_table table, struct slice key);

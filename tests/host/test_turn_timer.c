@@ -4,7 +4,7 @@
 
 enum { MS = 1000, START_US = 5000 * MS };
 
-static const struct cluster_map map = {.lease_ms = LEASE_MS_DEFAULT, .level = LEVEL_0_2};
+static const struct cluster_map map = {.lease_ms = LEASE_MS_DEFAULT, .level = LEVEL_OLDEST};
 
 // Reports progress every 10 ms in the given range, and returns how often BUSY was due.
 static unsigned work(struct turn_timer *timer, uint64_t from_ms, uint64_t to_ms)

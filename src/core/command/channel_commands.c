@@ -52,9 +52,9 @@ static void numsub(struct call *call)
 
 static const struct command pubsub_subcommands[] = {
     {"pubsub|numsub", numsub, -2, 0, .syntax = "[channel ...]",
-     .summary = "Count the subscribers of channels", .level = LEVEL_0_3},
+     .summary = "Count the subscribers of channels"},
     {"pubsub|shardnumsub", numsub, -2, 0, .syntax = "[channel ...]",
-     .summary = "Count the subscribers of shard channels", .level = LEVEL_0_3},
+     .summary = "Count the subscribers of shard channels"},
     {0},
 };
 
@@ -64,6 +64,6 @@ const struct command channel_commands[] = {
     {"pubsub", NULL, -2, 0, .syntax = "NUMSUB|SHARDNUMSUB [channel ...]",
      .summary = "Count subscribers", .subcommands = pubsub_subcommands},
     {"spublish", spublish, 3, PUBLISHES, .syntax = "channel text",
-     .summary = "Send a message to a shard channel's subscribers on all nodes", .level = LEVEL_0_3},
+     .summary = "Send a message to a shard channel's subscribers on all nodes"},
     {0},
 };

@@ -160,14 +160,14 @@ static void import_apply(struct call *call)
 
 static const struct command subcommands[] = {
     {"import|apply", import_apply, 5, WRITES | ALL_KEYS, .syntax = "id position commands",
-     .summary = "Run the next commands, exactly once", .level = LEVEL_0_3},
+     .summary = "Run the next commands, exactly once"},
     {"import|begin", import_begin, 3, WRITES | ALL_KEYS, .syntax = "id",
-     .summary = "Begin an import, and suspend expiry in the database", .level = LEVEL_0_3},
+     .summary = "Begin an import, and suspend expiry in the database"},
     {"import|end", import_end, 3, WRITES | ALL_KEYS, .syntax = "id",
-     .summary = "End an import, and resume expiry", .level = LEVEL_0_3},
+     .summary = "End an import, and resume expiry"},
     HELP_SUBCOMMAND("import"),
     {"import|load", import_load, 5, WRITES | GROWS | ALL_KEYS, .syntax = "id position entries",
-     .summary = "Write keys of a snapshot", .level = LEVEL_0_3},
+     .summary = "Write keys of a snapshot"},
     {0},
 };
 

@@ -14,8 +14,7 @@
 //   result:      kind and flags (1 byte), length (4 bytes), body, [messages], [shard messages],
 //                [read keys], [writes], [hits, misses], [timeout, retry]
 //
-// Numbers are varints, and strings are length-prefixed. Decoding is safe on any bytes. The
-// program's flags, and shard messages, need LEVEL_0_3.
+// Numbers are varints, and strings are length-prefixed. Decoding is safe on any bytes.
 #ifndef BRUSIO_CORE_COMMAND_PROGRAM_H
 #define BRUSIO_CORE_COMMAND_PROGRAM_H
 

@@ -17,8 +17,7 @@ static bool is_collection(struct txn *txn, const struct key *key)
 
 void values_move(struct txn *txn, struct key *source, struct key *target)
 {
-    // Release 0.2.0 expects the pages of a string in the slot of its key.
-    if (is_collection(txn, source) || (source->is_paged && txn->setting.level >= LEVEL_0_3)) {
+    if (is_collection(txn, source) || source->is_paged) {
         collection_rename(txn, source, target);
         return;
     }

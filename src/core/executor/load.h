@@ -1,6 +1,6 @@
 // REQUEST_LOAD restores entries of a backup in one transaction. Its value is the entries. More than
-// one needs LEVEL_0_3 and a keyspace with one primary. The node that receives the client's request
-// checks the token's scope.
+// one needs a keyspace with one primary. The node that receives the client's request checks the
+// token's scope.
 #ifndef BRUSIO_CORE_EXECUTOR_LOAD_H
 #define BRUSIO_CORE_EXECUTOR_LOAD_H
 

@@ -19,12 +19,6 @@ struct offer {
     struct guest_quota quota;
 };
 
-bool guest_offer_is_supported(const struct guest_local *local)
-{
-    return guest_local_is_member(local) &&
-           cluster_map_speaks(&local->node.agreement->map, LEVEL_0_3);
-}
-
 static const uint8_t *first_author(const struct guest_message_offer *message)
 {
     struct cursor in = cursor_of(message->operations);
@@ -180,7 +174,7 @@ enum guest_outcome guest_offer_take(struct guest_local *local, const struct gues
     const uint8_t *author = first_author(message);
     if (author == NULL)
         return message->operations.length == 0 ? GUEST_ACCEPTED : GUEST_MALFORMED;
-    if (!guest_offer_is_supported(local) || local->gossip->parts_for_good ||
+    if (!guest_local_is_member(local) || local->gossip->parts_for_good ||
         offer.author.is_unavailable)
         return GUEST_REFUSED;
     if (sender->is_control) {

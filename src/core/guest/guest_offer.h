@@ -13,8 +13,6 @@
 
 #define GUEST_OFFER_OPERATIONS_MAX 64u
 
-bool guest_offer_is_supported(const struct guest_local *local);
-
 // Returns the ID of the author whom an OFFER names, borrowed from `message`. Returns NULL for any
 // other bytes.
 const uint8_t *guest_offer_author(struct slice message);

@@ -231,7 +231,7 @@ static void welcome(struct guest_server *server, struct guest_local *local,
                                                 .contacts = buf_slice(&contacts),
                                                 .notices = buf_slice(&notices)}};
     if (hello->version > GUEST_PROTOCOL_VERSION_MIN && client->channel_count > 0 &&
-        guest_offer_is_supported(local))
+        guest_local_is_member(local))
         message.welcome.member = agreement_self(local->node.agreement);
     guest_message_encode(reply, &message);
     buf_release(&channels);

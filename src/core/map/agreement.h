@@ -90,7 +90,6 @@ struct agreement {
     node_set answered;     // nodes that promised, confirmed or accepted in this phase
     node_set relied_votes; // voters that promised or accepted in this ballot
     struct ballot adopted; // the highest acceptance among the promises
-    uint64_t confirming_since_us; // when this ballot entered PROPOSER_CONFIRMING
     uint64_t resend_us;
     uint64_t retry_us;  // no new proposal before
     uint64_t insist_us; // when the insisted ones are waited for no more
@@ -143,8 +142,8 @@ static inline bool agreement_delays_catch_up(const struct agreement *agreement)
 // Asks all voters for a lease.
 void agreement_ask_leases(struct agreement *agreement, struct effects *effects);
 
-// Takes lease_want, lease, map, map_want, prepare, promise, accept, accepted, refuse, release_want,
-// release, confirm_want, confirm and clock.
+// Takes lease_want, lease, map, map_want, prepare, promise, accept, accepted, refuse, release_want
+// and release.
 // Afterwards map.epoch may have grown: the caller compares.
 void agreement_on_message(struct agreement *agreement, struct effects *effects, uint64_t peer,
                           const struct message *message);

@@ -267,7 +267,7 @@ static node_set split_primaries(const struct map_keyspace *before, const struct 
 node_set map_step_split_primaries(const struct cluster_map *base, const struct cluster_map *next)
 {
     node_set primaries = 0;
-    for (unsigned i = 0; cluster_map_speaks(base, LEVEL_0_3) && i < base->keyspace_count; i++) {
+    for (unsigned i = 0; i < base->keyspace_count; i++) {
         const struct map_keyspace *before = &base->keyspaces[i];
         const struct map_keyspace *after = cluster_map_keyspace(next, before->keyspace.id);
         if (after != NULL)

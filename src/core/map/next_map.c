@@ -155,7 +155,7 @@ static void set_options(struct cluster_map *map, const struct change *change,
 static void regroup(const struct cluster_map *map, uint32_t keyspace, struct progress *progress)
 {
     unsigned index = keyspace_index(map, keyspace);
-    if (cluster_map_speaks(map, LEVEL_0_3) && cluster_map_is_scattered(map, &map->keyspaces[index]))
+    if (cluster_map_is_scattered(map, &map->keyspaces[index]))
         progress->placed[index] = progress->regrouped[index] = true;
 }
 

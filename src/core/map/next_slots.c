@@ -192,7 +192,6 @@ static enum shrink *choose_shrinks(const struct slots_step *step,
     node_set live = cluster_map_live(step->map);
     node_set dropped = asked != NULL ? often_dropped(keyspace, live) : 0;
     bool requests_span_slots =
-        cluster_map_speaks(step->map, LEVEL_0_3) &&
         keyspace->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
     enum shrink *shrinks = memory_zeroed(keyspace->set_count, sizeof *shrinks);
     for (unsigned slot = 0; asked != NULL && slot_set_find(asked, &slot); slot++)

@@ -39,8 +39,7 @@ static node_set expected_back(const struct cluster_map *map, const struct keyspa
     for (unsigned i = 0; i < map->node_count; i++)
         if (map->nodes[i].replaced && !map->nodes[i].leaving && !map->nodes[i].awaits_zone)
             nodes |= node_bit(map->nodes[i].id);
-    return keyspace->strategy == STRATEGY_CONSISTENT && cluster_map_speaks(map, LEVEL_0_3) ? nodes
-                                                                                           : 0;
+    return keyspace->strategy == STRATEGY_CONSISTENT ? nodes : 0;
 }
 
 // If a replaced node has left for good, the stand-ins are the cheapest successors.
@@ -67,7 +66,7 @@ static void place_homes(const struct cluster_map *map, struct map_keyspace *keys
     primary_placement_update(homes, primary_preference_of(map, &keyspace->keyspace),
                              result != PLACEMENT_UNCHANGED, primaries);
     if (result != PLACEMENT_UNCHANGED)
-        keyspace->is_grouped = result == PLACEMENT_GROUPED && cluster_map_speaks(map, LEVEL_0_3);
+        keyspace->is_grouped = result == PLACEMENT_GROUPED;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         slots[slot].stand_ins = slots[slot].target & ~homes[slot];
         slots[slot].target = homes[slot];

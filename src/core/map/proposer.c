@@ -85,16 +85,6 @@ static void want_releases(const struct agreement *agreement, struct effects *eff
     }
 }
 
-// Version 0.2.0 does not know CONFIRM_WANT. Its answer to CLOCK_ASK repeats the time of the
-// request, which also proves that the process was running afterwards.
-static struct message confirmation_request(const struct agreement *agreement, uint64_t now_us)
-{
-    if (!cluster_map_speaks(&agreement->map, LEVEL_0_3))
-        return (struct message){.kind = MESSAGE_CLOCK_ASK, .clock_ask.asked_us = now_us};
-    return (struct message){.kind = MESSAGE_CONFIRM_WANT,
-                            .confirm_want.counter = agreement->ballot.counter};
-}
-
 static void send_phase(struct agreement *agreement, struct effects *effects)
 {
     const struct ballot *ballot = &agreement->ballot;
@@ -113,7 +103,8 @@ static void send_phase(struct agreement *agreement, struct effects *effects)
                                                    .incarnation = ballot->incarnation};
         send_to_unanswered(agreement, effects, agreement->map.voters, &message);
     } else if (agreement->phase == PROPOSER_CONFIRMING) {
-        message = confirmation_request(agreement, effects->now_us);
+        message.kind = MESSAGE_CONFIRM_WANT;
+        message.confirm_want.counter = ballot->counter;
         send_to_unanswered(agreement, effects, agreement->relied_on, &message);
     } else if (agreement->phase == PROPOSER_ACCEPTING) {
         message.kind = MESSAGE_ACCEPT;
@@ -233,7 +224,6 @@ static void confirm_or_accept(struct agreement *agreement, struct effects *effec
     }
     agreement->retry_us =
         effects->now_us + cluster_map_paced_us(&agreement->map, ABANDON_RELEASE_US);
-    agreement->confirming_since_us = effects->now_us;
     enter(agreement, effects, PROPOSER_CONFIRMING);
 }
 
@@ -259,24 +249,12 @@ static void on_promise(struct agreement *agreement, struct effects *effects, nod
         confirm_or_accept(agreement, effects);
 }
 
-// Returns whether `message` answers a confirmation_request of the current ballot.
-static bool is_confirmation(const struct agreement *agreement, node_id from,
-                            const struct message *message)
-{
-    if (message->to_incarnation != agreement->identity.incarnation)
-        return false;
-    if (cluster_map_speaks(&agreement->map, LEVEL_0_3))
-        return message->kind == MESSAGE_CONFIRM &&
-               message->confirm.counter == agreement->ballot.counter;
-    return message->kind == MESSAGE_CLOCK &&
-           message->clock.asked_us >= agreement->confirming_since_us &&
-           message->from_incarnation == cluster_map_node(&agreement->map, from)->incarnation;
-}
-
 static void on_confirm(struct agreement *agreement, struct effects *effects, node_id from,
                        const struct message *message)
 {
-    if (agreement->phase != PROPOSER_CONFIRMING || !is_confirmation(agreement, from, message))
+    if (agreement->phase != PROPOSER_CONFIRMING ||
+        !is_current(agreement, message->confirm.counter, agreement->identity.store_id,
+                    message->to_incarnation))
         return;
     agreement->answered |= node_bit(from);
     if ((agreement->relied_on & ~agreement->answered) == 0)
@@ -319,7 +297,7 @@ void proposer_on_message(struct agreement *agreement, struct effects *effects, n
 {
     if (message->kind == MESSAGE_PROMISE)
         on_promise(agreement, effects, from, &message->promise);
-    else if (message->kind == MESSAGE_CONFIRM || message->kind == MESSAGE_CLOCK)
+    else if (message->kind == MESSAGE_CONFIRM)
         on_confirm(agreement, effects, from, message);
     else if (message->kind == MESSAGE_ACCEPTED)
         on_accepted(agreement, effects, from, &message->accepted);

@@ -28,8 +28,8 @@ static uint64_t *find_epochs(const struct cluster_map *base, const struct cluste
 {
     const struct map_keyspace *before = cluster_map_keyspace(base, after->keyspace.id);
     uint64_t *epochs = memory_zeroed(after->set_count, sizeof *epochs);
-    if (before == NULL || !cluster_map_speaks(base, LEVEL_0_3) || next->level != base->level ||
-        next->epoch != base->epoch + 1 || !have_same_settings(&before->keyspace, &after->keyspace))
+    if (before == NULL || next->level != base->level || next->epoch != base->epoch + 1 ||
+        !have_same_settings(&before->keyspace, &after->keyspace))
         return epochs;
     // A shard that gains or loses a slot has changed, even if its replica set is the same.
     bool *has_gained = memory_zeroed(after->set_count + before->set_count, sizeof *has_gained);

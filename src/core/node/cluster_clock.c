@@ -160,13 +160,6 @@ static void take_reading(struct cluster_clock *clock, uint64_t now_us, const str
     update(clock, now_us);
 }
 
-// The proposer also sends CLOCK_ASK (rule 36), to any member and even to this node.
-static bool is_other_elector(const struct cluster_clock *clock, node_id id)
-{
-    return id != agreement_self(clock->agreement) &&
-           node_set_has(electors_of(&clock->agreement->map), id);
-}
-
 void cluster_clock_on_message(struct cluster_clock *clock, struct effects *effects, uint64_t peer,
                               const struct message *message)
 {
@@ -176,8 +169,7 @@ void cluster_clock_on_message(struct cluster_clock *clock, struct effects *effec
         return;
     if (message->kind == MESSAGE_CLOCK_ASK)
         answer(clock, effects, peer, message);
-    else if (message->to_incarnation == clock->agreement->identity.incarnation &&
-             is_other_elector(clock, from->id))
+    else if (message->to_incarnation == clock->agreement->identity.incarnation)
         take_reading(clock, effects->now_us, from, &message->clock);
     if (!was_known && is_known(clock))
         effects_wake(effects, effects->now_us); // requests wait for the time

@@ -106,8 +106,7 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
                                          .version = slice_of_text(own->version)}};
     agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
                        &message);
-    if (cluster_map_speaks(&reporter->agreement->map, LEVEL_0_3))
-        send_latency(reporter, effects);
+    send_latency(reporter, effects);
     if (reporter->has_had_damage)
         send_damage(reporter, effects);
     reporter->sent_us = effects->now_us;

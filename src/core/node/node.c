@@ -422,15 +422,6 @@ static void on_agreement(struct node *node, struct effects *effects, uint64_t pe
         strong_settle(&node->strong, effects->now_us);
 }
 
-// During an upgrade from 0.2.0, a node confirms a ballot with a reading of its clock (rule 36).
-static void on_clock(struct node *node, struct effects *effects, uint64_t peer,
-                     const struct message *message)
-{
-    cluster_clock_on_message(&node->clock, effects, peer, message);
-    if (message->kind == MESSAGE_CLOCK && passes_halt(node, effects, peer, message))
-        agreement_on_message(&node->agreement, effects, peer, message);
-}
-
 static void on_wants(struct node *node, struct effects *effects, uint64_t peer,
                      const struct message *message)
 {
@@ -529,7 +520,7 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         rollback_halt_on_message(&node->halt, effects, peer, message);
         break;
     case OWNER_CLOCK:
-        on_clock(node, effects, peer, message);
+        cluster_clock_on_message(&node->clock, effects, peer, message);
         break;
     case OWNER_BUSY:
         on_busy(node, effects, peer, message);

@@ -152,8 +152,6 @@ enum err strong_scrub(struct strong *strong, struct effects *effects)
 {
     if (!strong->local.live)
         return ERR_UNAVAILABLE;
-    if (!digests_are_kept(&strong->local))
-        return ERR_NOT_YET;
     scrub_start(&strong->scrub, effects);
     return ERR_OK;
 }

@@ -165,8 +165,7 @@ const struct store *strong_data(const struct strong *strong);
 // Returns what the node knows about damage to its data store. Borrowed.
 const struct integrity *strong_integrity(const struct strong *strong);
 
-// Starts a scrub at full speed. Returns ERR_UNAVAILABLE if the node is not live, and ERR_NOT_YET
-// below LEVEL_0_3.
+// Starts a scrub at full speed. Returns ERR_UNAVAILABLE if the node is not live.
 WARN_UNUSED enum err strong_scrub(struct strong *strong, struct effects *effects);
 
 // Requests a check of all slots of a keyspace against their digests, at full speed.

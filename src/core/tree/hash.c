@@ -102,8 +102,6 @@ void hash_set_expiry(struct collection *hash, struct slice field, uint64_t at_ms
 {
     uint8_t bytes[TIME_BYTES];
     struct tree_cursor at;
-    if (hash->pager.txn->setting.level < LEVEL_0_3)
-        txn_fail(hash->pager.txn, ERR_NOT_YET);
     collection_add_expiry_trees(hash);
     uint64_t old_ms = find_expiry(hash, field, &at);
     if (old_ms == at_ms)

@@ -173,8 +173,6 @@ static void add_to_string(struct arrival *arrival)
     struct txn *txn = arrival->txn;
     struct key key;
     struct chunk_item item;
-    if (txn->setting.level < LEVEL_0_3)
-        txn_fail(txn, ERR_NOT_YET);
     (void)key_stat(txn, arrival->key, &key);
     struct paged_string string = key_new_paged(txn, &key);
     if (arrival->head.length > 0 && !paged_string_decode(arrival->head, &string))

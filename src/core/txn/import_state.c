@@ -11,8 +11,7 @@ bool import_state_read(struct txn *txn, struct import_state *out)
 {
     struct store_key name;
     struct record record;
-    bool may_exist = txn->setting.level >= LEVEL_0_3 &&
-                     (txn->setting.reach == TXN_ALL_SLOTS || txn->setting.reach == TXN_PARTING);
+    bool may_exist = txn->setting.reach == TXN_ALL_SLOTS || txn->setting.reach == TXN_PARTING;
     if (!may_exist || !txn_get(txn, make_name(txn, &name), &record))
         return false;
     struct cursor in = cursor_of(record.value);

@@ -10,10 +10,9 @@ struct slice key_read_part(struct txn *txn, const struct key *key, uint64_t offs
                          : slice_of(key->value.bytes + offset, length);
 }
 
-static bool check_length(struct txn *txn, const struct key *key, uint64_t length)
+static bool check_length(struct txn *txn, uint64_t length)
 {
-    if (length > STRING_BYTES_MAX ||
-        (txn->setting.level < LEVEL_0_3 && paged_string_is_long(key->text, length)))
+    if (length > STRING_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
     return txn->error == ERR_OK;
 }
@@ -29,7 +28,7 @@ void key_put_paged(struct txn *txn, struct key *key, const struct paged_string *
                    uint64_t expiry_ms)
 {
     struct buf head;
-    if (!check_length(txn, key, string->length))
+    if (!check_length(txn, string->length))
         return;
     buf_init(&head, PAGED_STRING_HEAD_BYTES_MAX);
     paged_string_encode(&head, string);
@@ -56,7 +55,7 @@ static void rewrite_whole(struct txn *txn, struct key *key, size_t offset, struc
 void key_write_part(struct txn *txn, struct key *key, uint64_t offset, struct slice bytes)
 {
     uint64_t end = offset + bytes.length;
-    if (!check_length(txn, key, end))
+    if (!check_length(txn, end))
         return;
     if (!key->is_paged &&
         !paged_string_is_wanted(txn, end > key->value.length ? end : key->value.length)) {

@@ -486,7 +486,7 @@ static uint32_t extension_ms(const struct txn *txn, const struct txn_write *writ
     uint64_t expiry_ms = write->record.expiry_ms;
     bool keeps_entry = indexed_ms > txn->setting.now_ms && expiry_ms >= write->former.expiry_ms &&
                        expiry_ms - indexed_ms <= UINT32_MAX &&
-                       store_key_kind(write->name) == RECORD_KEY && txn->setting.level >= LEVEL_0_3;
+                       store_key_kind(write->name) == RECORD_KEY;
     return keeps_entry ? (uint32_t)(expiry_ms - indexed_ms) : 0;
 }
 

@@ -113,7 +113,7 @@ COMMAND_TEST(test_field_expiry__the_timer_follows_the_key)
     assert_int_equal(fixture.source.counts[RECORD_KEY], 0);
 }
 
-COMMAND_TEST(test_field_expiry__restore_keeps_the_times_once_all_nodes_know_them)
+COMMAND_TEST(test_field_expiry__restore_keeps_the_times)
 {
     struct key key;
     struct buf payload;
@@ -126,9 +126,6 @@ COMMAND_TEST(test_field_expiry__restore_keeps_the_times_once_all_nodes_know_them
     dump_write(txn, &key, &payload);
     const struct slice words[] = {slice_of_text("restore"), slice_of_text("copy"),
                                   slice_of_text("0"), buf_slice(&payload)};
-    setting->level = LEVEL_0_2;
-    assert_non_null(strstr(run_arguments((struct arguments){words, 4}), err_sentence(ERR_NOT_YET)));
-    setting->level = LEVEL_0_3;
     assert_string_equal(run_arguments((struct arguments){words, 4}), "+OK");
     EXPECT("hpttl copy fields 3 a b f0", "[:-1, :5000, :100]");
     verify();

@@ -46,11 +46,8 @@ COMMAND_TEST(test_paged_strings__the_cost_of_a_part_does_not_depend_on_the_lengt
     assert_int_equal(pages(), 0);
 }
 
-COMMAND_TEST(test_paged_strings__a_bitmap_grows_to_512_mib_once_all_nodes_allow_it)
+COMMAND_TEST(test_paged_strings__a_bitmap_grows_to_512_mib)
 {
-    fixture.source.txn.setting.level = LEVEL_0_2;
-    EXPECT("setbit k 67108864 1", "-ERR the command exceeds a size limit...");
-    fixture.source.txn.setting.level = LEVEL_0_3;
     expect_cheap("setbit k 4294967295 1", ":0");
     expect_cheap("rename k other", "+OK");
     expect_cheap("object encoding other", "raw");

@@ -83,8 +83,7 @@ static void find_shrinks(const struct map_walk *walk, const struct map_keyspace 
     static const struct replica_set *successors[SLOTS];
     node_set live = cluster_map_live(&walk->next);
     unsigned shrunk = 0;
-    bool is_ordered = cluster_map_speaks(&walk->next, LEVEL_0_3) &&
-                      before->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
+    bool is_ordered = before->keyspace.options.pipeline_order == PIPELINE_ORDER_CONNECTION;
     memset(successors, 0, before->set_count * sizeof(void *));
     for (uint16_t slot = 0; is_ordered && slot < SLOTS; slot++) {
         unsigned set = before->set_of_slot[slot];

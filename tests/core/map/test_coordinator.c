@@ -117,9 +117,6 @@ static void wish_split(struct bench *bench)
     struct cluster_map *map = &bench->voter.agreement.map;
     struct replica_set set = fixture_settled(fixture_nodes(3));
     set.primary = set.target_primary = 2;
-    map->level = LEVEL_0_3;
-    for (unsigned i = 0; i < map->node_count; i++)
-        map->nodes[i].level = LEVEL_0_3;
     fixture_add_keyspace(map, &set);
     map->keyspaces[0].keyspace.options.preferred_node = 2;
     wants_clear(&wants);

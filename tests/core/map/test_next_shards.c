@@ -16,9 +16,7 @@ static struct map_keyspace *begin(struct map_walk *walk, enum strategy strategy,
                                   enum primaries primaries)
 {
     fixture_map(&walk->map, NODES, VOTERS_MAX);
-    walk->map.level = LEVEL_0_3;
     for (unsigned i = 0; i < NODES; i++) {
-        walk->map.nodes[i].level = LEVEL_0_3;
         walk->map.nodes[i].zone[0] = "abc"[i % 3];
     }
     assert_true(map_walk_change(walk, &(struct change){.kind = CHANGE_KEYSPACE_CREATE,
@@ -88,7 +86,6 @@ TEST_WITH(test_next_shards__only_unaffected_shards_continue, map_walk_open, map_
     uint64_t created = walk->map.epoch;
     decide(walk, (struct wants_fate){.down = node_bit(VICTIM)});
     struct want_admit restart = map_walk_admit(FIXTURE_STORE_ID(1), 2);
-    restart.level = LEVEL_0_3;
     assert_true(map_walk_join(walk, &restart));
     for (unsigned i = 0; i < NODES; i++) {
         bool is_affected = (keyspace->sets[i].in_sync & (node_bit(1) | node_bit(VICTIM))) != 0;

@@ -205,12 +205,8 @@ TEST_WITH(test_proposer__misses_whom_it_relied_on_in_vain, lone_voter_open, lone
 }
 
 // Takes the shrink to node 2 as far as the promises of a quorum.
-static void prepare_shrink(struct lone_voter *voter, uint32_t level)
+static void prepare_shrink(struct lone_voter *voter)
 {
-    struct cluster_map *map = &voter->agreement.map;
-    map->level = voter->effects.level = level;
-    for (unsigned i = 0; i < map->node_count; i++)
-        map->nodes[i].level = level;
     propose_alone(voter, 0);
     lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
     promise(voter, 1, 0, slice_of(NULL, 0));
@@ -228,7 +224,7 @@ static void confirm(struct lone_voter *voter, node_id from, uint64_t counter, ui
 TEST_WITH(test_proposer__needs_a_confirmation_of_its_ballot, lone_voter_open, lone_voter_close)
 {
     struct lone_voter *voter = *state;
-    prepare_shrink(voter, LEVEL_0_3);
+    prepare_shrink(voter);
     struct ballot ballot = voter->agreement.ballot;
     assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM_WANT), 1);
     assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_CONFIRM_WANT), 0);
@@ -245,7 +241,7 @@ TEST_WITH(test_proposer__needs_a_confirmation_of_its_ballot, lone_voter_open, lo
 TEST_WITH(test_proposer__abandons_an_unconfirmed_ballot, lone_voter_open, lone_voter_close)
 {
     struct lone_voter *voter = *state;
-    prepare_shrink(voter, LEVEL_0_3);
+    prepare_shrink(voter);
     agreement_tick(&voter->agreement, effects_at(&voter->effects, voter->now_us + SECOND_US));
     assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
     assert_int_equal(agreement_take_missed(&voter->agreement), node_bit(2));
@@ -256,43 +252,15 @@ TEST_WITH(test_proposer__a_restart_voids_the_ballot_that_awaits_confirmation, lo
           lone_voter_close)
 {
     struct lone_voter *voter = *state;
-    prepare_shrink(voter, LEVEL_0_3);
+    prepare_shrink(voter);
     hear(voter, 2, 2);
     assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
-}
-
-static void tell_clock(struct lone_voter *voter, node_id from, uint64_t asked_us,
-                       uint64_t from_incarnation, uint64_t to_incarnation)
-{
-    lone_voter_tell_as(voter, from, from_incarnation,
-                       (struct message){.kind = MESSAGE_CLOCK,
-                                        .to_incarnation = to_incarnation,
-                                        .clock = {.asked_us = asked_us}});
-}
-
-TEST_WITH(test_proposer__asks_0_2_for_its_clock_as_a_confirmation, lone_voter_open,
-          lone_voter_close)
-{
-    struct lone_voter *voter = *state;
-    prepare_shrink(voter, LEVEL_0_2);
-    uint64_t own = voter->agreement.identity.incarnation;
-    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM_WANT), 0);
-    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CLOCK_ASK), 1);
-    uint64_t asked_us = voter->last.clock_ask.asked_us;
-    tell_clock(voter, 2, asked_us - 1, 1, own);
-    tell_clock(voter, 2, asked_us, 2, own);
-    tell_clock(voter, 2, asked_us, 1, own + 1);
-    tell_clock(voter, 3, asked_us, 1, own);
-    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 0);
-    tell_clock(voter, 2, asked_us, 1, own);
-    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_ACCEPT), 1);
 }
 
 TEST_WITH(test_proposer__only_the_recorded_process_confirms, lone_voter_open, lone_voter_close)
 {
     struct lone_voter *voter = *state;
     const struct message want = {.kind = MESSAGE_CONFIRM_WANT, .confirm_want = {5}};
-    voter->effects.level = LEVEL_0_3;
     lone_voter_tell(voter, 2, want);
     assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_CONFIRM), 1);
     assert_int_equal(voter->last.confirm.counter, 5);

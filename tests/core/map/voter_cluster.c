@@ -241,13 +241,6 @@ static void crash(struct voter_cluster *cluster, unsigned index)
     machine->sync_us = UINT64_MAX;
 }
 
-// These machines run cluster version 0.2, in which a node's clock confirms a ballot (rule 36).
-static void answer_clock_ask(struct machine *machine, uint64_t peer, const struct message *ask)
-{
-    struct message clock = {.kind = MESSAGE_CLOCK, .clock.asked_us = ask->clock_ask.asked_us};
-    effects_send(&machine->effects, peer, ask->from_incarnation, &clock);
-}
-
 static void deliver(struct voter_cluster *cluster, unsigned index, unsigned from,
                     struct slice bytes)
 {
@@ -264,9 +257,7 @@ static void deliver(struct voter_cluster *cluster, unsigned index, unsigned from
     else if (message.epoch < epoch && message.kind != MESSAGE_MAP &&
              message.kind != MESSAGE_MAP_WANT)
         agreement_send_map(&machine->agreement, &machine->effects, peer);
-    if (message.kind == MESSAGE_CLOCK_ASK)
-        answer_clock_ask(machine, peer, &message);
-    else if (message.kind != MESSAGE_PING)
+    if (message.kind != MESSAGE_PING)
         agreement_on_message(&machine->agreement, effects_at(&machine->effects, now_us), peer,
                              &message);
     settle(cluster, index, epoch, released);

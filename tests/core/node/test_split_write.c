@@ -44,7 +44,6 @@ TEST(test_split_write__has_an_outcome_only_if_all_shards_agree)
 TEST(test_split_write__needs_a_valid_list_of_slots)
 {
     struct request request = pipeline();
-    assert_int_equal(request_level(&request), LEVEL_0_3);
     const struct slice invalid[] = {slice_of("\0\2\0\1", 4), slice_of("\0\1\0", 3),
                                     slice_of("\0\1\x40\0", 4)};
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {

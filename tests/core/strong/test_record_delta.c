@@ -36,15 +36,6 @@ TEST(test_record_delta__builds_on_uncommitted_batches_and_combines_the_edits_of_
     expect_stored(bench, ALL, "abc");
 }
 
-TEST(test_record_delta__is_not_sent_during_an_upgrade)
-{
-    struct strong_bench *bench = page_bench_new();
-    bench->nodes[P]->agreement.map.level = LEVEL_0_2;
-    (void)page_request(bench, P, 'a');
-    assert_false(delivers_delta(bench, B));
-    bench_free(bench);
-}
-
 TEST(test_record_delta__the_first_change_after_a_pause_has_the_whole_page)
 {
     struct strong_bench *bench = page_bench_new();

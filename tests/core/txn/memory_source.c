@@ -106,7 +106,7 @@ void memory_source_init(struct memory_source *source, uint64_t seed)
                                                   .source = source,
                                                   .rng = &source->rng,
                                                   .reach = TXN_ALL_SLOTS,
-                                                  .level = LEVEL_0_3,
+                                                  .level = LEVEL_KNOWN,
                                                   .may_write = true,
                                                   .now_ms = 1800000000000,
                                                   .stamp = stamp_make(1, 1, 1)});

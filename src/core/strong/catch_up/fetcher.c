@@ -59,14 +59,13 @@ static void send_fetch(struct fetcher *fetcher, struct effects *effects, struct 
                                               .number = fetch->number,
                                               .wants_all = bytes->length == 0,
                                               .first = fetch->first}};
-    if (message.range_fetch.wants_all && digests_are_kept(replication->local))
+    if (message.range_fetch.wants_all)
         buf_append_varint(bytes, fetch->count);
     *(list->names != NULL ? &message.range_fetch.names : &message.range_fetch.hashes) =
         buf_slice(bytes);
     sync_peer_send(fetcher->peer, effects, &message);
 }
 
-// A primary of release 0.2.0 answers one request at a time.
 static size_t window_size(const struct catch_up *catch_up)
 {
     uint64_t by_space = storage_headroom(catch_up->storage) / STORE_VALUE_BYTES_MAX;
@@ -74,7 +73,7 @@ static size_t window_size(const struct catch_up *catch_up)
                            ? catch_up->sync_bytes_per_s / BYTES_PER_S_PER_FETCH
                            : FETCH_WINDOW_MAX;
     uint64_t size = by_space < by_rate ? by_space : by_rate;
-    return size > 0 && digests_are_kept(catch_up->local) ? size : 1;
+    return size > 0 ? size : 1;
 }
 
 // Requests wait for a repair, so the rate limit does not apply to it.
@@ -93,13 +92,9 @@ static bool may_fetch(const struct fetcher *fetcher, struct effects *effects)
 
 static void assign_items(struct fetcher *fetcher, struct fetch *fetch)
 {
-    const struct fetch_list *list = &fetcher->list;
-    size_t left = list->count - fetcher->next;
-    bool is_unbounded = list->hashes == NULL && list->names == NULL &&
-                        !digests_are_kept(fetcher->peer->catch_up->local);
+    size_t left = fetcher->list.count - fetcher->next;
     fetch->first = fetcher->next;
-    fetch->count =
-        is_unbounded || left < fetcher->items_per_fetch ? left : fetcher->items_per_fetch;
+    fetch->count = left < fetcher->items_per_fetch ? left : fetcher->items_per_fetch;
     fetcher->next += fetch->count;
 }
 
@@ -224,8 +219,7 @@ static void advance(const struct fetcher *fetcher, struct fetch *fetch,
     fetch->first += records->fetched;
     fetch->count -= records->fetched;
     fetch->bytes += records->writes.length;
-    bool continues = fetch->count > 0 && fetch->bytes < FETCH_BYTES &&
-                     digests_are_kept(fetcher->peer->catch_up->local);
+    bool continues = fetch->count > 0 && fetch->bytes < FETCH_BYTES;
     fetch->number = continues ? fetch->number + records->fetched : 0;
 }
 

@@ -13,8 +13,8 @@
 #define FETCH_ITEMS_MAX 2048u
 
 // A source stops answering a request at this size, and the rest must be requested again. Below it,
-// an answer that takes several steps continues by itself, from LEVEL_0_3 on. The number of the next
-// part is that of the last one plus its count of records.
+// an answer that takes several steps continues by itself. The number of the next part is that of
+// the last one plus its count of records.
 #define FETCH_BYTES (1u << 20)
 
 enum fetch_mode {

@@ -48,13 +48,9 @@ void learner_free(struct learner *learner)
     free(learner);
 }
 
-// Returns NULL below LEVEL_0_3.
 static struct digests *digests_of(const struct learner *learner)
 {
-    const struct catch_up *catch_up = learner->catch_up;
-    return digests_are_kept(catch_up->local)
-               ? digests_find(catch_up->storage, learner->peer.keyspace)
-               : NULL;
+    return digests_find(learner->catch_up->storage, learner->peer.keyspace);
 }
 
 // Sets the peer's slots to the remaining ones in which this node may have records. Returns whether
@@ -87,8 +83,7 @@ static void persist(struct learner *learner, struct effects *effects, struct sta
     for (unsigned slot = 0; slot_set_find(&learner->slots, &slot); slot++)
         prefix_on_swept(learner->catch_up->storage, effects, learner->peer.keyspace, (uint16_t)slot,
                         newest);
-    if (digests != NULL)
-        digests_confirm(digests, &learner->slots);
+    digests_confirm(digests, &learner->slots);
     learner->phase = PERSISTING;
     learner->token = effects_token(effects, EFFECT_DATA);
 }
@@ -141,7 +136,7 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     learner->copies = 0;
     learner->salvage = TAKE_NEWER;
     learner->resume_us = 0;
-    bool has_data = digests_of(learner) != NULL && select_occupied(learner);
+    bool has_data = select_occupied(learner);
     copy(learner, effects, &learner->slots, has_data ? FETCH_JOURNALED : FETCH_EXACT);
 }
 
@@ -278,10 +273,6 @@ static void on_digests(struct learner *learner, struct effects *effects,
 
 static void finish_copy(struct learner *learner, struct effects *effects)
 {
-    if (digests_of(learner) == NULL) {
-        persist(learner, effects, learner->transfer.newest);
-        return;
-    }
     if (learner->transfer.mode >= FETCH_READABLE)
         slot_set_unite(&learner->copied, &learner->peer.slots);
     if (learner->copies > QUICK_COPIES_MAX)

@@ -11,8 +11,7 @@
 //  3. A slot that has failed the primary's check deletes or downgrades records only after every
 //     other way to repair it has been tried.
 //
-// Below LEVEL_0_3, the learner only copies all slots once. If it rejoins or the primary's process
-// changes, the catch-up starts over (rule 23).
+// If the learner rejoins or the primary's process changes, the catch-up starts over (rule 23).
 #ifndef BRUSIO_CORE_STRONG_CATCH_UP_LEARNER_H
 #define BRUSIO_CORE_STRONG_CATCH_UP_LEARNER_H
 

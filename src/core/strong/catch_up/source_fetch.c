@@ -114,7 +114,7 @@ static void answer(struct catch_up *catch_up, struct effects *effects,
     agreement_send(catch_up->local->agreement, effects, session->client, &message);
     fetch->sequence = effects->sequence;
     fetch->bytes += writes->length;
-    if (end < names->count && fetch->bytes < FETCH_BYTES && digests_are_kept(catch_up->local))
+    if (end < names->count && fetch->bytes < FETCH_BYTES)
         fetch->answered = end;
     else
         sync_range_release(&fetch->names);

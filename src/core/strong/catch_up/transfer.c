@@ -153,7 +153,7 @@ static void begin_listing(struct transfer *transfer)
 static void open_range(struct transfer *transfer, struct effects *effects)
 {
     size_t least = 2 * sync_range_slot_count(&transfer->range);
-    if (digests_are_kept(transfer->peer->catch_up->local) && transfer->expected < least)
+    if (transfer->expected < least)
         transfer->expected = least;
     ask(transfer, effects, TRANSFER_OPENING);
 }
@@ -169,7 +169,6 @@ static bool begin_decoding(struct transfer *transfer, const struct message_range
         symbols->end.length < STORE_KEY_PREFIX_BYTES || symbols->count > SYNC_RANGE_ITEMS)
         return false;
     sync_range_cut(range, symbols->end);
-    transfer->newest = symbols->newest;
     for (size_t i = 0; i < range->count; i++)
         if (riblt_decoder_add(&transfer->decoder, range->items[i].hash) != ERR_OK)
             return false;

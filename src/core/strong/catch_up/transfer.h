@@ -41,8 +41,7 @@ struct transfer {
     struct sync_range range;
     struct riblt_decoder decoder;
     size_t sifted;
-    size_t expected;     // an estimate of the number of differences in the range
-    struct stamp newest; // the peer's newest version when it last answered
+    size_t expected; // an estimate of the number of differences in the range
 
     uint64_t position; // in the journal
     uint64_t next_position;

@@ -206,7 +206,7 @@ static void reset_reports(struct quota *quota, const struct local_node *local,
     }
     if (quota->limit_bytes != 0)
         recipients |= primaries;
-    bool reports = (primaries & self) != 0 && cluster_map_speaks(map, LEVEL_0_3);
+    bool reports = (primaries & self) != 0;
     quota->recipients = reports ? recipients & cluster_map_live(map) & ~self : 0;
     quota->report_interval_us = REPORT_FIRST_US;
     quota->unheard = primaries & ~self;

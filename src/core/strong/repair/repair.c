@@ -187,7 +187,7 @@ void repair_continue(struct repair *repair, struct effects *effects)
     else if (repair->phase == REPAIR_COPYING && transfer_continue(&repair->transfer, effects))
         check_locally(repair, effects);
     if (repair->phase == REPAIR_IDLE && catch_up->storage->integrity.damaged_slots > 0 &&
-        catch_up->replication->ready && digests_are_kept(catch_up->local))
+        catch_up->replication->ready)
         begin(repair, effects);
 }
 

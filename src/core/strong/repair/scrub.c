@@ -183,7 +183,7 @@ static void work(struct scrub *scrub, struct effects *effects)
 void scrub_continue(struct scrub *scrub, struct effects *effects)
 {
     struct storage *storage = scrub->catch_up->storage;
-    if (!storage->local->live || !digests_are_kept(storage->local))
+    if (!storage->local->live)
         return;
     if (storage->needs_scrub && (scrub->phase == SCRUB_IDLE || !scrub->is_urgent))
         begin(scrub, effects, true);

@@ -36,15 +36,6 @@ static node_set followers_to_ask(const struct replication *replication)
     return nodes & cluster_map_live(map) & ~node_bit(local->self);
 }
 
-// A coordinator of release 0.2.0 shrinks only the slots that the request names.
-static void want_shrinks(struct replication *replication, const struct shard *shard)
-{
-    for (struct list *link = shard->queue.entries.next; link != &shard->queue.entries;
-         link = link->next)
-        shard_want_shrink(replication, shard,
-                          store_key_slot(LIST_ITEM(link, struct tail_entry, link)->write.name));
-}
-
 static void start_batches(struct replication *replication, struct effects *effects,
                           struct shard *shard)
 {
@@ -61,7 +52,7 @@ static void start_batches(struct replication *replication, struct effects *effec
     shard_finish_batch(replication, effects, shard, 1, true, &shard->receipts);
     primary_send(replication, effects, shard, shard->followers);
     if (shard->has_down_member)
-        want_shrinks(replication, shard);
+        shard_want_shrink(replication, shard, shard->slot);
 }
 
 static void finish(struct replication *replication, struct effects *effects)

@@ -46,8 +46,7 @@ static void seal(struct replication *replication, struct effects *effects, struc
     // At most one batch is open.
     CHECK(shard_newest_batch(shard) == shard->applied + 1);
     struct slice previous = slice_of(NULL, 0);
-    unsigned deltas_left =
-        cluster_map_speaks(&replication->local->agreement->map, LEVEL_0_3) ? RECORD_DELTAS_MAX : 0;
+    unsigned deltas_left = RECORD_DELTAS_MAX;
     for (struct list *link = entries_after(shard, shard->applied); link != &shard->queue.entries;
          link = link->next) {
         struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);

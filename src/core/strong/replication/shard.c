@@ -246,8 +246,6 @@ void shard_add_entry(struct replication *replication, struct shard *shard, struc
     progress_count_bytes(replication->local->progress, entry->encoded.slice.length);
     entry->epoch = local_epoch(replication->local);
     entry->token = UINT64_MAX;
-    if (!digests_are_kept(replication->local)) // older releases cannot decode this field
-        entry->write.former.length = 0;
     tail_place(&replication->storage->tail, entry, &shard->queue, number);
     if (flush_is_name(name))
         shard_read_flush(replication, shard);

@@ -72,7 +72,7 @@ void damage_note(struct storage *storage, struct slice name)
 // A pair that does not fit into the list is found again by the check of its slot.
 void damage_note_pair(struct storage *storage, struct slice name)
 {
-    if (!digests_are_kept(storage->local) || tail_find(&storage->tail, name) != NULL)
+    if (tail_find(&storage->tail, name) != NULL)
         return;
     damage_note(storage, name);
     if (storage->damaged_pairs.length < DAMAGED_PAIRS_BYTES)

@@ -97,7 +97,7 @@ static void begin_generation(const struct storage *storage, struct digests *dige
 void digests_on_map(struct storage *storage)
 {
     const struct cluster_map *map = &storage->local->agreement->map;
-    for (unsigned i = 0; i < map->keyspace_count && digests_are_kept(storage->local); i++) {
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
         uint32_t keyspace = map->keyspaces[i].keyspace.id;
         if (digests_find(storage, keyspace) != NULL)
             continue;

@@ -8,8 +8,6 @@
 //     intact disk, the digest therefore equals the sum over the stored records.
 //  2. A digest that was computed from the stored records is *unconfirmed* until another replica has
 //     the same one.
-//  3. Digests exist only from LEVEL_0_3 on. Before that, the node may go back to a release that
-//     would not update them.
 #ifndef BRUSIO_CORE_STRONG_STORAGE_DIGESTS_H
 #define BRUSIO_CORE_STRONG_STORAGE_DIGESTS_H
 
@@ -51,11 +49,6 @@ struct digests {
     unsigned next_note;
     bool has_note[DIGEST_NOTES];
 };
-
-static inline bool digests_are_kept(const struct local_node *local)
-{
-    return cluster_map_speaks(&local->agreement->map, LEVEL_0_3);
-}
 
 // Returns a record's term of the sum. `name_hash` is hash64 of its store key, with the seed 0.
 uint64_t digest_term(uint64_t name_hash, struct stamp version);

@@ -65,10 +65,6 @@ static bool take_regroup(struct exchange *exchange, struct plan *plan)
     const struct keyspace *keyspace = take_keyspace(exchange, "regroup");
     if (keyspace == NULL)
         return false;
-    if (!cluster_map_speaks(plan->map, LEVEL_0_3)) {
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
-        return false;
-    }
     plan->change = (struct change){.kind = CHANGE_REGROUP, .keyspace = keyspace->id};
     return true;
 }

@@ -88,12 +88,9 @@ bool option_fields_take(struct exchange *exchange, const json_t *fields,
         change->sets_options |= field->bit;
     }
     node_id preferred = change->options.preferred_node;
-    if (preferred != NODE_NONE && cluster_map_node(map, preferred) == NULL)
-        exchange_fail(exchange, 400, "invalid",
-                      "cannot prefer node %u: it is not a member of the cluster", preferred);
-    else if (change->sets_options != 0 && !cluster_map_speaks(map, LEVEL_0_3))
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
-    else
+    if (preferred == NODE_NONE || cluster_map_node(map, preferred) != NULL)
         return true;
+    exchange_fail(exchange, 400, "invalid",
+                  "cannot prefer node %u: it is not a member of the cluster", preferred);
     return false;
 }

@@ -45,9 +45,6 @@ void handle_scrub_start(struct exchange *exchange)
     enum err error = host_scrub(exchange->front->host);
     if (error == ERR_OK)
         respond(exchange, 202);
-    else if (error == ERR_NOT_YET)
-        exchange_fail(exchange, 503, "not_yet",
-                      "a scrub needs release 0.3.0 on all nodes; finish the upgrade first");
     else
         exchange_fail(exchange, 503, "unavailable",
                       "this node is not up, so it cannot scrub its store; see 'brusio nodes'");

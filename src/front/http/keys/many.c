@@ -163,8 +163,7 @@ void handle_kv_post(struct exchange *exchange)
     struct work *work = memory_zeroed(1, sizeof *work);
     work->keyspace = keyspace;
     work->forms_groups = named.strong != NULL && named.strong->keyspace.together &&
-                         keyspace_has_one_primary(&named.strong->keyspace) &&
-                         cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_3);
+                         keyspace_has_one_primary(&named.strong->keyspace);
     if (named.strong == NULL && named.channel.length > 0) {
         CHECK(named.channel.length <= sizeof work->channel_bytes);
         memcpy(work->channel_bytes, named.channel.bytes, named.channel.length);

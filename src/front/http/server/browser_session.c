@@ -195,8 +195,7 @@ uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_m
 {
     char value[VALUE_BYTES];
     uint64_t end_s = wall_s(exchange) + SESSION_S;
-    value_of(exchange->front->token, map, access,
-             access->is_personal && cluster_map_speaks(map, LEVEL_0_3), end_s, value);
+    value_of(exchange->front->token, map, access, access->is_personal, end_s, value);
     set_cookie(exchange, map, value, SESSION_S);
     return end_s * 1000;
 }

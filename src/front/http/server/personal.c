@@ -145,10 +145,7 @@ enum err personal_find_handle(const struct front *front, struct slice handle, st
         text_read_hex(cursor_bytes(&in, ID_DIGITS), id, sizeof id) &&
         text_read_hex_u64(cursor_bytes(&in, cursor_left(&in)), &credential)) {
         enum err error = find_access(front, id, credential, out);
-        // Members of release 0.2.0 do not record revocations.
-        return error == ERR_DENIED && cluster_map_speaks(map, LEVEL_0_3)
-                   ? check_revoked(front, credential)
-                   : error;
+        return error == ERR_DENIED ? check_revoked(front, credential) : error;
     }
     const struct permit *permit = cluster_map_permit_named(map, handle);
     if (permit == NULL)

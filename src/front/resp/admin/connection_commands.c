@@ -90,7 +90,7 @@ static void greet(struct client *client)
     writer_text(out, "server");
     writer_text(out, "redis");
     writer_text(out, "version");
-    writer_text(out, resp_redis_version(client->resp));
+    writer_text(out, RESP_REDIS_VERSION);
     writer_text(out, "proto");
     writer_integer(out, out->version);
     writer_text(out, "id");

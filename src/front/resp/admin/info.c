@@ -30,7 +30,7 @@ static void info_server(struct buf *out, const struct client *client)
                       "server_name:brusio\r\nos:Linux\r\narch_bits:64\r\nmultiplexing_api:epoll\r\n"
                       "process_id:%d\r\nrun_id:%016" PRIx64 "%024" PRIx64 "\r\ntcp_port:%u\r\n"
                       "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\n",
-                      resp_redis_version(resp), roles_mode(client), (int)getpid(),
+                      RESP_REDIS_VERSION, roles_mode(client), (int)getpid(),
                       host_store_id(resp->host), host_status(resp->host).incarnation,
                       resp->ports[client->port].port, seconds, seconds / 86400);
 }

@@ -56,12 +56,6 @@ uint64_t resp_utc_ms(const struct resp *resp)
     return host_utc_ms(resp->host);
 }
 
-const char *resp_redis_version(const struct resp *resp)
-{
-    const struct cluster_map *map = host_map(resp->host);
-    return map == NULL || cluster_map_speaks(map, LEVEL_0_3) ? "7.4.0" : "7.2.4";
-}
-
 static void ignore_reply(void *context, const struct reply *reply)
 {
     (void)context;

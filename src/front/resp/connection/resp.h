@@ -136,9 +136,8 @@ void resp_update_throughput(struct resp *resp);
 // contradicts it (core/gossip/clocks.h).
 uint64_t resp_utc_ms(const struct resp *resp);
 
-// Returns the Redis version that INFO and HELLO report. Clients use it to detect features, so it
-// stays that of the previous release until a rolling upgrade is complete.
-const char *resp_redis_version(const struct resp *resp);
+// The Redis version that INFO and HELLO report. Clients use it to detect features.
+#define RESP_REDIS_VERSION "7.4.0"
 
 // Submits a request to the node and ignores the reply.
 void resp_send(struct resp *resp, const struct request *request);
@@ -155,12 +154,6 @@ node_set resp_possibly_running(const struct resp *resp);
 // Returns whether this member is marked as down, or has had no lease for longer than a failover
 // takes.
 bool resp_is_cut_off(const struct resp *resp);
-
-static inline bool resp_has_level(const struct resp *resp, enum level level)
-{
-    const struct cluster_map *map = host_map(resp->host);
-    return map != NULL && cluster_map_speaks(map, level);
-}
 
 static inline bool resp_has_new_map(const struct resp *resp)
 {

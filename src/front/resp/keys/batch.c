@@ -76,13 +76,11 @@ enum batch_kind batch_kind_of(const struct cluster_map *map, uint32_t keyspace)
                : BATCH_ONE_SHARD;
 }
 
-// Returns the placement of the batch's keyspace, or NULL if a request must stay in one slot.
+// Returns the placement of the batch's keyspace, or NULL if this node does not know it.
 static const struct map_keyspace *placement_of(const struct client *client)
 {
     const struct cluster_map *map = host_map(client->resp->host);
-    return map != NULL && cluster_map_speaks(map, LEVEL_0_3)
-               ? cluster_map_keyspace(map, client->batch->keyspace)
-               : NULL;
+    return map != NULL ? cluster_map_keyspace(map, client->batch->keyspace) : NULL;
 }
 
 static struct slice unanswered_slots(const struct batch *batch)

@@ -449,7 +449,7 @@ void tracking_add_transactions(struct client *client, struct cursor in)
 
 void tracking_request_reports(const struct client *client, struct program_header *header)
 {
-    if (client->tracking == NULL || !resp_has_level(client->resp, LEVEL_0_3))
+    if (client->tracking == NULL)
         return;
     header->reports_reads = tracks_reads(client->tracking);
     header->reports_writes = client->tracking->options.has_no_loop;

@@ -314,7 +314,7 @@ static const struct command sentinel_subcommands[] = {
     {"sentinel|ckquorum", NULL, 3, DISCOVERY, .serve = sentinel_check_quorum, .syntax = "name",
      .summary = "Check that this node can reach a quorum"},
     {"sentinel|failover", NULL, 3, DISCOVERY | ADMINISTERS | UNSCOPED | NO_MULTI,
-     .serve = sentinel_failover, .level = LEVEL_0_3, .syntax = "name",
+     .serve = sentinel_failover, .syntax = "name",
      .summary = "Hand database 0 over to another primary"},
     {"sentinel|get-master-addr-by-name", NULL, 3, DISCOVERY, .serve = sentinel_get_master_address,
      .syntax = "name", .summary = "Return the address of the node that clients should use"},
