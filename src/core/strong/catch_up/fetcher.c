@@ -213,8 +213,7 @@ static void adapt(struct fetcher *fetcher, const struct message_range_records *r
     fetcher->items_per_fetch = items < FETCH_ITEMS_MAX ? items : FETCH_ITEMS_MAX;
 }
 
-static void advance(const struct fetcher *fetcher, struct fetch *fetch,
-                    const struct message_range_records *records)
+static void advance(struct fetch *fetch, const struct message_range_records *records)
 {
     fetch->first += records->fetched;
     fetch->count -= records->fetched;
@@ -245,7 +244,7 @@ bool fetcher_on_records(struct fetcher *fetcher, struct effects *effects,
         return false;
     promotion_pace(fetcher->peer->catch_up, effects->now_us, records->writes.length);
     adapt(fetcher, records);
-    advance(fetcher, fetch, records);
+    advance(fetch, records);
     fetcher->peer->resends = 0;
     fetcher->peer->sent_us = effects->now_us;
     return true;
