@@ -21,6 +21,7 @@ struct batch {
     struct list writes;
     uint32_t write_count;
     uint64_t put_bytes;
+    bool is_barrier;
 };
 
 struct fetch {
@@ -164,7 +165,9 @@ static void keep_unsynced(struct store_sim *store, struct batch *batch)
     list_remove(&batch->node);
     list_append(&store->unsynced, &batch->node);
     store->unsynced_count++;
-    if (store->steady_event == TIMELINE_NO_EVENT)
+    if (batch->is_barrier)
+        sync_steady(store, UINT64_MAX);
+    else if (store->steady_event == TIMELINE_NO_EVENT)
         store->steady_event = timeline_add(
             store->timeline, timeline_now_us(store->timeline) + STEADY_US, on_steady, store, NULL);
 }
@@ -262,6 +265,12 @@ static void store_put(void *self, enum store_table table, struct slice key, stru
 static void store_remove(void *self, enum store_table table, struct slice key)
 {
     add_write(self, table, true, key, slice_of(NULL, 0));
+}
+
+static void barrier(void *self)
+{
+    const struct store_sim *store = self;
+    store->filling->is_barrier = true;
 }
 
 static uint64_t store_commit(void *self)
@@ -455,6 +464,7 @@ static const struct store_ops store_sim_ops = {
     .put = store_put,
     .remove = store_remove,
     .commit = store_commit,
+    .barrier = barrier,
     .get = store_get,
     .scan = store_scan,
     .limit_values = limit_values,

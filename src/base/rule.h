@@ -60,6 +60,13 @@
     X(COMPARE_LEARNER, "compare-learner") /* a learner's digests must equal the primary's */       \
     X(JOURNAL_VERSION, "journal-version") /* a journal's record must have the listed version */    \
     X(REPAIR_IN_STEP, "repair-in-step")   /* a repair never undoes a later commit */               \
+    X(SYNC_PROMOTION, "sync-promotion")   /* a learner syncs its copy before it reports */         \
+    X(SYNC_PARTING, "sync-parting")       /* replicas sync before their slots separate */          \
+    X(CHECK_SUCCESSOR, "check-successor") /* a moved slot stays until its primary has it */        \
+    X(KEEP_COPY, "keep-copy")             /* a placeholder destroys no readable record */          \
+    X(PROVE_COPY, "prove-copy")           /* only its own version restores a lost record */        \
+    X(USE_LATE_ANSWER, "use-late-answer") /* writes to other keys do not delay a repair */         \
+    X(DOUBT_TAIL, "doubt-tail")           /* a node with a damaged tail is a suspect */            \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \

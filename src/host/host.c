@@ -342,6 +342,8 @@ static void commit_open(struct host *host, enum effect_store which)
         node_end_batch(host->node, effects_at(&host->effects, now_us(host)));
         carry(host);
     }
+    if (which == EFFECT_DATA && host->effects.barrier_token > batches->token_committed)
+        store_barrier(store);
     uint64_t number = store->ops->commit(store->self);
     batches_push(batches, (struct batch){.number = number, .token = token});
     batches->token_committed = token;

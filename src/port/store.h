@@ -115,6 +115,10 @@ struct store_ops {
     // will name. An empty batch gets a number too.
     uint64_t (*commit)(void *store);
 
+    // Makes the open batch a sync barrier: the store reports it only when it and all earlier
+    // batches survive a power loss, whatever the durability. NULL: that holds for every batch.
+    void (*barrier)(void *store);
+
     // ERR_NOT_FOUND when absent, ERR_CORRUPT when its bytes are damaged. `out` is borrowed: valid
     // until control returns to the event loop, or the next call of get, scan or commit, whichever
     // is first.
@@ -186,6 +190,12 @@ static inline void store_put_delta(const struct store *store, enum store_table t
         store->ops->put_delta(store->self, table, key, value, delta);
     else
         store_put_shared(store, table, key, value);
+}
+
+static inline void store_barrier(const struct store *store)
+{
+    if (store->ops->barrier != NULL)
+        store->ops->barrier(store->self);
 }
 
 static inline uint64_t store_headroom(const struct store *store)

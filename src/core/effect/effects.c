@@ -65,6 +65,7 @@ void effects_hand_over(struct effects *effects, struct effects *carried)
     *carried = *effects;
     *effects = empty;
     memcpy(effects->tokens, carried->tokens, sizeof effects->tokens);
+    effects->barrier_token = carried->barrier_token;
     effects->epoch = carried->epoch;
     effects->sequence = carried->sequence;
     effects->incarnation = carried->incarnation;
@@ -162,6 +163,12 @@ void effects_remove(struct effects *effects, enum effect_store store, enum store
 uint64_t effects_token(struct effects *effects, enum effect_store store)
 {
     return ++effects->tokens[store];
+}
+
+uint64_t effects_barrier(struct effects *effects)
+{
+    effects->barrier_token = effects_token(effects, EFFECT_DATA);
+    return effects->barrier_token;
 }
 
 void effects_reply(struct effects *effects, uint64_t handle, const struct reply *reply)

@@ -75,6 +75,7 @@ struct effects {
     size_t reply_count, reply_capacity;
     size_t route_count, route_capacity;
     uint64_t tokens[EFFECT_STORE_COUNT]; // the last token taken, over all steps
+    uint64_t barrier_token;              // the last one that effects_barrier has returned
     uint64_t wake_us;                    // the earliest time at which a core wants a tick
 
     // What every message's head says; the node sets it, effects_send counts `sequence` up.
@@ -133,6 +134,9 @@ void effects_remove(struct effects *effects, enum effect_store store, enum store
 
 // A token for all that was written to this store until now.
 uint64_t effects_token(struct effects *effects, enum effect_store store);
+
+// Returns a token of the data store that the host reports only after an fsync (rule 74).
+uint64_t effects_barrier(struct effects *effects);
 
 void effects_reply(struct effects *effects, uint64_t handle, const struct reply *reply);
 void effects_route(struct effects *effects, uint64_t peer, const char *address);

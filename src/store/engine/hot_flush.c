@@ -154,7 +154,8 @@ void hot_store_base_done(struct hot_store *store, uint64_t batch, enum err error
 
 bool hot_store_awaits_sync(const struct hot_store *store)
 {
-    return store->has_frozen && store->synced < store->frozen_last;
+    return (store->has_frozen && store->synced < store->frozen_last) ||
+           store->synced < store->origin + store->barrier_last;
 }
 
 struct store_load hot_store_load(const struct hot_store *store)

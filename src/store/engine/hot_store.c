@@ -88,6 +88,14 @@ static enum err apply(struct hot_store *store)
     return ERR_OK;
 }
 
+static void barrier(void *self)
+{
+    struct hot_store *store = self;
+    if (store->synced - store->origin >= store->barrier_last)
+        store->barrier_first = store->committed + 1;
+    store->barrier_last = store->committed + 1;
+}
+
 static uint64_t commit(void *self)
 {
     struct hot_store *store = self;
@@ -276,6 +284,7 @@ static const struct store_ops ops = {.put = put,
                                      .put_delta = put_delta,
                                      .remove = remove_key,
                                      .commit = commit,
+                                     .barrier = barrier,
                                      .get = get,
                                      .expect = expect,
                                      .scan = scan,
@@ -327,9 +336,13 @@ void hot_store_sync_failed(struct hot_store *store, enum err error)
 // The last batch that may be reported as good.
 static uint64_t good_of(const struct hot_store *store)
 {
-    uint64_t synced = store->synced - store->origin;
-    bool syncs = store->config.durability == DURABILITY_COMMIT;
-    return syncs && synced < store->applied ? synced : store->applied;
+    uint64_t good = store->synced - store->origin;
+    bool is_interval = store->config.durability == DURABILITY_INTERVAL;
+    if (is_interval && good >= store->barrier_last)
+        return store->applied;
+    if (is_interval && good < store->barrier_first)
+        good = store->barrier_first - 1;
+    return good < store->applied ? good : store->applied;
 }
 
 bool hot_store_is_crowded(const struct hot_store *store)

@@ -153,7 +153,7 @@ uint64_t hot_store_changes(const struct hot_store *store);
 // Returns whether reports are held back, because the base does not keep up.
 bool hot_store_is_crowded(const struct hot_store *store);
 
-// Filling the base waits for a sync of the log.
+// Returns whether a flush or a barrier waits for a sync of the WAL.
 bool hot_store_awaits_sync(const struct hot_store *store);
 
 // The log's files, to be synced; they stay the same until the end.

@@ -37,6 +37,10 @@ struct hot_store {
     uint64_t committed;
     uint64_t applied; // number of the last batch written to the WAL
     uint64_t reported;
+    // The batches in this range are sync barriers or lie between two, and are reported after a
+    // sync.
+    uint64_t barrier_first;
+    uint64_t barrier_last;
     enum err failed; // the first error; never reset
     bool sync_failed;
     bool visiting;

@@ -205,6 +205,12 @@ static void remove_key(void *self, enum store_table table, struct slice key)
     hot.ops->remove(hot.self, table, key);
 }
 
+static void barrier(void *self)
+{
+    struct store hot = hot_of(self);
+    store_barrier(&hot);
+}
+
 static uint64_t commit(void *self)
 {
     struct store_logged *store = self;
@@ -306,6 +312,7 @@ static const struct store_ops ops = {.put = put,
                                      .put_delta = put_delta,
                                      .remove = remove_key,
                                      .commit = commit,
+                                     .barrier = barrier,
                                      .get = get,
                                      .expect = expect,
                                      .scan = scan,

@@ -21,6 +21,7 @@ static struct timeline *timeline;
 static struct store_sim *base;
 static struct store base_port;
 static struct hot_store *store;
+static uint64_t reported;
 static size_t least_bytes; // the smallest memtable size at the start of a flush
 
 static void on_base_done(void *context, uint64_t batch, enum err error)
@@ -32,7 +33,7 @@ static void on_base_done(void *context, uint64_t batch, enum err error)
 static void on_done(void *context, uint64_t batch, enum err error)
 {
     (void)context;
-    (void)batch;
+    reported = batch;
     assert_int_equal(error, ERR_OK);
 }
 
@@ -206,4 +207,32 @@ TEST_WITH(test_hot_flush__a_flushed_key_is_in_memory_again_after_a_read, open_st
     assert_false(hot_store_is_in_memory(store, STORE_RECORDS, key));
     assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &value), ERR_OK);
     assert_true(hot_store_is_in_memory(store, STORE_RECORDS, key));
+}
+
+static uint64_t commit_and_poll(bool is_barrier)
+{
+    struct store port = hot_store_port(store);
+    if (is_barrier)
+        store_barrier(&port);
+    uint64_t batch = port.ops->commit(port.self);
+    hot_store_poll(store);
+    return batch;
+}
+
+TEST_WITH(test_hot_flush__a_barrier_is_reported_only_after_its_sync, open_store, close_store)
+{
+    uint64_t plain = commit_and_poll(false);
+    uint64_t first = commit_and_poll(true);
+    uint64_t first_record = hot_store_position(store).sequence;
+    (void)commit_and_poll(true);
+    uint64_t last = commit_and_poll(false);
+    assert_int_equal(reported, plain);
+    hot_store_synced(store, first_record);
+    hot_store_poll(store);
+    assert_int_equal(reported, first);
+    assert_true(hot_store_awaits_sync(store));
+    sync_log();
+    (void)commit_and_poll(false);
+    assert_int_equal(reported, last + 1);
+    assert_false(hot_store_awaits_sync(store));
 }
