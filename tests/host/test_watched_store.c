@@ -50,7 +50,7 @@ TEST(test_watched_store__keeps_the_first_error_of_a_read)
     assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out), ERR_NOT_FOUND);
     assert_int_equal(watched.error, ERR_OK);
     failing.next = ERR_CORRUPT;
-    assert_int_equal(port.ops->scan(port.self, STORE_RECORDS, key, key, NULL, NULL), ERR_CORRUPT);
+    assert_int_equal(port.ops->scan(port.self, STORE_META, key, key, NULL, NULL), ERR_CORRUPT);
     failing.next = ERR_IO;
     assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out), ERR_IO);
     assert_int_equal(watched.error, ERR_CORRUPT);

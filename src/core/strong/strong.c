@@ -5,6 +5,7 @@
 #include "core/strong/cleanup/clear.h"
 #include "core/strong/cleanup/eviction.h"
 #include "core/strong/cleanup/housekeeping.h"
+#include "core/strong/cleanup/parting.h"
 #include "core/strong/cleanup/sweep.h"
 #include "core/strong/execution/execute.h"
 #include "core/strong/execution/fast_read.h"
@@ -291,6 +292,10 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_COMPARED:
         comparison_on_message(&strong->comparison, effects, from, message);
         break;
+    case MESSAGE_BARRIER_WANT:
+    case MESSAGE_BARRIER:
+        parting_on_message(&strong->cleanup, effects, from, message);
+        break;
     case MESSAGE_KEYS_READ:
         key_uses_on_report(strong->execution.uses, &message->keys_read);
         break;
@@ -353,6 +358,7 @@ void strong_tick(struct strong *strong, struct effects *effects)
     continue_jobs(strong, effects);
     key_counts_tick(&strong->storage, effects);
     key_index_tick(&strong->storage, effects);
+    parting_tick(&strong->cleanup, effects);
     housekeeping_tick(&strong->cleanup, effects);
     key_uses_report(strong->execution.uses, effects);
     execute_tick(&strong->execution, effects);
@@ -400,7 +406,7 @@ void strong_wants(const struct strong *strong, struct wants *out)
                          &strong->replication.wants.shrinks[i].slots);
     out->bump |= shard_view_needs_new_epoch(&strong->execution);
     wants_add_stuck(out, strong->local.self, strong->replication.stuck);
-    housekeeping_wants(&strong->cleanup, out);
+    parting_wants(&strong->cleanup, out);
     promotion_wants(&strong->catch_up, out);
 }
 

@@ -90,8 +90,8 @@ TEST(test_prefix__a_promoted_learner_reaches_as_far_as_the_primary)
     scenario_map_slot(bench, EVERYONE, ALL, node_bit(J));
     bench_run(bench);
     assert_true(bench_wants_promotion(bench, J));
+    assert_in_range(prefix_end(bench, J, KEY), deleted.counter, NO_PREFIX - 1);
     scenario_map_slot(bench, EVERYONE, EVERYONE, 0);
-    assert_int_equal(prefix_end(bench, J, KEY), NO_PREFIX);
     bench_durable(bench, J);
     assert_in_range(prefix_end(bench, J, KEY), deleted.counter, NO_PREFIX - 1);
     bench_free(bench);

@@ -85,7 +85,10 @@ static void persist(struct learner *learner, struct effects *effects, struct sta
                         newest);
     digests_confirm(digests, &learner->slots);
     learner->phase = PERSISTING;
-    learner->token = effects_token(effects, EFFECT_DATA);
+    prefix_on_caught_up(learner->catch_up->storage, effects, learner->peer.keyspace,
+                        &learner->slots);
+    learner->token =
+        RULE(SYNC_PROMOTION) ? effects_barrier(effects) : effects_token(effects, EFFECT_DATA);
 }
 
 // --- choosing the slots

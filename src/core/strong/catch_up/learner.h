@@ -7,7 +7,7 @@
 //
 // Invariants
 //  1. A slot is complete only if its digest equals the primary's at the same batch.
-//  2. A slot is reported as complete only after all fetched records are durable (rule 24).
+//  2. A slot is reported as complete only after all fetched records are synced (rules 24 and 74).
 //  3. A slot that has failed the primary's check deletes or downgrades records only after every
 //     other way to repair it has been tried.
 //

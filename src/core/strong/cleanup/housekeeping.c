@@ -104,6 +104,11 @@ static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struc
     return error == ERR_OK ? DONE : SKIPPED;
 }
 
+void housekeeping_run_task(struct cleanup *cleanup, struct shard *shard, struct slice name)
+{
+    (void)run_job(cleanup, shard, name, NULL);
+}
+
 static bool is_in_charge(const struct cleanup *cleanup, const struct expiry *expiry)
 {
     return local_slot(cleanup->local, expiry->keyspace, expiry->slot)->primary ==
@@ -265,65 +270,6 @@ static void note_added(struct cleanup *cleanup, const struct effects *effects)
     cleanup->storage->expiries.lowest_added_ms = UINT64_MAX;
 }
 
-// --- giving the slots of a single-primary keyspace separate primaries
-
-static bool is_parting(const struct keyspace *keyspace)
-{
-    return keyspace->together && !keyspace_has_one_primary(keyspace);
-}
-
-static bool take_first(void *context, struct slice name, const struct record *record)
-{
-    (void)record;
-    store_key_copy(context, name);
-    return false;
-}
-
-// Prepares a keyspace's switch from one primary to one per slot. Finishes the background tasks that
-// span several slots, and sets `may_part` once all multi-slot transactions are committed.
-static void prepare_parting(struct cleanup *cleanup, struct effects *effects, struct shard *shard)
-{
-    static const uint8_t tag = SYSTEM_SPANS;
-    struct store_key first;
-    struct store_key end;
-    struct store_key found = {.length = 0};
-    if (!shard->is_primary || shard->may_part || shard->has_down_member)
-        return;
-    store_key_of(&first, shard->keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
-    store_key_of(&end, shard->keyspace, RECORD_SYSTEM, 1, slice_of(NULL, 0));
-    if (tail_scan(&cleanup->storage->tail, store_key_slice(&first), store_key_slice(&end),
-                  take_first, &found) != ERR_OK)
-        return;
-    if (found.length > 0) {
-        (void)run_job(cleanup, shard, store_key_slice(&found), NULL);
-        shard->spanned = shard_newest_batch(shard);
-    } else if (shard->committed >= shard->spanned) {
-        shard->may_part = cleanup->replication->wants_changed = true;
-    }
-    effects_wake(effects, effects->now_us + BUSY_AGAIN_MS * UINT64_C(1000));
-}
-
-void housekeeping_wants(const struct cleanup *cleanup, struct wants *out)
-{
-    const struct cluster_map *map = &cleanup->local->agreement->map;
-    for (unsigned i = 0; i < map->keyspace_count && cleanup->replication->ready; i++) {
-        const struct keyspace *keyspace = &map->keyspaces[i].keyspace;
-        const struct shard *shard = shard_find(cleanup->replication, keyspace->id, 0);
-        struct slot_set slots;
-        if (!is_parting(keyspace) || shard == NULL || !shard->is_primary)
-            continue;
-        // A replica that is down may hold a multi-slot transaction that no other node has. Request
-        // its removal from the in-sync set before the slots get separate primaries.
-        if (shard->has_down_member) {
-            slot_set_clear(&slots);
-            slot_set_add(&slots, 0);
-            wants_add_shrink(out, keyspace->id, &slots);
-        } else if (shard->may_part) {
-            wants_add_part(out, keyspace->id);
-        }
-    }
-}
-
 static void step_all(struct cleanup *cleanup, struct effects *effects)
 {
     const struct cluster_map *map = &cleanup->local->agreement->map;
@@ -372,13 +318,6 @@ void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effect
 
 void housekeeping_tick(struct cleanup *cleanup, struct effects *effects)
 {
-    const struct cluster_map *map = &cleanup->local->agreement->map;
-    if (!cleanup->replication->ready)
-        return;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        if (is_parting(&map->keyspaces[i].keyspace))
-            prepare_parting(cleanup, effects,
-                            shard_of(cleanup->replication, map->keyspaces[i].keyspace.id, 0));
     if (may_expire(cleanup) && cleanup->execution->time.now_ms >= next_step_ms(cleanup))
         step_all(cleanup, effects);
 }

@@ -17,8 +17,7 @@ void housekeeping_tick(struct cleanup *cleanup, struct effects *effects);
 // Sets the timer for the next scan for expired keys and background tasks.
 void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effects);
 
-// Adds this node's requests for cluster map changes to `out`. For a keyspace that is switching from
-// one primary to one per slot, it requests the switch once that is safe (rule 43).
-void housekeeping_wants(const struct cleanup *cleanup, struct wants *out);
+// Runs one step of the background task `name` now, if the shard can take a write.
+void housekeeping_run_task(struct cleanup *cleanup, struct shard *shard, struct slice name);
 
 #endif

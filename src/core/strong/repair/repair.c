@@ -38,11 +38,11 @@ static node_set other_replicas(const struct repair *repair)
 }
 
 // The check may end the repair, after which other nodes read the records from this node's store.
-// It therefore begins when the records are durable.
+// They may also give up their copies, so it begins when the records are synced (rule 74).
 static void check_locally(struct repair *repair, struct effects *effects)
 {
     repair->phase = REPAIR_CHECKING;
-    repair->token = effects_token(effects, EFFECT_DATA);
+    repair->token = effects_barrier(effects);
 }
 
 static bool begin_shard(struct repair *repair, struct effects *effects, struct digests *digests)

@@ -45,6 +45,13 @@ struct follower {
     uint64_t moved_us; // when a large batch was last seen in transit
 };
 
+// The newest request to sync a shard's batches on all replicas (rule 74).
+struct shard_barrier {
+    uint64_t batch;
+    uint64_t token;  // of this node's sync
+    node_set synced; // the followers that have reported theirs
+};
+
 struct shard {
     struct list link;        // links the shard into the list of all shards
     struct list active_link; // in shards->active, while the shard has unfinished work
@@ -68,6 +75,7 @@ struct shard {
     uint64_t spanned;       // the last batch with a transaction that used several slots (rule 43)
     uint64_t refused_bytes; // the growth of a batch that this replica had no room for, or 0
     uint64_t touched_us;
+    struct shard_barrier barrier;
     bool may_part;
     bool has_dropped_message; // a message arrived before the cluster map of its epoch
     uint64_t dropped_round;   // the `round` of the last such batch

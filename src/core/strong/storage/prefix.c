@@ -1,9 +1,9 @@
 // What a store that lost its end still has of each slot: a prefix of what was reported there.
 //
-// A mark names the slots in which the node was listed, and so had everything. It is written when
-// the map says so, after all that a join brought, and taken back when the map lists the node no
-// more, before anything that another join brings; and a store loses only the end of what was
-// written. So whoever finds a slot marked finds all of it up to some write.
+// A mark names the slots in which the node was listed, and so had everything. It is written when a
+// catch-up ends, behind the copied records. It is taken back when the node leaves the slot, before
+// the records of another catch-up. A store loses only its last writes, so a marked slot is complete
+// up to some write.
 //
 // A store that was last written before a keyspace was created has no mark for that keyspace. It has
 // no records of it either, so every slot holds the empty prefix.
@@ -95,7 +95,7 @@ void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot)
 
 // --- marks
 
-static struct holding *mark_of(struct storage *storage, uint32_t keyspace)
+static struct prefix_mark *mark_of(struct storage *storage, uint32_t keyspace)
 {
     for (unsigned i = 0; i < storage->mark_count; i++)
         if (storage->marks[i].keyspace == keyspace)
@@ -103,31 +103,51 @@ static struct holding *mark_of(struct storage *storage, uint32_t keyspace)
     return NULL;
 }
 
-static bool write_mark(struct storage *storage, struct effects *effects,
-                       const struct map_keyspace *keyspace, node_id self)
+static void put_mark(struct effects *effects, const struct prefix_mark *mark)
 {
-    struct slot_set listed;
-    slot_set_clear(&listed);
-    for (unsigned slot = 0; slot < SLOTS; slot++)
-        if (node_set_has(map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync, self) ||
-            !RULE(PREFIX_MARKS))
-            slot_set_add(&listed, slot);
-    struct holding *mark = mark_of(storage, keyspace->keyspace.id);
-    if (mark != NULL && memcmp(&mark->slots, &listed, sizeof listed) == 0)
-        return false;
-    if (mark == NULL) {
-        CHECK(storage->mark_count < KEYSPACES_MAX);
-        mark = &storage->marks[storage->mark_count++];
-        mark->keyspace = keyspace->keyspace.id;
-    }
-    mark->slots = listed;
     struct name name = mark_name(mark->keyspace);
     struct buf bytes;
     buf_init(&bytes, STORE_VALUE_BYTES_MAX);
-    slot_set_encode(&bytes, &listed);
+    slot_set_encode(&bytes, &mark->slots);
     effects_put(effects, EFFECT_DATA, STORE_META, slice_of_name(&name), buf_slice(&bytes));
     buf_release(&bytes);
+}
+
+static bool write_mark(struct storage *storage, struct effects *effects,
+                       const struct map_keyspace *keyspace, node_id self)
+{
+    struct prefix_mark *mark = mark_of(storage, keyspace->keyspace.id);
+    bool is_new = mark == NULL;
+    if (is_new) {
+        CHECK(storage->mark_count < KEYSPACES_MAX);
+        mark = &storage->marks[storage->mark_count++];
+        *mark = (struct prefix_mark){.keyspace = keyspace->keyspace.id};
+    }
+    const struct slot_set before = mark->slots;
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        const struct replica_set *set = map_keyspace_slot(keyspace, (uint16_t)slot);
+        if (node_set_has(set->in_sync, self) || !RULE(PREFIX_MARKS))
+            slot_set_add(&mark->slots, slot);
+        else if (!node_set_has(set->joining, self) || set->join_epoch > mark->epoch)
+            slot_set_remove(&mark->slots, slot);
+    }
+    mark->epoch = local_epoch(storage->local);
+    if (!is_new && memcmp(&mark->slots, &before, sizeof before) == 0)
+        return false;
+    put_mark(effects, mark);
+    // After a power loss, a store without any mark needs an operator.
+    if (is_new && mark->keyspace == 0)
+        (void)effects_barrier(effects);
     return true;
+}
+
+void prefix_on_caught_up(struct storage *storage, struct effects *effects, uint32_t keyspace,
+                         const struct slot_set *slots)
+{
+    struct prefix_mark *mark = mark_of(storage, keyspace);
+    CHECK(mark != NULL);
+    slot_set_unite(&mark->slots, slots);
+    put_mark(effects, mark);
 }
 
 bool prefix_on_map(struct storage *storage, struct effects *effects, node_id self)

@@ -8,6 +8,9 @@
 // The newest map names this process `self`: notes the slots that it is listed for. Returns
 // whether a keyspace that had such a note was deleted.
 bool prefix_on_map(struct storage *storage, struct effects *effects, node_id self);
+// Notes that a catch-up has completed these slots, before the map lists this node for them.
+void prefix_on_caught_up(struct storage *storage, struct effects *effects, uint32_t keyspace,
+                         const struct slot_set *slots);
 // Certificates of up to this stamp were swept from a slot.
 void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
                      uint16_t slot, struct stamp greatest);

@@ -27,10 +27,17 @@
 // No further name is added to `damaged_pairs` once it has this length.
 #define DAMAGED_PAIRS_BYTES 4096u
 
-// Slots of a keyspace that this node may have data of, or has marked.
+// Slots of a keyspace that this node may have data of.
 struct holding {
     uint32_t keyspace;
     struct slot_set slots;
+};
+
+// The slots of a keyspace of which this node has every write up to some point (prefix.h).
+struct prefix_mark {
+    uint32_t keyspace;
+    struct slot_set slots;
+    uint64_t epoch; // of the newest cluster map under which that was true
 };
 
 struct storage {
@@ -56,7 +63,7 @@ struct storage {
     bool needs_comparison; // a digest is newly unconfirmed
     bool needs_scrub;      // a read has met damage outside the records
 
-    struct holding marks[KEYSPACES_MAX]; // as they were last written (prefix.h)
+    struct prefix_mark marks[KEYSPACES_MAX]; // as they were last written (prefix.h)
     unsigned mark_count;
     uint16_t swept_slot; // the last delete that was noted for rule 28
     struct stamp swept_stamp;
