@@ -163,7 +163,7 @@ brusio_folder(core_strong_catch_up src/core/strong/catch_up core_strong_replicat
 brusio_folder(core_strong_repair src/core/strong/repair core_strong_catch_up)
 brusio_folder(core_strong_listing src/core/strong/listing core_strong_replication)
 brusio_folder(core_strong_execution src/core/strong/execution core_strong_listing)
-brusio_folder(core_strong_cleanup src/core/strong/cleanup core_strong_execution)
+brusio_folder(core_strong_cleanup src/core/strong/cleanup core_strong_catch_up core_strong_execution)
 brusio_folder(core_strong src/core/strong core_strong_cleanup core_strong_repair)
 brusio_folder(core_causal src/core/causal wire)
 brusio_folder(core_space src/core/space core_causal core_reconcile core_effect)

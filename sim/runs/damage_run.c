@@ -108,7 +108,7 @@ static bool is_marked(const struct sim_node *node, unsigned key)
 {
     struct store_key name;
     damage_load_key_name(key, &name);
-    return slot_set_has(&digests_find(&host_strong(node->host)->storage, 0)->damaged,
+    return slot_set_has(&digests_find(&host_strong(node->host)->storage, 0)->health.damaged,
                         store_key_slot(store_key_slice(&name)));
 }
 
@@ -265,7 +265,7 @@ static void check_node(struct run *run, struct sim_node *node)
             cluster_sim_violation(node->cluster, "node %u cannot read key %u", node->index + 1,
                                   key);
     }
-    if (integrity->damaged_slots + integrity->lost_count + integrity->unrepaired_pairs > 0)
+    if (integrity->damaged_slots + integrity->lost.count + integrity->unrepaired_pairs > 0)
         cluster_sim_violation(node->cluster, "node %u remains damaged", node->index + 1);
     if (!strong_count_keys(host_strong(node->host), 0, &counted) || counted != keys ||
         store_sim_durable(node->data, STORE_KEY_INDEX)->count < keys)

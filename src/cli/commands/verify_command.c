@@ -1,10 +1,16 @@
 #include "cli/commands/verify_command.h"
 
 #include "base/number.h"
+#include "base/text.h"
 #include "cli/session/node_clients.h"
+#include "cli/util/file.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/progress.h"
 #include "json/members.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
 
 #define SCRUB_PATH "/v1/scrub"
 
@@ -39,6 +45,53 @@ static enum err await_end(struct session *session, struct client *client, const 
     return error;
 }
 
+// Saves a node's copy of a lost record, and adds the file's path to `copy`.
+static enum err save_copy(struct client *client, const char *directory, uint64_t node, json_t *copy,
+                          struct errmsg *detail)
+{
+    const json_t *text = json_object_get(copy, "id");
+    char route[sizeof SCRUB_PATH + 32];
+    char path[FILE_PATH_BYTES_MAX];
+    struct answer answer;
+    uint64_t id;
+    if (!text_read_hex_u64(slice_of(json_string_value(text), json_string_length(text)), &id))
+        return errmsg_set(detail, ERR_INVALID, "it has listed a copy without a valid ID");
+    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
+        return errmsg_set(detail, ERR_IO, "cannot create %s: %s", directory, strerror(errno));
+    snprintf(route, sizeof route, SCRUB_PATH "/copy?id=%016" PRIx64, id);
+    answer_init(&answer);
+    enum err error = file_path(path, detail, "%s/node%" PRIu64 "-%016" PRIx64, directory, node, id);
+    if (error == ERR_OK)
+        error = client_ask(client, &(struct request){.method = METHOD_GET, .path = route}, &answer,
+                           detail);
+    if (error == ERR_OK)
+        error = file_write(path, buf_slice(&answer.body), 0600, detail);
+    if (error == ERR_OK)
+        members_put(copy, "file", json_string_nocheck(path));
+    answer_release(&answer);
+    return error;
+}
+
+static void print_copies(const json_t *copies)
+{
+    for (size_t i = 0; i < json_array_size(copies); i++) {
+        const char *description =
+            json_string_value(json_object_get(json_array_get(copies, i), "description"));
+        const char *file = json_string_value(json_object_get(json_array_get(copies, i), "file"));
+        printf("  %s, but this node has a copy that may be older: %s\n",
+               description != NULL ? description : "",
+               file != NULL ? file : "save it with --save-copies DIR");
+    }
+}
+
+static bool has_copy(const json_t *copies, const json_t *description)
+{
+    for (size_t i = 0; i < json_array_size(copies); i++)
+        if (json_equal(json_object_get(json_array_get(copies, i), "description"), description))
+            return true;
+    return false;
+}
+
 static uint64_t damage_number(const json_t *status, const char *name)
 {
     return members_number(json_object_get(status, "damage"), name);
@@ -60,8 +113,10 @@ static void print_result(uint64_t id, const json_t *status, bool is_intact, uint
         printf("intact\n");
     json_array_foreach(json_object_get(status, "lost"), i, lost)
     {
-        printf("  %s\n", json_is_string(lost) ? json_string_value(lost) : "");
+        if (!has_copy(json_object_get(status, "copies"), lost))
+            printf("  %s\n", json_is_string(lost) ? json_string_value(lost) : "");
     }
+    print_copies(json_object_get(status, "copies"));
     fflush(stdout);
 }
 
@@ -74,10 +129,11 @@ static void report(const struct session *session, uint64_t id, const json_t *sta
         damage_number(status, "metadata") == 0 &&
         damage_number(status, "unverified_slots") == damage_number(start, "unverified_slots");
     findings->has_damage |= !is_intact;
-    members_append(findings->nodes, json_pack("{sI sb sI sO? sO?}", "node_id", (json_int_t)id,
+    members_append(findings->nodes, json_pack("{sI sb sI sO? sO? sO?}", "node_id", (json_int_t)id,
                                               "intact", is_intact, "repairs", (json_int_t)repairs,
                                               "damage", json_object_get(status, "damage"), "lost",
-                                              json_object_get(status, "lost")));
+                                              json_object_get(status, "lost"), "copies",
+                                              json_object_get(status, "copies")));
     if (!session->output.json)
         print_result(id, status, is_intact, repairs);
 }
@@ -99,6 +155,10 @@ static enum err verify_node(struct session *session, const struct node_list *lis
         error = errmsg_set(detail, ERR_NOT_YET, "it runs an older release; upgrade it first");
     if (error == ERR_OK)
         error = await_end(session, &client, start, &status, detail);
+    const char *directory = session->options.text[OPTION_SAVE_COPIES];
+    const json_t *copies = directory != NULL ? json_object_get(status, "copies") : NULL;
+    for (size_t i = 0; error == ERR_OK && i < json_array_size(copies); i++)
+        error = save_copy(&client, directory, entry->id, json_array_get(copies, i), detail);
     if (error == ERR_OK)
         report(session, entry->id, start, status, findings);
     json_decref(start);

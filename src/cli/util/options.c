@@ -112,6 +112,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NEW_NODES] =
         SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
     [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),
+    [OPTION_SAVE_COPIES] =
+        SPEC_TEXT("save-copies", "DIR", "save the older copies of lost keys in DIR"),
     [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "give up writes that were stored only on the\n"
                                                     "nodes listed in --destroyed"),
     [OPTION_ACCEPT_INCOMPLETE] =

@@ -198,6 +198,8 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     redis_addresses_init(&node->redis_addresses, config->redis_address);
     bootstrap_init(&node->bootstrap, config);
     error = strong_init(&node->strong, &node->agreement, stores->data, rng_u64(&rng));
+    if (node->strong.replication.intents.names_damaged_record && RULE(DOUBT_TAIL))
+        rollback_check_doubt_data(&node->rollback_check);
     router_init(&node->router, &node->agreement, &node->strong, rng_u64(&rng));
     peering_init(&node->peering, config, &node->agreement, stores->data, rng_u64(&rng));
     cluster_clock_init(&node->clock, &node->agreement, &node->peering.gossip.clocks);

@@ -44,8 +44,10 @@ struct relay {
     node_id sent_to;
     uint64_t sent_incarnation; // of `sent_to`
     bool for_primary;          // a replica could not serve this read, so it goes to the primary
-    uint64_t sent_sequence;    // sequence number of the FORWARD message
-    uint64_t heard_us;         // when the primary last confirmed that it has the request
+    // this node is repairing its copy, so the next attempt goes to another replica
+    bool avoids_self;
+    uint64_t sent_sequence; // sequence number of the FORWARD message
+    uint64_t heard_us;      // when the primary last confirmed that it has the request
     // cluster map epoch of the last attempt; 0 once that attempt is answered
     uint64_t sent_epoch;
     struct buf entries; // the entries of a key listing collected so far

@@ -24,6 +24,12 @@ void rollback_check_init(struct rollback_check *check, const struct node_config 
         agreement_doubt(agreement);
 }
 
+void rollback_check_doubt_data(struct rollback_check *check)
+{
+    if (check->claim == CLAIM_WHOLE)
+        check->claim = check->trusts ? CLAIM_TRUSTED : CLAIM_SUSPECT;
+}
+
 static node_set others_of(const struct agreement *agreement, node_set nodes)
 {
     return nodes & ~node_bit(agreement_self(agreement));

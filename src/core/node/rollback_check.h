@@ -63,4 +63,7 @@ void rollback_check_answer(const struct watermarks *watermarks, struct effects *
 void rollback_check_on_past(struct rollback_check *check, struct agreement *agreement,
                             struct effects *effects, node_id from, const struct message *message);
 
+// Makes the node a suspect (rule 28), unless an operator trusts its store.
+void rollback_check_doubt_data(struct rollback_check *check);
+
 #endif

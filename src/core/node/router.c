@@ -380,7 +380,9 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
         finish_error(router, effects, relay, ERR_BUSY);
         return;
     }
-    if (can_here(router, &relay->request) && !needs_other_primary(router, relay)) {
+    bool avoids_self = relay->avoids_self;
+    relay->avoids_self = false;
+    if (!avoids_self && can_here(router, &relay->request) && !needs_other_primary(router, relay)) {
         try_here(router, effects, relay);
         return;
     }
@@ -601,12 +603,17 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
     bool has_not_run =
         reply->error == ERR_RETRY || reply->error == ERR_CONFIRM || reply->error == ERR_TIMEOUT;
     relay_move(relay, RELAY_WAITING);
-    relay->for_primary |= is_refused_read;
+    // If the primary refuses a read too, it may be repairing its copy, and any replica is tried.
+    if (is_refused_read)
+        relay->for_primary = was_here || !relay_is_at_primary(router, relay);
+    relay->avoids_self = reply->error == ERR_RETRY && was_here &&
+                         !is_for_primary(&relay->request) &&
+                         strong_is_repairing(router->strong, relay->request.keyspace);
     // The time for which a command was blocked on this node does not count against its deadline.
     if (again && was_here && request_wait_ms(&relay->request) > 0)
         relay->heard_us = router->now_us;
-    if (is_refused_read && was_local_replica && relay->origin_peer == 0 &&
-        needs_other_primary(router, relay))
+    if (relay->origin_peer == 0 && (relay->avoids_self || (is_refused_read && was_local_replica &&
+                                                           needs_other_primary(router, relay))))
         try_relay(router, effects, relay);
     else if (relay->split != NULL && (reply->error == ERR_OK || reply->error == ERR_NOT_FOUND))
         on_probe_answer(router, effects, relay, reply);

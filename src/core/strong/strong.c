@@ -18,6 +18,7 @@
 #include "core/strong/replication/replica.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
+#include "core/strong/storage/lost_notes.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/record_store.h"
 #include "core/strong/catch_up/sync_session.h"
@@ -37,10 +38,11 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     catch_up_init(&strong->catch_up, &strong->replication, seed);
     repair_init(&strong->repair, &strong->catch_up);
     comparison_init(&strong->comparison, &strong->catch_up);
+    salvage_init(&strong->salvage, &strong->replication);
     scrub_init(&strong->scrub, &strong->catch_up);
     listings_reset(&strong->listings, &strong->replication);
     execution_init(&strong->execution, &strong->listings, ~seed);
-    enum err error = cleanup_init(&strong->cleanup, &strong->execution);
+    enum err error = cleanup_init(&strong->cleanup, &strong->execution, &strong->catch_up);
     return stored != ERR_OK ? stored : replicated != ERR_OK ? replicated : error;
 }
 
@@ -69,6 +71,7 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
     learner_on_map(strong->catch_up.learner, effects);
     repair_on_map(&strong->repair);
     comparison_on_map(&strong->comparison);
+    salvage_restart(&strong->salvage);
     scrub_on_map(&strong->scrub, effects);
     failover_begin(&strong->replication, effects);
     continuation_ask_again(&strong->replication, effects);
@@ -96,7 +99,7 @@ void strong_on_map(struct strong *strong, struct effects *effects)
         digests_on_map(&strong->storage);
     collection_cache_clear(&strong->storage.cache);
     damage_count(&strong->storage);
-    integrity_on_map(&strong->storage.integrity, map);
+    lost_table_on_map(&strong->storage.integrity.lost, map);
     shards_place(&strong->replication, effects);
     journal_on_map(&strong->replication.journal, map);
     if (named)
@@ -144,6 +147,7 @@ static void continue_jobs(struct strong *strong, struct effects *effects)
     slot_checks_run(&strong->storage, effects);
     learner_continue(strong->catch_up.learner, effects);
     repair_continue(&strong->repair, effects);
+    salvage_continue(&strong->salvage, effects);
     scrub_continue(&strong->scrub, effects);
     comparison_continue(&strong->comparison, effects);
     sync_source_continue(&strong->catch_up, effects);
@@ -176,6 +180,20 @@ bool strong_is_checking(const struct strong *strong, uint32_t keyspace)
 const struct integrity *strong_integrity(const struct strong *strong)
 {
     return &strong->storage.integrity;
+}
+
+bool strong_is_repairing(const struct strong *strong, uint32_t keyspace)
+{
+    return damage_blocks_scans(&strong->storage, keyspace);
+}
+
+bool strong_read_kept_copy(const struct strong *strong, struct slice name, struct record *out)
+{
+    struct readable_copy copy;
+    if (!lost_notes_read_copy(&strong->storage, name, &copy))
+        return false;
+    *out = copy.record;
+    return true;
 }
 
 const struct collection_cache *strong_cache(const struct strong *strong)
@@ -274,6 +292,7 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_JOURNAL_WANT:
     case MESSAGE_DIGESTS_WANT:
     case MESSAGE_CHECK_WANT:
+    case MESSAGE_SWEEP_WANT:
     case MESSAGE_RANGE_OPEN:
     case MESSAGE_RANGE_MORE:
     case MESSAGE_RANGE_FETCH:
@@ -286,6 +305,11 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_RANGE_RECORDS:
         learner_on_message(strong->catch_up.learner, effects, from, message);
         repair_on_message(&strong->repair, effects, from, message);
+        successor_check_on_message(&strong->cleanup.successor_check, effects, from, message);
+        break;
+    case MESSAGE_COPIES_WANT:
+    case MESSAGE_COPIES:
+        salvage_on_message(&strong->salvage, effects, from, message);
         break;
     case MESSAGE_COMPARE_WANT:
     case MESSAGE_COMPARE:

@@ -165,6 +165,13 @@ const struct store *strong_data(const struct strong *strong);
 // Returns what the node knows about damage to its data store. Borrowed.
 const struct integrity *strong_integrity(const struct strong *strong);
 
+// Returns whether some reads of a keyspace must wait for a repair of this node's copy.
+bool strong_is_repairing(const struct strong *strong, uint32_t keyspace);
+
+// Reads the copy that this node has kept of a lost record (rule 75). Returns false if there is
+// none. `out` borrows from the store.
+bool strong_read_kept_copy(const struct strong *strong, struct slice name, struct record *out);
+
 // Starts a scrub at full speed. Returns ERR_UNAVAILABLE if the node is not live.
 WARN_UNUSED enum err strong_scrub(struct strong *strong, struct effects *effects);
 

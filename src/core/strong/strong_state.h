@@ -7,6 +7,7 @@
 #include "core/strong/cleanup/cleanup.h"
 #include "core/strong/repair/comparison.h"
 #include "core/strong/repair/repair.h"
+#include "core/strong/repair/salvage.h"
 #include "core/strong/repair/scrub.h"
 #include "core/strong/strong.h"
 
@@ -18,6 +19,7 @@ struct strong {
     struct repair repair;
     struct comparison comparison;
     struct scrub scrub;
+    struct salvage salvage;
     struct listings listings;
     struct execution execution;
     struct cleanup cleanup;

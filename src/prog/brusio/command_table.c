@@ -475,8 +475,9 @@ static const struct command nodes[] = {
                "checks only that node. The exit code is 1 if damage could not be repaired, and\n"
                "5 if a node could not be checked.",
      .examples = "brusio verify\n"
-                 "brusio verify 2",
-     .options = OPTIONS_OF_CLIENT,
+                 "brusio verify 2\n"
+                 "brusio verify --save-copies recovered",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_SAVE_COPIES),
      .words_max = 1,
      .connects = true,
      .run = verify_command},

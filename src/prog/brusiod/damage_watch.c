@@ -9,6 +9,10 @@ static const struct {
 } outcomes[] = {
     [INTEGRITY_DAMAGED] = {LOG_WARNING, "is damaged in this node's store; check the disk"},
     [INTEGRITY_REPAIRED] = {LOG_INFO, "has been repaired"},
+    [INTEGRITY_RECOVERED] = {LOG_INFO, "has recovered lost keys from a copy that has returned"},
+    [INTEGRITY_COPY_KEPT] =
+        {LOG_WARNING,
+         "has a lost key of which this node keeps a copy. The key is restored if that copy is current; otherwise, 'brusio verify --save-copies DIR' saves it"},
     [INTEGRITY_STALLED] =
         {LOG_ERROR,
          "is damaged, and no replica that is up can repair it; start the nodes that are down"},
@@ -20,11 +24,9 @@ static void log_lost(const struct cluster_map *map, const struct integrity *inte
                      const struct integrity_event *event)
 {
     char text[WARNING_BYTES_MAX];
-    for (unsigned i = 0; i < integrity->lost_count; i++) {
-        struct slice name = store_key_slice(&integrity->lost[i].key);
-        if (store_key_keyspace(name) != event->keyspace || store_key_slot(name) != event->slot)
-            continue;
-        warning_of_lost_record(map, name, text);
+    struct lost_span lost = lost_table_span(&integrity->lost, event->keyspace, event->slot);
+    for (size_t i = 0; i < lost.count && i < INTEGRITY_LISTED_MAX; i++) {
+        warning_of_lost_record(map, store_key_slice(&lost.records[i]->key), text);
         log_line(LOG_ERROR, "%s", text);
     }
 }

@@ -59,6 +59,13 @@ TEST_WITH(test_next_map__voters_are_odd_and_stay, map_walk_open, map_walk_close)
     }
 }
 
+static void forget_epochs(struct cluster_map *map)
+{
+    map->epoch = 100;
+    for (unsigned i = 0; i < map->keyspaces[0].set_count; i++)
+        map->keyspaces[0].sets[i].unchanged_since = 0;
+}
+
 TEST_WITH(test_next_map__recovering_restores, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
@@ -69,7 +76,7 @@ TEST_WITH(test_next_map__recovering_restores, map_walk_open, map_walk_close)
     map_walk_grow(walk, 4);
     buf_init(&before, CLUSTER_MAP_BYTES_MAX);
     buf_init(&after, CLUSTER_MAP_BYTES_MAX);
-    walk->map.epoch = 100;
+    forget_epochs(&walk->map);
     cluster_map_encode(&before, &walk->map);
 
     change(walk, (struct change){.kind = CHANGE_FAIL, .node = 2});
@@ -87,7 +94,7 @@ TEST_WITH(test_next_map__recovering_restores, map_walk_open, map_walk_close)
     assert_false(next_map_satisfies(&walk->map, &recover));
     map_walk_to_rest(walk);
     assert_true(next_map_satisfies(&walk->map, &recover));
-    walk->map.epoch = 100;
+    forget_epochs(&walk->map);
     cluster_map_encode(&after, &walk->map);
     assert_true(slice_equal(buf_slice(&before), buf_slice(&after)));
     buf_release(&before);

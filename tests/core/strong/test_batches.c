@@ -262,7 +262,7 @@ TEST(test_batches__a_flush_hides_keys_at_once_and_is_collected_before_the_slots_
     bench_pass(bench, 1000);
     strong_wants(&bench->nodes[P]->strong, wants);
     assert_int_equal(wants->part_count, 0);
-    bench_live(bench, 2, 1000);
+    bench_live(bench, 4, 1000);
     strong_wants(&bench->nodes[P]->strong, wants);
     assert_int_equal(wants->part_count, 1);
     assert_int_equal(memory_disk_count(&bench->nodes[Q]->memory, STORE_RECORDS), 0);

@@ -92,7 +92,8 @@ TEST(test_cleanup__a_large_slot_is_swept_in_steps)
     (void)scenario_store_many(bench, B, KEYS);
     map_slot(bench, WITHOUT(B), WITHOUT(B));
     bench_run(bench);
-    bench_live(bench, 1, TICK_US);
+    for (unsigned i = 0; i < 5 && scenario_stored(bench, B, STORE_RECORDS) == KEYS; i++)
+        bench_live(bench, 1, TICK_US); // the primary checks its copy first
     assert_in_range(scenario_stored(bench, B, STORE_RECORDS), 1, KEYS / 2);
     bench_live(bench, 1, TICK_US);
     assert_int_equal(count_data(bench, B), 0);

@@ -13,21 +13,21 @@ static void expect_intact(struct strong_bench *bench)
     for (node_id id = P; id <= (node_id)Q; id++) {
         assert_true(shard_reads(bench, id, KEY, "1") && shard_reads(bench, id, OTHER, "2"));
         assert_int_equal(scenario_stored(bench, id, STORE_RECORDS), 3);
-        assert_int_equal(damage_of(bench, id)->damaged_slots + damage_of(bench, id)->lost_count, 0);
+        assert_int_equal(damage_of(bench, id)->damaged_slots + damage_of(bench, id)->lost.count, 0);
     }
     bench_free(bench);
 }
 
-TEST(test_repair__a_read_of_a_corrupt_record_waits_while_other_slots_are_served)
+TEST(test_repair__a_read_of_a_corrupt_record_goes_elsewhere_while_other_slots_are_served)
 {
     for (node_id id = P; id <= (node_id)B; id++) {
         struct strong_bench *bench = damage_bench_new();
         damage_corrupt(bench, id, KEY);
         uint64_t read = bench_read(bench, id, KEY);
         assert_true(bench_gave(bench, bench_read(bench, id, ONE), "first"));
-        assert_int_equal(bench_error(bench, read), ERR_COUNT);
+        assert_int_equal(bench_error(bench, read), ERR_RETRY);
+        assert_int_equal(bench_error(bench, scenario_count(bench, id)), ERR_RETRY);
         damage_settle(bench);
-        assert_true(bench_gave(bench, read, "1"));
         assert_int_equal(damage_of(bench, id)->counts[INTEGRITY_REPAIRED], 1);
         expect_intact(bench);
     }
@@ -40,7 +40,7 @@ static bool reads_a_dropped_key_after_a_scrub(void)
     damage_start_scrub(bench, P);
     uint64_t read = bench_read(bench, P, KEY);
     damage_settle(bench);
-    bool is_wrong = !bench_gave(bench, read, "1");
+    bool is_wrong = bench_error(bench, read) != ERR_RETRY || !shard_reads(bench, P, KEY, "1");
     bench_free(bench);
     return is_wrong;
 }
@@ -99,6 +99,62 @@ TEST_WITH(test_repair__never_undoes_a_later_commit, NULL, broken_rule_mend)
     broken_rule_goes_wrong(RULE_REPAIR_IN_STEP, a_late_answer_undoes_a_write);
 }
 
+static bool a_write_to_another_key_voids_the_answer(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_corrupt(bench, P, KEY);
+    damage_start_scrub(bench, P);
+    bench_run_until(bench, B, P, MESSAGE_RANGE_RECORDS);
+    struct bench_message *answer = bench_take(bench, B, P, MESSAGE_RANGE_RECORDS);
+    (void)scenario_put(bench, ONE, "new");
+    bench_hand(bench, B, P, answer);
+    bench_durable(bench, P);
+    bool is_void = !bench_holds(bench, P, KEY, "1");
+    bench_free(bench);
+    return is_void;
+}
+
+TEST_WITH(test_repair__finishes_while_other_keys_are_written, NULL, broken_rule_mend)
+{
+    assert_false(a_write_to_another_key_voids_the_answer());
+    broken_rule_goes_wrong(RULE_USE_LATE_ANSWER, a_write_to_another_key_voids_the_answer);
+}
+
+TEST(test_repair__keeps_an_answer_until_its_batch_arrives)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_drop(bench, B, KEY);
+    damage_start_scrub(bench, B);
+    bench_run_until(bench, B, P, MESSAGE_RANGE_FETCH);
+    (void)bench_put(bench, P, ONE, "new");
+    bench_deliver_kind(bench, B, P, MESSAGE_RANGE_FETCH);
+    bench_deliver_kind(bench, P, B, MESSAGE_RANGE_RECORDS);
+    bench_durable(bench, B);
+    assert_false(bench_holds(bench, B, KEY, "1"));
+    bench_deliver_kind(bench, P, B, MESSAGE_BATCH);
+    bench_durable(bench, B);
+    bench_durable(bench, B);
+    assert_true(bench_holds(bench, B, KEY, "1"));
+    bench_free(bench);
+}
+
+TEST(test_repair__a_node_starts_although_a_write_intent_names_a_damaged_record)
+{
+    struct strong_bench *bench = damage_bench_new();
+    (void)bench_put(bench, P, KEY, "1");
+    bench_durable(bench, P);
+    bench_lose_all(bench);
+    damage_corrupt(bench, P, KEY);
+    bench_restart(bench, P);
+    assert_true(bench->nodes[P]->strong.replication.intents.names_damaged_record);
+    damage_map(bench, ALL, WITHOUT(P), node_bit(P), B);
+    damage_settle(bench);
+    assert_true(bench_wants_promotion(bench, P));
+    damage_map(bench, ALL, ALL, 0, P);
+    damage_settle(bench);
+    expect_intact(bench);
+}
+
 // P is the only in-sync replica, and has no journal of what the others have missed.
 static struct strong_bench *leave_p_alone(void)
 {
@@ -154,7 +210,7 @@ TEST(test_repair__a_key_without_a_current_copy_fails_alone_and_can_be_deleted)
     assert_true(bench_wants_promotion(bench, B) && bench_wants_promotion(bench, Q));
     damage_map(bench, ALL, ALL, 0, P);
     assert_int_equal(scenario_result(bench, bench_read(bench, B, OTHER)), ERR_CORRUPT);
-    assert_int_equal(damage_of(bench, B)->lost_count, 1);
+    assert_int_equal(damage_of(bench, B)->lost.count, 1);
     (void)scenario_delete(bench, OTHER);
     assert_true(shard_reads(bench, B, OTHER, NULL));
     (void)scenario_put(bench, OTHER, "2");

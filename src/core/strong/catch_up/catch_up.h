@@ -7,6 +7,13 @@
 #include "core/strong/catch_up/promotion.h"
 #include "core/strong/replication/replication.h"
 
+// Why a node asks another one about its slots.
+enum sync_purpose {
+    PURPOSE_CATCH_UP, // it is a learner, and asks the primary
+    PURPOSE_REPAIR,   // it is in sync, and asks another in-sync replica
+    PURPOSE_SWEEP     // it is about to delete its copy, and asks the primary
+};
+
 struct catch_up {
     const struct local_node *local;
     struct storage *storage;

@@ -1,9 +1,12 @@
 #include "core/strong/catch_up/fetcher.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/replication/replica.h"
 #include "core/strong/storage/local_write.h"
 #include "core/txn/flush.h"
+
+#include <stdlib.h>
 
 enum {
     ITEMS_FIRST = 128,
@@ -16,19 +19,45 @@ enum {
     HEADROOM_BYTES_MIN = 2 << 20
 };
 
+static bool is_repair(const struct fetcher *fetcher)
+{
+    return fetcher->peer->purpose == PURPOSE_REPAIR;
+}
+
+static struct repair_journal *journal_of(const struct fetcher *fetcher)
+{
+    return &fetcher->peer->catch_up->replication->repair_journal;
+}
+
+static void drop_early(struct fetcher *fetcher)
+{
+    free(fetcher->early_bytes);
+    fetcher->early_bytes = NULL;
+    fetcher->early.number = 0;
+}
+
+void fetcher_release(struct fetcher *fetcher)
+{
+    drop_early(fetcher);
+    if (fetcher->peer != NULL && is_repair(fetcher)) {
+        journal_of(fetcher)->slots = NULL;
+        journal_release(&journal_of(fetcher)->commits);
+    }
+}
+
 void fetcher_begin(struct fetcher *fetcher, struct sync_peer *peer, const struct fetch_list *list)
 {
+    fetcher_release(fetcher);
     size_t items = fetcher->items_per_fetch;
     *fetcher = (struct fetcher){.peer = peer,
                                 .list = *list,
                                 .last_number = fetcher->last_number,
                                 .items_per_fetch = items > 0 ? items : ITEMS_FIRST};
     peer->resends = 0;
-}
-
-static bool is_repair(const struct fetcher *fetcher)
-{
-    return fetcher->peer->join_epoch == 0;
+    if (is_repair(fetcher)) {
+        journal_of(fetcher)->keyspace = peer->keyspace;
+        journal_of(fetcher)->slots = &peer->slots;
+    }
 }
 
 // --- asking
@@ -43,7 +72,7 @@ static void send_fetch(struct fetcher *fetcher, struct effects *effects, struct 
         fetcher->last_number += FETCH_ITEMS_MAX;
         fetch->number = fetcher->last_number;
         fetch->bytes = 0;
-        fetch->committed = shard->committed;
+        fetch->overflows = journal_of(fetcher)->commits.overflows;
     }
     // A follower of an idle shard must ask to learn that the takeover is complete.
     if (is_repair(fetcher) && !shard->is_primary && shard->committed == 0)
@@ -98,11 +127,23 @@ static void assign_items(struct fetcher *fetcher, struct fetch *fetch)
     fetcher->next += fetch->count;
 }
 
+// An empty first batch is committed without being sent.
+static bool has_batch(const struct fetcher *fetcher, uint64_t batch)
+{
+    const struct shard *shard = sync_peer_shard(fetcher->peer);
+    uint64_t known = shard->applied > shard->committed ? shard->applied : shard->committed;
+    return known > 0 && known >= batch;
+}
+
 bool fetcher_continue(struct fetcher *fetcher, struct effects *effects)
 {
     struct fetch *oldest = NULL;
     size_t in_flight = 0;
     bool is_finished = true;
+    if (fetcher->early.number != 0 && has_batch(fetcher, fetcher->early.batch)) {
+        (void)fetcher_on_records(fetcher, effects, &fetcher->early);
+        drop_early(fetcher);
+    }
     for (struct fetch *fetch = fetcher->window; fetch < fetcher->window + FETCH_WINDOW_MAX;
          fetch++) {
         in_flight += fetch->number != 0;
@@ -155,13 +196,15 @@ static bool is_allowed(const struct fetcher *fetcher, const struct txn_write *wr
            stamp_compare(record->stamp, tail_former(tail, entry, write->name).stamp) > 0;
 }
 
-// A check that another node has requested may already have ended the slot's repair.
+// A check that another node has requested may already have ended the slot's repair. The peer had
+// every write that was committed before the request, so only later commits can outdate its answer.
 static void write_repair(const struct fetcher *fetcher, struct effects *effects,
                          const struct txn_write *write)
 {
     struct catch_up *catch_up = fetcher->peer->catch_up;
     const struct digests *digests = digests_find(catch_up->storage, fetcher->peer->keyspace);
-    if (!slot_set_has(&digests->damaged, store_key_slot(write->name)))
+    if (!slot_set_has(&digests->health.damaged, store_key_slot(write->name)) ||
+        (journal_find(&journal_of(fetcher)->commits, write->name) != NULL && RULE(REPAIR_IN_STEP)))
         return;
     local_write_repair(catch_up->storage, effects, write->name, &write->record);
     if (flush_is_name(write->name))
@@ -172,7 +215,10 @@ static bool apply(struct fetcher *fetcher, struct effects *effects, size_t first
                   struct slice writes)
 {
     struct catch_up *catch_up = fetcher->peer->catch_up;
-    node_set absent = sync_peer_shard(fetcher->peer)->absent;
+    const struct shard *shard = sync_peer_shard(fetcher->peer);
+    // Only an in-sync replica is a source, and only a repair changes an in-sync copy (rule 74).
+    CHECK(node_set_has(shard->set->in_sync, fetcher->peer->id));
+    CHECK(node_set_has(shard->set->in_sync, catch_up->local->self) == is_repair(fetcher));
     struct cursor in = cursor_of(writes);
     struct txn_write write;
     while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
@@ -184,7 +230,7 @@ static bool apply(struct fetcher *fetcher, struct effects *effects, size_t first
             continue;
         }
         local_write_committed(catch_up->storage, effects, write.name, &write.record);
-        journal_add(&catch_up->replication->journal, write.name, &write.record, absent);
+        journal_add(&catch_up->replication->journal, write.name, &write.record, shard->absent);
         catch_up->sync_records += !write.record.dead;
         catch_up->sync_bytes += write.name.length + write.record.value.length;
     }
@@ -192,18 +238,27 @@ static bool apply(struct fetcher *fetcher, struct effects *effects, size_t first
     return !in.failed;
 }
 
-// Returns whether an answer that describes the peer's state as of `batch` may be applied now. For a
-// repair, this node must have every batch that the peer had, and the peer must have had every batch
-// that is committed here. Each record that differs by a write is then uncommitted here.
-static bool is_in_step(const struct fetcher *fetcher, const struct fetch *fetch, uint64_t batch)
+// Returns whether an answer may be applied now (rules 22 and 62). If a repair cannot use it, the
+// answer is kept until its batch arrives, or the request is renewed.
+static bool admit(struct fetcher *fetcher, struct fetch *fetch,
+                  const struct message_range_records *records)
 {
     const struct shard *shard = sync_peer_shard(fetcher->peer);
     if (!is_repair(fetcher))
-        return shard->applied == batch || !RULE(SYNC_IN_STEP);
-    uint64_t known = shard->applied > shard->committed ? shard->applied : shard->committed;
-    return !RULE(REPAIR_IN_STEP) ||
-           (known > 0 && known >= batch &&
-            (shard->committed <= batch || shard->committed == fetch->committed));
+        return shard->applied == records->batch || !RULE(SYNC_IN_STEP);
+    if (fetch->overflows != journal_of(fetcher)->commits.overflows ||
+        (shard->committed > records->batch && !RULE(USE_LATE_ANSWER))) {
+        fetch->number = 0;
+        return false;
+    }
+    if (has_batch(fetcher, records->batch) || !RULE(REPAIR_IN_STEP))
+        return true;
+    if (fetcher->early.number == 0) {
+        fetcher->early = *records;
+        fetcher->early_bytes = memory_copy(records->writes.bytes, records->writes.length);
+        fetcher->early.writes.bytes = fetcher->early_bytes;
+    }
+    return false;
 }
 
 // Sizes the next requests so that their answers stay a little below FETCH_BYTES.
@@ -235,11 +290,8 @@ bool fetcher_on_records(struct fetcher *fetcher, struct effects *effects,
         return false;
     replica_apply_deferred(fetcher->peer->catch_up->replication, effects,
                            sync_peer_shard(fetcher->peer));
-    if (!is_in_step(fetcher, fetch, records->batch)) {
-        if (is_repair(fetcher) && fetch->committed != sync_peer_shard(fetcher->peer)->committed)
-            fetch->number = 0;
+    if (!admit(fetcher, fetch, records))
         return true;
-    }
     if (!apply(fetcher, effects, fetch->first, records->writes))
         return false;
     promotion_pace(fetcher->peer->catch_up, effects->now_us, records->writes.length);

@@ -42,7 +42,7 @@ struct fetch {
     size_t first;
     size_t count;       // 0 if this place in the window is free
     uint64_t number;    // 0 while the request waits to be sent
-    uint64_t committed; // the shard's last committed batch when the request was first sent
+    uint64_t overflows; // of the repair's journal, when the request was first sent
     size_t bytes;       // of the parts that have arrived
 };
 
@@ -53,9 +53,16 @@ struct fetcher {
     struct fetch window[FETCH_WINDOW_MAX];
     uint64_t last_number;
     size_t items_per_fetch; // adapts to what one answer can hold
+    // An answer to a repair that waits for a batch of the primary. Its number is 0 if there is
+    // none.
+    struct message_range_records early;
+    uint8_t *early_bytes; // owned
 };
 
 void fetcher_begin(struct fetcher *fetcher, struct sync_peer *peer, const struct fetch_list *list);
+
+// Ends the fetches. A zeroed fetcher may be released too.
+void fetcher_release(struct fetcher *fetcher);
 
 // Sends and repeats requests. Returns whether all records have been queued for the store.
 bool fetcher_continue(struct fetcher *fetcher, struct effects *effects);

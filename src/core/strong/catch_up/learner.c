@@ -38,6 +38,7 @@ struct learner *learner_new(struct catch_up *catch_up)
 {
     struct learner *learner = memory_zeroed(1, sizeof *learner);
     learner->catch_up = learner->peer.catch_up = catch_up;
+    learner->peer.purpose = PURPOSE_CATCH_UP;
     transfer_init(&learner->transfer, &learner->peer);
     return learner;
 }
@@ -83,6 +84,7 @@ static void persist(struct learner *learner, struct effects *effects, struct sta
     for (unsigned slot = 0; slot_set_find(&learner->slots, &slot); slot++)
         prefix_on_swept(learner->catch_up->storage, effects, learner->peer.keyspace, (uint16_t)slot,
                         newest);
+    CHECK(slot_set_is_empty(&learner->remaining) || !RULE(COMPARE_LEARNER));
     digests_confirm(digests, &learner->slots);
     learner->phase = PERSISTING;
     prefix_on_caught_up(learner->catch_up->storage, effects, learner->peer.keyspace,
@@ -175,7 +177,7 @@ static void begin_check(struct learner *learner, struct effects *effects)
     if (learner->copies > 0) {
         learner->peer.slots = learner->remaining;
         slot_check_request_reset(learner->catch_up->storage, digests_of(learner),
-                                 &learner->remaining);
+                                 &learner->remaining, SLOT_RECOUNTING);
     }
     learner->phase = CHECKING;
     sync_peer_begin(&learner->peer);
@@ -227,11 +229,11 @@ static void settle(struct learner *learner, struct effects *effects)
 {
     struct storage *storage = learner->catch_up->storage;
     struct digests *digests = digests_of(learner);
-    struct slot_set damaged = digests->damaged;
+    struct slot_set damaged = digests->health.damaged;
     slot_set_intersect(&damaged, &learner->remaining);
-    slot_set_subtract(&damaged, &digests->to_reset);
-    if (!slot_set_is_empty(&damaged))
-        slot_check_request_reset(storage, digests, &damaged);
+    const struct slot_set recounting = slot_health_select(&digests->health, SLOT_RECOUNTING);
+    slot_set_subtract(&damaged, &recounting);
+    slot_check_request_reset(storage, digests, &damaged, SLOT_RECOUNTING);
     slot_checks_run(storage, effects);
     if (effects->now_us < learner->resume_us)
         effects_wake(effects, learner->resume_us);
@@ -248,7 +250,7 @@ static void add_unproven(const struct learner *learner, struct slot_set *slots)
     if (digests->generation == 0)
         slot_set_clear(&unproven);
     slot_set_subtract(&unproven, &learner->copied);
-    slot_set_unite(&unproven, &digests->damaged);
+    slot_set_unite(&unproven, &digests->health.damaged);
     slot_set_intersect(&unproven, &learner->peer.slots);
     slot_set_unite(slots, &unproven);
 }

@@ -4,11 +4,13 @@
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/slot_check.h"
 
+enum { BARRIER_POLL_US = 5000 };
+
 void source_check_on_want(struct catch_up *catch_up, struct effects *effects, node_id from,
                           const struct message_check_want *want)
 {
-    const struct session_request request = {want->session, want->keyspace, want->join_epoch,
-                                            want->slots};
+    const struct session_request request =
+        session_request_of(want->session, want->keyspace, want->join_epoch, want->slots);
     struct sync_session *known = sync_session_find(catch_up, from, want->session);
     struct sync_session *session =
         known != NULL ? known : sync_session_begin(catch_up, from, &request);
@@ -21,10 +23,54 @@ void source_check_on_want(struct catch_up *catch_up, struct effects *effects, no
         return;
     session->gives_up = want->gives_up;
     for (unsigned slot = 0; want->gives_up && slot_set_find(&session->slots, &slot); slot++)
-        if (slot_set_has(&digests->stalled, slot))
+        if (slot_health_of(&digests->health, slot) == SLOT_STALLED)
             damage_mark(catch_up->storage, digests, slot);
     slot_set_unite(&digests->to_check, &session->slots);
     slot_checks_run(catch_up->storage, effects);
+}
+
+// Adds the slots that a former replica's copy could still improve.
+static void add_incomplete(const struct storage *storage, const struct digests *digests,
+                           struct slot_set *slots)
+{
+    const struct lost_table *lost = &storage->integrity.lost;
+    slot_set_unite(slots, &digests->health.damaged);
+    for (size_t i = 0; i < lost->count; i++)
+        if (store_key_keyspace(lost_name(lost->records[i])) == digests->keyspace)
+            slot_set_add(slots, store_key_slot(lost_name(lost->records[i])));
+}
+
+// The client keeps asking about incomplete slots, so those are refused without a check.
+void source_check_on_sweep_want(struct catch_up *catch_up, node_id from,
+                                const struct message_sweep_want *want)
+{
+    const struct session_request request = {want->session, want->keyspace, .slots = want->slots,
+                                            .purpose = PURPOSE_SWEEP};
+    struct sync_session *session = sync_session_find(catch_up, from, want->session);
+    if (session == NULL) {
+        session = sync_session_begin(catch_up, from, &request);
+        if (session == NULL)
+            return;
+        struct digests *digests = digests_find(catch_up->storage, session->keyspace);
+        struct slot_set slots = session->slots;
+        slot_set_clear(&session->doubted);
+        add_incomplete(catch_up->storage, digests, &session->doubted);
+        slot_set_subtract(&slots, &session->doubted);
+        slot_set_unite(&digests->to_check, &slots);
+        catch_up->storage->needs_tick = true;
+    }
+    session->task = SESSION_CHECKING;
+}
+
+// The barrier covers only what was complete when it was requested.
+static bool is_synced(const struct storage *storage, struct effects *effects,
+                      const struct digests *digests, struct sync_session *session)
+{
+    add_incomplete(storage, digests, &session->doubted);
+    if (session->barrier_token == 0)
+        session->barrier_token = effects_barrier(effects);
+    effects_wake(effects, effects->now_us + BARRIER_POLL_US);
+    return storage->durable_token >= session->barrier_token;
 }
 
 node_set source_check_given_up(const struct catch_up *catch_up, uint32_t keyspace, unsigned slot)
@@ -44,10 +90,10 @@ static bool is_ready(const struct catch_up *catch_up, const struct digests *dige
                      const struct sync_session *session)
 {
     const struct shard *shard = session->shard;
-    if (session->join_epoch == 0)
+    if (session->purpose != PURPOSE_CATCH_UP)
         return !damage_awaits_check(catch_up->storage, digests, &session->slots);
     struct slot_set unconfirmed = digests->unconfirmed;
-    slot_set_subtract(&unconfirmed, &digests->damaged);
+    slot_set_subtract(&unconfirmed, &digests->health.damaged);
     return !damage_is_unsettled(catch_up->storage, digests, &session->slots) &&
            ((shard->set->in_sync & shard->followers) == 0 ||
             !slot_set_overlaps(&unconfirmed, &session->slots));
@@ -59,8 +105,9 @@ static void send_check(struct catch_up *catch_up, struct effects *effects,
     struct buf *bytes = replication_scratch(catch_up->replication);
     struct slot_set intact = session->slots;
     node_set live = cluster_map_live(&catch_up->local->agreement->map);
-    session->doubted = digests->damaged;
-    if (session->join_epoch == 0)
+    if (session->purpose != PURPOSE_SWEEP)
+        session->doubted = digests->health.damaged;
+    if (session->purpose == PURPOSE_REPAIR)
         slot_set_unite(&session->doubted, &digests->unconfirmed);
     if (RULE(CHECK_SOURCE))
         slot_set_subtract(&intact, &session->doubted);
@@ -76,8 +123,8 @@ static void send_check(struct catch_up *catch_up, struct effects *effects,
 void source_check_on_digests_want(struct catch_up *catch_up, node_id from,
                                   const struct message_digests_want *want)
 {
-    const struct session_request request = {want->session, want->keyspace, want->join_epoch,
-                                            want->slots};
+    const struct session_request request =
+        session_request_of(want->session, want->keyspace, want->join_epoch, want->slots);
     struct sync_session *session =
         want->width > 0 ? sync_session_begin(catch_up, from, &request) : NULL;
     if (session == NULL)
@@ -106,7 +153,9 @@ void source_check_continue(struct catch_up *catch_up, struct effects *effects,
     const struct digests *digests = digests_find(catch_up->storage, session->keyspace);
     if (digests == NULL)
         return;
-    if (session->task == SESSION_CHECKING && is_ready(catch_up, digests, session))
+    if (session->task == SESSION_CHECKING && is_ready(catch_up, digests, session) &&
+        (session->purpose != PURPOSE_SWEEP ||
+         is_synced(catch_up->storage, effects, digests, session)))
         send_check(catch_up, effects, digests, session);
     else if (session->task == SESSION_COMPARING && digests->built == SLOTS &&
              sync_session_prepare_answer(catch_up, effects, session))

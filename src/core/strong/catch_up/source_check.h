@@ -6,6 +6,8 @@
 
 void source_check_on_want(struct catch_up *catch_up, struct effects *effects, node_id from,
                           const struct message_check_want *want);
+void source_check_on_sweep_want(struct catch_up *catch_up, node_id from,
+                                const struct message_sweep_want *want);
 void source_check_on_digests_want(struct catch_up *catch_up, node_id from,
                                   const struct message_digests_want *want);
 

@@ -65,7 +65,7 @@ static bool is_withheld(const struct storage *storage, const struct sync_session
     if (storage->integrity.damaged_slots == 0 || !RULE(CHECK_SOURCE))
         return false;
     const struct digests *digests = digests_find(storage, session->keyspace);
-    return digests != NULL && slot_set_has(&digests->damaged, slot) &&
+    return digests != NULL && slot_set_has(&digests->health.damaged, slot) &&
            !slot_set_has(&session->doubted, slot);
 }
 
@@ -78,7 +78,7 @@ static void append_record(struct storage *storage, const struct sync_session *se
     const struct tail_entry *entry = tail_find(&storage->tail, name);
     struct slice record = entry != NULL ? entry->encoded.slice : slice_of(NULL, 0);
     if (!store_key_is_valid(name) || is_withheld(storage, session, store_key_slot(name)) ||
-        (entry != NULL && !entry->is_committed && session->join_epoch != 0))
+        (entry != NULL && !entry->is_committed && session->purpose == PURPOSE_CATCH_UP))
         return;
     enum err error =
         entry != NULL ? ERR_OK

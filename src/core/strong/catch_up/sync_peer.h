@@ -10,8 +10,9 @@ struct sync_peer {
     node_id id;
     uint32_t keyspace;
     struct slot_set slots; // not empty, and all in one shard
-    uint64_t join_epoch;   // 0 if this node is in sync
-    uint64_t session;      // identifies the current exchange
+    enum sync_purpose purpose;
+    uint64_t join_epoch; // of a catch-up
+    uint64_t session;    // identifies the current exchange
     uint64_t sent_us;
     unsigned resends;
 };

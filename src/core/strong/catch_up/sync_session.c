@@ -36,7 +36,9 @@ static bool find_shard(struct catch_up *catch_up, struct sync_session *session)
     session->shard = shard;
     if (shard == NULL)
         return false;
-    if (session->join_epoch == 0)
+    if (session->purpose == PURPOSE_SWEEP)
+        return shard->is_primary;
+    if (session->purpose == PURPOSE_REPAIR)
         return node_set_has(shard->set->in_sync, catch_up->local->self) &&
                node_set_has(shard->set->in_sync & shard->followers, session->client);
     return shard->is_primary && shard->set->join_epoch == session->join_epoch &&
@@ -47,8 +49,7 @@ static void replace_former(const struct catch_up *catch_up, struct sync_session 
 {
     for (struct sync_session *former = NULL;
          (former = sync_session_next(catch_up, former)) != NULL;) {
-        if (former->client != session->client ||
-            (former->join_epoch == 0) != (session->join_epoch == 0))
+        if (former->client != session->client || former->purpose != session->purpose)
             continue;
         if (former->keyspace == session->keyspace)
             session->doubted = former->doubted;
@@ -65,6 +66,7 @@ struct sync_session *sync_session_begin(struct catch_up *catch_up, node_id clien
     session->client = client;
     session->id = request->id;
     session->keyspace = (uint32_t)request->keyspace;
+    session->purpose = request->purpose;
     session->join_epoch = request->join_epoch;
     slot_set_decode(&in, &session->slots);
     if (in.failed || !find_shard(catch_up, session)) {
@@ -86,7 +88,7 @@ void sync_sessions_on_map(struct catch_up *catch_up)
     for (struct sync_session *session = sync_session_next(catch_up, NULL); session != NULL;
          session = next) {
         next = sync_session_next(catch_up, session);
-        if (session->join_epoch == 0 || !find_shard(catch_up, session))
+        if (session->purpose == PURPOSE_REPAIR || !find_shard(catch_up, session))
             sync_session_end(session);
     }
 }

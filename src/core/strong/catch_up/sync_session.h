@@ -1,8 +1,9 @@
-// What a source keeps for one node that copies from it: a learner, or an in-sync replica that
-// repairs its slots. A node can be both at once, and then has two sessions.
+// What a source keeps for one node that copies from it or relies on its copy. A node has at most
+// one session for each purpose.
 //
 // Invariant: a session's slots are in one shard. For a learner, this node is the primary, and the
-// learner is still in the session's join. For a repair, both nodes are live and in sync.
+// learner is still in the session's join. For a repair, both nodes are live and in sync. For a
+// sweep, this node is the primary.
 #ifndef BRUSIO_CORE_STRONG_CATCH_UP_SYNC_SESSION_H
 #define BRUSIO_CORE_STRONG_CATCH_UP_SYNC_SESSION_H
 
@@ -31,13 +32,16 @@ struct sync_session {
     node_id client;
     uint64_t id;
     uint32_t keyspace;
-    uint64_t join_epoch; // 0 for a repair
+    enum sync_purpose purpose;
+    uint64_t join_epoch; // of a catch-up
     struct slot_set slots;
     struct shard *shard; // looked up again for each new cluster map
     enum session_task task;
     uint64_t width;          // of the groups whose digests were asked for
     bool gives_up;           // the learner has no copy that would repair the slots
     struct slot_set doubted; // the slots that the last check has reported as damaged
+    // a sweep gets its answer once this is reported; 0 before the check ends
+    uint64_t barrier_token;
 
     struct range_listing listing;
     struct sync_range range;
@@ -54,7 +58,16 @@ struct session_request {
     uint64_t keyspace;
     uint64_t join_epoch;
     struct slice slots;
+    enum sync_purpose purpose;
 };
+
+// Decodes the fields of a message. A repair sends 0 in place of a join epoch.
+static inline struct session_request session_request_of(uint64_t id, uint64_t keyspace,
+                                                        uint64_t join_epoch, struct slice slots)
+{
+    return (struct session_request){id, keyspace, join_epoch, slots,
+                                    join_epoch == 0 ? PURPOSE_REPAIR : PURPOSE_CATCH_UP};
+}
 
 // These functions return borrowed pointers, or NULL. sync_session_next takes NULL for the first.
 struct sync_session *sync_session_next(const struct catch_up *catch_up,

@@ -9,8 +9,8 @@ enum { SYMBOLS_SPARE = 8, SYMBOLS_PER_TEN_ITEMS = 14 };
 static void on_journal_want(struct catch_up *catch_up, struct effects *effects, node_id from,
                             const struct message_journal_want *want)
 {
-    const struct session_request request = {want->session, want->keyspace, want->join_epoch,
-                                            want->slots};
+    const struct session_request request =
+        session_request_of(want->session, want->keyspace, want->join_epoch, want->slots);
     struct sync_session *session = sync_session_find(catch_up, from, want->session);
     struct sync_range part;
     if (session == NULL)
@@ -77,8 +77,8 @@ static bool is_bound(struct slice key, uint64_t keyspace)
 
 static void on_open(struct catch_up *catch_up, node_id from, const struct message_range_open *open)
 {
-    const struct session_request request = {open->session, open->keyspace, open->join_epoch,
-                                            open->slots};
+    const struct session_request request =
+        session_request_of(open->session, open->keyspace, open->join_epoch, open->slots);
     struct sync_session *session = sync_session_find(catch_up, from, open->session);
     if (session != NULL && session->task == SESSION_IDLE)
         session->task = SESSION_OPENING;
@@ -186,6 +186,8 @@ void sync_source_on_message(struct catch_up *catch_up, struct effects *effects, 
         on_fetch(catch_up, effects, from, &message->range_fetch);
     else if (message->kind == MESSAGE_CHECK_WANT)
         source_check_on_want(catch_up, effects, from, &message->check_want);
+    else if (message->kind == MESSAGE_SWEEP_WANT)
+        source_check_on_sweep_want(catch_up, from, &message->sweep_want);
     else if (message->kind == MESSAGE_DIGESTS_WANT)
         source_check_on_digests_want(catch_up, from, &message->digests_want);
     if (progress_has_used_share(catch_up->local->progress))

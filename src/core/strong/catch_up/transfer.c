@@ -17,6 +17,7 @@ void transfer_release(struct transfer *transfer)
     sync_range_release(&transfer->names);
     sync_range_release(&transfer->range);
     riblt_decoder_release(&transfer->decoder);
+    fetcher_release(&transfer->fetcher);
     transfer->phase = TRANSFER_FINISHED;
 }
 
@@ -193,7 +194,7 @@ static void on_symbols(struct transfer *transfer, struct effects *effects,
     bool is_first = transfer->phase == TRANSFER_OPENING;
     // A learner ignores the answer until it has applied the primary's newest batch. A record that
     // is equal on both nodes is not fetched, but it may be uncommitted, which only its batch shows.
-    if (is_first && transfer->peer->join_epoch != 0 &&
+    if (is_first && transfer->peer->purpose == PURPOSE_CATCH_UP &&
         sync_peer_shard(transfer->peer)->applied < symbols->batch && RULE(SYNC_IN_STEP))
         return;
     transfer->peer->resends = 0;

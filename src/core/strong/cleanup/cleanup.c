@@ -4,7 +4,8 @@
 #include "core/strong/cleanup/housekeeping.h"
 #include "core/strong/cleanup/sweep.h"
 
-enum err cleanup_init(struct cleanup *cleanup, struct execution *execution)
+enum err cleanup_init(struct cleanup *cleanup, struct execution *execution,
+                      struct catch_up *catch_up)
 {
     memset(cleanup, 0, sizeof *cleanup);
     cleanup->local = execution->local;
@@ -13,6 +14,7 @@ enum err cleanup_init(struct cleanup *cleanup, struct execution *execution)
     cleanup->execution = execution;
     cleanup->housekeeping = housekeeping_new();
     list_init(&cleanup->evictors);
+    successor_check_init(&cleanup->successor_check, catch_up);
     cleanup->clears = true;
     return sweep_load(cleanup);
 }

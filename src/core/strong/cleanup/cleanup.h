@@ -4,12 +4,14 @@
 #ifndef BRUSIO_CORE_STRONG_CLEANUP_CLEANUP_H
 #define BRUSIO_CORE_STRONG_CLEANUP_CLEANUP_H
 
+#include "core/strong/cleanup/successor_check.h"
 #include "core/strong/execution/execution.h"
 
 // Slots whose leftovers must be looked at: certificates, or data of slots that moved away.
 struct sweep {
     uint32_t keyspace;
     struct slot_set slots;
+    struct slot_set asked; // those that this round of successor checks has covered
 };
 
 struct cleanup {
@@ -28,6 +30,8 @@ struct cleanup {
     bool is_sweeping;     // `sweep_scan` is in the slots `swept`
     struct sweep swept;
     struct record_scan sweep_scan;
+    struct successor_check successor_check;
+    uint64_t ask_again_us; // when the next round of successor checks begins
 
     bool clears;          // there may be data of deleted keyspaces
     uint64_t clear_token; // the last removal of such data is durable from this token on
@@ -37,8 +41,9 @@ struct cleanup {
     struct table_scan clear_scan;
 };
 
-// `execution` is borrowed until cleanup_release, which must be called after an error too.
-WARN_UNUSED enum err cleanup_init(struct cleanup *cleanup, struct execution *execution);
+// The arguments are borrowed until cleanup_release, which must be called after an error too.
+WARN_UNUSED enum err cleanup_init(struct cleanup *cleanup, struct execution *execution,
+                                  struct catch_up *catch_up);
 void cleanup_release(struct cleanup *cleanup);
 
 #endif

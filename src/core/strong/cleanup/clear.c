@@ -11,11 +11,11 @@ struct place {
     const char *before; // the prefix that precedes the keyspace id in this table's keys
 };
 
-static const struct place places[] = {{STORE_RECORDS, ""},        {STORE_MARKS, ""},
-                                      {STORE_EXPIRIES, ""},       {STORE_META, NOTE_DONE},
-                                      {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_UNSWEPT},
-                                      {STORE_META, NOTE_COUNTS},  {STORE_META, NOTE_INDEXED},
-                                      {STORE_META, NOTE_DIGESTS}, {STORE_KEY_INDEX, ""}};
+static const struct place places[] = {
+    {STORE_RECORDS, ""},       {STORE_MARKS, ""},          {STORE_EXPIRIES, ""},
+    {STORE_META, NOTE_DONE},   {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_UNSWEPT},
+    {STORE_META, NOTE_COUNTS}, {STORE_META, NOTE_INDEXED}, {STORE_META, NOTE_DIGESTS},
+    {STORE_META, NOTE_LOST},   {STORE_KEY_INDEX, ""}};
 
 struct bound {
     uint8_t bytes[BOUND_BYTES_MAX];
@@ -66,6 +66,7 @@ static void clear_step(struct cleanup *cleanup, struct effects *effects)
 {
     struct budget budget = budget_begin(cleanup->local->progress);
     uint32_t keyspace = cleanup->cleared_keyspace;
+    CHECK(cluster_map_keyspace(&cleanup->local->agreement->map, keyspace) == NULL);
     while (cleanup->is_clearing) {
         const struct place *place = &places[cleanup->cleared_place];
         struct bound first;

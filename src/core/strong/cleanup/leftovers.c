@@ -1,5 +1,6 @@
 #include "core/strong/cleanup/leftovers.h"
 
+#include "base/check.h"
 #include "core/strong/storage/local_write.h"
 
 enum { FOUND_BYTES = 32 << 10, PENDING_REMOVALS_MAX = 16384 };
@@ -11,17 +12,11 @@ struct step {
     struct buf found;
 };
 
-bool leftovers_is_held(const struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
-{
-    const struct replica_set *set = local_slot(cleanup->local, keyspace, (uint16_t)slot);
-    return set != NULL &&
-           node_set_has(set->in_sync | set->joining | set->target, cleanup->local->self);
-}
-
 static bool visit(void *context, struct slice name, const struct record *record, struct slice bytes)
 {
     struct step *step = context;
-    bool is_held = leftovers_is_held(step->cleanup, store_key_keyspace(name), store_key_slot(name));
+    bool is_held =
+        local_holds(step->cleanup->local, store_key_keyspace(name), store_key_slot(name));
     if (step->found.length >= FOUND_BYTES)
         return false;
     if ((!is_held || record->dead) && tail_find(&step->cleanup->storage->tail, name) == NULL) {
@@ -36,7 +31,11 @@ static void remove_found(struct cleanup *cleanup, struct effects *effects, struc
     struct record record;
     for (struct cursor in = cursor_of(found); cursor_left(&in) > 0;) {
         struct slice name = cursor_counted(&in);
-        if (record_decode(cursor_counted(&in), &record) == ERR_OK)
+        bool is_tombstone = record_decode(cursor_counted(&in), &record) == ERR_OK;
+        CHECK(is_tombstone
+                  ? record.dead
+                  : !local_holds(cleanup->local, store_key_keyspace(name), store_key_slot(name)));
+        if (is_tombstone)
             local_write_remove_tombstone(cleanup->storage, effects, name, &record);
         else
             local_write_committed(cleanup->storage, effects, name, &(struct record){.dead = true});

@@ -5,9 +5,6 @@
 
 #include "core/strong/cleanup/cleanup.h"
 
-// Returns whether the map assigns the slot to this node, now or in the future.
-bool leftovers_is_held(const struct cleanup *cleanup, uint32_t keyspace, unsigned slot);
-
 // Continues `cleanup->sweep_scan`, and returns whether it is finished. It removes all records of a
 // slot that this node does not hold, and otherwise only the tombstones.
 bool leftovers_remove(struct cleanup *cleanup, struct effects *effects);

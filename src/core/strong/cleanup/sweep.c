@@ -11,7 +11,12 @@
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/slot_check.h"
 
-enum { SLOTS_PER_TICK = 64, STEP_INTERVAL_US = 5 * 1000, SWEEP_INTERVAL_US = 20 * 1000 };
+enum {
+    SLOTS_PER_TICK = 64,
+    STEP_INTERVAL_US = 5 * 1000,
+    SWEEP_INTERVAL_US = 20 * 1000,
+    ASK_AGAIN_US = 2 * 1000 * 1000
+};
 
 static void sweep_add(struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
 {
@@ -21,8 +26,7 @@ static void sweep_add(struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
     if (at == KEYSPACES_MAX)
         return;
     if (at == cleanup->sweep_count) {
-        cleanup->sweeps[at].keyspace = keyspace;
-        slot_set_clear(&cleanup->sweeps[at].slots);
+        cleanup->sweeps[at] = (struct sweep){.keyspace = keyspace};
         cleanup->sweep_count++;
     }
     slot_set_add(&cleanup->sweeps[at].slots, slot);
@@ -78,6 +82,8 @@ void sweep_on_map(struct cleanup *cleanup)
     cleanup->sweep_count = kept;
     for (unsigned i = 0; i < map->keyspace_count; i++)
         sweep_keyspace_on_map(cleanup, &map->keyspaces[i]);
+    successor_check_on_map(&cleanup->successor_check);
+    cleanup->ask_again_us = 0;
 }
 
 // --- the durable notes of slots that hold tombstones
@@ -120,9 +126,36 @@ enum err sweep_load(struct cleanup *cleanup)
 
 static bool is_due(const struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
 {
-    return !leftovers_is_held(cleanup, keyspace, slot) ||
-           (local_is_in_sync(cleanup->local, keyspace, slot) &&
-            local_slot(cleanup->local, keyspace, (uint16_t)slot)->joining == 0);
+    if (!local_holds(cleanup->local, keyspace, slot))
+        return successor_check_allows(&cleanup->successor_check, keyspace, slot);
+    return local_is_in_sync(cleanup->local, keyspace, slot) &&
+           local_slot(cleanup->local, keyspace, (uint16_t)slot)->joining == 0;
+}
+
+static bool ask_about_keyspace(struct cleanup *cleanup, struct effects *effects,
+                               struct sweep *sweep)
+{
+    struct slot_set slots = sweep->slots;
+    slot_set_subtract(&slots, &holding_of(cleanup, sweep->keyspace)->slots);
+    slot_set_subtract(&slots, &sweep->asked);
+    bool has_begun =
+        successor_check_begin(&cleanup->successor_check, effects, sweep->keyspace, &slots);
+    slot_set_unite(&sweep->asked, &slots);
+    return has_begun;
+}
+
+// Each round asks about all moved slots that are left, so a refused slot delays no other.
+static void ask_successors(struct cleanup *cleanup, struct effects *effects)
+{
+    if (successor_check_continue(&cleanup->successor_check, effects) ||
+        effects->now_us < cleanup->ask_again_us)
+        return;
+    for (unsigned i = 0; i < cleanup->sweep_count; i++)
+        if (ask_about_keyspace(cleanup, effects, &cleanup->sweeps[i]))
+            return;
+    for (unsigned i = 0; i < cleanup->sweep_count; i++)
+        slot_set_clear(&cleanup->sweeps[i].asked);
+    cleanup->ask_again_us = effects->now_us + ASK_AGAIN_US;
 }
 
 static void begin_slots(struct cleanup *cleanup, const struct sweep *sweep)
@@ -148,13 +181,13 @@ static void forget_slots(struct cleanup *cleanup, struct effects *effects)
     for (unsigned slot = 0; slot_set_find(&cleanup->swept.slots, &slot); slot++) {
         struct note_key note;
         effects_remove(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot));
-        if (leftovers_is_held(cleanup, keyspace, slot))
+        if (local_holds(cleanup->local, keyspace, slot))
             continue;
         prefix_forget(effects, keyspace, (uint16_t)slot);
         slot_set_put(&damaged, slot, digests != NULL && digests->sums[slot] != 0);
     }
     if (!slot_set_is_empty(&damaged))
-        slot_check_request_reset(cleanup->storage, digests, &damaged);
+        slot_check_request_reset(cleanup->storage, digests, &damaged, SLOT_RECOUNTING);
 }
 
 static void finish_slots(struct cleanup *cleanup, struct effects *effects)
@@ -177,8 +210,10 @@ void sweep_tick(struct cleanup *cleanup, struct effects *effects)
         return;
     for (unsigned i = 0; i < cleanup->sweep_count && !cleanup->is_sweeping; i++)
         begin_slots(cleanup, &cleanup->sweeps[i]);
-    if (!cleanup->is_sweeping)
+    if (!cleanup->is_sweeping) {
+        ask_successors(cleanup, effects);
         return;
+    }
     if (leftovers_remove(cleanup, effects))
         finish_slots(cleanup, effects);
     if (cleanup->sweep_count > 0)

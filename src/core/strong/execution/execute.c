@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/listing/key_listing.h"
+#include "core/strong/storage/damage.h"
 #include "core/strong/execution/reads.h"
 #include "core/strong/execution/write_prefetch.h"
 #include "core/strong/replication/held.h"
@@ -226,6 +227,19 @@ static enum outcome try_write(const struct call *call)
     return error == ERR_OK ? run_on_primary(call) : park_or_refuse(call, error);
 }
 
+// A read does not wait for a repair if another replica can serve it (rule 61).
+static enum outcome park_read(const struct call *call)
+{
+    const struct request *request = call->request;
+    if (request->kind == REQUEST_FEED ||
+        !damage_blocks_scans(call->execution->storage, request->keyspace))
+        return PARKED;
+    const struct shard *shard =
+        shard_of(call->execution->replication, request->keyspace, request_slot(request));
+    return shard != NULL && (shard->set->in_sync & shard->followers) != 0 ? refuse(call, ERR_RETRY)
+                                                                          : PARKED;
+}
+
 static enum outcome finish_read(const struct call *call, const struct reply *reply, uint64_t batch)
 {
     if (call->request->consistency == CONSISTENCY_LOCAL)
@@ -246,9 +260,9 @@ static enum outcome finish_read(const struct call *call, const struct reply *rep
     // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
     // that, this node may have only part of the writes that an early build of 0.1.0 was
     // replicating, because that build replicated each key independently.
-    if (reply->error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
+    if (batch != 0 && call->shard->committed == 0)
         return PARKED;
-    return hold(call, reply, batch);
+    return reply->error == ERR_BUSY ? park_read(call) : hold(call, reply, batch);
 }
 
 // Makes sure that a suspended read gets its turn, and that its delay is reported (rule 56).
@@ -314,7 +328,7 @@ static enum outcome try_call(struct call *call)
         return key_listing_run(call->execution->listings, call->effects, call->handle, request,
                                call->prefetch)
                    ? ANSWERED
-                   : PARKED;
+                   : park_read(call);
     call->slot = request_slot(request);
     call->shard = shard_of(call->execution->replication, request->keyspace, call->slot);
     if (call->shard == NULL || !fits_shard(call))

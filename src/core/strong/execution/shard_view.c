@@ -294,12 +294,6 @@ bool shard_view_needs_new_epoch(const struct execution *execution)
 
 enum err shard_view_check_primary(const struct execution *execution, const struct shard *shard)
 {
-    const struct agreement *agreement = execution->local->agreement;
-    if (!shard->is_primary || execution->replication->draining ||
-        (!agreement->releasing && !agreement_serves(agreement)))
-        return ERR_RETRY;
-    return !shard_takes_writes(shard) || agreement->releasing ||
-                   execution->replication->settle_us != 0 || shard_view_needs_new_epoch(execution)
-               ? ERR_BUSY
-               : ERR_OK;
+    enum err error = replication_check_primary(execution->replication, shard);
+    return error == ERR_OK && shard_view_needs_new_epoch(execution) ? ERR_BUSY : error;
 }

@@ -31,7 +31,7 @@ static void conclude(struct storage *storage, struct digests *digests, uint64_t 
     slot_set_subtract(&equal, differing);
     digests_confirm(digests, &equal);
     for (unsigned slot = 0; round != COMPARE_GROUPS && slot_set_find(differing, &slot); slot++) {
-        if (round == COMPARE_AGAIN || slot_set_has(&digests->stalled, slot))
+        if (round == COMPARE_AGAIN || slot_health_of(&digests->health, slot) == SLOT_STALLED)
             digests_unconfirm(digests, slot);
         if (slot_set_has(&digests->unconfirmed, slot))
             damage_mark(storage, digests, slot);
@@ -84,7 +84,7 @@ static void search_unconfirmed(struct catch_up *catch_up, struct effects *effect
     struct slot_set wanted = digests->unconfirmed;
     struct slot_set slots;
     const struct shard *shard;
-    slot_set_subtract(&wanted, &digests->damaged);
+    slot_set_subtract(&wanted, &digests->health.damaged);
     while ((shard = shard_take_slots(catch_up->replication, digests->keyspace, &wanted, &slots)) !=
            NULL) {
         if (shard->set->in_sync == node_bit(catch_up->local->self))
@@ -144,8 +144,10 @@ static void send_round(struct comparison *comparison, struct effects *effects)
 {
     struct sync_peer *peer = &comparison->peer;
     struct shard *shard = sync_peer_shard(peer);
-    if (slot_set_overlaps(&peer->slots, &digests_of(comparison)->stalled)) {
-        slot_set_subtract(&peer->slots, &digests_of(comparison)->stalled);
+    const struct slot_set stalled =
+        slot_health_select(&digests_of(comparison)->health, SLOT_STALLED);
+    if (slot_set_overlaps(&peer->slots, &stalled)) {
+        slot_set_subtract(&peer->slots, &stalled);
         sync_peer_begin(peer);
     }
     if (slot_set_is_empty(&peer->slots)) {
@@ -195,7 +197,9 @@ static void on_compared(struct comparison *comparison, struct slice bytes)
     struct slot_set differing;
     slot_set_decode(&in, &differing);
     slot_set_intersect(&differing, &comparison->peer.slots);
-    if (in.failed || slot_set_overlaps(&differing, &digests_of(comparison)->stalled))
+    const struct slot_set stalled =
+        slot_health_select(&digests_of(comparison)->health, SLOT_STALLED);
+    if (in.failed || slot_set_overlaps(&differing, &stalled))
         return;
     conclude(comparison->catch_up->storage, digests_of(comparison), comparison->round,
              &comparison->peer.slots, &differing);

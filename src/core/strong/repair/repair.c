@@ -10,7 +10,8 @@ enum { COPIES_MAX = 2, RETRY_US = 10 * 1000 * 1000 };
 
 void repair_init(struct repair *repair, struct catch_up *catch_up)
 {
-    *repair = (struct repair){.catch_up = catch_up, .peer.catch_up = catch_up};
+    *repair = (struct repair){.catch_up = catch_up,
+                              .peer = {.catch_up = catch_up, .purpose = PURPOSE_REPAIR}};
     transfer_init(&repair->transfer, &repair->peer);
 }
 
@@ -47,11 +48,10 @@ static void check_locally(struct repair *repair, struct effects *effects)
 
 static bool begin_shard(struct repair *repair, struct effects *effects, struct digests *digests)
 {
-    struct slot_set wanted = digests->damaged;
-    slot_set_subtract(&wanted, &digests->stalled);
-    slot_set_unite(&wanted, &digests->to_retry);
-    slot_set_intersect(&wanted, &digests->damaged);
-    slot_set_subtract(&wanted, &digests->to_reset);
+    const struct slot_set repairing = slot_health_select(&digests->health, SLOT_REPAIRING);
+    struct slot_set wanted = slot_health_select(&digests->health, SLOT_STALLED);
+    slot_set_intersect(&wanted, &digests->to_retry);
+    slot_set_unite(&wanted, &repairing);
     if (shard_take_slots(repair->catch_up->replication, digests->keyspace, &wanted,
                          &repair->slots) == NULL)
         return false;
@@ -72,7 +72,7 @@ static void begin(struct repair *repair, struct effects *effects)
     if (effects->now_us >= repair->retry_us) {
         repair->retry_us = effects->now_us + RETRY_US;
         while ((digests = digests_next(storage, digests)) != NULL)
-            digests->to_retry = digests->stalled;
+            digests->to_retry = slot_health_select(&digests->health, SLOT_STALLED);
     }
     do
         digests = digests_next(storage, digests);
@@ -80,19 +80,31 @@ static void begin(struct repair *repair, struct effects *effects)
 }
 
 // Replaces the digests of `slots`, which ends their repair.
-static void accept(struct repair *repair, const struct slot_set *slots,
-                   enum integrity_event_kind outcome)
+static void accept(struct repair *repair, const struct slot_set *slots, enum slot_health health)
 {
+    enum integrity_event_kind outcome =
+        health == SLOT_ACCEPTING ? INTEGRITY_UNVERIFIED : INTEGRITY_REPAIRED;
     struct storage *storage = repair->catch_up->storage;
     for (unsigned slot = 0; slot_set_find(slots, &slot); slot++)
         integrity_report(&storage->integrity, outcome, repair->peer.keyspace, slot);
-    slot_check_request_reset(storage, digests_of(repair), slots);
+    slot_check_request_reset(storage, digests_of(repair), slots, health);
     slot_set_subtract(&repair->slots, slots);
+}
+
+// Returns whether a replica has been down for so long that the slot is no longer assigned to it.
+static bool has_replaced_replica(const struct cluster_map *map, const struct shard *shard)
+{
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].replaced && !map->nodes[i].leaving &&
+            shard->placement->keyspace.strategy == STRATEGY_FULL)
+            return true;
+    return shard->set->replaced != 0;
 }
 
 // A slot waits for absent replicas, unless clients have already replaced all of its lost records.
 // An unconfirmed digest cannot prove another copy right, so only a primary's placeholders wait
-// then.
+// then. Damage without placeholders cannot be undone once it is accepted, so it also waits for a
+// replaced replica, unless that would keep a learner from completing the shard.
 static bool must_stall(const struct repair *repair, unsigned slot)
 {
     const struct catch_up *catch_up = repair->catch_up;
@@ -102,22 +114,28 @@ static bool must_stall(const struct repair *repair, unsigned slot)
     node_set given_up = source_check_given_up(catch_up, digests->keyspace, slot);
     node_set awaited =
         down | (shard->set->joining != 0 ? shard->set->joining & ~given_up : shard->absent);
-    bool has_lost = slot_set_has(&digests->has_lost, slot);
+    bool has_lost =
+        lost_table_span(&catch_up->storage->integrity.lost, digests->keyspace, slot).count > 0;
     if (slot_set_has(&digests->unconfirmed, slot))
         return awaited != 0 && has_lost && shard->is_primary;
-    return awaited != 0 && (has_lost || !slot_set_has(&digests->is_isolated, slot));
+    if (slot_set_has(&digests->health.isolated, slot))
+        return awaited != 0 && has_lost;
+    return awaited != 0 || (shard->set->joining == 0 &&
+                            has_replaced_replica(&catch_up->local->agreement->map, shard));
 }
 
 static void give_up(struct repair *repair)
 {
+    // A check that another node has requested may have ended the repair of some slots.
+    slot_set_intersect(&repair->slots, &digests_of(repair)->health.damaged);
     struct slot_set accepted = repair->slots;
     for (unsigned slot = 0; slot_set_find(&repair->slots, &slot); slot++) {
         if (!must_stall(repair, slot))
             continue;
-        damage_stall(repair->catch_up->storage, digests_of(repair), slot);
+        damage_move(repair->catch_up->storage, digests_of(repair), slot, SLOT_STALLED);
         slot_set_remove(&accepted, slot);
     }
-    accept(repair, &accepted, INTEGRITY_UNVERIFIED);
+    accept(repair, &accepted, SLOT_ACCEPTING);
     repair->phase = REPAIR_IDLE;
 }
 
@@ -151,10 +169,10 @@ static void ask_next(struct repair *repair, struct effects *effects)
 static void on_checked_locally(struct repair *repair, struct effects *effects)
 {
     struct slot_set copied = repair->peer.slots;
-    slot_set_intersect(&repair->slots, &digests_of(repair)->damaged);
+    slot_set_intersect(&repair->slots, &digests_of(repair)->health.damaged);
     slot_set_intersect(&copied, &repair->slots);
     if (repair->copies == COPIES_MAX)
-        accept(repair, &copied, INTEGRITY_REPAIRED);
+        accept(repair, &copied, SLOT_RECOUNTING);
     if (slot_set_is_empty(&repair->slots))
         repair->phase = REPAIR_IDLE;
     else if (repair->copies > 0 && slot_set_overlaps(&copied, &repair->slots))

@@ -23,9 +23,10 @@ static bool pass_pair(void *context, struct slice key, struct slice value)
     return true;
 }
 
-static bool is_rewritten_note(struct slice key)
+static bool is_dispensable_note(struct slice key)
 {
-    return slice_begins(key, slice_of_text(NOTE_DIGESTS)) ||
+    return slice_begins(key, slice_of_text(NOTE_LOST)) ||
+           slice_begins(key, slice_of_text(NOTE_DIGESTS)) ||
            slice_begins(key, slice_of_text(NOTE_COUNTS));
 }
 
@@ -51,7 +52,7 @@ static bool visit_damaged(void *context, struct slice key)
     enum store_table table = step->check->scan.table;
     bool is_index = table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
     bool is_optimistic = table == STORE_OPERATIONS || table == STORE_VERSIONS;
-    if (!is_index && !is_optimistic && !(table == STORE_META && is_rewritten_note(key))) {
+    if (!is_index && !is_optimistic && !(table == STORE_META && is_dispensable_note(key))) {
         step->check->unrepaired++;
         return true;
     }

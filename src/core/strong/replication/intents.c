@@ -1,6 +1,7 @@
 #include "core/strong/replication/intents.h"
 
 #include "base/rule.h"
+#include "core/strong/storage/lost_table.h"
 
 enum {
     NOTE_PREFIX_BYTES = 4,
@@ -82,7 +83,9 @@ void intents_append(struct buf *intent, const struct txn_write *write)
 
 // Loads one key that a write intent lists into `tail`, the table of uncommitted records.
 // `tombstone` is the version of the delete if the batch deleted the key, and otherwise zero.
-static enum err load_name(struct tail *tail, struct slice name, struct stamp tombstone)
+// A placeholder is not a write, and must never reach another replica as one.
+static enum err load_name(struct intents *intents, struct tail *tail, struct slice name,
+                          struct stamp tombstone)
 {
     struct txn_write write = {.name = name, .record = {.dead = true, .stamp = tombstone}};
     struct slice bytes;
@@ -90,8 +93,13 @@ static enum err load_name(struct tail *tail, struct slice name, struct stamp tom
         return ERR_CORRUPT;
     enum err error = tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes);
     if (error == ERR_OK && record_decode(bytes, &write.record) != ERR_OK)
-        return ERR_CORRUPT;
-    if (error != ERR_OK && error != ERR_NOT_FOUND)
+        error = ERR_CORRUPT;
+    if (error == ERR_CORRUPT && tail->store->ops->room(tail->store->self) != STORE_ROOM_NONE) {
+        intents->names_damaged_record = true;
+        tail->on_damage(tail->damage_context, name, false);
+        return ERR_OK;
+    }
+    if ((error != ERR_OK && error != ERR_NOT_FOUND) || version_is_lost(write.record.stamp))
         return error;
     struct tail_entry *old = tail_find(tail, name);
     struct stamp known = old != NULL ? old->write.record.stamp : (struct stamp){0};
@@ -100,14 +108,14 @@ static enum err load_name(struct tail *tail, struct slice name, struct stamp tom
     return ERR_OK;
 }
 
-static enum err load_intent(struct tail *tail, struct slice intent)
+static enum err load_intent(struct intents *intents, struct tail *tail, struct slice intent)
 {
     struct cursor in = cursor_of(intent);
     enum err error = ERR_OK;
     while (error == ERR_OK && cursor_left(&in) > 0) {
         struct slice name = cursor_counted(&in);
         struct stamp tombstone = cursor_u8(&in) != 0 ? stamp_decode(&in) : (struct stamp){0};
-        error = in.failed ? ERR_CORRUPT : load_name(tail, name, tombstone);
+        error = in.failed ? ERR_CORRUPT : load_name(intents, tail, name, tombstone);
     }
     return error;
 }
@@ -127,7 +135,7 @@ static enum err finish_note(struct loader *loader)
     enum err error = ERR_OK;
     if (loader->note.chunks > 0 && loader->note.kind == NOTE_INTENT) {
         intents_add_stale(loader->intents, loader->note);
-        error = load_intent(loader->tail, buf_slice(&loader->bytes));
+        error = load_intent(loader->intents, loader->tail, buf_slice(&loader->bytes));
     } else if (loader->note.chunks > 0 &&
                !loader->visit(loader->context, loader->note, buf_slice(&loader->bytes))) {
         error = ERR_CORRUPT;
@@ -180,7 +188,7 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
             error = load_chunk(&loader, key, value);
         } else {
             buf_append_counted(&intents->stale, key);
-            error = load_name(tail, key, (struct stamp){0});
+            error = load_name(intents, tail, key, (struct stamp){0});
         }
     }
     if (error == ERR_OK)

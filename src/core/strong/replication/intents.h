@@ -25,6 +25,7 @@ struct stored_note {
 struct intents {
     uint64_t sequence; // the sequence number of the last note that was written
     struct buf stale;  // length-prefixed store keys that the next intents_remove_stale will remove
+    bool names_damaged_record; // a write intent did at startup, so the tail is incomplete (rule 20)
 };
 
 void intents_init(struct intents *intents);

@@ -49,8 +49,10 @@ static struct journal_block *block_with_room(struct journal *journal, size_t nam
     if (block != NULL && block->count < BLOCK_ENTRIES &&
         block->name_bytes + name_bytes <= BLOCK_NAME_BYTES)
         return block;
-    if (journal->bytes >= JOURNAL_BYTES_MAX)
+    if (journal->bytes >= JOURNAL_BYTES_MAX) {
         journal_release(journal);
+        journal->overflows++;
+    }
     block = memory_new(sizeof *block);
     block->next = journal->blocks;
     block->count = block->name_bytes = 0;
@@ -95,6 +97,12 @@ void journal_add(struct journal *journal, struct slice name, const struct record
         node != NULL ? LIST_ITEM(node, struct journal_entry, node) : add_entry(journal, name, hash);
     entry->version = record->dead ? (struct stamp){0} : record->stamp;
     entry->missed_by |= missed_by;
+}
+
+const struct journal_entry *journal_find(const struct journal *journal, struct slice name)
+{
+    struct table_node *node = table_find(&journal->by_name, hash64(name, 0), has_name, &name);
+    return node != NULL ? LIST_ITEM(node, struct journal_entry, node) : NULL;
 }
 
 const struct journal_entry *journal_at(const struct journal *journal, uint64_t position)

@@ -28,6 +28,7 @@ struct journal {
     size_t capacity;
     struct journal_block *blocks; // the memory of the entries
     size_t bytes;
+    uint64_t overflows; // how often it has started over at JOURNAL_BYTES_MAX
 };
 
 // Leaves the journal empty and usable.
@@ -45,6 +46,9 @@ static inline node_set journal_absent(const struct replica_set *set, node_set li
 // Records a write. If `missed_by` is empty, only an existing entry is updated.
 void journal_add(struct journal *journal, struct slice name, const struct record *record,
                  node_set missed_by);
+
+// Returns the borrowed entry of a record, or NULL.
+const struct journal_entry *journal_find(const struct journal *journal, struct slice name);
 
 // Returns the borrowed entry at `position`, or NULL at the end.
 const struct journal_entry *journal_at(const struct journal *journal, uint64_t position);

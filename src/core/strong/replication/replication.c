@@ -158,3 +158,14 @@ void replication_invariants(const struct replication *replication)
         CHECK(shard_newest_batch(shard) <= shard->applied + 1);
     }
 }
+
+enum err replication_check_primary(const struct replication *replication, const struct shard *shard)
+{
+    const struct agreement *agreement = replication->local->agreement;
+    if (!shard->is_primary || replication->draining ||
+        (!agreement->releasing && !agreement_serves(agreement)))
+        return ERR_RETRY;
+    return !shard_takes_writes(shard) || agreement->releasing || replication->settle_us != 0
+               ? ERR_BUSY
+               : ERR_OK;
+}

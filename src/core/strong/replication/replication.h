@@ -15,6 +15,13 @@
 // A shard whose oldest batch has made no progress for this long asks the other side again.
 #define SHARD_PROBE_US (60 * 1000)
 
+// The records that were committed in some slots while a repair fetches those slots (rule 62).
+struct repair_journal {
+    uint32_t keyspace;
+    const struct slot_set *slots; // borrowed; NULL unless a repair is fetching
+    struct journal commits;
+};
+
 struct replication {
     const struct local_node *local;
     struct storage *storage;
@@ -27,6 +34,7 @@ struct replication {
     struct intents intents;
     struct receipts receipts;
     struct journal journal;
+    struct repair_journal repair_journal;
     uint64_t sequence; // of the last version that this primary has assigned in this epoch
     size_t held_bytes; // of the replies that wait for a commit (held.h)
     bool has_advanced; // a commit or a takeover has ended, so postponed requests may be able to run
@@ -118,5 +126,10 @@ static inline uint64_t latest_us(uint64_t one, uint64_t other, uint64_t third)
     uint64_t later = one > other ? one : other;
     return later > third ? later : third;
 }
+
+// Returns ERR_OK if this node may order a write in the shard now, ERR_BUSY if it must wait, and
+// ERR_RETRY if another node must take the write.
+WARN_UNUSED enum err replication_check_primary(const struct replication *replication,
+                                               const struct shard *shard);
 
 #endif

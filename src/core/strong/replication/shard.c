@@ -402,6 +402,15 @@ bool shard_update_durable(const struct replication *replication, struct shard *s
     return shard->durable != before;
 }
 
+static void tell_repair(struct replication *replication, const struct txn_write *write)
+{
+    struct repair_journal *journal = &replication->repair_journal;
+    if (journal->slots != NULL && journal->keyspace == store_key_keyspace(write->name) &&
+        slot_set_has(journal->slots, store_key_slot(write->name)))
+        journal_add(&journal->commits, write->name, &write->record,
+                    node_bit(replication->local->self));
+}
+
 void shard_commit(struct replication *replication, struct effects *effects, struct shard *shard,
                   uint64_t number)
 {
@@ -415,6 +424,7 @@ void shard_commit(struct replication *replication, struct effects *effects, stru
             (RULE(COMMIT_BY_BATCH) || shard->is_primary || number == 0))
             break;
         progress_count(replication->local->progress);
+        tell_repair(replication, &entry->write);
         tail_retire(&replication->storage->tail, entry, replication->storage->durable_token);
     }
     while (!list_empty(&shard->batches) &&

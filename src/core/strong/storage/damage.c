@@ -1,16 +1,17 @@
 #include "core/strong/storage/damage.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 
 // Adds the slot's state to the reported numbers if `sign` is 1, and subtracts it if it is -1.
 static void count_slot(struct storage *storage, const struct digests *digests, unsigned slot,
                        int sign)
 {
-    if (!slot_set_has(&digests->damaged, slot) ||
+    if (!slot_set_has(&digests->health.damaged, slot) ||
         !local_is_in_sync(storage->local, digests->keyspace, slot))
         return;
     storage->integrity.damaged_slots += (unsigned)sign;
-    if (slot_set_has(&digests->stalled, slot))
+    if (slot_health_of(&digests->health, slot) == SLOT_STALLED)
         storage->integrity.stalled_slots += (unsigned)sign;
 }
 
@@ -18,43 +19,28 @@ void damage_count(struct storage *storage)
 {
     storage->integrity.damaged_slots = storage->integrity.stalled_slots = 0;
     for (struct digests *digests = NULL; (digests = digests_next(storage, digests)) != NULL;)
-        for (unsigned slot = 0; slot_set_find(&digests->damaged, &slot); slot++)
+        for (unsigned slot = 0; slot_set_find(&digests->health.damaged, &slot); slot++)
             count_slot(storage, digests, slot, 1);
 }
 
-enum slot_state { INTACT, DAMAGED, STALLED };
-
-static void set_state(struct storage *storage, struct digests *digests, unsigned slot,
-                      enum slot_state state)
+void damage_move(struct storage *storage, struct digests *digests, unsigned slot,
+                 enum slot_health to)
 {
+    enum slot_health from = slot_health_of(&digests->health, slot);
+    // A copy that is not in sync has no say in what is lost (rule 74).
+    CHECK((to != SLOT_STALLED && to != SLOT_ACCEPTING) ||
+          local_is_in_sync(storage->local, digests->keyspace, slot));
+    if (to == SLOT_REPAIRING && (from == SLOT_INTACT || from == SLOT_RECOUNTING))
+        integrity_report(&storage->integrity, INTEGRITY_DAMAGED, digests->keyspace, slot);
+    if (to == SLOT_STALLED && from != SLOT_STALLED)
+        integrity_report(&storage->integrity, INTEGRITY_STALLED, digests->keyspace, slot);
     // A repair compares only the stored records, which may differ from the cached ones.
     collection_cache_clear(&storage->cache);
     count_slot(storage, digests, slot, -1);
-    slot_set_put(&digests->damaged, slot, state != INTACT);
-    slot_set_put(&digests->stalled, slot, state == STALLED);
+    slot_health_move(&digests->health, slot, to);
     count_slot(storage, digests, slot, 1);
     digests_touch(digests, slot);
     storage->needs_tick = true;
-}
-
-void damage_mark(struct storage *storage, struct digests *digests, unsigned slot)
-{
-    if (!slot_set_has(&digests->damaged, slot))
-        integrity_report(&storage->integrity, INTEGRITY_DAMAGED, digests->keyspace, slot);
-    set_state(storage, digests, slot, DAMAGED);
-}
-
-void damage_clear(struct storage *storage, struct digests *digests, unsigned slot)
-{
-    slot_set_remove(&digests->is_isolated, slot);
-    set_state(storage, digests, slot, INTACT);
-}
-
-void damage_stall(struct storage *storage, struct digests *digests, unsigned slot)
-{
-    if (!slot_set_has(&digests->stalled, slot))
-        integrity_report(&storage->integrity, INTEGRITY_STALLED, digests->keyspace, slot);
-    set_state(storage, digests, slot, STALLED);
 }
 
 void damage_note(struct storage *storage, struct slice name)
@@ -83,7 +69,8 @@ void damage_note_pair(struct storage *storage, struct slice name)
 static bool is_being_repaired(const struct storage *storage, const struct digests *digests,
                               unsigned slot)
 {
-    return slot_set_has(&digests->damaged, slot) && !slot_set_has(&digests->stalled, slot) &&
+    return slot_set_has(&digests->health.damaged, slot) &&
+           slot_health_of(&digests->health, slot) != SLOT_STALLED &&
            local_is_in_sync(storage->local, digests->keyspace, slot);
 }
 
@@ -98,7 +85,8 @@ enum err damage_admit(const struct storage *storage, struct slice name)
     // Slot 0 has the record of the last FLUSHDB, on which every key depends.
     if (is_being_repaired(storage, digests, slot) || is_being_repaired(storage, digests, 0))
         return ERR_BUSY;
-    if (!slot_set_has(&digests->stalled, slot) || slot_set_has(&digests->is_isolated, slot))
+    if (slot_health_of(&digests->health, slot) != SLOT_STALLED ||
+        slot_set_has(&digests->health.isolated, slot))
         return ERR_OK;
     const struct replica_set *set = local_slot(storage->local, digests->keyspace, (uint16_t)slot);
     node_set live = cluster_map_live(&storage->local->agreement->map);
@@ -109,7 +97,8 @@ bool damage_blocks_scans(const struct storage *storage, uint32_t keyspace)
 {
     const struct digests *digests =
         storage->integrity.damaged_slots > 0 ? digests_find(storage, keyspace) : NULL;
-    for (unsigned slot = 0; digests != NULL && slot_set_find(&digests->damaged, &slot); slot++)
+    for (unsigned slot = 0; digests != NULL && slot_set_find(&digests->health.damaged, &slot);
+         slot++)
         if (is_being_repaired(storage, digests, slot))
             return true;
     return storage->damaged_pairs.length > 0;
@@ -128,7 +117,8 @@ bool damage_awaits_check(const struct storage *storage, const struct digests *di
 bool damage_is_unsettled(const struct storage *storage, const struct digests *digests,
                          const struct slot_set *slots)
 {
-    struct slot_set repairable = digests->damaged;
-    slot_set_subtract(&repairable, &digests->stalled);
+    struct slot_set repairable = digests->health.damaged;
+    const struct slot_set stalled = slot_health_select(&digests->health, SLOT_STALLED);
+    slot_set_subtract(&repairable, &stalled);
     return slot_set_overlaps(&repairable, slots) || damage_awaits_check(storage, digests, slots);
 }

@@ -10,9 +10,14 @@
 
 #include "core/strong/storage/storage.h"
 
-void damage_mark(struct storage *storage, struct digests *digests, unsigned slot);
-void damage_clear(struct storage *storage, struct digests *digests, unsigned slot);
-void damage_stall(struct storage *storage, struct digests *digests, unsigned slot);
+// Changes a slot's health, and reports new damage and a newly stalled repair.
+void damage_move(struct storage *storage, struct digests *digests, unsigned slot,
+                 enum slot_health to);
+
+static inline void damage_mark(struct storage *storage, struct digests *digests, unsigned slot)
+{
+    damage_move(storage, digests, slot, SLOT_REPAIRING);
+}
 
 // Reports that a lookup of the record `name` has met damage.
 void damage_note(struct storage *storage, struct slice name);

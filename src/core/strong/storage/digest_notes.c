@@ -37,7 +37,7 @@ static unsigned count_notes(const struct digests *digests)
 static unsigned flags_of(const struct digests *digests, unsigned slot)
 {
     return (slot_set_has(&digests->unconfirmed, slot) ? IS_UNCONFIRMED : 0u) |
-           (slot_set_has(&digests->damaged, slot) ? IS_DAMAGED : 0u);
+           (slot_set_has(&digests->health.damaged, slot) ? IS_DAMAGED : 0u);
 }
 
 static void append_slot(struct buf *note, const struct digests *digests, unsigned slot)
@@ -143,7 +143,8 @@ static void load_slot(struct loader *loader, uint64_t sequence, struct cursor *i
     loader->digests->sums[slot] = sum;
     loader->digests->sizes[slot] = size;
     slot_set_put(&loader->digests->unconfirmed, slot, (head & IS_UNCONFIRMED) != 0);
-    slot_set_put(&loader->digests->damaged, slot, (head & IS_DAMAGED) != 0);
+    slot_health_move(&loader->digests->health, slot,
+                     (head & IS_DAMAGED) != 0 ? SLOT_REPAIRING : SLOT_INTACT);
 }
 
 static bool load_note(void *context, struct slice name, struct slice value)

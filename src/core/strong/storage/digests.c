@@ -50,7 +50,7 @@ void digests_confirm(struct digests *digests, const struct slot_set *slots)
 {
     struct slot_set confirmed = digests->unconfirmed;
     slot_set_intersect(&confirmed, slots);
-    slot_set_subtract(&confirmed, &digests->damaged);
+    slot_set_subtract(&confirmed, &digests->health.damaged);
     slot_set_subtract(&digests->unconfirmed, &confirmed);
     slot_set_unite(&digests->changed, &confirmed);
     digests->is_changed |= !slot_set_is_empty(&confirmed);

@@ -13,6 +13,7 @@
 
 #include "base/list.h"
 #include "core/strong/storage/local_node.h"
+#include "core/strong/storage/slot_health.h"
 #include "wire/slot_set.h"
 
 // The number of notes in which a keyspace's digests are stored at most (digest_notes.h).
@@ -31,16 +32,12 @@ struct digests {
     unsigned built;       // the slots from this one on have no digest yet
     uint64_t generation;  // of the newest cluster map
     struct slot_set unconfirmed;
-    struct slot_set damaged; // the stored records are known not to match the digest
+    struct slot_states health; // after a restart, every damaged slot is SLOT_REPAIRING
 
-    // The state of checks (slot_check.h) and repairs (damage.h).
-    struct slot_set to_check;
-    struct slot_set to_reset; // the next check replaces the digest with what it finds
-    struct slot_set to_compare;
-    struct slot_set stalled;     // damaged, and no replica that is up can repair it
-    struct slot_set to_retry;    // stalled, and due for another attempt
-    struct slot_set has_lost;    // the last check found a placeholder (lost_record.h)
-    struct slot_set is_isolated; // placeholders account for the damage
+    // The work queues.
+    struct slot_set to_check;   // slot_check.h
+    struct slot_set to_compare; // repair/comparison.h
+    struct slot_set to_retry;   // stalled slots that are due for another repair
 
     // The state of the notes.
     bool is_changed;

@@ -3,10 +3,11 @@
 #define BRUSIO_CORE_STRONG_STORAGE_INTEGRITY_H
 
 #include "core/map/health.h"
-#include "model/store_key.h"
+#include "core/strong/storage/lost_table.h"
 
 #define INTEGRITY_EVENTS_MAX 64u
-#define INTEGRITY_LOST_MAX 100u
+// The number of lost records that one report lists.
+#define INTEGRITY_LISTED_MAX 100u
 
 enum integrity_event_kind {
     INTEGRITY_DAMAGED,    // a slot does not match its checksums or its digest
@@ -16,6 +17,8 @@ enum integrity_event_kind {
     INTEGRITY_REWRITTEN,  // an index entry or a counter was damaged or missing, and is restored
     // keys of an optimistic keyspace are lost here, until an audit restores them
     INTEGRITY_DISCARDED,
+    INTEGRITY_COPY_KEPT, // this node keeps its readable copy of a record that was declared lost
+    INTEGRITY_RECOVERED, // lost records have been restored from such copies
     INTEGRITY_EVENT_KIND_COUNT
 };
 
@@ -23,11 +26,6 @@ struct integrity_event {
     enum integrity_event_kind kind;
     uint32_t keyspace;
     uint16_t slot;
-};
-
-struct lost_record {
-    struct store_key name;
-    struct store_key key; // for a page, the record of its collection once that is found
 };
 
 struct integrity {
@@ -41,9 +39,7 @@ struct integrity {
     unsigned damaged_slots; // of the slots in which this node is in sync
     unsigned stalled_slots; // the part of them whose repair is stalled
 
-    // The first records that are known to be replaced by placeholders (lost_record.h).
-    struct lost_record lost[INTEGRITY_LOST_MAX];
-    unsigned lost_count;
+    struct lost_table lost;
 
     uint64_t scrubs_started;
     uint64_t scrubs_finished; // the number of the last scrub that ran to its end
@@ -54,12 +50,6 @@ struct integrity {
 
 void integrity_report(struct integrity *integrity, enum integrity_event_kind kind,
                       uint32_t keyspace, unsigned slot);
-
-// Adds a record to the list of lost records, or removes it.
-void integrity_set_lost(struct integrity *integrity, struct slice name, bool is_lost);
-
-// Forgets the lost records of deleted keyspaces.
-void integrity_on_map(struct integrity *integrity, const struct cluster_map *map);
 
 struct damage_report integrity_summary(const struct integrity *integrity);
 

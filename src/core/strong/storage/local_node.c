@@ -29,6 +29,12 @@ bool local_is_in_sync(const struct local_node *local, uint32_t keyspace, unsigne
     return set != NULL && node_set_has(set->in_sync, local->self);
 }
 
+bool local_holds(const struct local_node *local, uint32_t keyspace, unsigned slot)
+{
+    const struct replica_set *set = local_slot(local, keyspace, (uint16_t)slot);
+    return set != NULL && node_set_has(set->in_sync | set->joining | set->target, local->self);
+}
+
 bool local_serves(const struct local_node *local, uint32_t keyspace, uint16_t slot)
 {
     return local->live && agreement_serves(local->agreement) &&

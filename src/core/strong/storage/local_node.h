@@ -25,6 +25,9 @@ bool local_is_primary(const struct local_node *local, const struct replica_set *
 // Returns whether the map lists this node in the slot's in-sync set, even if as down.
 bool local_is_in_sync(const struct local_node *local, uint32_t keyspace, unsigned slot);
 
+// Returns whether this node stores the slot, or is going to.
+bool local_holds(const struct local_node *local, uint32_t keyspace, unsigned slot);
+
 // The learners of all slots.
 node_set local_learners(const struct local_node *local);
 // This process, as the gateway of its own clients.

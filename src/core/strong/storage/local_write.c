@@ -1,9 +1,11 @@
 #include "core/strong/storage/local_write.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
+#include "core/strong/storage/lost_notes.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/repeats.h"
 #include "core/strong/storage/slot_sizes.h"
@@ -25,7 +27,8 @@ static void account_for(struct storage *storage, const struct tail_entry *entry)
     digests->sizes[slot] += size_growth(write);
     digests_touch(digests, slot);
     // A repair may have waited only for a copy of this record.
-    if (version_is_lost(write->former.stamp) && slot_set_has(&digests->stalled, slot))
+    if (version_is_lost(write->former.stamp) &&
+        slot_health_of(&digests->health, slot) == SLOT_STALLED)
         damage_mark(storage, digests, slot);
 }
 
@@ -44,9 +47,8 @@ static void update_cache(struct collection_cache *cache, const struct tail_entry
 static void write_entry(struct storage *storage, struct effects *effects, struct tail_entry *entry)
 {
     const struct txn_write *write = &entry->write;
-    bool is_lost = version_is_lost(write->record.stamp);
-    if (is_lost || storage->integrity.lost_count > 0)
-        integrity_set_lost(&storage->integrity, write->name, is_lost);
+    if (storage->integrity.lost.count > 0 && !version_is_lost(write->record.stamp))
+        lost_notes_remove(storage, effects, write->name);
     tally_on_write(&storage->check, write);
     tally_on_write(&storage->scrub, write);
     key_index_on_write(effects, write);
@@ -80,10 +82,15 @@ void local_write_replicated(struct storage *storage, struct effects *effects,
     storage->swept_stamp = write->record.stamp;
 }
 
-static struct tail_entry *add_entry(struct tail *tail, struct slice name,
-                                    const struct record *record)
+// Replication alone replaces an uncommitted record, and a placeholder destroys nothing (rule 74).
+static struct tail_entry *add_entry(struct storage *storage, struct effects *effects,
+                                    struct slice name, const struct record *record)
 {
+    struct tail *tail = &storage->tail;
     struct tail_entry *old = tail_find(tail, name);
+    CHECK(old == NULL || old->is_committed);
+    if (version_is_lost(record->stamp))
+        lost_notes_add(storage, effects, name, record->stamp.id);
     const struct txn_write write = {
         .name = name, .record = *record, .former = tail_former(tail, old, name)};
     return tail_put(tail, old, &write);
@@ -92,7 +99,7 @@ static struct tail_entry *add_entry(struct tail *tail, struct slice name,
 void local_write_committed(struct storage *storage, struct effects *effects, struct slice name,
                            const struct record *record)
 {
-    struct tail_entry *entry = add_entry(&storage->tail, name, record);
+    struct tail_entry *entry = add_entry(storage, effects, name, record);
     account_for(storage, entry);
     write_entry(storage, effects, entry);
     tail_retire(&storage->tail, entry, storage->durable_token);
@@ -101,7 +108,7 @@ void local_write_committed(struct storage *storage, struct effects *effects, str
 void local_write_repair(struct storage *storage, struct effects *effects, struct slice name,
                         const struct record *record)
 {
-    struct tail_entry *entry = add_entry(&storage->tail, name, record);
+    struct tail_entry *entry = add_entry(storage, effects, name, record);
     write_entry(storage, effects, entry);
     tail_retire(&storage->tail, entry, storage->durable_token);
 }

@@ -1,6 +1,9 @@
 #include "core/strong/storage/lost_record.h"
 
+#include "base/check.h"
+#include "base/hash.h"
 #include "core/strong/storage/local_write.h"
+#include "core/strong/storage/lost_notes.h"
 #include "model/value_type.h"
 #include "core/txn/extent.h"
 
@@ -14,7 +17,9 @@ static bool gets_placeholder(struct slice name)
 }
 
 // The full text of a long key is lost with its record, so its stored name stands in for it.
-static void replace_record(struct storage *storage, struct effects *effects, struct slice name)
+// A placeholder without a fingerprint is part of the damage, so the digest does not count it.
+static void replace_record(struct storage *storage, struct effects *effects, struct slice name,
+                           uint64_t fingerprint)
 {
     struct record record = {.dead = true};
     struct buf value;
@@ -22,9 +27,12 @@ static void replace_record(struct storage *storage, struct effects *effects, str
     if (store_key_is_long(name))
         buf_append_counted(&value, store_key_name(name));
     if (gets_placeholder(name))
-        record =
-            (struct record){.stamp = LOST_VERSION, .type = VALUE_LOST, .value = buf_slice(&value)};
-    local_write_repair(storage, effects, name, &record);
+        record = (struct record){
+            .stamp = lost_version(fingerprint), .type = VALUE_LOST, .value = buf_slice(&value)};
+    if (fingerprint == 0)
+        local_write_repair(storage, effects, name, &record);
+    else
+        local_write_committed(storage, effects, name, &record);
     buf_release(&value);
 }
 
@@ -39,10 +47,36 @@ void lost_records_replace(struct storage *storage, struct effects *effects)
             effects_remove(effects, EFFECT_DATA, STORE_RECORDS, name);
         else if (tail_read(&storage->tail, tail_find(&storage->tail, name), name, &record) ==
                  ERR_CORRUPT) // a write may have replaced the pair since the scan
-            replace_record(storage, effects, name);
+            replace_record(storage, effects, name, 0);
     }
     buf_clear(&storage->damaged_pairs);
     (void)effects_token(effects, EFFECT_DATA);
+}
+
+void lost_record_adopt(struct storage *storage, struct effects *effects, struct slice name,
+                       uint64_t fingerprint)
+{
+    CHECK(!local_is_in_sync(storage->local, store_key_keyspace(name), store_key_slot(name)));
+    if (gets_placeholder(name) && tail_find(&storage->tail, name) == NULL)
+        replace_record(storage, effects, name, fingerprint);
+    (void)effects_token(effects, EFFECT_DATA);
+}
+
+void lost_records_declare(struct storage *storage, struct effects *effects, uint32_t keyspace,
+                          unsigned slot, uint64_t missing)
+{
+    const struct lost_span span = lost_table_span(&storage->integrity.lost, keyspace, slot);
+    uint64_t fingerprint = missing;
+    for (size_t i = 0; i < span.count; i++)
+        if (span.records[i]->fingerprint == 0)
+            fingerprint += digest_term(hash64(lost_name(span.records[i]), 0), lost_version(0));
+    for (size_t i = 0; i < span.count; i++) {
+        struct slice name = lost_name(span.records[i]);
+        const struct tail_entry *entry = tail_find(&storage->tail, name);
+        if (span.records[i]->fingerprint == 0 && gets_placeholder(name) &&
+            (entry == NULL || entry->is_committed))
+            replace_record(storage, effects, name, fingerprint);
+    }
 }
 
 static bool visit_key(void *context, struct slice name, const struct record *record,
@@ -65,21 +99,41 @@ static bool visit_key(void *context, struct slice name, const struct record *rec
 }
 
 // The search takes one step, so it can miss the key in a slot with thousands of keys.
-void lost_records_find_keys(struct storage *storage, const struct tally *tally)
+static void find_key(struct storage *storage, struct lost_record *lost)
 {
-    for (unsigned i = 0; i < storage->integrity.lost_count; i++) {
-        struct lost_record *lost = &storage->integrity.lost[i];
-        struct slice name = store_key_slice(&lost->key);
-        struct slot_set slots = {0};
-        struct record_scan scan;
-        if (store_key_kind(name) != RECORD_PAGE || store_key_keyspace(name) != tally->keyspace ||
+    struct budget budget = budget_begin(NULL);
+    budget.is_cached = true; // the tally has just read these records
+    struct slot_set slots = {0};
+    struct record_scan scan;
+    const struct record_visitor visitor = {&slots, visit_key, .context = lost};
+    slot_set_add(&slots, store_key_slot(lost_name(lost)));
+    record_scan_begin(&scan, store_key_keyspace(lost_name(lost)), RECORD_KEY);
+    (void)record_scan_step(&scan, storage, &visitor, &budget);
+}
+
+static bool has_vanished(const struct tail *tail, struct slice name)
+{
+    struct record record;
+    if (tail_find(tail, name) != NULL)
+        return false;
+    enum err error = tail_read(tail, NULL, name, &record);
+    return error == ERR_NOT_FOUND || (error == ERR_OK && !version_is_lost(record.stamp));
+}
+
+void lost_records_review(struct storage *storage, struct effects *effects,
+                         const struct tally *tally)
+{
+    const struct lost_table *table = &storage->integrity.lost;
+    for (size_t i = table->count; i-- > 0;) {
+        struct lost_record *lost = table->records[i];
+        struct slice name = lost_name(lost);
+        if (store_key_keyspace(name) != tally->keyspace ||
             !slot_set_has(&tally->slots, store_key_slot(name)))
             continue;
-        const struct record_visitor visitor = {&slots, visit_key, .context = lost};
-        struct budget budget = budget_begin(NULL);
-        budget.is_cached = true; // the tally has just read these records
-        slot_set_add(&slots, store_key_slot(name));
-        record_scan_begin(&scan, tally->keyspace, RECORD_KEY);
-        (void)record_scan_step(&scan, storage, &visitor, &budget);
+        if (has_vanished(&storage->tail, name))
+            lost_notes_remove(storage, effects, name);
+        else if (i < INTEGRITY_LISTED_MAX &&
+                 store_key_kind(store_key_slice(&lost->key)) == RECORD_PAGE)
+            find_key(storage, lost);
     }
 }

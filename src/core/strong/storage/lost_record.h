@@ -11,7 +11,18 @@
 // Replaces the damaged pairs that scans have reported (damage_note_pair).
 void lost_records_replace(struct storage *storage, struct effects *effects);
 
-// Looks for the collections to which the lost pages in the slots of a finished tally belong.
-void lost_records_find_keys(struct storage *storage, const struct tally *tally);
+// Replaces a record of a slot in which this node is not in sync with the primary's placeholder.
+void lost_record_adopt(struct storage *storage, struct effects *effects, struct slice name,
+                       uint64_t fingerprint);
+
+// Gives a slot's new placeholders their fingerprint (rule 75). `missing` is the digest that the
+// slot should have had, minus the sum of its stored records.
+void lost_records_declare(struct storage *storage, struct effects *effects, uint32_t keyspace,
+                          unsigned slot, uint64_t missing);
+
+// Updates the lost table for the slots of a finished tally. Forgets the placeholders that the disk
+// has dropped, and looks for the collections to which lost pages belong.
+void lost_records_review(struct storage *storage, struct effects *effects,
+                         const struct tally *tally);
 
 #endif

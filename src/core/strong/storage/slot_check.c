@@ -1,5 +1,6 @@
 #include "core/strong/storage/slot_check.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/key_counts.h"
@@ -15,48 +16,51 @@ void slot_check_begin(const struct storage *storage, struct tally *tally, uint32
 
 // A running tally may have counted a record that the disk has lost since, so it is not used.
 void slot_check_request_reset(struct storage *storage, struct digests *digests,
-                              const struct slot_set *slots)
+                              const struct slot_set *slots, enum slot_health health)
 {
-    slot_set_unite(&digests->to_reset, slots);
+    CHECK(slot_health_replaces_digest(health));
+    for (unsigned slot = 0; slot_set_find(slots, &slot); slot++)
+        damage_move(storage, digests, slot, health);
     slot_set_unite(&digests->to_check, slots);
     if (storage->check.keyspace == digests->keyspace)
         slot_set_subtract(&storage->check.slots, slots);
-    storage->needs_tick = true;
 }
 
 static void judge(struct storage *storage, struct digests *digests, unsigned slot,
                   const struct slot_tally *found)
 {
-    bool is_damaged = slot_set_has(&digests->damaged, slot);
+    enum slot_health health = slot_health_of(&digests->health, slot);
+    bool is_damaged = health != SLOT_INTACT;
     bool matches = found->sum == digests->sums[slot];
-    if (slot >= digests->built || (slot_set_has(&digests->to_reset, slot) && !matches)) {
+    if (slot >= digests->built || (slot_health_replaces_digest(health) && !matches)) {
         digests->sums[slot] = found->sum;
         digests->sizes[slot] = found->size;
         digests_unconfirm(digests, slot);
         storage->needs_comparison = matches = true;
     }
-    if (slot_set_has(&digests->to_reset, slot)) {
-        slot_set_remove(&digests->to_reset, slot);
-        if (is_damaged)
-            damage_clear(storage, digests, slot);
+    if (slot_health_replaces_digest(health)) {
+        damage_move(storage, digests, slot, SLOT_INTACT);
     } else if (!matches && !is_damaged && RULE(CHECK_DIGEST)) {
         damage_mark(storage, digests, slot);
     } else if (matches && is_damaged && !slot_set_has(&digests->unconfirmed, slot)) {
         integrity_report(&storage->integrity, INTEGRITY_REPAIRED, digests->keyspace, slot);
-        damage_clear(storage, digests, slot);
+        damage_move(storage, digests, slot, SLOT_INTACT);
     }
 }
 
 // The scrub's tally can be old, so it only requests a check of the slots that look wrong.
-static void finish(struct storage *storage, struct digests *digests, struct tally *tally)
+static void finish(struct storage *storage, struct effects *effects, struct digests *digests,
+                   struct tally *tally)
 {
+    uint64_t missing[TALLY_SLOTS] = {0}; // of the digests of the slots whose loss is accepted
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
         const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];
         if (tally == &storage->check) {
+            if (slot_health_of(&digests->health, slot) == SLOT_ACCEPTING)
+                missing[slot % TALLY_SLOTS] = digests->sums[slot] - found->sum;
             judge(storage, digests, slot, found);
-            slot_set_put(&digests->has_lost, slot, found->lost > 0);
-            if (found->lost > 0 && slot_set_has(&digests->damaged, slot))
-                slot_set_add(&digests->is_isolated, slot);
+            if (found->lost > 0 && slot_set_has(&digests->health.damaged, slot))
+                slot_health_isolate(&digests->health, slot);
             digests->built += slot == digests->built;
         } else if (found->sum != digests->sums[slot]) {
             slot_set_add(&digests->to_check, slot);
@@ -67,6 +71,10 @@ static void finish(struct storage *storage, struct digests *digests, struct tall
     }
     key_counts_correct(storage, tally);
     slot_sizes_correct(storage, digests, tally);
+    for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++)
+        if (missing[slot % TALLY_SLOTS] != 0)
+            lost_records_declare(storage, effects, digests->keyspace, slot,
+                                 missing[slot % TALLY_SLOTS]);
 }
 
 struct step {
@@ -79,7 +87,7 @@ static void visit(void *context, struct slice name, const struct txn_former *ver
     const struct step *step = context;
     tally_count(step->tally, name, version, 1);
     if (version_is_lost(version->stamp))
-        integrity_set_lost(step->integrity, name, true);
+        (void)lost_table_put(&step->integrity->lost, name, version->stamp.id);
 }
 
 bool slot_check_step(struct storage *storage, struct effects *effects, struct tally *tally,
@@ -92,8 +100,8 @@ bool slot_check_step(struct storage *storage, struct effects *effects, struct ta
     tally->is_running = digests != NULL &&
                         record_scan_step(&tally->scan, storage, &visitor, budget) != SCAN_FINISHED;
     if (digests != NULL && !tally->is_running) {
-        lost_records_find_keys(storage, tally);
-        finish(storage, digests, tally);
+        lost_records_review(storage, effects, tally);
+        finish(storage, effects, digests, tally);
         if (digests->is_changed)
             (void)effects_token(effects, EFFECT_DATA);
     }
@@ -115,7 +123,7 @@ static bool begin_check(struct storage *storage, struct digests *digests, enum u
         struct slot_set slots = digests->to_check;
         unsigned first = 0;
         if (urgency == OF_DAMAGE)
-            slot_set_intersect(&slots, &digests->damaged);
+            slot_set_intersect(&slots, &digests->health.damaged);
         if (!slot_set_find(&slots, &first))
             return false;
         slot_check_begin(storage, &storage->check, digests->keyspace, &slots, first);

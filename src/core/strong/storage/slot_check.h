@@ -18,8 +18,9 @@ bool slot_check_step(struct storage *storage, struct effects *effects, struct ta
                      struct budget *budget);
 
 // Requests a check that replaces the slots' digests with the sums of their stored records.
+// `health` is SLOT_RECOUNTING or SLOT_ACCEPTING.
 void slot_check_request_reset(struct storage *storage, struct digests *digests,
-                              const struct slot_set *slots);
+                              const struct slot_set *slots, enum slot_health health);
 
 // Performs one step of the requested checks.
 void slot_checks_run(struct storage *storage, struct effects *effects);

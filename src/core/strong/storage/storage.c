@@ -4,6 +4,7 @@
 #include "core/strong/storage/digest_notes.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
+#include "core/strong/storage/lost_notes.h"
 
 #include <stdlib.h>
 
@@ -29,6 +30,8 @@ enum err storage_init(struct storage *storage, const struct local_node *local,
     enum err error = expiries_init(&storage->expiries, data);
     if (error == ERR_OK)
         error = digest_notes_load(storage);
+    if (error == ERR_OK)
+        error = lost_notes_load(storage);
     return error == ERR_OK ? key_counts_load(storage) : error;
 }
 
@@ -37,6 +40,7 @@ void storage_release(struct storage *storage)
     key_counts_release(storage);
     key_index_release(storage);
     digests_release(storage);
+    lost_table_release(&storage->integrity.lost);
     buf_release(&storage->damaged_pairs);
     free(storage->prefix_job);
     collection_cache_release(&storage->cache);

@@ -22,6 +22,7 @@
 #define NOTE_COUNTS "counts:"   // the number of keys in each slot
 #define NOTE_INDEXED "indexed:" // how far the key index has been built
 #define NOTE_DIGESTS "digests:" // the digest of each slot
+#define NOTE_LOST "lost:"       // a placeholder, and the readable record that it replaced
 #define NOTE_DONE "done:"       // operations that may be repeated
 
 // No further name is added to `damaged_pairs` once it has this length.

@@ -6,13 +6,11 @@
 #define BRUSIO_CORE_STRONG_STORAGE_TALLY_H
 
 #include "core/strong/storage/digests.h"
+#include "core/strong/storage/lost_table.h"
 #include "core/strong/storage/record_scan.h"
 
 // The slots of one tally lie in one aligned window of this size.
 #define TALLY_SLOTS 1024u
-
-// The version of a placeholder (lost_record.h). No write has a version of the epoch 0.
-#define LOST_VERSION ((struct stamp){.counter = 1})
 
 struct slot_tally {
     uint64_t sum;
@@ -30,11 +28,6 @@ struct tally {
     struct record_scan scan;
     struct slot_tally of[TALLY_SLOTS]; // by slot % TALLY_SLOTS
 };
-
-static inline bool version_is_lost(struct stamp version)
-{
-    return version.counter == LOST_VERSION.counter;
-}
 
 // Begins a tally of the slots from `first` to the end of its window that are in `slots`, which may
 // be NULL for all slots.

@@ -64,6 +64,7 @@ void handle_compaction_start(struct exchange *exchange);
 
 // scrub.c: checking this node's store for damage.
 void handle_scrub(struct exchange *exchange);
+void handle_scrub_copy(struct exchange *exchange);
 void handle_scrub_start(struct exchange *exchange);
 
 // counters.c: the epoch and the next keyspace id, which a restore raises.

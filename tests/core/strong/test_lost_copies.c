@@ -1,0 +1,201 @@
+// Records that are declared lost, and copies that return or are given up (rules 74 and 75).
+
+#include "broken_rule.h"
+#include "damage_bench.h"
+#include "testing.h"
+#include "core/strong/storage/key_counts.h"
+#include "core/strong/storage/key_index.h"
+#include <stdio.h>
+
+#include <stdlib.h>
+
+// Makes P the only replica. B and Q are down, and no slot is assigned to them any longer.
+static struct strong_bench *replace_the_others(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    scenario_map(bench, node_bit(P), bench_set(node_bit(P), 0, 0, P));
+    damage_settle(bench);
+    return bench;
+}
+
+static void lose_key(struct strong_bench *bench)
+{
+    damage_corrupt(bench, P, KEY);
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    assert_int_equal(damage_of(bench, P)->damaged_slots, 0);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_CORRUPT);
+}
+
+// No time passes, so the catch-up ends before the primary asks for copies.
+static void let_the_others_catch_up(struct strong_bench *bench)
+{
+    damage_map(bench, ALL, node_bit(P), WITHOUT(P), P);
+    bench_run(bench);
+    assert_true(bench_wants_promotion(bench, B) && bench_wants_promotion(bench, Q));
+    for (node_id id = P; id <= (node_id)Q; id++)
+        bench_restart(bench, id);
+    damage_map(bench, ALL, ALL, 0, P);
+    damage_settle(bench);
+}
+
+static bool keeps_copy(const struct strong_bench *bench, node_id id, const char *value)
+{
+    const struct lost_table *lost = &damage_of(bench, id)->lost;
+    struct record record;
+    return lost->count == 1 && lost->records[0]->has_copy &&
+           strong_read_kept_copy(&bench->nodes[id]->strong, lost_name(lost->records[0]), &record) &&
+           slice_equal(record.value, slice_of_text(value));
+}
+
+static bool a_returning_copy_is_destroyed(void)
+{
+    struct strong_bench *bench = replace_the_others();
+    bool is_destroyed = false;
+    damage_corrupt(bench, P, OTHER);
+    lose_key(bench);
+    (void)scenario_put(bench, BENCH_TAG "later", "3");
+    let_the_others_catch_up(bench);
+    for (node_id id = P; id <= (node_id)Q; id++)
+        is_destroyed |= !shard_reads(bench, id, KEY, "1") || !shard_reads(bench, id, OTHER, "2") ||
+                        damage_of(bench, id)->lost.count > 0;
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    assert_int_equal(damage_of(bench, P)->counts[INTEGRITY_DAMAGED], 0);
+    bench_free(bench);
+    return is_destroyed;
+}
+
+TEST_WITH(test_lost_copies__lost_keys_recover_when_their_copies_return, NULL, broken_rule_mend)
+{
+    assert_false(a_returning_copy_is_destroyed());
+    broken_rule_goes_wrong(RULE_KEEP_COPY, a_returning_copy_is_destroyed);
+}
+
+static bool an_older_copy_is_served(void)
+{
+    struct strong_bench *bench = replace_the_others();
+    (void)scenario_put(bench, KEY, "newer");
+    lose_key(bench);
+    let_the_others_catch_up(bench);
+    bool is_served = scenario_result(bench, bench_read(bench, B, KEY)) != ERR_CORRUPT;
+    assert_true(is_served || keeps_copy(bench, B, "1"));
+    (void)scenario_delete(bench, KEY);
+    bench_restart(bench, B);
+    assert_int_equal(damage_of(bench, B)->lost.count, 0);
+    bench_free(bench);
+    return is_served;
+}
+
+TEST_WITH(test_lost_copies__an_older_copy_is_only_kept, NULL, broken_rule_mend)
+{
+    assert_false(an_older_copy_is_served());
+    broken_rule_goes_wrong(RULE_PROVE_COPY, an_older_copy_is_served);
+}
+
+static void let_the_others_sweep(struct strong_bench *bench)
+{
+    scenario_map(bench, EVERYONE, bench_set(node_bit(P), 0, 0, P));
+    bench_live(bench, 400, PROBE_US);
+}
+
+static bool a_shrink_deletes_the_good_copies(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_corrupt(bench, P, KEY);
+    let_the_others_sweep(bench);
+    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS), 0);
+    bool deletes = !shard_reads(bench, P, KEY, "1");
+    bench_free(bench);
+    return deletes;
+}
+
+TEST_WITH(test_lost_copies__a_moved_slot_stays_until_the_primary_has_it, NULL, broken_rule_mend)
+{
+    assert_false(a_shrink_deletes_the_good_copies());
+    broken_rule_goes_wrong(RULE_CHECK_SUCCESSOR, a_shrink_deletes_the_good_copies);
+}
+
+TEST(test_lost_copies__a_former_replica_keeps_an_older_copy_until_the_key_is_written)
+{
+    struct strong_bench *bench = replace_the_others();
+    (void)scenario_put(bench, KEY, "newer");
+    lose_key(bench);
+    let_the_others_sweep(bench);
+    assert_true(keeps_copy(bench, B, "1"));
+    assert_false(bench_holds(bench, B, ONE, "first"));
+    (void)scenario_put(bench, KEY, "newest");
+    bench_live(bench, 100, PROBE_US);
+    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS) + damage_of(bench, B)->lost.count, 0);
+    bench_free(bench);
+}
+
+TEST(test_lost_copies__a_missing_record_waits_for_a_replaced_replica)
+{
+    struct strong_bench *bench = replace_the_others();
+    bench->nodes[P]->agreement.map.keyspaces[0].sets[0].replaced = node_bit(B);
+    damage_drop(bench, P, KEY);
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_CORRUPT);
+    damage_map(bench, ALL, node_bit(P), WITHOUT(P), P);
+    damage_settle(bench);
+    damage_map(bench, ALL, ALL, 0, P);
+    damage_settle(bench);
+    assert_true(shard_reads(bench, P, KEY, "1"));
+    bench_free(bench);
+}
+
+static bool has_synced_since(const struct strong_bench *bench, node_id id, uint64_t token)
+{
+    const struct bench_node *node = bench->nodes[id];
+    return node->effects.barrier_token > token &&
+           node->durable_token >= node->effects.barrier_token;
+}
+
+static bool a_learner_reports_an_unsynced_copy(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    scenario_map(bench, EVERYONE, bench_set(ALL, node_bit(J), bench->map.epoch + 1, P));
+    bench_run_until(bench, P, J, MESSAGE_DIGESTS);
+    uint64_t copied = bench->nodes[J]->effects.tokens[EFFECT_DATA];
+    (void)bench_deliver(bench, P, J);
+    assert_false(bench_wants_promotion(bench, J));
+    bench_durable(bench, J);
+    assert_true(bench_wants_promotion(bench, J));
+    bool is_unsynced = !has_synced_since(bench, J, copied);
+    bench_free(bench);
+    return is_unsynced;
+}
+
+TEST_WITH(test_lost_copies__a_learner_syncs_before_its_promotion, NULL, broken_rule_mend)
+{
+    assert_false(a_learner_reports_an_unsynced_copy());
+    broken_rule_goes_wrong(RULE_SYNC_PROMOTION, a_learner_reports_an_unsynced_copy);
+}
+
+static bool slots_part_before_a_follower_has_synced(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    struct wants *wants = calloc(1, sizeof *wants);
+    uint64_t written = bench->nodes[Q]->effects.tokens[EFFECT_DATA];
+    bench->together = bench->is_parting = true;
+    damage_map(bench, ALL, ALL, 0, P);
+    bench_run(bench);
+    for (unsigned tick = 0; tick < 20 && wants->part_count == 0; tick++) {
+        bench->cut[P] = tick < 10 ? node_bit(Q) : 0;
+        bench_live(bench, 1, 1000);
+        strong_wants(&bench->nodes[P]->strong, wants);
+    }
+    assert_int_equal(wants->part_count, 1);
+    bool is_early = !has_synced_since(bench, Q, written);
+    free(wants);
+    bench_free(bench);
+    return is_early;
+}
+
+TEST_WITH(test_lost_copies__all_replicas_sync_before_the_slots_part, NULL, broken_rule_mend)
+{
+    assert_false(slots_part_before_a_follower_has_synced());
+    broken_rule_goes_wrong(RULE_SYNC_PARTING, slots_part_before_a_follower_has_synced);
+}
