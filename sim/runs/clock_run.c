@@ -1,7 +1,7 @@
 #include "sim/runs/clock_run.h"
 
 #include "base/check.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "sim/runs/redis_call.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 #include "core/node/router.h"
-#include "sim/runs/bursts.h"
+#include "sim/workloads/bursts.h"
 #include "sim/runs/command_call.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 #include "sim/runs/replica_checks.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "sim/cluster/notifier_sim.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "sim/ports/held_kinds.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 #include "sim/runs/replica_checks.h"
 
 #include <inttypes.h>

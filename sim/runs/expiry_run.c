@@ -1,7 +1,7 @@
 #include "sim/runs/expiry_run.h"
 
 #include "base/check.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 #include "sim/runs/replica_checks.h"
 
 #include <stdlib.h>

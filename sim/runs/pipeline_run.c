@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "sim/runs/end_checks.h"
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "sim/runs/transaction_load.h"
 
 #include "base/check.h"
-#include "sim/runs/bursts.h"
+#include "sim/workloads/bursts.h"
 #include "sim/runs/transaction_call.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "sim/runs/redis_client.h"
+#include "sim/workloads/redis_client.h"
 
 #include "base/check.h"
 #include "base/text.h"

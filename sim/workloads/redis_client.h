@@ -2,8 +2,8 @@
 // server, and connects and logs in whenever it has no connection.
 //
 // It aborts on malformed output, on an unsolicited reply, and on a push message inside a reply.
-#ifndef BRUSIO_SIM_RUNS_REDIS_CLIENT_H
-#define BRUSIO_SIM_RUNS_REDIS_CLIENT_H
+#ifndef BRUSIO_SIM_WORKLOADS_REDIS_CLIENT_H
+#define BRUSIO_SIM_WORKLOADS_REDIS_CLIENT_H
 
 #include "core/command/call.h"
 #include "sim/cluster/cluster_sim.h"

@@ -1,7 +1,7 @@
 // Chooses when a burst of clients starts. Anomalies need requests that overlap each other and a
 // fault, so most bursts start just before a planned fault.
-#ifndef BRUSIO_SIM_RUNS_BURSTS_H
-#define BRUSIO_SIM_RUNS_BURSTS_H
+#ifndef BRUSIO_SIM_WORKLOADS_BURSTS_H
+#define BRUSIO_SIM_WORKLOADS_BURSTS_H
 
 #include "sim/cluster/fault_plan.h"
 

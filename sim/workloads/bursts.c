@@ -1,4 +1,4 @@
-#include "sim/runs/bursts.h"
+#include "sim/workloads/bursts.h"
 
 enum { LEAD_US_MAX = 10 * 1000 };
 
