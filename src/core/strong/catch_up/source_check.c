@@ -21,7 +21,8 @@ void source_check_on_want(struct catch_up *catch_up, struct effects *effects, no
     session->task = SESSION_CHECKING;
     if (known != NULL || !RULE(CHECK_SOURCE))
         return;
-    session->gives_up = want->gives_up;
+    if (want->gives_up)
+        session->given_up = session->slots;
     for (unsigned slot = 0; want->gives_up && slot_set_find(&session->slots, &slot); slot++)
         if (slot_health_of(&digests->health, slot) == SLOT_STALLED)
             damage_mark(catch_up->storage, digests, slot);
@@ -78,8 +79,7 @@ node_set source_check_given_up(const struct catch_up *catch_up, uint32_t keyspac
     node_set learners = 0;
     for (struct sync_session *session = NULL;
          (session = sync_session_next(catch_up, session)) != NULL;)
-        if (session->gives_up && session->keyspace == keyspace &&
-            slot_set_has(&session->slots, slot))
+        if (session->keyspace == keyspace && slot_set_has(&session->given_up, slot))
             learners |= node_bit(session->client);
     return learners;
 }

@@ -53,6 +53,8 @@ static void replace_former(const struct catch_up *catch_up, struct sync_session 
             continue;
         if (former->keyspace == session->keyspace)
             session->doubted = former->doubted;
+        if (former->keyspace == session->keyspace && former->join_epoch == session->join_epoch)
+            session->given_up = former->given_up;
         sync_session_end(former);
         return;
     }

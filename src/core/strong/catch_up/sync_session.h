@@ -38,7 +38,7 @@ struct sync_session {
     struct shard *shard; // looked up again for each new cluster map
     enum session_task task;
     uint64_t width;          // of the groups whose digests were asked for
-    bool gives_up;           // the learner has no copy that would repair the slots
+    struct slot_set given_up; // the slots that the learner has no copy to repair, in this join
     struct slot_set doubted; // the slots that the last check has reported as damaged
     // a sweep gets its answer once this is reported; 0 before the check ends
     uint64_t barrier_token;

@@ -56,7 +56,8 @@ void key_index_on_write(struct effects *effects, const struct txn_write *write)
 {
     struct index_key key;
     bool exists = !write->record.dead;
-    if (exists == write->former.exists || store_key_kind(write->name) != RECORD_KEY)
+    // An unreadable record counts as absent, so a delete cannot rely on `former`.
+    if ((exists && write->former.exists) || store_key_kind(write->name) != RECORD_KEY)
         return;
     if (exists)
         key_index_add(effects, write->name);
