@@ -88,7 +88,8 @@ void field_expiry_step(struct txn *txn, struct slice timer)
     txn_remove(txn, timer, slice_of(NULL, 0));
     buf_init(&text, LONG_KEY_BYTES_MAX);
     // Only a key that damage has destroyed leaves its timer behind.
-    if (txn_stat(txn, name, &record) && record.type == VALUE_HASH &&
+    // A lost head fails the transaction, so the timer stays until the hash is restored or deleted.
+    if (txn_get(txn, name, &record) && record.type == VALUE_HASH &&
         key_open_stored(txn, name, &text, &hash.key)) {
         reopen(txn, buf_slice(&text), &hash);
         expire_and_close(&hash, extent_batch_limit(txn));

@@ -141,6 +141,7 @@ struct session {
     uint64_t id;
     uint64_t salt;
     bool opener;
+    bool peer_may_discard; // the peer is not a member, so it may delete its copy after the session
     bool wants_audit;
     bool known_seen; // the other's KNOWN has come
     bool reconciles;

@@ -74,6 +74,8 @@ void session_conclude(struct session *session, struct effects *effects,
     session->in.ended = true;
     session->verdict = verdict;
     session->in.end_token = overlay_token(store, effects);
+    if (session->peer_may_discard && session->in.number > 0) // rule 74
+        session->in.end_token = effects_barrier(effects);
     send_end_if_durable(session, effects, store->durable);
 }
 

@@ -34,6 +34,8 @@ static struct session *find_session(const struct gossip *gossip, uint64_t peer,
 
 static void add_session(struct gossip *gossip, struct session *session)
 {
+    const struct peer *peer = peers_find(&gossip->peers, session->peer);
+    session->peer_may_discard = peer == NULL || !peer->is_member;
     list_append(&gossip->sessions, &session->link);
     gossip->session_count++;
 }

@@ -36,6 +36,7 @@ TEST(test_handover__gives_what_nobody_else_has)
     gossip_bench_run(bench, SOON_US);
     assert_true(handover_is_over(gossip));
     assert_string_equal(gossip_bench_read(bench, B, "k"), "last words");
+    assert_true(bench->peers[B].effects.barrier_token > 0);
     gossip_bench_free(bench);
 }
 

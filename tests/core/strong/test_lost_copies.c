@@ -122,11 +122,23 @@ TEST(test_lost_copies__a_former_replica_keeps_an_older_copy_until_the_key_is_wri
     (void)scenario_put(bench, KEY, "newer");
     lose_key(bench);
     let_the_others_sweep(bench);
-    assert_true(keeps_copy(bench, B, "1"));
+    assert_true(keeps_copy(bench, P, "1") && bench_holds(bench, B, KEY, "1"));
     assert_false(bench_holds(bench, B, ONE, "first"));
     (void)scenario_put(bench, KEY, "newest");
     bench_live(bench, 100, PROBE_US);
-    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS) + damage_of(bench, B)->lost.count, 0);
+    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS) + damage_of(bench, P)->lost.count, 0);
+    bench_free(bench);
+}
+
+TEST(test_lost_copies__the_copies_of_several_nodes_are_combined)
+{
+    struct strong_bench *bench = replace_the_others();
+    damage_revert(bench, B, KEY);
+    damage_revert(bench, Q, OTHER);
+    damage_corrupt(bench, P, OTHER);
+    lose_key(bench);
+    let_the_others_sweep(bench);
+    assert_true(shard_reads(bench, P, KEY, "1") && shard_reads(bench, P, OTHER, "2"));
     bench_free(bench);
 }
 

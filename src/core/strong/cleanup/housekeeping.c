@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/execution/shard_view.h"
+#include "core/txn/flush.h"
 #include "core/txn/keys.h"
 #include "core/strong/storage/damage.h"
 
@@ -82,6 +83,9 @@ static enum progress run_job(struct cleanup *cleanup, struct shard *shard, struc
     struct shard_view view;
     bool is_key = store_key_kind(name) == RECORD_KEY;
     if (shard_view_check_primary(cleanup->execution, shard) != ERR_OK)
+        return SKIPPED;
+    // FLUSHDB removes every placeholder, even that of a later write which a replica can restore.
+    if (flush_is_name(name) && cleanup->storage->integrity.stalled_slots > 0)
         return SKIPPED;
     if (shard->has_down_member) {
         if (is_key || store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER)

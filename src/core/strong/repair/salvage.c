@@ -4,7 +4,6 @@
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/lost_notes.h"
-#include "core/strong/storage/lost_record.h"
 
 enum {
     STEP_US = 10 * 1000, // each step takes one slot
@@ -20,7 +19,8 @@ void salvage_init(struct salvage *salvage, struct replication *replication)
 
 void salvage_restart(struct salvage *salvage)
 {
-    salvage_init(salvage, salvage->replication);
+    salvage->next = salvage->rounds = 0;
+    salvage->due_us = 0;
     salvage->declarations = salvage->replication->storage->integrity.lost.declarations;
 }
 
@@ -31,48 +31,61 @@ static uint64_t term_of(struct slice name, const struct record *record)
 
 // --- any member
 
+enum selection { ALL_COPIES, NEWER_COPIES };
+
 // Encodes this node's copies of the records, and returns whether they match the fingerprint.
 static bool collect_copies(const struct storage *storage, const struct message_copies_want *want,
-                           struct buf *out)
+                           enum selection selection, struct buf *out)
 {
     uint64_t sum = 0;
-    for (struct cursor in = cursor_of(want->names); cursor_left(&in) > 0;) {
+    buf_clear(out);
+    for (struct cursor in = cursor_of(want->names);
+         cursor_left(&in) > 0 && out->length < COPIES_BYTES_MAX;) {
         struct slice name = cursor_counted(&in);
+        struct stamp known = stamp_decode(&in);
         struct readable_copy copy;
         if (!store_key_is_valid(name) || !lost_notes_read_copy(storage, name, &copy) ||
-            copy.is_ambiguous)
-            return false;
+            copy.is_ambiguous ||
+            (selection == NEWER_COPIES && stamp_compare(copy.record.stamp, known) <= 0))
+            continue;
         progress_count_bytes(storage->local->progress, copy.encoded.length);
         sum += term_of(name, &copy.record);
         tail_encode_write(out, &(struct txn_write){.name = name}, copy.encoded);
     }
-    return (sum == want->fingerprint || !RULE(PROVE_COPY)) && !out->overflown;
+    return sum == want->fingerprint;
 }
 
-// A former replica fetches no placeholders, so it learns here which copies an operator may need.
-static void keep_unproven(struct storage *storage, struct effects *effects,
-                          const struct message_copies_want *want)
+static void on_want(struct replication *replication, struct effects *effects, node_id from,
+                    const struct message_copies_want *want)
 {
-    for (struct cursor in = cursor_of(want->names); cursor_left(&in) > 0;) {
-        struct slice name = cursor_counted(&in);
-        struct readable_copy copy;
-        if (store_key_is_valid(name) &&
-            !local_holds(storage->local, store_key_keyspace(name), store_key_slot(name)) &&
-            lost_notes_read_copy(storage, name, &copy) && !copy.is_kept)
-            lost_record_adopt(storage, effects, name, want->fingerprint);
-    }
+    const struct local_node *local = replication->local;
+    struct buf *writes = replication_scratch(replication);
+    if (parcels_has_kind(effects->parcels, local_peer_store(local, from), MESSAGE_COPIES))
+        return;
+    if (!collect_copies(replication->storage, want, ALL_COPIES, writes))
+        (void)collect_copies(replication->storage, want, NEWER_COPIES, writes);
+    struct message answer = {.kind = MESSAGE_COPIES,
+                             .copies = {want->fingerprint, buf_slice(writes)}};
+    if (writes->length > 0)
+        agreement_send(local->agreement, effects, from, &answer);
 }
 
 // --- the primary
 
-// Returns the shard of the records, or NULL if they are not exactly those that this node has lost.
+static struct stamp kept_version(const struct storage *storage, struct slice name)
+{
+    struct readable_copy copy;
+    return lost_notes_read_copy(storage, name, &copy) ? copy.record.stamp : (struct stamp){0};
+}
+
+// Returns the shard of the records, and adds their terms to `sum`. Returns NULL unless this node
+// has a placeholder with the fingerprint for each.
 static struct shard *verify_copies(struct replication *replication,
-                                   const struct message_copies *copies)
+                                   const struct message_copies *copies, uint64_t *sum)
 {
     const struct tail *tail = &replication->storage->tail;
     struct shard *shard = NULL;
     struct txn_write write;
-    uint64_t sum = 0;
     for (struct cursor in = cursor_of(copies->writes); cursor_left(&in) > 0;) {
         if (!tail_decode_write(&in, &write) || write.record.dead)
             return NULL;
@@ -84,25 +97,17 @@ static struct shard *verify_copies(struct replication *replication,
             stamp_compare(own, lost_version(copies->fingerprint)) != 0 ||
             damage_admit(replication->storage, write.name) != ERR_OK)
             return NULL;
-        sum += term_of(write.name, &write.record);
+        *sum += term_of(write.name, &write.record);
     }
-    return sum == copies->fingerprint || !RULE(PROVE_COPY) ? shard : NULL;
+    return shard;
 }
 
-static void on_copies(struct replication *replication, const struct message_copies *copies)
+static void restore(struct replication *replication, struct shard *shard, struct slice writes)
 {
     struct storage *storage = replication->storage;
-    struct shard *shard = verify_copies(replication, copies);
-    if (shard == NULL || replication_check_primary(replication, shard) != ERR_OK ||
-        copies->writes.length > storage_headroom(storage))
-        return;
-    if (shard->has_down_member) {
-        shard_want_shrink(replication, shard, shard->slot);
-        return;
-    }
     struct txn_write write;
     unsigned slot = 0;
-    for (struct cursor in = cursor_of(copies->writes); tail_decode_write(&in, &write);) {
+    for (struct cursor in = cursor_of(writes); tail_decode_write(&in, &write);) {
         struct tail_entry *old = tail_find(&storage->tail, write.name);
         write.former = tail_former(&storage->tail, old, write.name);
         slot = store_key_slot(write.name);
@@ -112,29 +117,54 @@ static void on_copies(struct replication *replication, const struct message_copi
     integrity_report(&storage->integrity, INTEGRITY_RECOVERED, shard->keyspace, slot);
 }
 
-// `from` may be this node.
-static void on_want(struct replication *replication, struct effects *effects, node_id from,
-                    const struct message_copies_want *want)
+static void keep_newer(struct salvage *salvage, struct effects *effects,
+                       const struct message_copies *copies)
 {
-    const struct local_node *local = replication->local;
+    struct storage *storage = salvage->replication->storage;
+    struct txn_write write;
+    for (struct cursor in = cursor_of(copies->writes); tail_decode_write(&in, &write);)
+        if (stamp_compare(write.record.stamp, kept_version(storage, write.name)) > 0)
+            lost_notes_keep(storage, effects, write.name, copies->fingerprint, &write.record);
+    salvage->token = effects_token(effects, EFFECT_DATA);
+}
+
+// An answer that cannot be used now comes again in the next round, which follows soon.
+static void on_copies(struct salvage *salvage, struct effects *effects,
+                      const struct message_copies *copies)
+{
+    struct replication *replication = salvage->replication;
+    uint64_t sum = 0;
+    struct shard *shard = verify_copies(replication, copies, &sum);
+    if (shard == NULL || copies->writes.length > storage_headroom(replication->storage))
+        return;
+    salvage->rounds = 0;
+    if (sum != copies->fingerprint && RULE(PROVE_COPY)) {
+        if (replication->storage->durable_token >= salvage->token)
+            keep_newer(salvage, effects, copies);
+    } else if (replication_check_primary(replication, shard) == ERR_OK) {
+        if (shard->has_down_member)
+            shard_want_shrink(replication, shard, shard->slot);
+        else
+            restore(replication, shard, copies->writes);
+    }
+}
+
+static void try_own_copies(struct salvage *salvage, struct effects *effects,
+                           const struct message_copies_want *want)
+{
     struct buf writes;
-    buf_init(&writes, COPIES_BYTES_MAX);
-    bool is_proven = collect_copies(replication->storage, want, &writes);
-    struct message answer = {.kind = MESSAGE_COPIES,
-                             .copies = {want->fingerprint, buf_slice(&writes)}};
-    if (!is_proven)
-        keep_unproven(replication->storage, effects, want);
-    else if (from == local->self)
-        on_copies(replication, &answer.copies);
-    else if (!parcels_has_kind(effects->parcels, local_peer_store(local, from), MESSAGE_COPIES))
-        agreement_send(local->agreement, effects, from, &answer);
+    buf_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
+    if (collect_copies(salvage->replication->storage, want, ALL_COPIES, &writes))
+        on_copies(salvage, effects,
+                  &(struct message_copies){want->fingerprint, buf_slice(&writes)});
     buf_release(&writes);
 }
 
 // Asks for the records that have the fingerprint of record `first`, unless an earlier one has it.
-static void ask(struct replication *replication, struct effects *effects, struct lost_span span,
+static void ask(struct salvage *salvage, struct effects *effects, struct lost_span span,
                 size_t first)
 {
+    struct replication *replication = salvage->replication;
     const struct agreement *agreement = replication->local->agreement;
     uint64_t fingerprint = span.records[first]->fingerprint;
     struct buf *names = replication_scratch(replication);
@@ -144,23 +174,24 @@ static void ask(struct replication *replication, struct effects *effects, struct
         if (i < first || fingerprint == 0)
             return;
         buf_append_counted(names, lost_name(span.records[i]));
+        stamp_encode(names, kept_version(replication->storage, lost_name(span.records[i])));
     }
     struct message message = {.kind = MESSAGE_COPIES_WANT,
                               .copies_want = {fingerprint, buf_slice(names)}};
     agreement_send_all(agreement, effects, cluster_map_live(&agreement->map), &message);
-    on_want(replication, effects, replication->local->self, &message.copies_want);
+    try_own_copies(salvage, effects, &message.copies_want);
 }
 
 // Asks for the lost records in the slot of `name`, and returns their number.
-static size_t ask_for_slot(struct replication *replication, struct effects *effects,
-                           struct slice name)
+static size_t ask_for_slot(struct salvage *salvage, struct effects *effects, struct slice name)
 {
+    const struct replication *replication = salvage->replication;
     uint32_t keyspace = store_key_keyspace(name);
     uint16_t slot = store_key_slot(name);
     struct lost_span span = lost_table_span(&replication->storage->integrity.lost, keyspace, slot);
     if (local_is_primary(replication->local, local_slot(replication->local, keyspace, slot)))
         for (size_t i = 0; i < span.count; i++)
-            ask(replication, effects, span, i);
+            ask(salvage, effects, span, i);
     return span.count;
 }
 
@@ -175,8 +206,7 @@ void salvage_continue(struct salvage *salvage, struct effects *effects)
     if (salvage->declarations != table->declarations)
         salvage_restart(salvage);
     if (effects->now_us >= salvage->due_us && salvage->next < table->count) {
-        salvage->next +=
-            ask_for_slot(replication, effects, lost_name(table->records[salvage->next]));
+        salvage->next += ask_for_slot(salvage, effects, lost_name(table->records[salvage->next]));
         salvage->due_us = effects->now_us + STEP_US;
     } else if (effects->now_us >= salvage->due_us) {
         salvage->next = 0;
@@ -186,19 +216,13 @@ void salvage_continue(struct salvage *salvage, struct effects *effects)
     effects_wake(effects, salvage->due_us);
 }
 
-// A restored record leaves the table and shifts the others, so the next round follows soon.
 void salvage_on_message(struct salvage *salvage, struct effects *effects, node_id from,
                         const struct message *message)
 {
-    const uint64_t *recovered =
-        &salvage->replication->storage->integrity.counts[INTEGRITY_RECOVERED];
-    uint64_t before = *recovered;
     if (!salvage->replication->local->live)
         return;
     if (message->kind == MESSAGE_COPIES)
-        on_copies(salvage->replication, &message->copies);
+        on_copies(salvage, effects, &message->copies);
     else
         on_want(salvage->replication, effects, from, &message->copies_want);
-    if (*recovered != before)
-        salvage->rounds = 0;
 }

@@ -1,7 +1,8 @@
 // Restores records that were declared lost, from copies that turn up later (rule 75).
 //
 // A primary asks all live members for the records that share a fingerprint (lost_table.h), in
-// rounds whose intervals grow. It replicates the records of an answer as an ordinary batch.
+// rounds whose intervals grow. It keeps the newest copy of each. Once the copies of one member, or
+// the newest ones, match the fingerprint, it replicates them as an ordinary batch.
 //
 // Invariant: a copy replaces only a placeholder, and only if the fingerprint proves its version.
 #ifndef BRUSIO_CORE_STRONG_REPAIR_SALVAGE_H
@@ -15,6 +16,7 @@ struct salvage {
     size_t next;           // the index in the lost table at which the round continues
     unsigned rounds;
     uint64_t due_us;
+    uint64_t token; // the store shows the copies that have arrived once this is durable
 };
 
 // `replication` is borrowed.

@@ -55,7 +55,6 @@ static bool read_note(const struct store *data, struct slice name, struct readab
     if (data->ops->get(data->self, STORE_META, note_key_make(&key, name), &value) != ERR_OK ||
         value.length == 0)
         return false;
-    out->is_kept = true;
     out->is_ambiguous = value.bytes[0] != 0;
     out->encoded = slice_of(value.bytes + 1, value.length - 1);
     return record_decode(out->encoded, &out->record) == ERR_OK;
@@ -81,25 +80,40 @@ bool lost_notes_read_copy(const struct storage *storage, struct slice name,
                                               : !out->record.dead;
 }
 
-void lost_notes_add(struct storage *storage, struct effects *effects, struct slice name,
-                    uint64_t fingerprint)
+// `copy` may be NULL.
+static void write_note(struct storage *storage, struct effects *effects, struct lost_record *lost,
+                       const struct readable_copy *copy)
 {
-    struct lost_record *lost = lost_table_put(&storage->integrity.lost, name, fingerprint);
-    struct readable_copy copy;
+    struct slice name = lost_name(lost);
     struct note_key key;
     struct buf value;
-    if (lost->has_copy)
-        return;
     buf_init(&value, STORE_VALUE_BYTES_MAX);
-    lost->has_copy = lost_notes_read_copy(storage, name, &copy) && RULE(KEEP_COPY);
-    if (lost->has_copy) {
-        buf_append_u8(&value, copy.is_ambiguous);
-        buf_append_slice(&value, copy.encoded);
+    lost->has_copy = copy != NULL;
+    if (copy != NULL) {
+        buf_append_u8(&value, copy->is_ambiguous);
+        record_encode(&value, &copy->record);
         integrity_report(&storage->integrity, INTEGRITY_COPY_KEPT, store_key_keyspace(name),
                          store_key_slot(name));
     }
     effects_put(effects, EFFECT_DATA, STORE_META, note_key_make(&key, name), buf_slice(&value));
     buf_release(&value);
+}
+
+void lost_notes_add(struct storage *storage, struct effects *effects, struct slice name,
+                    uint64_t fingerprint)
+{
+    struct lost_record *lost = lost_table_put(&storage->integrity.lost, name, fingerprint);
+    struct readable_copy copy;
+    if (!lost->has_copy)
+        write_note(storage, effects, lost,
+                   lost_notes_read_copy(storage, name, &copy) && RULE(KEEP_COPY) ? &copy : NULL);
+}
+
+void lost_notes_keep(struct storage *storage, struct effects *effects, struct slice name,
+                     uint64_t fingerprint, const struct record *record)
+{
+    write_note(storage, effects, lost_table_put(&storage->integrity.lost, name, fingerprint),
+               &(struct readable_copy){.record = *record});
 }
 
 void lost_notes_remove(struct storage *storage, struct effects *effects, struct slice name)

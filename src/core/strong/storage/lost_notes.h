@@ -1,7 +1,8 @@
 // Stores the lost table (lost_table.h), and keeps the readable records that placeholders replace.
 //
 // Invariant: a readable record moves into its note in the same store batch that writes the
-// placeholder, and stays there until the placeholder is replaced or deleted (rule 75).
+// placeholder, and stays there until the placeholder is replaced or deleted, or until a newer copy
+// arrives (rule 75).
 //
 // Key in STORE_META: NOTE_LOST and the record's name.
 // Value: empty, or one byte (`is_ambiguous`) and the encoded record.
@@ -14,7 +15,6 @@
 struct readable_copy {
     struct record record;
     struct slice encoded;
-    bool is_kept;      // it comes from a note
     bool is_ambiguous; // it may be from another generation, so its version proves nothing (rule 53)
 };
 
@@ -23,6 +23,10 @@ WARN_UNUSED enum err lost_notes_load(struct storage *storage);
 // Must be called before a placeholder is written.
 void lost_notes_add(struct storage *storage, struct effects *effects, struct slice name,
                     uint64_t fingerprint);
+
+// Keeps another node's copy of a record whose placeholder has this fingerprint.
+void lost_notes_keep(struct storage *storage, struct effects *effects, struct slice name,
+                     uint64_t fingerprint, const struct record *record);
 
 // Must be called when anything else is written, while the lost table is not empty.
 void lost_notes_remove(struct storage *storage, struct effects *effects, struct slice name);

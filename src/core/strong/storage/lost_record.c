@@ -1,6 +1,5 @@
 #include "core/strong/storage/lost_record.h"
 
-#include "base/check.h"
 #include "base/hash.h"
 #include "core/strong/storage/local_write.h"
 #include "core/strong/storage/lost_notes.h"
@@ -50,15 +49,6 @@ void lost_records_replace(struct storage *storage, struct effects *effects)
             replace_record(storage, effects, name, 0);
     }
     buf_clear(&storage->damaged_pairs);
-    (void)effects_token(effects, EFFECT_DATA);
-}
-
-void lost_record_adopt(struct storage *storage, struct effects *effects, struct slice name,
-                       uint64_t fingerprint)
-{
-    CHECK(!local_is_in_sync(storage->local, store_key_keyspace(name), store_key_slot(name)));
-    if (gets_placeholder(name) && tail_find(&storage->tail, name) == NULL)
-        replace_record(storage, effects, name, fingerprint);
     (void)effects_token(effects, EFFECT_DATA);
 }
 

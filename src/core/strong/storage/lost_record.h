@@ -11,10 +11,6 @@
 // Replaces the damaged pairs that scans have reported (damage_note_pair).
 void lost_records_replace(struct storage *storage, struct effects *effects);
 
-// Replaces a record of a slot in which this node is not in sync with the primary's placeholder.
-void lost_record_adopt(struct storage *storage, struct effects *effects, struct slice name,
-                       uint64_t fingerprint);
-
 // Gives a slot's new placeholders their fingerprint (rule 75). `missing` is the digest that the
 // slot should have had, minus the sum of its stored records.
 void lost_records_declare(struct storage *storage, struct effects *effects, uint32_t keyspace,
