@@ -6,6 +6,7 @@
 #define BRUSIO_SIM_CLUSTER_CLUSTER_SIM_H
 
 #include "sim/cluster/coverage.h"
+#include "sim/cluster/ledger.h"
 #include "sim/cluster/sim_node.h"
 
 // Random faults and the checks of their workloads handle this many nodes. Other runs have no limit
@@ -48,6 +49,7 @@ struct cluster_sim {
     bool has_missed_rollback;
     bool has_bit_rot; // the run damages records silently; otherwise no node may report damage
     bool allows_two_histories; // an epoch may have two maps
+    struct ledger ledger;
     struct coverage coverage;
     const char *violation; // NULL while all is well
     char violation_text[256];

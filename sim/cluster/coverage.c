@@ -150,7 +150,8 @@ static bool message_is_spared(unsigned kind)
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
     // damage_run.c causes damage.
-    if (kind == MESSAGE_DAMAGE || kind == MESSAGE_COMPARE_WANT)
+    if (kind == MESSAGE_DAMAGE || kind == MESSAGE_COMPARE_WANT || kind == MESSAGE_COPIES_WANT ||
+        kind == MESSAGE_COPIES)
         return true;
     // Only eviction_run.c sets an eviction policy.
     if (kind == MESSAGE_KEYS_READ)
@@ -172,7 +173,7 @@ struct part {
 unsigned coverage_print(const struct coverage *coverage, FILE *out)
 {
     const struct part parts[] = {
-        {"fault", coverage->faults, FAULT_KIND_COUNT, fault_text, NULL},
+        {"fault", coverage->faults, FAULT_KINDS_OF_PRESETS, fault_text, NULL},
         {"message", coverage->messages, MESSAGE_KIND_COUNT, message_text, message_is_spared},
         {"met", coverage->kinds, COVERAGE_KIND_COUNT, kind_text, NULL},
     };

@@ -360,7 +360,13 @@ void fault_plan_add(struct fault_plan *plan, struct rng *rng, enum fault_kind ki
                                   .at_us = rng_below(rng, plan->round_us[round] + 1),
                                   .lasts_us = draw_length(rng, SECOND_US),
                                   .victim = rng_u64(rng)};
+            // Many faults matter only while the cluster is still reacting to another one.
+            const struct fault *earlier = &plan->faults[rng_below(rng, plan->count)];
+            if (earlier->round == round)
+                fault.at_us = earlier->at_us + rng_below(rng, SECOND_US);
             add_fault(plan, rng, &fault);
+            if (plan->round_us[round] < fault.at_us)
+                plan->round_us[round] = fault.at_us;
         }
     }
     put_in_order(plan);

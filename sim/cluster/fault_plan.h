@@ -48,7 +48,11 @@
     X(DISK_LOOP, "disk lost in a loop", 0)  /* of a node that starts anew each time */             \
     X(OLD_COPY, "old copy", 0)              /* of a node's stores is put back */                   \
     X(RAISED_EPOCH, "raised epoch", 0)      /* as a restore does (rule 48) */                      \
-    X(LONG_STEP, "long step", 0)            /* one or several, which send BUSY (rule 56) */
+    X(LONG_STEP, "long step", 0)            /* one or several, which send BUSY (rule 56) */        \
+    X(SETTINGS, "settings", 0) /* a handover, a regroup, or another lease or option */             \
+    X(SCRUB, "scrub", 0)                                                                           \
+    X(BIT_ROT, "bit rot", 0)   /* of a few records on one node */                                  \
+    X(BLACKOUT, "blackout", 0) /* a power loss of all nodes that spares nothing */
 
 enum fault_kind {
 #define X(name, text, weight) FAULT_##name,
@@ -60,6 +64,9 @@ enum fault_kind {
 // The kinds from here on are drawn into no mix: runs add them to some plans, and leave the draws of
 // the others as they are.
 #define FAULT_KINDS_MIXED ((unsigned)FAULT_STOP_ALL)
+
+// The presets `strong`, `commands` and `optimistic` draw only the kinds below this number.
+#define FAULT_KINDS_OF_PRESETS ((unsigned)FAULT_SETTINGS)
 
 // "power loss"; never NULL.
 const char *fault_name(enum fault_kind kind);
@@ -104,6 +111,7 @@ struct fault_plan {
     bool hot;           // faults mostly hit the primary of a key
     uint64_t victim;    // of the whole run, where the scene has one
     message_kinds held; // message kinds of which some are late, or lost; 0: any
+    bool is_unguarded;  // faults may destroy the last copy of a write (ledger.h)
     bool optimistic;    // those of optimistic keyspaces, too
 };
 

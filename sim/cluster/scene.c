@@ -64,7 +64,7 @@ static const struct pace {
     [SCENE_PACE_FAST] = {400 * MILLISECOND_US, 20, 2},
     [SCENE_PACE_SECONDS] = {2 * SECOND_US, 10, 2},
     [SCENE_PACE_SLOW] = {8 * SECOND_US, 5, 2},
-    [SCENE_PACE_LONG] = {1200 * (uint64_t)SECOND_US, 8, 10},
+    [SCENE_PACE_LONG] = {1200 * (uint64_t)SECOND_US, 8, 0},
 };
 
 const char *scene_name(enum scene_kind kind)
@@ -108,6 +108,13 @@ void scene_draw_mixed(struct scene *scene, struct rng *rng)
     *scene = scenes[SCENE_MIXED];
     scene->kind = SCENE_MIXED;
     set_pace(scene, (enum scene_pace)rng_below(rng, SCENE_PACE_LONG));
+}
+
+void scene_set_idle_hours(struct scene *scene)
+{
+    *scene = scenes[SCENE_MIXED];
+    scene->kind = SCENE_MIXED;
+    set_pace(scene, SCENE_PACE_LONG);
 }
 
 void scene_set_failovers(struct scene *scene)

@@ -66,4 +66,7 @@ void scene_draw_mixed(struct scene *scene, struct rng *rng);
 // Selects the scene SCENE_FAILOVERS, which scene_draw never draws. It needs a single primary.
 void scene_set_failovers(struct scene *scene);
 
+// Selects a mixed scene with up to 20 minutes between its faults. It costs as much as many others.
+void scene_set_idle_hours(struct scene *scene);
+
 #endif

@@ -95,9 +95,30 @@ static void note_failure(struct sim_node *node)
     sim_node_crash(node);
 }
 
+static void trace_integrity(struct sim_node *node)
+{
+    static const char *const names[INTEGRITY_EVENT_KIND_COUNT] = {
+        "damaged",   "repaired",  "stalled",   "accepted",
+        "rewritten", "discarded", "copy kept", "recovered"};
+    const struct integrity *integrity = host_integrity(node->host);
+    for (; node->traced_events < integrity->event_count; node->traced_events++) {
+        const struct integrity_event *event =
+            &integrity->events[node->traced_events % INTEGRITY_EVENTS_MAX];
+        const struct replica_set *set =
+            map_keyspace_slot(&host_map(node->host)->keyspaces[0], event->slot);
+        cluster_sim_trace(
+            node->cluster, "node %u (member %u): slot %u %s; in sync %llx, joining %llx",
+            node->index + 1, sim_node_status(node).self, event->slot, names[event->kind],
+            (unsigned long long)set->in_sync, (unsigned long long)set->joining);
+    }
+    node->traced_events = integrity->event_count;
+}
+
 // Repairs would hide a bug that makes replicas, digests, counters or indexes disagree.
 static void check_integrity(struct sim_node *node)
 {
+    if (node->cluster->has_bit_rot && host_map(node->host) != NULL)
+        trace_integrity(node);
     if (node->cluster->has_bit_rot || host_map(node->host) == NULL ||
         host_failure(node->host) != ERR_OK || store_sim_has_damage(node->data) ||
         host_integrity(node->host)->event_count == 0)
@@ -451,6 +472,7 @@ static void open_redis(struct sim_node *node)
 static void empty_stores(struct sim_node *node)
 {
     tell_loss(node);
+    ledger_on_disk_loss(&node->cluster->ledger, node);
     store_sim_free(node->data);
     store_sim_free(node->voter);
     make_stores(node);
@@ -465,6 +487,7 @@ void sim_node_put_back(struct sim_node *node, const struct pairs data[STORE_TABL
 {
     CHECK(node->state == SIM_NODE_DEAD);
     tell_loss(node);
+    ledger_on_disk_loss(&node->cluster->ledger, node);
     store_sim_put_back(node->data, data);
     store_sim_put_back(node->voter, voter);
     cluster_sim_trace(node->cluster, "node %u: an old copy of its stores is restored",

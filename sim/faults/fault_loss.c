@@ -15,7 +15,8 @@ bool fault_is_had_elsewhere(const struct faults *faults, const struct sim_node *
         return true;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct sim_node *other = &cluster->nodes[i];
-        if (other == node || !fault_runs(other) || store_sim_is_suspect(other->data))
+        if (other == node || !fault_runs(other) || store_sim_is_suspect(other->data) ||
+            fault_has_bit_rot(other))
             continue;
         struct node_status status = sim_node_status(other);
         if (status.serving && status.lease_held && status.epoch == map->epoch)
@@ -103,6 +104,23 @@ bool fault_power_of_all(struct faults *faults, const struct fault *fault, struct
         struct sim_node *node = &cluster->nodes[i];
         sim_node_lose_power(node, node == lucky);
         fault_start_later(faults, node, fault->lasts_us + rng_below(rng, START_SPREAD_US));
+    }
+    return true;
+}
+
+// All machines lose power at any moment, and none is lucky. The ledger bounds the loss.
+bool fault_blackout(struct faults *faults, const struct fault *fault, struct rng *rng)
+{
+    struct cluster_sim *cluster = faults->cluster;
+    if (!faults->plan->is_unguarded || is_any_store_lost(faults))
+        return false;
+    if (cluster->steady)
+        ledger_on_blackout(&cluster->ledger, timeline_now_us(cluster->timeline));
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (cluster->nodes[i].state == SIM_NODE_DEAD)
+            continue;
+        sim_node_lose_power(&cluster->nodes[i], false);
+        fault_start_later(faults, &cluster->nodes[i], rng_below(rng, fault->lasts_us + 1));
     }
     return true;
 }

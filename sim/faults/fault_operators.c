@@ -72,7 +72,7 @@ bool fault_strategy(struct faults *faults, struct rng *rng)
                             .strategy = (enum strategy)rng_below(rng, STRATEGY_COUNT),
                             .replication_factor = (uint8_t)(1 + rng_below(rng, nodes))};
     // What one has alone is lost with it.
-    if (faults->cluster->steady && change.replication_factor < 2)
+    if (faults->cluster->steady && !faults->plan->is_unguarded && change.replication_factor < 2)
         change.replication_factor = 2;
     faults_change(faults, rng, &change);
     return true;
@@ -102,4 +102,41 @@ bool fault_leave(struct faults *faults, const struct fault *fault, struct rng *r
     node->leaves = true;
     faults_change(faults, rng, &(struct change){.kind = CHANGE_REMOVE, .node = known->id});
     return true;
+}
+
+static struct change draw_options(struct rng *rng, node_id node)
+{
+    struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
+                            .sets_options = SETS_PREFERRED_NODE | SETS_PIPELINE_ORDER};
+    change.options.preferred_node = rng_one_in(rng, 2) ? node : NODE_NONE;
+    change.options.pipeline_order = (enum pipeline_order)rng_below(rng, 2);
+    return change;
+}
+
+bool fault_settings(struct faults *faults, struct rng *rng)
+{
+    enum { LEASE_MS_MIN = 700, LEASE_MS_SPREAD = 1500 };
+    const struct cluster_map *map = cluster_sim_map(faults->cluster);
+    node_id node = map->nodes[rng_below(rng, map->node_count)].id;
+    uint32_t lease_ms = LEASE_MS_MIN + (uint32_t)rng_below(rng, LEASE_MS_SPREAD);
+    const struct change changes[] = {{.kind = CHANGE_HANDOVER, .node = node},
+                                     {.kind = CHANGE_REGROUP},
+                                     {.kind = CHANGE_LEASE, .lease_ms = lease_ms},
+                                     {.kind = CHANGE_STRATEGY,
+                                      .strategy = STRATEGY_FULL,
+                                      .sets_primaries = true,
+                                      .primaries = PRIMARIES_ONE},
+                                     {.kind = CHANGE_STRATEGY,
+                                      .strategy = STRATEGY_FULL,
+                                      .sets_primaries = true,
+                                      .primaries = PRIMARIES_SPREAD},
+                                     draw_options(rng, node)};
+    faults_change(faults, rng, &changes[rng_below(rng, sizeof changes / sizeof *changes)]);
+    return true;
+}
+
+bool fault_scrub(struct faults *faults, const struct fault *fault, struct rng *rng)
+{
+    const struct sim_node *node = fault_node(faults, fault, rng);
+    return fault_runs(node) && host_is_serving(node->host) && host_scrub(node->host) == ERR_OK;
 }

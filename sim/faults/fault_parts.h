@@ -28,6 +28,9 @@ bool fault_may_end(const struct faults *faults, struct rng *rng);
 // not lost power itself.
 bool fault_is_had_elsewhere(const struct faults *faults, const struct sim_node *node);
 
+// Returns whether the node's disk has a corrupt record or a placeholder.
+bool fault_has_bit_rot(const struct sim_node *node);
+
 // Whether most voters run, on the stores by which the map knows them, without this one: else nobody
 // could agree that another comes in its place. Returns false for a node that has been asked for its
 // last confirmation of a proposal, because that proposal may make it the only voter or replica.
@@ -39,6 +42,10 @@ void fault_start(struct faults *faults, struct sim_node *node);
 // Each is true when the fault took effect.
 bool fault_drill(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_strategy(struct faults *faults, struct rng *rng);
+bool fault_settings(struct faults *faults, struct rng *rng);
+bool fault_scrub(struct faults *faults, const struct fault *fault, struct rng *rng);
+bool fault_bit_rot(struct faults *faults, const struct fault *fault, struct rng *rng);
+bool fault_blackout(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_raise_epoch(struct faults *faults, struct rng *rng);
 bool fault_leave(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_damage_page(struct faults *faults, struct fault_event *event, struct rng *rng);

@@ -375,6 +375,14 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return fault_raise_epoch(faults, rng);
     case FAULT_LONG_STEP:
         return take_long(faults, event->fault, rng);
+    case FAULT_SETTINGS:
+        return fault_settings(faults, rng);
+    case FAULT_SCRUB:
+        return fault_scrub(faults, event->fault, rng);
+    case FAULT_BIT_ROT:
+        return fault_bit_rot(faults, event->fault, rng);
+    case FAULT_BLACKOUT:
+        return fault_blackout(faults, event->fault, rng);
     case FAULT_JOIN:
         return join(faults);
     case FAULT_KIND_COUNT:

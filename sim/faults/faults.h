@@ -104,6 +104,9 @@ void faults_end_absence(struct faults *faults);
 // 53).
 bool faults_is_reported_loss(struct faults *faults);
 
+// Returns a node with an unreadable record that the ledger does not excuse, and its slot, or NULL.
+const struct sim_node *faults_find_unrepaired(const struct faults *faults, unsigned *slot);
+
 // Copies the stores of a node into `copy`, which must be empty, and frees such a copy.
 void old_copy_take(struct old_copy *copy, const struct sim_node *node);
 void old_copy_release(struct old_copy *copy);

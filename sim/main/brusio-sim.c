@@ -19,6 +19,8 @@
 enum { STEPS_MAX = 20000, NODES_LEAST = 3, NODES_MOST = 16, MEMBERS_MOST = 12 };
 
 struct options {
+    const struct sim_command *command;
+    struct choices preset; // what the command pins
     struct strong_run_setting setting;
     uint64_t last;
     unsigned jobs;
@@ -38,13 +40,14 @@ struct totals {
     uint64_t messages;
     uint64_t events;
     struct coverage coverage;
-    uint64_t excused;
+    uint64_t excused[EXCUSE_COUNT];
     uint64_t failed;
     uint64_t failed_seed; // the lowest
     char violation[sizeof((struct strong_run_result *)0)->violation];
 };
 
-static bool parse_without(const char *text, struct strong_run_setting *out)
+// Parses the list of --with or --without. Only the latter takes numbers of faults.
+static bool parse_list(const char *text, bool is_on, struct strong_run_setting *out)
 {
     while (*text != '\0') {
         char part[32];
@@ -55,11 +58,13 @@ static bool parse_without(const char *text, struct strong_run_setting *out)
             return false;
         memcpy(part, text, length);
         part[length] = '\0';
-        if (!sim_range_parse(part, "-", FAULTS_MAX, &first, &last))
+        text += length + (text[length] == ',');
+        if (choices_parse(&out->pinned, part, is_on))
+            continue;
+        if (is_on || !sim_range_parse(part, "-", FAULTS_MAX, &first, &last))
             return false;
         for (uint64_t number = first; number <= last; number++)
             out->without[number] = 1;
-        text += length + (text[length] == ',');
     }
     return true;
 }
@@ -92,6 +97,7 @@ enum {
     OPTION_NODES,
     OPTION_STEPS,
     OPTION_ROUNDS,
+    OPTION_WITH,
     OPTION_WITHOUT,
     OPTION_ONLY,
     OPTION_COVERAGE,
@@ -114,8 +120,12 @@ static const struct option_spec specs[OPTION_COUNT] = {
         SPEC_NUMBER("steps", "S", 1, STEPS_MAX, "client operations per run (default 250)"),
     [OPTION_ROUNDS] =
         SPEC_NUMBER("rounds", "R", 1, FAULT_ROUNDS_MAX, "rounds of faults, 1 to 3 (default 3)"),
-    [OPTION_WITHOUT] =
-        SPEC_TEXT("without", "F", "skip these faults of the plan, by number: 3,7-12"),
+    [OPTION_WITH] = SPEC_TEXT("with", "C",
+                              "turn on these choices, which --plan prints:\n"
+                              "bit-rot,zones=3"),
+    [OPTION_WITHOUT] = SPEC_TEXT("without", "F",
+                                 "turn off these choices, or skip these faults\n"
+                                 "of the plan, by number: jobs,3,7-12"),
     [OPTION_ONLY] = SPEC_TEXT("only", "K",
                               "inject only these kinds of faults, on a reliable\n"
                               "network: stop-of-all, disk-lost-in-a-loop,\n"
@@ -126,7 +136,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_ALL] = SPEC_FLAG("all", "continue after a seed fails"),
     [OPTION_SHRINK] = SPEC_FLAG("shrink", "search for the smallest run that fails in the\n"
                                           "same way"),
-    [OPTION_PLAN] = SPEC_FLAG("plan", "print the seed's faults"),
+    [OPTION_PLAN] = SPEC_FLAG("plan", "print the seed's choices and faults"),
     [OPTION_TRACE] = SPEC_FLAG("trace", "print every event and explain a failure; the\n"
                                         "trace is deterministic"),
     [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print one line per seed"),
@@ -141,8 +151,9 @@ static bool take(void *context, unsigned option, const char *text)
     switch (option) {
     case OPTION_SEEDS:
         return sim_range_parse(text, "..", UINT64_MAX, &out->setting.seed, &out->last);
+    case OPTION_WITH:
     case OPTION_WITHOUT:
-        return parse_without(text, &out->setting);
+        return parse_list(text, option == OPTION_WITH, &out->setting);
     case OPTION_ONLY:
         return parse_kinds(text, &out->setting.only);
     default:
@@ -155,6 +166,7 @@ static const struct sim_command strong_command = {
     .usage =
         "Usage: brusio-sim strong --seeds A..B [--jobs J] [--coverage] [--verbose]\n"
         "       brusio-sim strong --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+        "       brusio-sim run           (see brusio-sim run --help)\n"
         "       brusio-sim commands      (see brusio-sim commands --help)\n"
         "       brusio-sim optimistic    (see brusio-sim optimistic --help)\n"
         "       brusio-sim check FILE    (see brusio-sim check --help)\n"
@@ -226,11 +238,41 @@ static const struct sim_command optimistic_command = {
     .take = take,
 };
 
-static const struct sim_command *command_of(const struct strong_run_setting *setting)
+static const struct sim_command run_command = {
+    .name = "run",
+    .usage =
+        "Usage: brusio-sim run --seeds A..B [--jobs J] [--with C] [--without C] [--verbose]\n"
+        "       brusio-sim run --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+        "\n"
+        "Runs clusters in which each seed chooses its settings, workloads and faults\n"
+        "independently. `strong`, `commands` and `optimistic` are presets of this command. It\n"
+        "adds pipelines, client-side caches, job queues, renames, expiry, eviction, changes of\n"
+        "settings, bit rot, and power losses that spare no node.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = specs,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+// A preset has one main workload, and none of the choices from CHOICE_COUNTERS on.
+static void select_command(const char *name, struct options *out)
 {
-    if (setting->optimistic)
-        return &optimistic_command;
-    return setting->commands ? &commands_command : &strong_command;
+    bool optimistic = strcmp(name, optimistic_command.name) == 0;
+    bool commands = strcmp(name, commands_command.name) == 0;
+    out->command = &run_command;
+    if (strcmp(name, run_command.name) == 0)
+        return;
+    out->command = optimistic ? &optimistic_command
+                   : commands ? &commands_command
+                              : &strong_command;
+    choices_pin(&out->preset,
+                optimistic ? CHOICE_OPTIMISTIC
+                : commands ? CHOICE_COMMANDS
+                           : CHOICE_REGISTERS,
+                1);
+    for (enum choice choice = CHOICE_COUNTERS; choice < CHOICE_COUNT; choice++)
+        choices_pin(&out->preset, choice, 0);
+    out->setting.pinned = out->preset;
 }
 
 // --- what is printed
@@ -267,9 +309,26 @@ static void print_only(uint64_t kinds)
     }
 }
 
-static void print_command(const struct strong_run_setting *setting, uint64_t seed)
+static void print_pinned(const struct choices *preset, const struct choices *pinned, bool is_on)
 {
-    printf("brusio-sim %s --seeds %" PRIu64, command_of(setting)->name, seed);
+    const char *before = is_on ? " --with " : " --without ";
+    for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
+        if (!pinned->is_pinned[choice] || (pinned->of[choice] != 0) != is_on ||
+            (preset->is_pinned[choice] && preset->of[choice] == pinned->of[choice]))
+            continue;
+        printf("%s%s", before, choice_name(choice));
+        if (pinned->of[choice] > 1)
+            printf("=%u", pinned->of[choice]);
+        before = ",";
+    }
+}
+
+static void print_command(const struct options *options, const struct strong_run_setting *setting,
+                          uint64_t seed)
+{
+    printf("brusio-sim %s --seeds %" PRIu64, options->command->name, seed);
+    print_pinned(&options->preset, &setting->pinned, true);
+    print_pinned(&options->preset, &setting->pinned, false);
     if (setting->nodes > 0)
         printf(" --nodes %u", setting->nodes);
     if (setting->steps != STRONG_RUN_STEPS_DEFAULT)
@@ -288,7 +347,9 @@ static void print_totals(const struct totals *totals)
            totals->seeds, (double)totals->virtual_us / 3.6e9, totals->operations, totals->epochs,
            totals->messages, totals->events);
     const char *before = "faults: ";
-    for (unsigned i = 0; i < FAULT_KIND_COUNT; i++) {
+    unsigned kinds =
+        totals->options->command == &run_command ? FAULT_KIND_COUNT : FAULT_KINDS_OF_PRESETS;
+    for (unsigned i = 0; i < kinds; i++) {
         printf("%s%" PRIu64 " %s", before, totals->coverage.faults[i],
                fault_name((enum fault_kind)i));
         before = ", ";
@@ -299,8 +360,9 @@ static void print_totals(const struct totals *totals)
            totals->coverage.kinds[COVERAGE_OUTCOME_MISMATCH],
            totals->coverage.kinds[COVERAGE_OUTCOME_REFUSED],
            totals->coverage.kinds[COVERAGE_OUTCOME_UNKNOWN]);
-    printf("excused: %" PRIu64 " seeds lost data in a rollback and reported it by halting\n",
-           totals->excused);
+    for (enum excuse excuse = EXCUSE_ROLLBACK; excuse < EXCUSE_COUNT; excuse++)
+        printf("excused: %" PRIu64 " seeds lost data by the row \"%s\"\n", totals->excused[excuse],
+               excuse_row(excuse));
 }
 
 // --- runs
@@ -310,7 +372,11 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
     struct totals *totals = context;
     totals->seeds++;
     sim_progress_count(totals->options->setting.seed, totals->options->last);
-    totals->excused += result->is_excused;
+    bool is_excused = false;
+    for (unsigned i = 0; i < EXCUSE_COUNT && result->passed; i++) {
+        totals->excused[i] += result->excuses[i];
+        is_excused |= result->excuses[i];
+    }
     totals->virtual_us += result->virtual_us;
     totals->operations += result->operations;
     totals->epochs += result->epochs;
@@ -321,9 +387,9 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
         printf("seed %" PRIu64 ": %s trace %016" PRIx64 ", %" PRIu64 " s, %" PRIu64
                " operations, %" PRIu64 " maps, %" PRIu64 " events%s%s\n",
                seed,
-               result->is_excused ? "excused"
-               : result->passed   ? "passed"
-                                  : "failed",
+               is_excused       ? "excused"
+               : result->passed ? "passed"
+                                : "failed",
                result->trace_hash, result->virtual_us / 1000000, result->operations, result->epochs,
                result->events, result->passed ? "" : ": ", result->violation);
     if (!result->passed && totals->options->all)
@@ -343,7 +409,7 @@ static int run_seeds(const struct options *options)
         if (options->all)
             printf("%" PRIu64 " of %" PRIu64 " seeds failed\n", totals.failed, totals.seeds);
         printf("seed %" PRIu64 " failed: %s\nreproduce it: ", totals.failed_seed, totals.violation);
-        print_command(&options->setting, totals.failed_seed);
+        print_command(options, &options->setting, totals.failed_seed);
         printf(" --trace\nuse --shrink instead of --trace to minimize it\n");
         return EXIT_FAILURE;
     }
@@ -362,7 +428,7 @@ static int shrink(const struct options *options)
     }
     printf("seed %" PRIu64 " failed: %s\nthe smallest run that fails the same way: ", smallest.seed,
            result.violation);
-    print_command(&smallest, smallest.seed);
+    print_command(options, &smallest, smallest.seed);
     printf("\n");
     strong_run_print_plan(&smallest);
     return EXIT_FAILURE;
@@ -374,10 +440,10 @@ static enum sim_reading read_options(int count, char **arguments, struct options
     uint64_t numbers[OPTION_COUNT] = {[OPTION_JOBS] = 1,
                                       [OPTION_STEPS] = STRONG_RUN_STEPS_DEFAULT,
                                       [OPTION_ROUNDS] = FAULT_ROUNDS_MAX};
-    bool optimistic = strcmp(arguments[0], optimistic_command.name) == 0;
-    bool commands = strcmp(arguments[0], commands_command.name) == 0;
-    *out = (struct options){.setting = {.seed = 1, .optimistic = optimistic, .commands = commands}};
-    const struct sim_command *command = command_of(&out->setting);
+    enum choice pair[2];
+    *out = (struct options){.setting.seed = 1};
+    select_command(arguments[0], out);
+    const struct sim_command *command = out->command;
     enum sim_reading reading = sim_command_read(command, count, arguments, numbers, out);
     if (reading != SIM_READ)
         return reading;
@@ -395,10 +461,19 @@ static enum sim_reading read_options(int count, char **arguments, struct options
         return sim_command_refuse(command, "--seeds is missing");
     if (out->setting.seed != out->last && (out->shrink || out->plan || out->setting.trace))
         return sim_command_refuse(command, "--shrink, --plan and --trace need a single seed");
-    if (optimistic && (out->coverage || out->setting.nodes > MEMBERS_MOST))
+    if (choices_find_conflict(&out->setting.pinned, pair)) {
+        char reason[128];
+        snprintf(reason, sizeof reason, "%s cannot run together with %s", choice_name(pair[0]),
+                 choice_name(pair[1]));
+        return sim_command_refuse(command, reason);
+    }
+    if (out->setting.nodes > MEMBERS_MOST && !out->setting.pinned.is_pinned[CHOICE_OPTIMISTIC])
+        choices_pin(&out->setting.pinned, CHOICE_OPTIMISTIC, 0);
+    if (out->setting.pinned.of[CHOICE_OPTIMISTIC] != 0 &&
+        (out->coverage || out->setting.nodes > MEMBERS_MOST))
         return sim_command_refuse(command,
                                   "optimistic runs allow at most 12 nodes and no --coverage");
-    if (commands && out->coverage)
+    if (command != &strong_command && out->coverage)
         return sim_command_refuse(command, "--coverage applies only to `brusio-sim strong`");
     return SIM_READ;
 }
@@ -428,7 +503,7 @@ int main(int count, char **arguments)
         {"recovery", sim_recovery}, {"jobs", sim_jobs},           {"busy", sim_busy},
         {"crashes", sim_crashes},   {"clocks", sim_clocks},       {"connections", sim_connections},
         {"damage", sim_damage},     {"pipelines", sim_pipelines}, {"expiry", sim_expiry},
-        {"shards", sim_shards},     {"eviction", sim_eviction}};
+        {"shards", sim_shards},     {"eviction", sim_eviction},   {"run", run_cluster}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

@@ -49,6 +49,10 @@ size_t pairs_from(const struct pairs *pairs, struct slice key)
 {
     size_t low = 0;
     size_t high = pairs->count;
+    size_t hint = pairs->hint;
+    if (hint > 0 && hint <= high && slice_compare(pairs->items[hint - 1]->key, key) < 0 &&
+        (hint == high || slice_compare(pairs->items[hint]->key, key) >= 0))
+        return hint;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         if (slice_compare(pairs->items[middle]->key, key) < 0)
@@ -74,6 +78,7 @@ void pairs_put(struct pairs *pairs, struct slice key, struct slice value)
 {
     size_t index = pairs_from(pairs, key);
     struct pair *pair = pair_new(key, value);
+    pairs->hint = index + 1;
     pairs->bytes += key.length + value.length;
     if (is_at(pairs, index, key)) {
         pairs->bytes -= key.length + pairs->items[index]->value.length;
@@ -95,6 +100,7 @@ void pairs_put(struct pairs *pairs, struct slice key, struct slice value)
 void pairs_remove(struct pairs *pairs, struct slice key)
 {
     size_t index = pairs_from(pairs, key);
+    pairs->hint = index;
     if (!is_at(pairs, index, key))
         return;
     struct pair **place = &pairs->items[index];

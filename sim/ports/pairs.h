@@ -22,6 +22,7 @@ struct pairs {
     struct pair **items;
     size_t count;
     size_t capacity;
+    size_t hint;    // the index behind the last change; most batches are in ascending order
     uint64_t bytes; // of all keys and values
 };
 

@@ -655,13 +655,14 @@ bool store_sim_damage_page(struct store_sim *store, uint64_t index)
 void store_sim_alter(struct store_sim *store, enum store_table table, struct slice key,
                      const struct slice *value)
 {
-    struct pairs *copies[] = {&store->durable[table], &store->seen[table]};
-    const struct pair *durable = pairs_find(copies[0], key);
-    const struct pair *seen = pairs_find(copies[1], key);
-    bool is_rewritten = durable == NULL || seen == NULL ? durable != seen
-                                                        : !slice_equal(durable->value, seen->value);
-    CHECK(!store->steady);
-    for (size_t i = 0; i < (is_rewritten ? 1u : 2u); i++) {
+    // A copy with another version of the pair is not affected. The durable one changes last.
+    struct pairs *copies[] = {&store->synced[table], &store->seen[table], &store->durable[table]};
+    const struct pair *durable = pairs_find(&store->durable[table], key);
+    for (size_t i = store->steady ? 0 : 1; i < 3; i++) {
+        const struct pair *own = pairs_find(copies[i], key);
+        if (durable == NULL || own == NULL ? durable != own
+                                           : !slice_equal(durable->value, own->value))
+            continue;
         if (value != NULL)
             pairs_put(copies[i], key, *value);
         else
@@ -674,6 +675,11 @@ void store_sim_corrupt(struct store_sim *store, enum store_table table, struct s
     const struct slice value = CORRUPT_VALUE;
     if (pairs_find(&store->durable[table], key) != NULL)
         store_sim_alter(store, table, key, &value);
+}
+
+bool store_sim_is_corrupt(const struct pair *pair)
+{
+    return slice_equal(pair->value, CORRUPT_VALUE);
 }
 
 void store_sim_mend_page(struct store_sim *store)

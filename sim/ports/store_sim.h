@@ -139,4 +139,7 @@ void store_sim_alter(struct store_sim *store, enum store_table table, struct sli
 // Makes a pair, if it exists, fail its checksum until it is written again.
 void store_sim_corrupt(struct store_sim *store, enum store_table table, struct slice key);
 
+// Returns whether store_sim_corrupt has damaged this pair.
+bool store_sim_is_corrupt(const struct pair *pair);
+
 #endif

@@ -211,6 +211,12 @@ static void wait_until_clean(struct workload_sim *workload)
     for (uint64_t looks = 0; looks < looks_max && first_unclean(workload) != NULL; looks++)
         run_for(workload, LOOK_US);
     const struct sim_node *node = first_unclean(workload);
+    const struct pairs *records =
+        node != NULL ? store_sim_durable(node->data, STORE_RECORDS) : NULL;
+    for (size_t i = 0; records != NULL && i < records->count; i++)
+        cluster_sim_trace(workload->cluster, "a record of kind %d remains in slot %u",
+                          (int)store_key_kind(records->items[i]->key),
+                          store_key_slot(records->items[i]->key));
     if (node != NULL)
         cluster_sim_violation(workload->cluster,
                               "garbage remains: node %u has %zu write intents, %zu expiry entries "

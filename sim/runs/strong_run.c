@@ -7,6 +7,8 @@
 #include "sim/runs/optimistic_load.h"
 #include "sim/runs/keyspace_churn.h"
 #include "sim/runs/transaction_load.h"
+#include "sim/runs/replica_checks.h"
+#include "sim/workloads/workloads.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -48,6 +50,8 @@ struct run {
     struct keyspace_churn churn;           // and a keyspace that comes and goes, in others
     struct optimistic_load *optimistic;    // or of an optimistic one; owned
     struct command_load *commands;         // replaces the strong workloads, or is NULL; owned
+    struct workloads workloads;
+    struct choices choices;
     struct scene scene;
     struct fault_plan plan;
     struct faults faults;
@@ -76,6 +80,11 @@ static bool is_well(const struct run *run)
 }
 
 // --- drawing the run
+
+static bool has(const struct run *run, enum choice choice)
+{
+    return run->choices.of[choice] != 0;
+}
 
 // Each seed draws its own mix.
 static struct net_sim_faults draw_net_faults(struct rng *rng, bool calm)
@@ -145,66 +154,12 @@ static unsigned first_nodes(const struct run *run)
     return run->scene.kind == SCENE_MIXED ? 1 + run->node_count / 2 : run->node_count;
 }
 
-// One run in four has stores of durability `interval`.
-static bool is_steady(const struct strong_run_setting *setting)
-{
-    return setting->seed % 4 == 3;
-}
-
-// In one run in four, the keyspace starts with a single primary. With Redis commands, it does so in
-// every second run.
-static bool has_one_primary(const struct strong_run_setting *setting)
-{
-    if (setting->commands)
-        return setting->seed % 2 == 0;
-    return setting->seed % 4 == 2 && !setting->optimistic;
-}
-
-// Every run with a single primary has transactions, and so does one in seven of the others. Seven
-// is coprime to the other moduli, so transactions meet every kind of run.
-static bool has_transactions(const struct strong_run_setting *setting)
-{
-    return has_one_primary(setting) || (setting->seed % 7 == 0 && !setting->optimistic);
-}
-
-// One run in twelve consists of failovers of a single primary.
-static bool has_failovers(const struct strong_run_setting *setting)
-{
-    return has_one_primary(setting) && setting->seed % 3 == 0;
-}
-
-// In one run in eight a second keyspace comes and goes.
-static bool has_churn(const struct run *run)
-{
-    return run->churn.faults != NULL;
-}
-
-// In one run in eight pages of stores are damaged.
-static bool has_damage(const struct strong_run_setting *setting)
-{
-    return setting->seed % 8 == 1;
-}
-
-static void add_power_losses(struct run *run)
-{
-    fault_plan_add(&run->plan, &run->rng, FAULT_POWER_OF_ONE);
-    fault_plan_add(&run->plan, &run->rng, FAULT_POWER_LOSS);
-}
-
-// To every second mixed run, so to one in four of all, comes an event of ordinary operation.
-static void add_ordinary(const struct strong_run_setting *setting, struct run *run)
-{
-    static const enum fault_kind kinds[] = {FAULT_STOP_ALL, FAULT_DISK_LOOP, FAULT_OLD_COPY};
-    if (run->scene.kind == SCENE_MIXED && setting->seed / 8 % 2 == 1)
-        fault_plan_add(&run->plan, &run->rng, kinds[rng_below(&run->rng, 3)]);
-}
-
 // Of optimistic keyspaces: a few kinds.
 static uint64_t draw_kinds(struct rng *rng)
 {
     uint64_t drawn = 0;
     for (uint64_t left = 1 + rng_below(rng, KINDS_MOST); left > 0; left--)
-        drawn |= FAULT_KIND_BIT(rng_below(rng, FAULT_KIND_COUNT));
+        drawn |= FAULT_KIND_BIT(rng_below(rng, FAULT_KINDS_OF_PRESETS));
     return drawn;
 }
 
@@ -225,10 +180,33 @@ static void draw_optimistic_plan(const struct strong_run_setting *setting, struc
             run->plan.faults[i].lasts_us += rng_below(&run->rng, ABSENCE_US_MAX);
 }
 
-// In these runs the cluster starts with the protocol of the previous release.
-static bool has_upgrade(const struct strong_run_setting *setting)
+static void add_chosen_faults(struct run *run, uint64_t seed)
 {
-    return !setting->optimistic && setting->seed % 7 == 3;
+    static const enum fault_kind maintenance[] = {FAULT_STOP_ALL, FAULT_DISK_LOOP, FAULT_OLD_COPY};
+    static const struct {
+        enum choice choice;
+        enum fault_kind kind;
+    } additions[] = {{CHOICE_INTERVAL, FAULT_POWER_OF_ONE},
+                     {CHOICE_INTERVAL, FAULT_POWER_LOSS},
+                     {CHOICE_DAMAGED_PAGES, FAULT_PAGE_DAMAGED},
+                     {CHOICE_RAISED_EPOCHS, FAULT_RAISED_EPOCH},
+                     {CHOICE_LONG_STEPS, FAULT_LONG_STEP},
+                     {CHOICE_SETTINGS, FAULT_SETTINGS},
+                     {CHOICE_BIT_ROT, FAULT_BIT_ROT},
+                     {CHOICE_BIT_ROT, FAULT_SCRUB},
+                     {CHOICE_UNGUARDED, FAULT_BLACKOUT}};
+    struct rng rng;
+    for (size_t i = 0; i < sizeof additions / sizeof *additions; i++) {
+        rng_init(&rng, choice_seed(additions[i].choice, seed) + additions[i].kind);
+        if (has(run, additions[i].choice))
+            fault_plan_add(&run->plan, &rng, additions[i].kind);
+    }
+    rng_init(&rng, choice_seed(CHOICE_MAINTENANCE, seed));
+    if (has(run, CHOICE_MAINTENANCE) && run->scene.kind == SCENE_MIXED)
+        fault_plan_add(&run->plan, &rng, maintenance[rng_below(&rng, 3)]);
+    rng_init(&rng, choice_seed(CHOICE_UPGRADE, seed));
+    if (has(run, CHOICE_UPGRADE))
+        fault_plan_add_first_crash(&run->plan, &rng);
 }
 
 static void draw_strong_plan(const struct strong_run_setting *setting, struct run *run)
@@ -236,34 +214,27 @@ static void draw_strong_plan(const struct strong_run_setting *setting, struct ru
     run->only = setting->only;
     rng_init(&run->rng, setting->seed);
     scene_draw(&run->scene, &run->rng);
-    if (run->only == 0 && has_failovers(setting))
-        scene_set_failovers(&run->scene);
-    else if (run->only != 0 || (setting->commands && is_long(&run->scene)))
+    if (run->only != 0)
         scene_draw_mixed(&run->scene, &run->rng);
+    else if (has(run, CHOICE_FAILOVERS))
+        scene_set_failovers(&run->scene);
+    else if (has(run, CHOICE_IDLE_HOURS))
+        scene_set_idle_hours(&run->scene);
     run->node_count = draw_nodes(setting, &run->scene, &run->rng);
     if (run->only != 0)
         fault_plan_draw_only(&run->plan, &run->rng, &run->scene, run->only);
     else
         fault_plan_draw(&run->plan, &run->rng, &run->scene, run->node_count - first_nodes(run));
-    if (is_steady(setting) && run->only == 0)
-        add_power_losses(run);
-    if (has_damage(setting) && run->only == 0)
-        fault_plan_add(&run->plan, &run->rng, FAULT_PAGE_DAMAGED);
     if (run->only == 0)
-        add_ordinary(setting, run);
-    if (run->only == 0 && setting->seed % 5 == 0)
-        fault_plan_add(&run->plan, &run->rng, FAULT_RAISED_EPOCH);
-    if (run->only == 0 && has_upgrade(setting))
-        fault_plan_add_first_crash(&run->plan, &run->rng);
-    struct rng own;
-    rng_init(&own, ~setting->seed);
-    if (run->only == 0 && !rng_one_in(&own, 3))
-        fault_plan_add(&run->plan, &own, FAULT_LONG_STEP);
+        add_chosen_faults(run, setting->seed);
+    run->plan.is_unguarded = has(run, CHOICE_UNGUARDED);
 }
 
 static void draw_plan(const struct strong_run_setting *setting, struct run *run)
 {
-    if (setting->optimistic)
+    run->choices = setting->pinned;
+    choices_draw(&run->choices, setting->seed);
+    if (has(run, CHOICE_OPTIMISTIC))
         draw_optimistic_plan(setting, run);
     else
         draw_strong_plan(setting, run);
@@ -280,59 +251,61 @@ static void draw_strategy(struct run *run)
     run->cluster.strategy =
         full ? STRATEGY_FULL : (enum strategy)rng_below(&run->rng, STRATEGY_COUNT);
     run->cluster.replication_factor = (uint8_t)(1 + rng_below(&run->rng, 3));
-    if (run->cluster.steady && run->cluster.replication_factor < 2)
+    if (run->cluster.steady && !run->plan.is_unguarded && run->cluster.replication_factor < 2)
         run->cluster.replication_factor = 2;
 }
 
-// Two runs in five have data that does not fit into memory. A few fetches stall for seconds.
-static void set_misses(const struct strong_run_setting *setting, struct cluster_sim *cluster)
+static void configure_cluster(struct run *run)
 {
-    static const unsigned miss_one_in[] = {0, 2, 0, 0, 8};
-    cluster->miss_one_in = miss_one_in[setting->seed % 5];
+    struct cluster_sim *cluster = &run->cluster;
+    cluster->steady = has(run, CHOICE_INTERVAL);
+    cluster->miss_one_in = run->choices.of[CHOICE_MISS_ONE_IN];
+    // A few fetches stall for seconds.
     cluster->fetch = (struct delay){.us_min = 50,
-                                    .us_max = setting->seed % 3 == 0 ? 20000 : 2000,
+                                    .us_max = has(run, CHOICE_SLOW_FETCHES) ? 20000 : 2000,
                                     .tail_one_in = 500,
                                     .tail_us_max = 3 * SECOND_US};
+    draw_strategy(run);
+    // Soon in some runs, in others not before they end.
+    cluster->repair_delay_ms =
+        rng_one_in(&run->rng, 3) ? 100 + rng_below(&run->rng, 5000) : REPAIR_DELAY_LONG_MS;
+    cluster->zone_count = run->choices.of[CHOICE_ZONES];
+    cluster->upgrades = has(run, CHOICE_UPGRADE);
+    cluster->sync_range_items = run->choices.of[CHOICE_RANGE_ITEMS];
+    cluster->has_redis =
+        run->workloads.count > 0 || (has(run, CHOICE_COMMANDS) && has(run, CHOICE_REDIS_PORT));
+    cluster->has_entrances = has(run, CHOICE_CLUSTER_PORT);
+    cluster->rate_ppm_max = rng_one_in(&run->rng, 2) ? FAULTS_RATE_PPM_MAX : 0;
+    if (run->workloads.count > 0 || has(run, CHOICE_COMMANDS))
+        cluster->page_entries_max = PAGE_ENTRIES_MAX;
+    if (has(run, CHOICE_ONE_PRIMARY)) {
+        cluster->strategy = STRATEGY_FULL;
+        cluster->primaries = PRIMARIES_ONE;
+    }
 }
 
 static void begin(const struct strong_run_setting *setting, struct run *run)
 {
     draw_plan(setting, run);
     run->steps = setting->steps;
-    bool calm = setting->optimistic ? !rng_one_in(&run->rng, 4) : run->only != 0;
+    bool calm = has(run, CHOICE_OPTIMISTIC) ? !rng_one_in(&run->rng, 4) : run->only != 0;
     struct net_sim_faults net = draw_net_faults(&run->rng, calm);
     cluster_sim_init(&run->cluster, rng_u64(&run->rng), &net);
     run->cluster.tracing = setting->trace;
-    run->cluster.steady = is_steady(setting);
-    set_misses(setting, &run->cluster);
-    draw_strategy(run);
-    // Soon in some runs, in others not before they end.
-    run->cluster.repair_delay_ms =
-        rng_one_in(&run->rng, 3) ? 100 + rng_below(&run->rng, 5000) : REPAIR_DELAY_LONG_MS;
-    run->cluster.zone_count = setting->seed % 7 == 0 ? 2 + (unsigned)(setting->seed / 7 % 3) : 0;
-    run->cluster.upgrades = has_upgrade(setting);
-    run->cluster.sync_range_items = (uint32_t)(setting->seed / 3 % 4);
-    run->cluster.has_redis = setting->commands && setting->seed % 4 != 0;
-    run->cluster.has_entrances = setting->seed % 32 == 0 && !setting->optimistic;
-    run->cluster.rate_ppm_max = rng_one_in(&run->rng, 2) ? FAULTS_RATE_PPM_MAX : 0;
-    if (setting->optimistic) {
+    workloads_open(&run->workloads, &run->cluster, &run->choices, setting->seed);
+    configure_cluster(run);
+    if (has(run, CHOICE_OPTIMISTIC)) {
         run->optimistic = memory_new(sizeof *run->optimistic);
         optimistic_load_init(run->optimistic, &run->cluster, rng_u64(&run->rng));
     } else {
         draw_workload(run);
     }
-    if (has_one_primary(setting)) {
-        run->cluster.strategy = STRATEGY_FULL;
-        run->cluster.primaries = PRIMARIES_ONE;
-    }
-    if (setting->commands) {
-        run->cluster.page_entries_max = PAGE_ENTRIES_MAX;
+    if (has(run, CHOICE_COMMANDS))
         run->commands = command_load_new(&run->cluster, setting->seed);
-    } else if (has_transactions(setting)) {
+    if (has(run, CHOICE_TRANSACTIONS))
         run->transactions = transaction_load_new(&run->cluster, setting->seed);
-    }
     faults_init(&run->faults, &run->cluster, &run->plan, &net, run->node_count);
-    if (setting->seed % 8 == 5 && !setting->optimistic)
+    if (has(run, CHOICE_KEYSPACES))
         keyspace_churn_init(&run->churn, &run->faults, setting->seed);
 }
 
@@ -361,10 +334,13 @@ static bool wait_until_whole(struct run *run, uint64_t us_max, unsigned nodes)
 static void start_clients(struct run *run, unsigned round)
 {
     unsigned share = run->steps / run->plan.rounds;
-    if (run->commands != NULL) {
+    workloads_start(&run->workloads, &run->plan, round, share);
+    if (run->commands != NULL)
         command_load_start(run->commands, &run->plan, round, share / STEPS_PER_COMMAND_BURST + 1);
+    if (run->transactions != NULL)
+        transaction_load_start(run->transactions, &run->plan, round, share / STEPS_PER_BURST + 1);
+    if (!has(run, CHOICE_REGISTERS))
         return;
-    }
     unsigned usual = STRONG_RUN_STEPS_DEFAULT / FAULT_ROUNDS_MAX;
     uint64_t spread = 2 * run->plan.round_us[round] * run->workload.client_count;
     run->workload.think_us_max = THINK_US_LEAST + spread / (share > usual ? share : usual);
@@ -372,13 +348,11 @@ static void start_clients(struct run *run, unsigned round)
         run->workload.think_us_max = run->scene.writer_think_us_max;
     run->workload.operations_left = share * run->scene.operations_times;
     workload_start(&run->workload);
-    if (run->transactions != NULL)
-        transaction_load_start(run->transactions, &run->plan, round, share / STEPS_PER_BURST + 1);
 }
 
 static bool clients_ended(const struct run *run)
 {
-    return workload_ended(&run->workload) &&
+    return workload_ended(&run->workload) && workloads_are_idle(&run->workloads) &&
            (run->commands == NULL || command_load_ended(run->commands)) &&
            (run->transactions == NULL || transaction_load_ended(run->transactions));
 }
@@ -437,7 +411,7 @@ static void recover_all(struct run *run)
         faults_change_surely(&run->faults, &run->rng, &change);
     }
     cluster_map_release(&map);
-    if (has_churn(run))
+    if (has(run, CHOICE_KEYSPACES))
         keyspace_churn_delete_if_lost(&run->churn);
 }
 
@@ -498,7 +472,7 @@ static void run_round(struct run *run, unsigned round)
     uint64_t end_us = now_us(run) + run->plan.round_us[round];
     while ((now_us(run) < end_us || faults_go_on(&run->faults)) && is_well(run)) {
         run_for(run, LOOK_US);
-        if (has_churn(run) &&
+        if (has(run, CHOICE_KEYSPACES) &&
             rng_below(&run->churn.rng, run->plan.round_us[round]) < (uint64_t)CHURN_ACTS * LOOK_US)
             keyspace_churn_act(&run->churn);
     }
@@ -621,21 +595,59 @@ static void run_optimistic_phases(struct run *run)
 
 // --- all of it
 
+static void set_size_limit(struct run *run, unsigned limit_kib)
+{
+    const struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
+                                  .sets_options = SETS_SIZE_LIMIT | SETS_EVICTION,
+                                  .options = {.size_limit_bytes = (uint64_t)limit_kib << 10,
+                                              .eviction = EVICT_EXPIRING_KEYS}};
+    for (unsigned asked = 0; asked < HEALING_TIMES_MAX; asked++) {
+        if (cluster_sim_map(&run->cluster)->keyspaces[0].keyspace.options.size_limit_bytes ==
+            change.options.size_limit_bytes)
+            return;
+        faults_change_surely(&run->faults, &run->rng, &change);
+        run_for(run, SECOND_US);
+    }
+    cluster_sim_violation(&run->cluster, "the size limit cannot be changed");
+}
+
+static void check_repairs(struct run *run)
+{
+    unsigned slot;
+    replica_checks_scrub(&run->cluster);
+    uint64_t end_us = now_us(run) + HEALING_US_MAX;
+    const struct sim_node *node;
+    while ((node = faults_find_unrepaired(&run->faults, &slot)) != NULL && now_us(run) < end_us)
+        run_for(run, SECOND_US);
+    if (node != NULL)
+        cluster_sim_loss(&run->cluster,
+                         "a record that had an intact copy is unreadable: node %u, slot %u",
+                         node->index + 1, slot);
+}
+
 static void run_strong_phases(struct run *run)
 {
+    set_size_limit(run, run->choices.of[CHOICE_SIZE_LIMIT_KIB]);
     for (unsigned round = 0; round < run->plan.rounds && is_well(run); round++)
         run_round(run, round);
     if (is_well(run))
         heal(run);
+    set_size_limit(run, 0);
+    if (run->cluster.has_bit_rot && is_well(run))
+        check_repairs(run);
+    workloads_check(&run->workloads);
+    // The remaining checks need every record.
+    if (run->cluster.ledger.was_used[EXCUSE_LAST_COPY])
+        return;
     if (run->transactions != NULL && is_well(run))
         transaction_load_check(run->transactions, run->cluster.tracing ? stdout : NULL);
     if (run->commands != NULL && is_well(run))
         command_load_check(run->commands);
-    if (has_churn(run) && is_well(run))
+    if (has(run, CHOICE_KEYSPACES) && is_well(run))
         keyspace_churn_check(&run->churn);
-    // The command workload has deleted all of its keys, so no record at all may remain.
+    // The other workloads have deleted their keys, so only registers may remain.
     struct workload_sim no_keys = {.cluster = &run->cluster};
-    end_checks(run->commands != NULL ? &no_keys : &run->workload);
+    end_checks(has(run, CHOICE_REGISTERS) ? &run->workload : &no_keys);
     workload_check(&run->workload, run->cluster.tracing ? stdout : NULL);
 }
 
@@ -664,6 +676,8 @@ static void report(const struct run *run, struct strong_run_result *out)
         out->operations += transaction_load_requests(run->transactions);
     if (run->commands != NULL)
         out->operations += command_load_transactions(run->commands);
+    out->operations += workloads_operations(&run->workloads);
+    memcpy(out->excuses, run->cluster.ledger.was_used, sizeof out->excuses);
     out->epochs = run->cluster.newest.epoch;
     out->messages = net_sim_count(run->cluster.net, NET_SIM_DELIVERED);
     out->events = timeline_steps(run->cluster.timeline);
@@ -677,12 +691,14 @@ void strong_run(const struct strong_run_setting *setting, struct strong_run_resu
     *out = (struct strong_run_result){0};
     begin(setting, &run);
     run_phases(&run);
-    out->is_excused = !is_well(&run) && faults_is_reported_loss(&run.faults);
-    if (out->is_excused)
+    if (!is_well(&run) && faults_is_reported_loss(&run.faults)) {
+        run.cluster.ledger.was_used[EXCUSE_ROLLBACK] = true;
         run.cluster.violation = NULL;
+    }
     report(&run, out);
     // Requests that still wait are answered as their nodes go.
     cluster_sim_release(&run.cluster);
+    workloads_release(&run.workloads);
     if (run.optimistic != NULL)
         optimistic_load_release(run.optimistic);
     else
@@ -707,6 +723,14 @@ void strong_run_print_plan(const struct strong_run_setting *setting)
     draw_plan(setting, &run);
     printf("seed %" PRIu64 ": %s, %u nodes\n", setting->seed, scene_name(run.scene.kind),
            run.node_count);
+    printf("  with");
+    for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
+        if (has(&run, choice))
+            printf(" %s", choice_name(choice));
+        if (run.choices.of[choice] > 1)
+            printf("=%u", run.choices.of[choice]);
+    }
+    printf("\n");
     for (unsigned i = 0; i < run.plan.count; i++) {
         const struct fault *fault = &run.plan.faults[i];
         if (fault->round >= run.plan.rounds)

@@ -6,7 +6,9 @@
 #ifndef BRUSIO_SIM_RUNS_STRONG_RUN_H
 #define BRUSIO_SIM_RUNS_STRONG_RUN_H
 
+#include "sim/cluster/choices.h"
 #include "sim/cluster/coverage.h"
+#include "sim/cluster/ledger.h"
 #include "sim/cluster/fault_plan.h"
 
 #include <stdbool.h>
@@ -20,15 +22,14 @@ struct strong_run_setting {
     unsigned steps;                  // operations of clients
     unsigned rounds;                 // of faults: 1 to FAULT_ROUNDS_MAX
     uint64_t only;                   // kinds of faults, as FAULT_KIND_BIT; 0: each seed's own mix
-    bool optimistic;                 // the keyspace; `nodes` are its members, 3 to 5
-    bool commands;                   // clients send Redis commands (command_load.h)
+    struct choices pinned;           // by a preset and by the command line
     bool trace;                      // print every event
     uint8_t without[FAULTS_MAX + 1]; // faults that are left out, by number
 };
 
 struct strong_run_result {
     bool passed;
-    bool is_excused; // it passed only because a halt reported its lost data (rule 53)
+    bool excuses[EXCUSE_COUNT]; // that it needed to pass
     char violation[256];
     uint64_t virtual_us;
     uint64_t operations;
@@ -44,7 +45,7 @@ void strong_run(const struct strong_run_setting *setting, struct strong_run_resu
 // How many faults the plan has, left out ones too.
 unsigned strong_run_faults(const struct strong_run_setting *setting);
 
-// Prints the plan's faults and which of them are left out.
+// Prints the run's choices, its faults and which of them are left out.
 void strong_run_print_plan(const struct strong_run_setting *setting);
 
 #endif

@@ -46,6 +46,19 @@ static bool try_smaller(struct shrink *shrink, const struct strong_run_setting *
     return true;
 }
 
+// This changes the numbers of the faults, so it comes before any of them is skipped.
+static void try_fewer_choices(struct shrink *shrink)
+{
+    for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
+        struct strong_run_setting candidate = shrink->best;
+        struct choices drawn = candidate.pinned;
+        choices_draw(&drawn, candidate.seed);
+        choices_pin(&candidate.pinned, choice, 0);
+        if (drawn.of[choice] != 0 && !drawn.is_pinned[choice])
+            (void)try_smaller(shrink, &candidate);
+    }
+}
+
 static void try_fewer_rounds(struct shrink *shrink)
 {
     while (shrink->best.rounds > 1) {
@@ -102,8 +115,9 @@ bool strong_shrink(struct strong_run_setting *setting, struct strong_run_result 
     *result = shrink.result;
     if (shrink.result.passed)
         return false;
+    try_fewer_choices(&shrink);
     // A run that aborted could not tell how many faults its plan has.
-    unsigned fault_count = strong_run_faults(setting);
+    unsigned fault_count = strong_run_faults(&shrink.best);
     try_fewer_rounds(&shrink);
     try_fewer_faults(&shrink, fault_count);
     try_fewer_steps(&shrink);

@@ -43,6 +43,11 @@ struct cursor redis_reply_elements(struct slice reply)
     return in;
 }
 
+static bool contains(struct slice reply, const char *text)
+{
+    return memmem(reply.bytes, reply.length, text, strlen(text)) != NULL;
+}
+
 enum err redis_reply_error(struct slice reply)
 {
     static const char *const refusals[] = {"-TRYAGAIN", "-CLUSTERDOWN", "-LOADING",
@@ -52,7 +57,10 @@ enum err redis_reply_error(struct slice reply)
     for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++)
         if (slice_begins(reply, slice_of_text(refusals[i])))
             return ERR_RETRY;
-    return reply.bytes[0] == '-' ? ERR_INVALID : ERR_OK;
+    if (reply.bytes[0] != '-')
+        return ERR_OK;
+    bool is_lost = contains(reply, "is damaged") || contains(reply, err_sentence(ERR_CORRUPT));
+    return is_lost ? ERR_CORRUPT : ERR_INVALID;
 }
 
 uint64_t redis_reply_number(struct slice reply)

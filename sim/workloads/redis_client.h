@@ -45,12 +45,18 @@ void redis_client_send(struct redis_client *client);
 // Closes the connection, if there is one, with the same callbacks as if the server had closed it.
 void redis_client_disconnect(struct redis_client *client);
 
+// The arguments of "%.*s" for a reply of one line.
+#define REDIS_REPLY_TEXT(reply)                                                                    \
+    (reply).length > 2 ? (int)(reply).length - 2 : 0,                                              \
+        (reply).length > 2 ? (const char *)(reply).bytes : ""
+
 // Reads one reply. Returns an empty slice, and consumes nothing, if it is incomplete.
 struct slice redis_reply_next(struct cursor *in);
 // Returns a cursor over the elements of an array.
 struct cursor redis_reply_elements(struct slice reply);
 // Returns ERR_UNKNOWN for a missing reply or an unknown outcome, ERR_RETRY for an error that
-// promises that a valid command had no effect, ERR_INVALID for other errors, and otherwise ERR_OK.
+// promises that a valid command had no effect, ERR_CORRUPT for a lost key, ERR_INVALID for other
+// errors, and otherwise ERR_OK.
 enum err redis_reply_error(struct slice reply);
 // Returns the number at the start of an integer or a string, or 0 for null.
 uint64_t redis_reply_number(struct slice reply);

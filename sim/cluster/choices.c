@@ -1,0 +1,99 @@
+#include "sim/cluster/choices.h"
+
+#include "base/hash.h"
+#include "base/number.h"
+
+#include <string.h>
+
+#define BIT(id) (UINT64_C(1) << CHOICE_##id)
+
+static const struct {
+    const char *name;
+    unsigned percent;
+    unsigned least;
+    unsigned most;
+} rows[CHOICE_COUNT] = {
+#define X(id, name, percent, least, most) {name, percent, least, most},
+    CHOICE_TABLE(X)
+#undef X
+};
+
+// The only combinations that never run. An earlier row takes precedence.
+static const struct {
+    enum choice choice;
+    uint64_t excluded;
+} conflicts[] = {
+    // The optimistic workload has its own phases, and its roaming peers serve no strong keyspace.
+    {CHOICE_OPTIMISTIC, ~(BIT(OPTIMISTIC) | BIT(INTERVAL) | BIT(ZONES) | BIT(MISS_ONE_IN) |
+                          BIT(SLOW_FETCHES) | BIT(RANGE_ITEMS))},
+    // These checkers cannot tell a permitted loss from a bug.
+    {CHOICE_UNGUARDED,
+     BIT(COMMANDS) | BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(KEYSPACES) | BIT(JOBS)},
+    // FLUSHDB would delete the keys of these workloads.
+    {CHOICE_COMMANDS,
+     BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(COUNTERS) | BIT(JOBS) | BIT(RENAMES)},
+    // A register with a TTL must live until it expires.
+    {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS)},
+    // Both replace the scene.
+    {CHOICE_IDLE_HOURS, BIT(FAILOVERS)},
+};
+
+const char *choice_name(enum choice choice)
+{
+    return rows[choice].name;
+}
+
+uint64_t choice_seed(enum choice choice, uint64_t seed)
+{
+    return hash64(slice_of_text(rows[choice].name), seed);
+}
+
+bool choices_parse(struct choices *choices, const char *text, bool is_on)
+{
+    size_t length = strcspn(text, "=");
+    for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
+        uint64_t value = is_on ? rows[choice].least : 0;
+        if (!slice_equal(slice_of(text, length), slice_of_text(rows[choice].name)))
+            continue;
+        if (text[length] == '=' && (!is_on || !number_parse(text + length + 1, rows[choice].least,
+                                                            rows[choice].most, &value)))
+            return false;
+        choices_pin(choices, choice, (unsigned)value);
+        return true;
+    }
+    return false;
+}
+
+// Finds two choices that are on and exclude each other, of which at least `pinned` are pinned.
+static bool find_conflict(const struct choices *choices, int pinned, enum choice pair[2])
+{
+    for (size_t i = 0; i < sizeof conflicts / sizeof *conflicts; i++) {
+        pair[0] = conflicts[i].choice;
+        for (pair[1] = CHOICE_INTERVAL; pair[1] < CHOICE_COUNT; pair[1]++)
+            if ((conflicts[i].excluded >> pair[1] & 1) != 0 && choices->of[pair[0]] != 0 &&
+                choices->of[pair[1]] != 0 &&
+                choices->is_pinned[pair[0]] + choices->is_pinned[pair[1]] >= pinned)
+                return true;
+    }
+    return false;
+}
+
+bool choices_find_conflict(const struct choices *choices, enum choice pair[2])
+{
+    return find_conflict(choices, 2, pair);
+}
+
+void choices_draw(struct choices *choices, uint64_t seed)
+{
+    enum choice pair[2];
+    for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
+        uint64_t hash = choice_seed(choice, seed);
+        unsigned values = rows[choice].most - rows[choice].least + 1;
+        if (!choices->is_pinned[choice])
+            choices->of[choice] = hash % 100 < rows[choice].percent
+                                      ? rows[choice].least + (unsigned)(hash / 100 % values)
+                                      : 0;
+    }
+    while (find_conflict(choices, 1, pair) || find_conflict(choices, 0, pair))
+        choices->of[pair[choices->is_pinned[pair[1]] ? 0 : 1]] = 0;
+}

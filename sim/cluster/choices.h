@@ -1,0 +1,76 @@
+// The named choices of a run: its settings, its workloads and the faults that it adds to its scene.
+//
+// Each value is a hash of the seed and the choice's name. Choices are therefore independent, and a
+// new one changes no other. The value 0 always means "off" or "as in production".
+#ifndef BRUSIO_SIM_CLUSTER_CHOICES_H
+#define BRUSIO_SIM_CLUSTER_CHOICES_H
+
+#include "base/slice.h"
+
+// Each row has the identifier, the name, the percentage of seeds in which the value is not 0, and
+// the range of the value in those seeds.
+#define CHOICE_TABLE(X)                                                                            \
+    X(INTERVAL, "durability-interval", 30, 1, 1)                                                   \
+    X(ONE_PRIMARY, "one-primary", 40, 1, 1)                                                        \
+    X(ZONES, "zones", 15, 2, 4)                                                                    \
+    X(UPGRADE, "upgrade", 15, 1, 1)                                                                \
+    X(REDIS_PORT, "redis-port", 75, 1, 1)                                                          \
+    X(CLUSTER_PORT, "cluster-port", 4, 1, 1)                                                       \
+    X(MISS_ONE_IN, "miss-one-in", 40, 2, 8)                                                        \
+    X(SLOW_FETCHES, "slow-fetches", 33, 1, 1)                                                      \
+    X(RANGE_ITEMS, "range-items", 75, 1, 3)                                                        \
+    X(IDLE_HOURS, "idle-hours", 1, 1, 1)                                                           \
+    X(FAILOVERS, "failovers", 12, 1, 1)                                                            \
+    X(DAMAGED_PAGES, "damaged-pages", 12, 1, 1)                                                    \
+    X(MAINTENANCE, "maintenance", 50, 1, 1)                                                        \
+    X(RAISED_EPOCHS, "raised-epochs", 20, 1, 1)                                                    \
+    X(LONG_STEPS, "long-steps", 66, 1, 1)                                                          \
+    X(OPTIMISTIC, "optimistic", 8, 1, 1)                                                           \
+    X(COMMANDS, "commands", 20, 1, 1)                                                              \
+    X(REGISTERS, "registers", 50, 1, 1)                                                            \
+    X(TRANSACTIONS, "transactions", 40, 1, 1)                                                      \
+    X(KEYSPACES, "keyspaces", 12, 1, 1)                                                            \
+    X(COUNTERS, "counters", 66, 1, 1)                                                              \
+    X(JOBS, "jobs", 40, 1, 1)                                                                      \
+    X(RENAMES, "renames", 50, 1, 1)                                                                \
+    X(EXPIRY, "expiry", 40, 1, 1)                                                                  \
+    X(SETTINGS, "settings", 60, 1, 1)                                                              \
+    X(SIZE_LIMIT_KIB, "size-limit-kib", 12, 12, 48)                                                \
+    X(BIT_ROT, "bit-rot", 35, 1, 1)                                                                \
+    X(UNGUARDED, "unguarded", 25, 1, 1)
+
+enum choice {
+#define X(id, name, percent, least, most) CHOICE_##id,
+    CHOICE_TABLE(X)
+#undef X
+        CHOICE_COUNT
+};
+
+// A zeroed struct pins nothing.
+struct choices {
+    unsigned of[CHOICE_COUNT];
+    bool is_pinned[CHOICE_COUNT];
+};
+
+const char *choice_name(enum choice choice);
+
+// Returns a seed for the random decisions of whatever the choice enables.
+uint64_t choice_seed(enum choice choice, uint64_t seed);
+
+static inline void choices_pin(struct choices *choices, enum choice choice, unsigned value)
+{
+    choices->of[choice] = value;
+    choices->is_pinned[choice] = true;
+}
+
+// Pins a choice that is written as NAME=VALUE, or as NAME, which `is_on` then decides. Returns
+// false if the name or the value is invalid.
+bool choices_parse(struct choices *choices, const char *text, bool is_on);
+
+// Returns whether two pinned choices exclude each other, and then sets `pair`.
+bool choices_find_conflict(const struct choices *choices, enum choice pair[2]);
+
+// Draws the values that are not pinned.
+void choices_draw(struct choices *choices, uint64_t seed);
+
+#endif

@@ -1,0 +1,180 @@
+// Pipelines of INCR, and clients that cache the counters. Some counters are hot, and others rarely
+// change. A counter never exceeds its attempts or falls below an acknowledged value, and no cache
+// stays stale.
+#include "base/check.h"
+#include "sim/workloads/workload.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+// A counter's name has a letter and a hash tag, so that some share a slot.
+#define NAME "c%c{%u}"
+#define NAME_OF(key) (char)('a' + (key)), (key) % TAGS
+
+enum { KEYS = 24, TAGS = 16, CACHES = 3 };
+
+struct increment {
+    unsigned key;
+    uint64_t value;
+    uint64_t sent_us;
+    uint64_t acknowledged_us;
+};
+
+struct cache {
+    struct workload *workload;
+    struct redis_client client;
+    bool is_tracking;
+    bool is_waiting;
+    unsigned key; // of the read in progress
+    uint64_t sent_us;
+    bool has[KEYS];
+    uint64_t values[KEYS];
+};
+
+struct counters {
+    uint64_t attempts[KEYS]; // that may have taken effect
+    struct increment acknowledged[WORKLOAD_ACTS_MAX * PIPELINE_ITEMS_MAX];
+    unsigned acknowledged_count;
+    struct cache caches[CACHES];
+};
+
+// Checks a value that a command has found, which was sent at `sent_us`.
+static void check_value(struct workload *workload, unsigned key, uint64_t value, uint64_t sent_us)
+{
+    const struct counters *counters = workload->state;
+    if (value > counters->attempts[key])
+        cluster_sim_loss(workload->cluster,
+                         "the counter " NAME " is %" PRIu64 " after %" PRIu64 " increments",
+                         NAME_OF(key), value, counters->attempts[key]);
+    for (unsigned i = 0; i < counters->acknowledged_count; i++) {
+        const struct increment *known = &counters->acknowledged[i];
+        if (known->key == key && known->acknowledged_us < sent_us && value < known->value &&
+            !ledger_excuses_write(&workload->cluster->ledger, known->sent_us,
+                                  known->acknowledged_us))
+            cluster_sim_loss(workload->cluster,
+                             "an acknowledged increment is lost: " NAME " fell from %" PRIu64
+                             " to %" PRIu64,
+                             NAME_OF(key), known->value, value);
+    }
+}
+
+static void on_increments(const struct pipeline *pipeline, struct cursor replies)
+{
+    struct workload *workload = pipeline->workload;
+    struct counters *counters = workload->state;
+    for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++) {
+        struct slice reply = redis_reply_next(&replies);
+        enum err error = redis_reply_error(reply);
+        unsigned key = pipeline->items[i];
+        cluster_sim_trace(workload->cluster, "incr " NAME ": %.*s", NAME_OF(key),
+                          REDIS_REPLY_TEXT(reply));
+        counters->attempts[key] -= error != ERR_OK && error != ERR_UNKNOWN;
+        if (error != ERR_OK)
+            continue;
+        uint64_t value = redis_reply_number(reply);
+        check_value(workload, key, value - 1, pipeline->sent_us);
+        counters->acknowledged[counters->acknowledged_count++] =
+            (struct increment){key, value, pipeline->sent_us, workload_now_us(workload)};
+    }
+}
+
+static void increment(struct workload *workload)
+{
+    struct counters *counters = workload->state;
+    struct pipeline *pipeline = workload_open_pipeline(workload, on_increments);
+    for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++) {
+        unsigned key = workload_draw(workload, 1 + workload_draw(workload, KEYS));
+        pipeline->items[i] = key;
+        counters->attempts[key]++;
+        redis_client_add(pipeline->client, "incr " NAME, NAME_OF(key));
+    }
+    redis_client_send(pipeline->client);
+}
+
+static void on_cached(void *context, struct cursor replies)
+{
+    struct cache *cache = context;
+    struct slice reply = redis_reply_next(&replies);
+    cache->is_waiting = false;
+    cache->workload->pending--;
+    if (redis_reply_error(reply) != ERR_OK)
+        return;
+    if (cache->is_tracking) {
+        cache->has[cache->key] = true;
+        cache->values[cache->key] = redis_reply_number(reply);
+        cluster_sim_trace(cache->workload->cluster, "node %u caches " NAME ": %" PRIu64,
+                          cache->client.node->index + 1, NAME_OF(cache->key),
+                          cache->values[cache->key]);
+        check_value(cache->workload, cache->key, cache->values[cache->key], cache->sent_us);
+    }
+    cache->is_tracking = true;
+}
+
+static void on_invalidation(void *context, struct slice message)
+{
+    struct cache *cache = context;
+    struct cursor parts = redis_reply_elements(message);
+    (void)redis_reply_next(&parts);
+    struct cursor names = redis_reply_elements(redis_reply_next(&parts));
+    cache->is_tracking &= message.length > 0;
+    if (cursor_left(&names) == 0)
+        memset(cache->has, 0, sizeof cache->has);
+    while (cursor_left(&names) > 0) {
+        unsigned key = redis_reply_elements(redis_reply_next(&names)).next[1] - (unsigned)'a';
+        CHECK(key < KEYS);
+        cache->has[key] = false;
+    }
+}
+
+static void read_through_cache(struct workload *workload)
+{
+    struct counters *counters = workload->state;
+    struct cache *cache = &counters->caches[workload_draw(workload, CACHES)];
+    unsigned key = workload_draw(workload, KEYS);
+    if (cache->is_waiting || cache->has[key])
+        return;
+    if (cache->workload == NULL)
+        *cache = (struct cache){.workload = workload,
+                                .client = {.node = workload_any_node(workload),
+                                           .on_replies = on_cached,
+                                           .on_push = on_invalidation,
+                                           .context = cache}};
+    cache->is_waiting = true;
+    cache->key = key;
+    cache->sent_us = workload_now_us(workload);
+    workload->pending++;
+    if (cache->is_tracking)
+        redis_client_add(&cache->client, "get " NAME, NAME_OF(key));
+    else
+        redis_client_add(&cache->client, "client tracking on");
+    redis_client_send(&cache->client);
+}
+
+static void act(struct workload *workload)
+{
+    if (workload_draw(workload, 2) == 0)
+        increment(workload);
+    read_through_cache(workload);
+}
+
+static void check(struct workload *workload)
+{
+    const struct counters *counters = workload->state;
+    for (unsigned key = 0; key < KEYS; key++) {
+        struct slice reply = workload_ask(workload, "get " NAME, NAME_OF(key));
+        if (reply.length == 0)
+            continue;
+        uint64_t value = redis_reply_number(reply);
+        check_value(workload, key, value, UINT64_MAX);
+        for (const struct cache *cache = counters->caches; cache < counters->caches + CACHES;
+             cache++)
+            if (cache->has[key] && cache->values[key] != value)
+                cluster_sim_loss(workload->cluster,
+                                 "a cache at node %u missed an invalidation of " NAME,
+                                 cache->client.node->index + 1, NAME_OF(key));
+        (void)workload_ask(workload, "del " NAME, NAME_OF(key));
+    }
+}
+
+const struct workload_kind counter_workload = {CHOICE_COUNTERS, sizeof(struct counters), act,
+                                               check};

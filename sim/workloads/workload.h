@@ -1,0 +1,68 @@
+// A Redis workload of the common run. It owns the keys with its prefix, and never injects a fault.
+//
+// To add one, define a workload_kind in a new file, and list it in workloads.c and in choices.h.
+#ifndef BRUSIO_SIM_WORKLOADS_WORKLOAD_H
+#define BRUSIO_SIM_WORKLOADS_WORKLOAD_H
+
+#include "sim/cluster/choices.h"
+#include "sim/workloads/redis_client.h"
+
+// The most calls of `act` in one run.
+#define WORKLOAD_ACTS_MAX 360u
+#define PIPELINE_ITEMS_MAX 8u
+
+struct workload {
+    const struct workload_kind *kind;
+    struct cluster_sim *cluster;
+    struct rng rng;
+    void *state;      // owned; zeroed at first
+    unsigned pending; // acts that are scheduled, and pipelines without a reply
+    uint64_t operations;
+    struct buf reply; // of workload_ask
+};
+
+struct workload_kind {
+    enum choice choice;
+    size_t state_bytes;
+    void (*act)(struct workload *workload); // starts one operation
+    // Runs after the cluster has healed. Afterwards, no key without a TTL remains. May be NULL.
+    void (*check)(struct workload *workload);
+};
+
+// Commands that share a new connection to a random node.
+struct pipeline {
+    struct workload *workload;
+    struct redis_client *client;
+    void (*on_replies)(const struct pipeline *pipeline, struct cursor replies); // may be NULL
+    uint64_t sent_us;
+    unsigned items[PIPELINE_ITEMS_MAX]; // for the workload's own use
+};
+
+extern const struct workload_kind counter_workload;
+extern const struct workload_kind expiry_workload;
+extern const struct workload_kind job_workload;
+extern const struct workload_kind rename_workload;
+
+static inline unsigned workload_draw(struct workload *workload, uint64_t limit)
+{
+    return (unsigned)rng_below(&workload->rng, limit);
+}
+
+static inline uint64_t workload_now_us(const struct workload *workload)
+{
+    return timeline_now_us(workload->cluster->timeline);
+}
+
+struct sim_node *workload_any_node(struct workload *workload);
+
+// The caller adds commands to the pipeline's client and sends them. The replies free the pipeline.
+struct pipeline *workload_open_pipeline(struct workload *workload,
+                                        void (*on_replies)(const struct pipeline *, struct cursor));
+
+// Repeats a command on the healed cluster until it succeeds. Returns its reply, which is valid
+// until the next call. Returns an empty slice after a violation, or if the ledger excuses the
+// failure.
+struct slice workload_ask(struct workload *workload, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+#endif
