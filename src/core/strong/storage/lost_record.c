@@ -6,12 +6,14 @@
 #include "model/value_type.h"
 #include "core/txn/extent.h"
 
-// A system record gets no placeholder, because no client could delete it. Neither does a key that
-// does not belong to its slot, because its name is damaged.
+// A system record gets no placeholder, because no client could delete it. The exception is the
+// timer of a hash, which is deleted with the hash. A key that does not belong to its slot gets none
+// either, because its name is damaged.
 static bool gets_placeholder(struct slice name)
 {
     if (store_key_kind(name) != RECORD_KEY)
-        return store_key_kind(name) == RECORD_PAGE;
+        return store_key_kind(name) == RECORD_PAGE ||
+               store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER;
     return store_key_is_long(name) || slot_of_key(store_key_name(name)) == store_key_slot(name);
 }
 
