@@ -25,7 +25,7 @@
 #ifdef MUTANT_REPAIR_LATE
 #define HAD_THE_COMMITS true
 #else
-#define HAD_THE_COMMITS (committed <= batch || committed == committed_at_request)
+#define HAD_THE_COMMITS (EXPECTED(1, committed) == EXPECTED(1, committed_at_request))
 #endif
 #ifdef MUTANT_TRUST_SOURCE
 #define IS_SOURCE_INTACT true
