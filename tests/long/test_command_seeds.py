@@ -14,14 +14,11 @@ class Seeds(Commands):
     def test_many_seeds(self) -> None:
         self.run_all(seeds.FAST, 1, 80)
 
-    def test_a_rollback_is_detected_while_the_only_other_replica_fails(self) -> None:
-        self.run_all(seeds.FAST, 2801768, 2801768)
+    def test_rollbacks_while_other_replicas_fail(self) -> None:
+        self.run_all(seeds.FAST, 1, 6, "--only", "old-copy,crash")
 
-    def test_a_request_stops_after_a_blocking_pop(self) -> None:
-        self.run_all(seeds.FAST, 613986461, 613986461)
-
-    def test_a_write_waits_on_a_busy_node_until_that_node_is_its_primary_again(self) -> None:
-        self.run_all(seeds.FAST, 635496371, 635496371)
+    def test_failovers_of_busy_nodes(self) -> None:
+        self.run_all(seeds.FAST, 1, 6, "--with", "one-primary,failovers,long-steps")
 
 
 class Repeatability(Commands, seeds.RepeatabilityTest):
@@ -31,12 +28,13 @@ class Repeatability(Commands, seeds.RepeatabilityTest):
 @seeds.needs_mutants
 class BrokenRules(Commands):
     def expect_anomaly(self, rule: str, anomaly: str) -> None:
-        """The history checker must find the broken rule. Seeds 6, 12, 18 and so on consist of failovers."""
+        """The history checker must find the broken rule."""
+        choices = ["--with", "one-primary,failovers"]
         # Another check usually fails first. Without takeovers, only one seed in 20 gets as far as the history checker.
-        for seed in range(6, 2000, 6):
-            run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule)
+        for seed in range(1, 334):
+            run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule, *choices)
             if re.search(rf"not strictly serializable: T\d+ {anomaly}", run.stdout):
-                self.run_all(seeds.FAST, seed, seed)
+                self.run_all(seeds.FAST, seed, seed, *choices)
                 return
         self.fail(f"no seed detects that {rule} is broken")
 

@@ -24,10 +24,12 @@ class Seeds(Optimistic):
         self.run_all(seeds.FAST, 1, 4, "--nodes", "9")
 
     def test_damage_found_after_a_restart_discards_received_operations(self) -> None:
-        self.assert_pass("148")
+        self.run_all(seeds.FAST, 148, 148, "--with", "range-items",
+                     "--without", "durability-interval,miss-one-in,slow-fetches,zones")
 
     def test_a_key_on_a_damaged_page_does_not_read_as_missing(self) -> None:
-        self.assert_pass("596309407")
+        self.run_all(seeds.FAST, 596309407, 596309407, "--with", "durability-interval,range-items=2",
+                     "--without", "miss-one-in,slow-fetches,zones")
 
 
 class Repeatability(Optimistic, seeds.RepeatabilityTest):

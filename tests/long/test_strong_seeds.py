@@ -18,6 +18,9 @@ class Seeds(Strong):
     def test_many_seeds_meet_every_fault_message_and_step(self):
         self.run_all(seeds.FAST, 1, SEEDS, "--coverage")
 
+    def test_hours_without_a_fault(self):
+        self.run_all(seeds.FAST, 1, 4, "--with", "idle-hours")
+
     def test_more_nodes_than_vote(self):
         self.run_all(seeds.FAST, 1, 3, "--nodes", "9")
 
@@ -32,8 +35,7 @@ class OrdinaryOperation(Strong):
         self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
     def test_a_disk_is_lost_during_a_shrink_in_a_cluster_with_an_older_member(self):
-        for seed in (38, 80, 185):
-            self.run_all(seeds.FAST, seed, seed, "--only", "disk-lost-in-a-loop")
+        self.run_all(seeds.FAST, 11, 16, "--only", "disk-lost-in-a-loop", "--with", "upgrade")
 
     def test_an_old_copy_of_a_node_is_put_back(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "old-copy")
@@ -244,14 +246,15 @@ class BrokenRules(Strong):
     """Rules that random seeds see broken within 200; tests/core/strong has a schedule for every rule."""
 
     def caught_as_a_cycle(self, rule):
-        """The serializability checker must find the broken rule. Seeds 6, 18, 30 and so on consist of failovers."""
-        for seed in range(6, 2 * self.broken_seeds, 12):
-            run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule)
+        """The serializability checker must find the broken rule."""
+        choices = ["--with", "one-primary,failovers,transactions"]
+        for seed in range(1, self.broken_seeds):
+            run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule, *choices)
             if run.returncode != 0:
                 break
         self.assertEqual(run.returncode, 1, f"no seed detects that {rule} is broken")
         self.assertIn(f"seed {seed} failed: not strictly serializable: dependency cycle", run.stdout)
-        intact = self.simulate(seeds.FAST, "--seeds", str(seed))
+        intact = self.simulate(seeds.FAST, "--seeds", str(seed), *choices)
         self.assertEqual(intact.returncode, 0, intact.stdout)
 
     def test_commits_that_count_live_replicas_only(self):
@@ -285,13 +288,13 @@ class BrokenRules(Strong):
         self.caught_as_a_cycle("watch-absent")
 
     def test_any_prefix_that_a_loss_of_power_left(self):
-        self.caught("longest-prefix", "--only", "power-loss")
+        self.caught("longest-prefix", "--only", "power-loss", "--with", "durability-interval")
 
     def test_prefixes_that_forget_the_deletes_swept_from_them(self):
-        self.caught("prefix-swept", "--only", "power-loss")
+        self.caught("prefix-swept", "--only", "power-loss", "--with", "durability-interval")
 
     def test_deleted_keyspaces_that_leave_their_data(self):
-        self.caught("clear-deleted", start=5)
+        self.caught("clear-deleted", "--with", "keyspaces")
 
     def test_a_shrink_trusts_the_release_of_a_node_that_has_lost_its_disk(self):
         self.caught("confirm-ballot", "--only", "disk-lost-in-a-loop")

@@ -8,6 +8,7 @@ import seeds
 
 # The number of seeds, and the arguments of brusio-sim.
 PARALLEL_RUNS = [
+    (500, "run"),
     (500, "strong"),
     (6, "strong --nodes 9"),
     (25, "strong --only stop-of-all"),
@@ -22,7 +23,7 @@ PARALLEL_RUNS = [
 ]
 SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks"), (400, "damage"),
              (60, "connections"), (100, "crashes"), (90, "eviction"), (100, "expiry"), (100, "pipelines")]
-SANITIZED_RUNS = [(6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run")]
+SANITIZED_RUNS = [(6, "run"), (6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run")]
 
 
 class FreshSeeds(seeds.SeedsTest):

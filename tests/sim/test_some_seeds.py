@@ -14,6 +14,13 @@ class Strong(seeds.SeedsTest):
         self.run_all(seeds.CHECKED, 8, 10)
 
 
+class Mixed(seeds.SeedsTest):
+    command = ["run"]
+
+    def test_some_seeds(self) -> None:
+        self.run_all(seeds.CHECKED, 1, 2, "--with", "counters,jobs,renames,expiry,bit-rot", "--without", "idle-hours")
+
+
 class Commands(seeds.SeedsTest):
     command = ["commands"]
 

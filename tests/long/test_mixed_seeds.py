@@ -1,0 +1,72 @@
+"""Runs seeds that mix all settings, workloads and faults, and checks that they detect the loss of a copy."""
+
+import pathlib
+import re
+import unittest
+
+import seeds
+
+
+class Mixed(seeds.SeedsTest):
+    command = ["run"]
+    broken_seeds = 300
+    chunk = 10
+
+
+class Seeds(Mixed):
+    def test_many_seeds(self) -> None:
+        printed = self.run_all(seeds.FAST, 1, 100)
+        for fault in "settings", "scrub", "bit rot", "blackout":
+            self.assertRegex(printed, rf" [1-9]\d* {fault}")
+
+    def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
+        printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
+        manual = pathlib.Path(seeds.ROOT, "docs", "guarantees.md").read_text(encoding="utf-8")
+        excuses = re.findall(r'excused: (\d+) seeds lost data by the row "(.*)"', printed)
+        self.assertGreater(sum(int(count) for count, _ in excuses), 0, printed)
+        for _, row in excuses:
+            self.assertIn(f"\n| {row}", manual)
+
+
+class Choices(Mixed):
+    def choices(self, seed: int, *options: str) -> set[str]:
+        plan = self.simulate(seeds.FAST, "--seeds", str(seed), "--plan", *options).stdout
+        return set(plan.splitlines()[1].split()[1:])
+
+    def test_a_pinned_choice_changes_no_other(self) -> None:
+        for seed in range(1, 30):
+            self.assertEqual(self.choices(seed, "--with", "zones=3"),
+                             self.choices(seed, "--without", "zones") | {"zones=3"})
+
+    def test_a_pinned_choice_displaces_those_that_exclude_it(self) -> None:
+        for seed in range(1, 30):
+            self.assertEqual(self.choices(seed, "--with", "jobs") & {"jobs", "commands", "unguarded"}, {"jobs"})
+
+    def test_unusable_choices_are_refused(self) -> None:
+        for choices in "zone", "zones=9", "3", "commands,jobs":
+            self.assertEqual(self.simulate(seeds.FAST, "--seeds", "1", "--with", choices).returncode, 2, choices)
+
+
+class Repeatability(Mixed, seeds.RepeatabilityTest):
+    trace_lines_least = 1000
+
+
+@seeds.needs_mutants
+class BrokenRules(Mixed):
+    def test_a_learner_that_does_not_sync(self) -> None:
+        self.caught("sync-promotion", "--with", "unguarded,durability-interval,counters", "--only", "strategy,blackout")
+
+    def test_slots_that_separate_before_they_are_synced(self) -> None:
+        self.caught("sync-parting", "--with", "unguarded,durability-interval,renames,one-primary",
+                    "--only", "settings,blackout")
+
+    def test_a_former_replica_that_deletes_the_good_copy(self) -> None:
+        self.caught("check-successor", "--with", "counters,renames", "--without", "upgrade",
+                    "--only", "strategy,bit-rot")
+
+    def test_an_older_copy_that_is_restored(self) -> None:
+        self.caught("prove-copy", "--with", "unguarded,counters", "--only", "drill,bit-rot")
+
+
+if __name__ == "__main__":
+    unittest.main()
