@@ -8,6 +8,7 @@ import signal
 import socket
 import ssl
 import subprocess
+import threading
 import unittest
 import urllib.request
 
@@ -84,7 +85,8 @@ class Https(unittest.TestCase):
     def redis(self) -> redis.Redis:
         """A client that trusts only the certificate that is in the file now."""
         client = redis.Redis(port=self.nodes.redis_ports[0], password=self.nodes.token, ssl=True,
-                             ssl_ca_certs=self.certificate, ssl_check_hostname=True)
+                             ssl_ca_certs=self.certificate, ssl_check_hostname=True,
+                             socket_timeout=cluster.ANSWER_SECONDS)
         self.addCleanup(client.close)
         return client
 
@@ -129,6 +131,33 @@ class Https(unittest.TestCase):
         connection = socket.create_connection(("127.0.0.1", port), cluster.ANSWER_SECONDS)
         self.addCleanup(connection.close)
         return connection
+
+    def test_a_burst_of_half_sent_values_delays_no_small_command(self) -> None:
+        """The values exceed the memory for all clients' buffers."""
+        self.start_with_redis()
+        bystander, context = self.redis(), ssl.create_default_context(cafile=self.certificate)
+        bystander.set("k", "kept")
+        request = b"*3\r\n$5\r\nSETNX\r\n$1\r\nk\r\n$1000000\r\n%s\r\n" % bytes(1000000)
+        writers = [self.enterContext(context.wrap_socket(self.connect(self.nodes.redis_ports[0]),
+                                                         server_hostname="127.0.0.1")) for _ in range(300)]
+        for writer in writers:
+            writer.sendall(f"AUTH {self.nodes.token}\r\n".encode())
+            self.assertEqual(writer.recv(5), b"+OK\r\n")
+        all_begun = threading.Barrier(len(writers) + 1, timeout=cluster.ANSWER_SECONDS)
+
+        def write(writer: ssl.SSLSocket) -> None:
+            all_begun.wait()
+            writer.sendall(request[30000:])
+            self.assertEqual(writer.recv(4), b":0\r\n")
+
+        threads = cluster.Threads()
+        for writer in writers:
+            threads.start(write, writer)
+        for writer in writers:
+            writer.sendall(request[:30000])
+        self.assertEqual(bystander.get("k"), b"kept")
+        all_begun.wait()
+        threads.join()
 
     def reload(self) -> None:
         before = self.nodes.log(1).count("the settings were read again")

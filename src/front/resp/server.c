@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "front/entry/listener.h"
 #include "front/resp/admin/redis_metrics.h"
+#include "front/resp/dispatch/admission.h"
 #include "front/resp/dispatch/client_loop.h"
 #include "front/resp/dispatch/client_memory.h"
 #include "front/resp/dispatch/http_client.h"
@@ -48,6 +49,7 @@ struct resp_server {
     struct sentinel sentinel;
     struct scan_positions scan_positions;
     struct withdrawal withdrawal;
+    struct admission admission;
     bool retry_is_due;      // the timer that resumes the delayed clients is running
     uint64_t review_us;     // when review_cluster is due
     uint64_t handshakes_us; // when expire_handshakes is due
@@ -233,6 +235,7 @@ void resp_server_run(struct resp_server *server)
         client_run(LIST_ITEM(turn, struct client, turn));
     for (struct client *client; (client = client_memory_find_excess(resp)) != NULL;)
         client_end(client);
+    admission_run(resp);
     if (resp->net.ops->flush != NULL)
         resp->net.ops->flush(resp->net.self);
     if (needs_retry_timer(server))
@@ -285,6 +288,8 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->clock = config->clock;
     resp->clients_max = config->clients_max > 0 ? config->clients_max : clients_standard();
     resp->held_bytes_max = config->held_bytes_max > 0 ? config->held_bytes_max : HELD_BYTES_MAX;
+    resp->input_bytes_max = resp->held_bytes_max / 2;
+    admission_init(resp->admission);
     resp->began_us = resp_now_us(resp);
     resp->throughput.since_us = resp->began_us;
     resp->pauses = host_pauses(config->host);
@@ -346,7 +351,8 @@ enum err resp_server_open(const struct resp_server_config *config, struct resp_s
                                  .announcements = &server->announcements,
                                  .sentinel = &server->sentinel,
                                  .scan_positions = &server->scan_positions,
-                                 .withdrawal = &server->withdrawal};
+                                 .withdrawal = &server->withdrawal,
+                                 .admission = &server->admission};
     fill_in(&server->resp, config);
     enum err error = resp_server_set_token(server, config->token, detail);
     if (error == ERR_OK)

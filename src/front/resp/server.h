@@ -9,8 +9,8 @@
 //  2. Only AUTH, HELLO, QUIT and RESET work before authentication, and discovery on a public
 //     Sentinel port. A client is disconnected when its token is revoked or replaced.
 //  3. The number of clients, the size of a command, each client's unread replies and the total
-//     memory are limited. When the memory limit is exceeded, the client that uses the most memory
-//     is disconnected.
+//     memory are limited. At the memory limit, clients wait, and those that keep the memory from
+//     the others are disconnected (dispatch/client_memory.h).
 //  4. If the process is paused for longer than the node's lease, writes that it received before
 //     resuming are not executed (rule 37).
 //  5. A node that cannot serve while other nodes can closes its connections (withdrawal.h).

@@ -78,12 +78,21 @@ struct client_stream {
     bool has_ended;        // a read has returned end-of-file
 };
 
+// The memory for the client's unanswered commands (dispatch/admission.h).
+struct client_input {
+    struct list link;      // in a queue of clients that wait for a reservation
+    size_t reserved_bytes; // 0 without a reservation
+    size_t share_bytes;    // reserved or allocated, as counted in resp->input_bytes
+    bool has_consumed;     // a command has been consumed since the reservation was requested
+};
+
 // What CLIENT LIST reports.
 struct client_profile {
     uint64_t since_us;
     uint64_t active_us;           // when the last command started
     const struct command *recent; // the last command, or NULL
     size_t held;                  // the memory used by this client, as counted in resp->held_bytes
+    size_t output_held;           // the part of `held` that is counted in resp->output_bytes
     struct buf name;
     struct buf library;
     struct buf library_version;
@@ -120,6 +129,7 @@ struct client {
     struct list monitor_link; // in resp->monitors after MONITOR
 
     struct client_stream stream;
+    struct client_input input;
     struct command_reader reader;
     struct arguments arguments; // of the current command
     struct client_task task;

@@ -24,6 +24,21 @@ static void compact_input(struct client *client)
         spares_return(&client->resp->spares, &client->stream.in);
 }
 
+void client_trim_input(struct client *client)
+{
+    struct client_stream *stream = &client->stream;
+    size_t pending = stream->in.length - stream->taken;
+    bool is_filling = client->input.reserved_bytes > 0 && stream->taken == 0;
+    if (stream->in.capacity / 2 <= CLIENT_SMALL_INPUT_BYTES || pending > CLIENT_SMALL_INPUT_BYTES ||
+        is_filling || client->task.under_way)
+        return;
+    struct buf large = stream->in;
+    buf_init(&stream->in, large.max);
+    buf_append(&stream->in, large.bytes + stream->taken, pending);
+    stream->taken = 0;
+    buf_release(&large);
+}
+
 // Returns whether another transfer in the same direction may succeed.
 static bool note_transfer(struct client *client, struct socket_transfer transfer)
 {
@@ -77,7 +92,7 @@ bool client_read_pipelined(struct client *client, size_t offset)
         state = client_read_command(client, offset);
     while (state == COMMAND_PARTIAL &&
            offset + client->reader.length + client->reader.missing < BATCH_BYTES_MAX &&
-           client_receive(client));
+           client->resp->input_bytes < client->resp->input_bytes_max && client_receive(client));
     return state == COMMAND_WHOLE && client_argument_count(client) > 0 &&
            offset + client->reader.length <= BATCH_BYTES_MAX;
 }
@@ -85,6 +100,7 @@ bool client_read_pipelined(struct client *client, size_t offset)
 void client_consume_command(struct client *client)
 {
     client->stream.taken += client->reader.length;
+    client->input.has_consumed = true;
     client->stream.stale -=
         client->stream.stale < client->reader.length ? client->stream.stale : client->reader.length;
     command_reader_next(&client->reader);

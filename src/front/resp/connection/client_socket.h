@@ -6,16 +6,20 @@
 
 #define CLIENT_READ_BYTES_MAX (1u << 20)
 #define CLIENT_INPUT_BYTES_MAX (COMMAND_BYTES_MAX + 2 * CLIENT_READ_BYTES_MAX)
+// A client may always buffer this much input (dispatch/admission.h).
+#define CLIENT_SMALL_INPUT_BYTES (32u << 10)
 #define CLIENT_ADDRESS_BYTES 56
 
 // Reads from the socket and appends to `client->stream.in`, which may be reallocated. Returns false
 // if no bytes were available or the buffer is full.
 bool client_receive(struct client *client);
+// Frees a large input buffer whose commands have been consumed.
+void client_trim_input(struct client *client);
 
 // Parses the command at `offset` in the unconsumed input into `client->arguments`.
 enum command_state client_read_command(struct client *client, size_t offset);
-// Does the same, but also reads from the socket. Returns whether a valid command has arrived, and
-// ends within BATCH_BYTES_MAX.
+// Does the same, but also reads from the socket unless memory is short. Returns whether a valid
+// command has arrived, and ends within BATCH_BYTES_MAX.
 bool client_read_pipelined(struct client *client, size_t offset);
 // Consumes the command that was parsed at offset 0.
 void client_consume_command(struct client *client);

@@ -93,6 +93,7 @@ struct resp {
     struct sentinel *sentinel;
     struct scan_positions *scan_positions;
     struct withdrawal *withdrawal;
+    struct admission *admission;
 
     struct list clients;
     struct list monitors; // the clients that have sent MONITOR
@@ -100,9 +101,12 @@ struct resp {
     struct list delayed;  // clients that wait for the retry timer
     unsigned client_count;
     unsigned clients_max;
-    size_t held_bytes;        // memory used by all clients' input and unsent replies
-    size_t held_bytes_max;    // new commands wait while `held_bytes` is higher (client_memory.h)
-    uint64_t full_us;         // since when it has been higher, or 0
+    size_t held_bytes;      // memory used by all clients' input and unsent replies
+    size_t held_bytes_max;  // see dispatch/client_memory.h
+    size_t input_bytes;     // reserved or allocated for unanswered commands
+    size_t input_bytes_max; // see dispatch/admission.h
+    size_t output_bytes;    // the rest of `held_bytes`: replies, subscriptions and blocked commands
+    uint64_t full_us;       // since when the memory has been full, or 0
     uint64_t long_run_end_us; // the end of the last long run during which the buffers were full
     struct spares spares;
     // The number of process pauses (host_pauses) that clients_look_for_pause has already handled.

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "front/resp/connection/client_socket.h"
+#include "front/resp/dispatch/admission.h"
 #include "front/resp/dispatch/client_memory.h"
 #include "front/resp/dispatch/dispatch.h"
 #include "front/resp/dispatch/multi_block.h"
@@ -56,6 +57,7 @@ struct client *client_new(struct resp *resp, enum port_kind kind, const struct c
     client->stream.readable = client->stream.writable = true;
     list_init(&client->link);
     list_init(&client->turn);
+    list_init(&client->input.link);
     list_init(&client->monitor_link);
     buf_init(&client->profile.name, CLIENT_NAME_BYTES_MAX);
     buf_init(&client->profile.library, CLIENT_NAME_BYTES_MAX);
@@ -92,7 +94,7 @@ void client_end(struct client *client)
     client->stream.ops->close(client->stream.socket);
     client->stream.socket = NULL;
     client->resp->client_count--;
-    client->resp->held_bytes -= client->profile.held;
+    client_memory_forget(client);
     list_remove(&client->link);
     list_remove(&client->turn);
     list_remove(&client->monitor_link);
@@ -185,7 +187,7 @@ static bool begin_command(struct client *client)
     CHECK(client->batch->state == BATCH_EMPTY && client->query == NULL); // invariant 1
     switch (client_read_command(client, 0)) {
     case COMMAND_PARTIAL:
-        if (client_receive(client))
+        if (admission_request(client) && client_receive(client))
             return true;
         if (client->closing == CLOSE_WHEN_IDLE &&
             client->stream.in.length == client->stream.taken &&
@@ -227,7 +229,8 @@ static bool is_paused(const struct client *client)
 static bool must_wait_for_memory(const struct client *client)
 {
     size_t pending = client->stream.in.length - client->stream.taken;
-    return client_memory_is_full(client->resp) && !client->task.under_way &&
+    bool is_admitted = client->input.reserved_bytes > 0 && !client->input.has_consumed;
+    return client_memory_is_full(client->resp) && !is_admitted && !client->task.under_way &&
            client->batch->count == 0 && client->transaction == NULL && pending < BATCH_BYTES_MAX &&
            (pending > 0 || (client->stream.readable && !client->stream.hung_up));
 }
@@ -250,7 +253,7 @@ static bool advance(struct client *client)
     // Pause a client with too many unread replies, but only between commands. No input can be read
     // while a command is running, so that command must be allowed to finish.
     if (!client->task.under_way && is_paused(client))
-        return !client->stream.writable && client_receive(client);
+        return !client->stream.writable && admission_request(client) && client_receive(client);
     if (must_wait_for_memory(client))
         client_delay(client);
     else if (client->batch->messages.length > 0)
@@ -306,14 +309,15 @@ void client_run(struct client *client)
     bool was_paused = is_paused(client);
     client_send(client);
     client->stream.fresh = client->out.bytes.length;
+    client_trim_input(client);
+    client_memory_count(client);
     has_more |= was_paused &&
-                (!is_paused(client) ||
-                 (client->stream.readable && !client->stream.has_ended && !client->task.under_way));
+                (!is_paused(client) || (client->stream.readable && !client->stream.has_ended &&
+                                        !client->task.under_way && !admission_is_waiting(client)));
     if (is_finished(client, has_more)) {
         client_end(client);
         return;
     }
-    client_memory_count(client);
     if (has_more && client->task.asked == 0 && client->closing < CLOSE_AFTER_OUTPUT &&
         list_empty(&client->turn))
         list_append(&resp->turns, &client->turn);

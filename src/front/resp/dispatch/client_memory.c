@@ -1,6 +1,7 @@
 #include "front/resp/dispatch/client_memory.h"
 
 #include "front/resp/connection/client_socket.h"
+#include "front/resp/dispatch/admission.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
 #include "front/resp/pubsub/broker.h"
@@ -16,6 +17,20 @@ enum {
     SMALL_SHARE_DIVISOR = 1024
 };
 
+static void set_held(struct client *client, size_t held, size_t output_held)
+{
+    client->resp->held_bytes += held - client->profile.held;
+    client->resp->output_bytes += output_held - client->profile.output_held;
+    client->profile.held = held;
+    client->profile.output_held = output_held;
+}
+
+void client_memory_forget(struct client *client)
+{
+    admission_forget(client);
+    set_held(client, 0, 0);
+}
+
 void client_memory_count(struct client *client)
 {
     size_t held = client->stream.in.capacity + client->out.bytes.capacity +
@@ -25,8 +40,13 @@ void client_memory_count(struct client *client)
                   client_socket_held(client) + transaction_held(client) +
                   batch_held(client->batch) +
                   (client->query != NULL ? client->query->body.capacity : 0);
-    client->resp->held_bytes += held - client->profile.held;
-    client->profile.held = held;
+    set_held(client, held, held - admission_count(client));
+}
+
+// Includes memory that is only reserved.
+static size_t taken_bytes(const struct client *client)
+{
+    return client->profile.output_held + client->input.share_bytes;
 }
 
 // Returns whether the client holds much memory that only the client itself can release.
@@ -35,46 +55,74 @@ static bool is_stalled(const struct client *client)
     const struct resp *resp = client->resp;
     bool has_unread_replies =
         client->stream.sent < client->out.bytes.length && !client->stream.writable;
-    bool waits_for_node = client->task.asked > 0 || !list_empty(&client->turn);
-    return client->profile.held >= resp->held_bytes_max / SMALL_SHARE_DIVISOR &&
-           (has_unread_replies || !waits_for_node) &&
+    bool waits_for_node =
+        client->task.asked > 0 || !list_empty(&client->turn) || admission_is_waiting(client);
+    bool holds_much = taken_bytes(client) >= resp->held_bytes_max / SMALL_SHARE_DIVISOR ||
+                      client == resp->admission->overdrawn;
+    return holds_much && (has_unread_replies || !waits_for_node) &&
            resp->run_us >= client->stream.moved_us + STALLED_US &&
            resp->run_us >= resp->long_run_end_us + STALLED_US;
 }
 
-static struct client *find_largest(struct resp *resp, bool only_stalled)
+static bool wastes_reservation(const struct client *client)
+{
+    return client->input.reserved_bytes > 0 && !admission_is_waiting(client) && is_stalled(client);
+}
+
+// Considers all clients if `qualifies` is NULL.
+static struct client *find_largest(struct resp *resp, bool (*qualifies)(const struct client *))
 {
     struct client *largest = NULL;
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
         struct client *client = LIST_ITEM(at, struct client, link);
-        if ((largest == NULL || client->profile.held > largest->profile.held) &&
-            (!only_stalled || is_stalled(client)))
+        if ((largest == NULL || taken_bytes(client) > taken_bytes(largest)) &&
+            (qualifies == NULL || qualifies(client)))
             largest = client;
     }
     return largest;
 }
 
+// Returns the client with the overdraft if it has held up the waiting clients for too long.
+static struct client *find_slow_sender(const struct resp *resp)
+{
+    const struct admission *admission = resp->admission;
+    struct client *client = admission->overdrawn;
+    bool is_late = admission_has_queue(admission) &&
+                   resp->run_us >= admission->advanced_us + FULL_US_MAX &&
+                   resp->run_us >= resp->long_run_end_us + STALLED_US;
+    return is_late && client != NULL && client->batch->count == 0 ? client : NULL;
+}
+
+static struct client *with_reason(struct client *client, const char *reason)
+{
+    if (client != NULL)
+        incidents_note_disconnection(client, reason);
+    return client;
+}
+
 struct client *client_memory_find_excess(struct resp *resp)
 {
-    if (!client_memory_is_full(resp)) {
+    bool is_full = client_memory_is_full(resp);
+    if (!is_full)
         resp->full_us = 0;
-        return NULL;
-    }
-    if (resp->full_us == 0)
+    else if (resp->full_us == 0)
         resp->full_us = resp->run_us;
+    if (!is_full && !admission_has_queue(resp->admission))
+        return NULL;
     // I/O threads get the replies only at the end of a run, so no client could read them earlier.
     uint64_t now_us = resp_now_us(resp);
     if (now_us >= resp->run_us + LONG_RUN_US)
         resp->long_run_end_us = now_us;
-    bool is_urgent = resp->run_us - resp->full_us >= FULL_US_MAX ||
-                     resp->held_bytes / EXCESS_FACTOR_MAX > resp->held_bytes_max;
+    if (is_full && (resp->run_us - resp->full_us >= FULL_US_MAX ||
+                    client_memory_counted(resp) / EXCESS_FACTOR_MAX > resp->held_bytes_max))
+        return with_reason(find_largest(resp, NULL),
+                           "the clients' buffers are full, and its own are the largest");
     // After a long turn, all clients look stalled.
-    struct client *client =
-        is_urgent || !host_was_long_busy(resp->host) ? find_largest(resp, !is_urgent) : NULL;
-    if (client != NULL)
-        incidents_note_disconnection(
-            client, is_urgent
-                        ? "the clients' buffers are full, and its own are the largest"
-                        : "the clients' buffers are full, and it has stopped reading or sending");
-    return client;
+    if (host_was_long_busy(resp->host))
+        return NULL;
+    struct client *slow = find_slow_sender(resp);
+    if (slow != NULL)
+        return with_reason(slow, "the clients' buffers are full, and it sends too slowly");
+    return with_reason(find_largest(resp, is_full ? is_stalled : wastes_reservation),
+                       "the clients' buffers are full, and it has stopped reading or sending");
 }

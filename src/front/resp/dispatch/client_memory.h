@@ -1,20 +1,31 @@
 // Bounds the memory of all clients' commands and replies.
 //
-// Above the limit, clients begin no further commands, so that a burst of large replies or values
+// Above the limit, clients begin no further commands, so that a burst of large replies
 // only delays them. A client is disconnected only if that does not help: it has stopped reading or
 // sending, or the memory stays above the limit for long, or it grows far beyond the limit.
+//
+// Input has a limit of its own (admission.h), and never counts for more than that. Half-read
+// commands alone can therefore not fill the memory and stop the small commands of other clients.
 #ifndef BRUSIO_FRONT_RESP_DISPATCH_CLIENT_MEMORY_H
 #define BRUSIO_FRONT_RESP_DISPATCH_CLIENT_MEMORY_H
 
 #include "front/resp/connection/client.h"
 
+static inline size_t client_memory_counted(const struct resp *resp)
+{
+    return resp->output_bytes +
+           (resp->input_bytes < resp->input_bytes_max ? resp->input_bytes : resp->input_bytes_max);
+}
+
 static inline bool client_memory_is_full(const struct resp *resp)
 {
-    return resp->held_bytes > resp->held_bytes_max;
+    return client_memory_counted(resp) > resp->held_bytes_max;
 }
 
 // Updates the client's share of `resp->held_bytes`.
 void client_memory_count(struct client *client);
+// Must be called before the client is freed.
+void client_memory_forget(struct client *client);
 
 // Returns the next client to disconnect and logs the reason, or returns NULL.
 struct client *client_memory_find_excess(struct resp *resp);

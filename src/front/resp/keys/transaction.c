@@ -54,13 +54,18 @@ size_t transaction_count(const struct client *client)
     return client->transaction->count;
 }
 
+size_t transaction_queue_held(const struct client *client)
+{
+    const struct transaction *transaction = client->transaction;
+    return transaction != NULL ? transaction->commands.capacity + transaction->locals.capacity : 0;
+}
+
 size_t transaction_held(const struct client *client)
 {
     const struct transaction *transaction = client->transaction;
     size_t held = client->watches->keys.capacity;
     if (transaction != NULL)
-        held += transaction->commands.capacity + transaction->locals.capacity +
-                transaction->replies.capacity;
+        held += transaction_queue_held(client) + transaction->replies.capacity;
     return held;
 }
 

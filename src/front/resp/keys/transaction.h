@@ -22,6 +22,8 @@ void transaction_break(struct client *client);
 size_t transaction_count(const struct client *client);
 // Returns the bytes allocated for the client's transaction and watched keys.
 size_t transaction_held(const struct client *client);
+// Returns the part of those bytes that holds the queued commands.
+size_t transaction_queue_held(const struct client *client);
 
 // Finds the script with this digest among the transaction's SCRIPT LOAD commands, which run only
 // after the commands on keys. `body` is valid until the transaction ends.

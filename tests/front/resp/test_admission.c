@@ -1,0 +1,219 @@
+// Bursts of large input on a simulated node whose Redis server has a small memory limit.
+
+#include "base/check.h"
+#include "front/resp/server.h"
+#include "sim/cluster/cluster_sim.h"
+#include "testing.h"
+
+#include <stdlib.h>
+
+enum {
+    SECOND_US = 1000 * 1000,
+    STEP_US = 200,
+    LIMIT_BYTES = 1 << 20,
+    WRITERS = 24,
+    REQUEST_BYTES = 400 * 1000,
+    HEAD_BYTES = 30 * 1000,
+    PARTS = 100,
+    TEXT_BYTES_MAX = 1 << 20,
+    // The limit, the overdraft with its copies, and each client's first buffer.
+    PEAK_BYTES_MAX = LIMIT_BYTES + 4 * REQUEST_BYTES + WRITERS * (64 << 10)
+};
+
+struct caller_end {
+    struct client_connection *connection; // NULL after the server has closed it
+    size_t reply_lines;
+};
+
+static struct cluster_sim cluster;
+static struct caller_end writers[WRITERS];
+static struct buf request;
+
+static void check_memory(void)
+{
+    static const char name[] = "\nbrusio_redis_client_memory_bytes ";
+    struct buf text;
+    buf_init(&text, TEXT_BYTES_MAX);
+    resp_server_append_metrics(cluster.nodes[0].redis, &text);
+    buf_append_u8(&text, 0);
+    const char *line = strstr((const char *)text.bytes, name);
+    CHECK(line != NULL);
+    assert_in_range(strtoull(line + strlen(name), NULL, 10), 0, PEAK_BYTES_MAX);
+    buf_release(&text);
+}
+
+static void run_for(uint64_t us)
+{
+    timeline_run_until(cluster.timeline, timeline_now_us(cluster.timeline) + us);
+}
+
+static void on_bytes(void *context, struct slice bytes)
+{
+    struct caller_end *end = context;
+    if (bytes.length == 0)
+        end->connection = NULL;
+    for (size_t i = 0; i < bytes.length; i++) {
+        assert_int_not_equal(bytes.bytes[i], '-');
+        end->reply_lines += bytes.bytes[i] == '\n';
+    }
+}
+
+// The time allowed is too short for the disconnection of a stalled client.
+static void await_replies(struct caller_end *end, size_t lines)
+{
+    for (unsigned i = 0; i < SECOND_US / STEP_US && end->reply_lines < lines; i++) {
+        run_for(STEP_US);
+        check_memory();
+    }
+    assert_int_equal(end->reply_lines, lines);
+    end->reply_lines = 0;
+}
+
+static void log_in(struct caller_end *end)
+{
+    *end = (struct caller_end){
+        .connection = client_net_sim_connect(cluster.nodes[0].client_net, on_bytes, end)};
+    client_connection_send(end->connection, slice_of_text("AUTH " SIM_NODE_TOKEN "\r\n"), true);
+    await_replies(end, 1);
+}
+
+static int start(void **state)
+{
+    static const struct net_sim_faults calm = {.delay = {.us_min = 50, .us_max = 300}};
+    (void)state;
+    cluster_sim_init(&cluster, 1, &calm);
+    cluster.strategy = STRATEGY_FULL;
+    cluster.has_redis = true;
+    struct sim_node *node = cluster_sim_add_node(&cluster);
+    const struct resp_server_config config = {.listen_address = node->peer_address,
+                                              .token = SIM_NODE_TOKEN,
+                                              .host = node->host,
+                                              .clock = clock_sim_port(node->clock),
+                                              .net = client_net_sim_port(node->client_net),
+                                              .clients_max = RESP_CLIENTS_MAX,
+                                              .held_bytes_max = LIMIT_BYTES};
+    resp_server_close(node->redis);
+    assert_int_equal(resp_server_open(&config, &node->redis, NULL), ERR_OK);
+    run_for(5 * SECOND_US);
+    for (unsigned i = 0; i < WRITERS; i++)
+        log_in(&writers[i]);
+    buf_init(&request, TEXT_BYTES_MAX);
+    return 0;
+}
+
+static int finish(void **state)
+{
+    (void)state;
+    buf_release(&request);
+    cluster_sim_release(&cluster);
+    return 0;
+}
+
+#define ADMISSION_TEST(name) TEST_WITH(name, start, finish)
+
+static void append_mset(size_t pairs, size_t value_bytes)
+{
+    buf_append_format(&request, "*%zu\r\n$4\r\nMSET\r\n", 2 * pairs + 1);
+    for (size_t i = 0; i < pairs; i++) {
+        buf_append_format(&request, "$1\r\nk\r\n$%zu\r\n", value_bytes);
+        memset(buf_extend(&request, value_bytes), 'v', value_bytes);
+        buf_append_format(&request, "\r\n");
+    }
+}
+
+static void send_part(const struct caller_end *end, size_t from, size_t to)
+{
+    client_connection_send(end->connection, slice_of(request.bytes + from, to - from), false);
+}
+
+// Makes the first `count` writers send the start of the request. Small commands must still work.
+static void begin_burst(unsigned count, size_t bytes)
+{
+    struct caller_end bystander;
+    for (unsigned i = 0; i < count; i++)
+        send_part(&writers[i], 0, bytes);
+    run_for(SECOND_US / 10);
+    log_in(&bystander);
+    client_connection_send(bystander.connection, slice_of_text("PING\r\nINCR n\r\n"), true);
+    await_replies(&bystander, 2);
+    client_connection_close(bystander.connection);
+}
+
+static void expect_burst_answered(size_t head_bytes, size_t reply_lines)
+{
+    begin_burst(WRITERS, head_bytes);
+    for (unsigned i = 0; i < WRITERS; i++)
+        send_part(&writers[i], head_bytes, request.length);
+    for (unsigned i = 0; i < WRITERS; i++)
+        await_replies(&writers[i], reply_lines);
+}
+
+ADMISSION_TEST(test_admission__half_read_values_all_finish)
+{
+    append_mset(1, REQUEST_BYTES);
+    expect_burst_answered(HEAD_BYTES, 1);
+}
+
+ADMISSION_TEST(test_admission__values_above_the_limit_take_turns)
+{
+    append_mset(1, LIMIT_BYTES * 3 / 4);
+    expect_burst_answered(HEAD_BYTES, 1);
+}
+
+ADMISSION_TEST(test_admission__commands_with_many_arguments_all_finish)
+{
+    append_mset(PARTS, REQUEST_BYTES / PARTS);
+    expect_burst_answered(REQUEST_BYTES / 2, 1);
+}
+
+ADMISSION_TEST(test_admission__pipelines_all_finish)
+{
+    for (unsigned i = 0; i < 4; i++)
+        append_mset(1, REQUEST_BYTES / 4);
+    expect_burst_answered(HEAD_BYTES, 4);
+}
+
+ADMISSION_TEST(test_admission__transactions_all_finish)
+{
+    buf_append_format(&request, "MULTI\r\n");
+    for (unsigned i = 0; i < PARTS; i++)
+        append_mset(1, REQUEST_BYTES / PARTS);
+    buf_append_format(&request, "EXEC\r\n");
+    expect_burst_answered(REQUEST_BYTES / 2, 2 * PARTS + 2);
+}
+
+ADMISSION_TEST(test_admission__disconnected_clients_release_their_memory)
+{
+    append_mset(1, REQUEST_BYTES);
+    begin_burst(WRITERS, HEAD_BYTES);
+    for (unsigned i = 0; i < WRITERS; i++)
+        client_connection_close(writers[i].connection);
+    log_in(&writers[0]);
+    send_part(&writers[0], 0, request.length);
+    await_replies(&writers[0], 1);
+}
+
+ADMISSION_TEST(test_admission__stalled_clients_are_disconnected_only_if_others_wait)
+{
+    append_mset(1, REQUEST_BYTES);
+    begin_burst(2, HEAD_BYTES);
+    run_for(30 * SECOND_US);
+    assert_true(writers[0].connection != NULL && writers[1].connection != NULL);
+    send_part(&writers[2], 0, request.length);
+    await_replies(&writers[2], 1);
+    assert_true(writers[0].connection == NULL || writers[1].connection == NULL);
+}
+
+ADMISSION_TEST(test_admission__a_trickling_client_does_not_keep_the_overdraft)
+{
+    append_mset(1, LIMIT_BYTES * 3 / 4);
+    begin_burst(1, HEAD_BYTES);
+    send_part(&writers[1], 0, request.length);
+    size_t seconds = 0;
+    for (; seconds < 30 && writers[0].connection != NULL; seconds++) {
+        send_part(&writers[0], HEAD_BYTES + seconds, HEAD_BYTES + seconds + 1);
+        run_for(SECOND_US);
+    }
+    assert_in_range(seconds, 19, 22);
+    await_replies(&writers[1], 1);
+}
