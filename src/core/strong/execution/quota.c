@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/storage/slot_sizes.h"
+#include "model/lock_value.h"
 
 #include <stdlib.h>
 
@@ -105,7 +106,8 @@ enum quota_verdict quota_verdict(const struct quota *quota)
 
 bool quota_may_evict(const struct quota *quota, struct slice name, const struct record *record)
 {
-    if (record->dead || store_key_kind(name) != RECORD_KEY || quota->policy == EVICT_NOTHING)
+    if (record->dead || store_key_kind(name) != RECORD_KEY || quota->policy == EVICT_NOTHING ||
+        lock_value_is_in(name, record))
         return false;
     return quota->policy == EVICT_ANY_KEY || record->expiry_ms != 0 || !RULE(EVICT_BY_POLICY);
 }
