@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import subprocess
 from typing import Any
 
 import cluster
@@ -64,6 +65,25 @@ class Eviction(cluster.ClusterTest):
     def await_size(self, least: float, most: int) -> None:
         cluster.wait_for("all nodes report the size", lambda: all(
             least <= (self.describe(node)["size_bytes"] or 0) <= most for node in self.cluster.numbers()))
+
+    def test_no_policy_evicts_a_lock(self) -> None:
+        cache = self.limit("noeviction")
+        holder = self.enterContext(subprocess.Popen(
+            [cluster.BRUSIO, "--dir", self.cluster.directory, "lock", "--keyspace", self.name, "--ttl", "900",
+             "nightly", "--", "cat"], stdin=subprocess.PIPE))
+        cluster.wait_for("the lock is held", lambda: run(cache, "EXISTS nightly") == b":1")
+        long_name = "n" * 5000
+        self.assertEqual(run(cache, f"SET {long_name} brusio-lock:other EX 900"), OK)
+        # In the last round, keys with a TTL are so rare that the primary finds them in the expiry index.
+        for policy, options, replies in (("volatile-lru", "EX 3600", {OK}), ("allkeys-lru", "", {OK}),
+                                         ("volatile-lru", "", {OOM})):
+            self.limit(policy)
+            cluster.wait_for("all nodes know the policy", lambda: all(
+                self.describe(node)["eviction"] == policy for node in self.cluster.numbers()))
+            self.assertEqual(set(fill(cache, policy, 1000, options)[-100:]), replies)
+            self.assertEqual(run(cache, f"EXISTS nightly {long_name}"), b":2", policy)
+        holder.communicate()
+        self.assertEqual(holder.returncode, 0)
 
     def test_a_cache_evicts_and_other_databases_do_not(self) -> None:
         cache, queue = self.limit("allkeys-lfu"), self.connect(1, 0)

@@ -20,6 +20,7 @@
 #include "cli/client/kv.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/job.h"
+#include "model/lock_value.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -34,14 +35,14 @@ enum {
     GRACE_MS_MAX = 10000,  // longest time between SIGTERM and SIGKILL
     MARGIN_MS_MAX = 3000,  // longest time between SIGKILL and the lock's expiry
     TAKEN_GRACE_MS = 1000, // time between SIGTERM and SIGKILL if the lock is already lost
-    OWNER_BYTES = 64,
+    HOST_BYTES = 32,
     FENCE_BYTES = 24,
 };
 
 struct lock {
     struct session *session;
     struct slice name;
-    char owner[OWNER_BYTES]; // the key's value, which is unique to this process
+    char owner[LOCK_VALUE_BYTES_MAX]; // the key's value, which is unique to this process
     uint64_t ttl_ms;
     char etag[ETAG_BYTES_MAX]; // the ETag of our latest known write; "" if there is none
     bool is_optimistic;        // optimistic keyspaces cannot provide mutual exclusion
@@ -58,10 +59,10 @@ static uint64_t at_most(uint64_t value, uint64_t limit)
 static void name_owner(struct lock *lock)
 {
     uint64_t number = 0;
-    char host[OWNER_BYTES / 2] = "";
+    char host[HOST_BYTES] = "";
     CHECK(getrandom(&number, sizeof number, 0) == sizeof number);
     (void)gethostname(host, sizeof host - 1);
-    snprintf(lock->owner, sizeof lock->owner, "%s %" PRIx64, host, number);
+    snprintf(lock->owner, sizeof lock->owner, LOCK_VALUE_PREFIX "%s %" PRIx64, host, number);
 }
 
 // Reads the lock's key. Returns ERR_OK and updates the ETag if this process owns it, ERR_MISMATCH

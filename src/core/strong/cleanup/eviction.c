@@ -5,6 +5,7 @@
 #include "core/strong/execution/shard_view.h"
 #include "core/strong/storage/record_header.h"
 #include "core/txn/keys.h"
+#include "model/lock_value.h"
 
 #include <stdlib.h>
 
@@ -143,7 +144,9 @@ static enum err evict(const struct step *step, struct shard *shard, struct slice
         shard_view_begin(&view, step->execution, shard, store_key_slot(name), true, false);
     key_collect(txn, name);
     bool evicts = victim_scan_confirm(&step->evictor->scan, step->execution, name) &&
-                  txn_stat(txn, name, &record) && quota_may_evict(step->quota, name, &record);
+                  txn_stat(txn, name, &record) &&
+                  (!lock_value_may_be_in(name, &record) || txn_get(txn, name, &record)) &&
+                  quota_may_evict(step->quota, name, &record);
     if (evicts)
         key_discard(txn, name, KEY_EVENT_EVICTED);
     enum err error = commit(step, &view);

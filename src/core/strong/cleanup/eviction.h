@@ -3,7 +3,7 @@
 // Invariants
 //  1. An eviction is an ordinary delete, which the key's primary orders and replicates.
 //  2. A key is evicted only while the primary exceeds its allowance (execution/quota.h), and only
-//     if the policy allows that for the key's newest record.
+//     if the policy allows that for the key's newest record. No policy evicts a lock.
 //  3. The background tasks that free space run first. The pages of a large collection would
 //     otherwise count after its eviction, and cause the eviction of many more keys.
 #ifndef BRUSIO_CORE_STRONG_CLEANUP_EVICTION_H
