@@ -287,7 +287,7 @@ static void store_in_pages(struct call *call, enum bit_operation operation, stru
 static void store_result(struct call *call, enum bit_operation operation, struct buf *part)
 {
     struct key destination;
-    (void)key_stat(call->txn, call_argument(call, 2), &destination);
+    (void)key_open_target(call->txn, call_argument(call, 2), &destination);
     if (paged_string_is_wanted(call->txn, part->length))
         store_in_pages(call, operation, part, &destination);
     else if (part->length > 0)

@@ -10,7 +10,7 @@ static void write_entry(struct txn *txn, const struct snapshot_entry *entry)
     if (entry->type == SNAPSHOT_LIBRARY) {
         function_store_restore(txn, entry->key, entry->value);
     } else if (entry->type == VALUE_STRING) {
-        (void)key_stat(txn, entry->key, &key);
+        (void)key_open_target(txn, entry->key, &key);
         key_put(txn, &key, VALUE_STRING, entry->value, entry->expiry_ms);
     } else {
         staging_add(txn, entry->key, entry->type, entry->expiry_ms, entry->value);

@@ -14,7 +14,7 @@ static void del(struct call *call)
     int64_t count = 0;
     for (size_t i = 1; i < call_count(call); i++) {
         call_prefetch_keys(call, i, 1);
-        if (!key_stat(call->txn, call_argument(call, i), &key))
+        if (!key_open_target(call->txn, call_argument(call, i), &key))
             continue;
         count += key_remove(call->txn, &key);
         key_notify(call->txn, &key, EVENT_DEL);
@@ -47,7 +47,7 @@ static void rename_key(struct call *call, bool replaces)
     struct key source;
     struct key target;
     (void)key_open_lazily(call->txn, call_argument(call, 1), &source);
-    (void)key_open_lazily(call->txn, call_argument(call, 2), &target);
+    (void)(replaces ? key_open_target : key_stat)(call->txn, call_argument(call, 2), &target);
     if (!source.exists) {
         call_error(call, "no such key");
         return;
@@ -100,7 +100,7 @@ static void copy(struct call *call)
     if (!parse_copy_options(call, &replaces))
         return;
     (void)key_open_lazily(call->txn, call_argument(call, 1), &source);
-    (void)key_open_lazily(call->txn, call_argument(call, 2), &target);
+    (void)(replaces ? key_open_target : key_stat)(call->txn, call_argument(call, 2), &target);
     bool copies = source.exists && (replaces || !target.exists);
     if (copies) {
         values_copy(call->txn, &source, &target);
@@ -189,7 +189,8 @@ static void restore(struct call *call)
     uint64_t expiry_ms = 0;
     if (!parse_restore_options(call, &replaces, &form))
         return;
-    if (key_open_lazily(call->txn, call_argument(call, 1), &key) && !replaces) {
+    (void)(replaces ? key_open_target : key_stat)(call->txn, call_argument(call, 1), &key);
+    if (key.exists && !replaces) {
         writer_error(call->out, "BUSYKEY Target key name already exists.");
         return;
     }

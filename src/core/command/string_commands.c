@@ -152,8 +152,9 @@ static void set_with(struct call *call, struct slice value, const struct set_opt
         return;
     if (!check_length(call, value.length))
         return;
+    bool is_blind = options->precondition.kind == IF_ALWAYS && !options->keeps_ttl;
     if (!options->returns_old && !precondition_reads_value(&options->precondition))
-        (void)key_stat(call->txn, call_argument(call, 1), &key);
+        (void)(is_blind ? key_open_target : key_stat)(call->txn, call_argument(call, 1), &key);
     else if (!call_open(call, 1, VALUE_STRING, &key))
         return;
     bool applies = precondition_holds(&options->precondition, &key);
@@ -207,7 +208,7 @@ static void set_pairs(struct call *call)
     struct key key;
     for (size_t i = 1; i < call_count(call); i += 2) {
         call_prefetch_keys(call, i, 2);
-        (void)key_stat(call->txn, call_argument(call, i), &key);
+        (void)key_open_target(call->txn, call_argument(call, i), &key);
         set_value(call->txn, &key, call_argument(call, i + 1), 0);
     }
 }
@@ -281,7 +282,7 @@ static void delete_if(struct call *call, enum precondition_kind condition, struc
 {
     struct key key;
     if (condition == IF_ALWAYS)
-        (void)key_stat(call->txn, call_argument(call, 1), &key);
+        (void)key_open_target(call->txn, call_argument(call, 1), &key);
     else if (!call_open(call, 1, VALUE_STRING, &key))
         return;
     writer_integer(

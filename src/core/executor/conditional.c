@@ -101,7 +101,7 @@ static void check_steps(struct txn *txn, struct cursor in)
     struct key key;
     while (txn->error == ERR_OK && next_step(&in, &step))
         if (step.kind != STEP_ELSE && slot_of_key(step.key) != txn->setting.slot)
-            (void)key_stat(txn, step.key, &key);
+            (void)key_open_target(txn, step.key, &key);
     if (in.failed)
         txn_fail(txn, ERR_INVALID);
 }
@@ -133,7 +133,7 @@ static void run_operation(struct txn *txn, const struct conditional_step *step)
 {
     struct key key;
     struct step_result result = {.kind = step->kind, .key = step->key};
-    result.existed = (step->kind == STEP_GET ? key_open : key_stat)(txn, step->key, &key);
+    result.existed = (step->kind == STEP_GET ? key_open : key_open_target)(txn, step->key, &key);
     if (step->kind == STEP_DELETE) {
         (void)key_remove(txn, &key);
     } else if (step->kind == STEP_PUT) {

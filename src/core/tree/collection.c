@@ -107,8 +107,6 @@ bool collection_open(struct txn *txn, struct slice text, enum value_type type,
                      struct collection *out)
 {
     bool exists = key_stat(txn, text, &out->key);
-    if (out->key.type == VALUE_LOST)
-        txn_fail_lost(txn, store_key_slice(&out->key.name));
     if (exists && out->key.type == type)
         collection_open_head(txn, type, out->key.value, out);
     else
@@ -121,7 +119,7 @@ bool collection_open(struct txn *txn, struct slice text, enum value_type type,
 void collection_open_new(struct txn *txn, struct slice text, enum value_type type,
                          struct collection *out)
 {
-    (void)key_stat(txn, text, &out->key);
+    (void)key_open_target(txn, text, &out->key);
     init_new(txn, type, out);
     out->replaces = true;
     out->pager.key_slot = store_key_slot(store_key_slice(&out->key.name));

@@ -173,7 +173,7 @@ static void add_to_string(struct arrival *arrival)
     struct txn *txn = arrival->txn;
     struct key key;
     struct chunk_item item;
-    (void)key_stat(txn, arrival->key, &key);
+    (void)key_open_target(txn, arrival->key, &key);
     struct paged_string string = key_new_paged(txn, &key);
     if (arrival->head.length > 0 && !paged_string_decode(arrival->head, &string))
         txn_fail(txn, ERR_CORRUPT);

@@ -146,6 +146,15 @@ bool key_open_lazily(struct txn *txn, struct slice text, struct key *key)
 
 bool key_stat(struct txn *txn, struct slice text, struct key *key)
 {
+    if (open_key(txn, text, key, false) && key->type == VALUE_LOST) {
+        txn_fail_lost(txn, name_of(key));
+        set_absent(key);
+    }
+    return key->exists;
+}
+
+bool key_open_target(struct txn *txn, struct slice text, struct key *key)
+{
     return open_key(txn, text, key, false);
 }
 

@@ -42,6 +42,10 @@ static inline uint8_t key_stored_type(const struct key *key)
 bool key_open(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but does not copy a large string: only `key->value.length` is valid.
 bool key_stat(struct txn *txn, struct slice text, struct key *key);
+// Like key_stat, for a key that is about to be overwritten or deleted. The other functions fail the
+// transaction if the key is lost (VALUE_LOST), because its type, TTL and even existence are
+// unknown.
+bool key_open_target(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but treats a paged string like key_stat. See key_part.h.
 bool key_open_lazily(struct txn *txn, struct slice text, struct key *key);
 // Like key_open_lazily, for the store key `name`. The user's key is copied to `text`.

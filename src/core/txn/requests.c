@@ -64,7 +64,8 @@ static struct reply write_key(struct txn *txn, const struct request *request)
     const struct item_request *item = &request->item;
     uint64_t expiry_ms = item->ttl_ms != 0 ? key_expiry_after(txn, item->ttl_ms) : item->expiry_ms;
     struct key key;
-    (void)key_stat(txn, request->key, &key);
+    bool is_conditional = (enum precondition_kind)item->condition != IF_ALWAYS;
+    (void)(is_conditional ? key_stat : key_open_target)(txn, request->key, &key);
     struct reply reply = {.existed = key.exists, .stamp = key.stamp};
     if (is_repeated(txn, request, &key, &reply))
         return reply;
