@@ -28,10 +28,8 @@ bool announcement_decode(struct cursor *in, struct announcement *out)
     out->missed_us = cursor_varint(in);
     out->missed_age_us = cursor_varint(in);
     decode_address(in, out->address);
-    if (cursor_left(in) > 0) {
-        decode_address(in, out->sentinel_address);
-        out->reports_replica = cursor_u8(in) != 0;
-    }
+    decode_address(in, out->sentinel_address);
+    out->reports_replica = cursor_u8(in) != 0;
     return !in->failed;
 }
 

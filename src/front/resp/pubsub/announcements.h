@@ -8,8 +8,8 @@
 //
 // An announcement is a query (broker.h) that gets no answer. After its kind come the sender's
 // incarnation, the time of the missed message on the sender's clock (or 0), the age of that message
-// in microseconds, and the length-prefixed address. Release 0.3.0 appends the address of the
-// Sentinel port and the flag `reports_replica`, which 0.2.0 ignores.
+// in microseconds, the length-prefixed addresses of the Redis and Sentinel ports, and the flag
+// `reports_replica`.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 #define BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 
