@@ -45,11 +45,42 @@ void incidents_update(struct incidents *incidents, uint64_t now_us)
 {
     if (now_us < incidents->period_us + PERIOD_US)
         return;
-    if (incidents->unlogged > 0)
-        log_line(LOG_WARNING, "disconnected %" PRIu64 " more Redis clients", incidents->unlogged);
+    if (incidents->disconnections.unlogged > 0)
+        log_line(LOG_WARNING, "disconnected %" PRIu64 " more Redis clients",
+                 incidents->disconnections.unlogged);
+    if (incidents->commands.unlogged > 0)
+        log_line(LOG_INFO, "Redis clients sent %" PRIu64 " more administrative commands",
+                 incidents->commands.unlogged);
     incidents->period_us = now_us;
-    incidents->logged = 0;
-    incidents->unlogged = 0;
+    incidents->disconnections = incidents->commands = (struct line_limit){0};
+}
+
+static bool may_log(struct line_limit *limit)
+{
+    if (limit->logged == LINES_PER_PERIOD_MAX) {
+        limit->unlogged++;
+        return false;
+    }
+    limit->logged++;
+    return true;
+}
+
+// The only writes that the server implements itself are flushes and changes of function libraries.
+static bool is_administrative(const struct command *command)
+{
+    return command->serve != NULL && ((command->flags & (ADMINISTERS | WRITES)) != 0 ||
+                                      strcmp(command->name, "script|flush") == 0 ||
+                                      strcmp(command->name, "client|kill") == 0);
+}
+
+void incidents_note_command(const struct client *client, const struct command *command)
+{
+    char address[CLIENT_ADDRESS_BYTES];
+    if (!is_administrative(command) || !may_log(&client->resp->incidents.commands))
+        return;
+    client_address(client, true, address);
+    log_line(LOG_INFO, "the Redis client %s with the token \"%s\" sent %s in database %" PRIu32,
+             address, access_name(&client->access), command->name, client->database);
 }
 
 void incidents_note_disconnection(struct client *client, const char *reason)
@@ -59,11 +90,8 @@ void incidents_note_disconnection(struct client *client, const char *reason)
     if (client->closing == CLOSE_NOW)
         return;
     incidents->disconnected_count++;
-    if (incidents->logged == LINES_PER_PERIOD_MAX) {
-        incidents->unlogged++;
+    if (!may_log(&incidents->disconnections))
         return;
-    }
-    incidents->logged++;
     client_address(client, true, address);
     log_line(LOG_WARNING, "disconnecting the Redis client %s: %s", address, reason);
 }

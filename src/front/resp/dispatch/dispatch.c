@@ -164,6 +164,7 @@ bool dispatch_command(struct client *client)
         stats_reject(client, command);
         note_refusal(client);
     } else {
+        incidents_note_command(client, command);
         monitor_report(client, command);
         stats_begin(client, command);
         if (!new_database_is_needed(client, command))
