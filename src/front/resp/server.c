@@ -3,6 +3,7 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "front/entry/listener.h"
 #include "front/resp/admin/redis_metrics.h"
 #include "front/resp/dispatch/admission.h"
@@ -30,6 +31,7 @@ enum {
     // clients.
     OTHER_DESCRIPTORS = 1792,
     CLIENTS_LEAST = 32,
+    CLIENTS_FEW = 1000,
     HANDSHAKE_TIMEOUT_US = 10 * 1000 * 1000,
     HANDSHAKE_CHECK_US = 1000 * 1000,
     REVIEW_INTERVAL_US = 20 * 1000,
@@ -251,9 +253,15 @@ bool resp_server_wants_run(const struct resp_server *server)
 
 // --- setup and teardown
 
-static uint32_t clients_standard(void)
+static uint32_t clients_standard(const struct resp_server_config *config)
 {
-    return listener_clients_max(CLIENTS_LEAST, RESP_CLIENTS_MAX, OTHER_DESCRIPTORS);
+    uint32_t count = listener_clients_max(CLIENTS_LEAST, RESP_CLIENTS_MAX, OTHER_DESCRIPTORS);
+    if (count < CLIENTS_FEW && (config->listen_address != NULL || config->cluster_address != NULL))
+        log_line(LOG_WARNING,
+                 "the limit on open files allows only %u Redis clients; raise it to %d "
+                 "with LimitNOFILE, ulimit -n or the container's --ulimit nofile",
+                 count, RESP_CLIENTS_MAX + OTHER_DESCRIPTORS);
+    return count;
 }
 
 static void disconnect_root_clients(struct resp *resp)
@@ -286,7 +294,7 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->host = config->host;
     resp->net = config->net;
     resp->clock = config->clock;
-    resp->clients_max = config->clients_max > 0 ? config->clients_max : clients_standard();
+    resp->clients_max = config->clients_max > 0 ? config->clients_max : clients_standard(config);
     resp->held_bytes_max = config->held_bytes_max > 0 ? config->held_bytes_max : HELD_BYTES_MAX;
     resp->input_bytes_max = resp->held_bytes_max / 2;
     admission_init(resp->admission);
