@@ -121,4 +121,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The TLS certificate of the node at {{ $labels.instance }} expires in less than three weeks.
-          description: Renew the certificate and reload the service.
+          description: Renew the certificate. The node loads the new files by itself.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import signal
 import socket
 import ssl
@@ -70,17 +71,30 @@ class Https(unittest.TestCase):
     def test_a_new_certificate_counts_after_a_reload(self) -> None:
         self.start()
         self.make("rsa:2048")
-        self.assertFalse(self.answers())
-        self.nodes.send(1, signal.SIGHUP)
-        cluster.wait_for("it has the new certificate", self.answers)
+        self.reload()
+        self.assertTrue(self.answers())
         with open(self.key, "w", encoding="utf-8") as stream:
             stream.write("damaged")
         with open(self.nodes.path("token"), "w", encoding="utf-8") as stream:
             stream.write("not-applied-because-the-reload-fails")
         self.nodes.send(1, signal.SIGHUP)
-        cluster.wait_for("it says what is wrong", lambda: "contains no PEM private key" in self.nodes.log(1))
+        cluster.wait_for("it says what is wrong",
+                         lambda: re.search("cannot reload the settings.*no PEM private key", self.nodes.log(1)))
         self.assertTrue(self.answers())
         self.assertEqual(self.run_brusio("nodes", authorities=self.certificate).status, 0)
+
+    def test_changed_files_are_loaded_without_a_signal_once_they_match(self) -> None:
+        self.start()
+        certificate, key = self.certificate, self.key
+        self.certificate, self.key = certificate + ".new", key + ".new"
+        self.make("rsa:2048")
+        os.replace(self.key, key)
+        cluster.wait_for("it reports the mismatch", lambda: "does not match the certificate" in self.nodes.log(1))
+        self.assertEqual(self.run_brusio("nodes", authorities=certificate).status, 0)
+        self.assertFalse(self.answers())
+        os.symlink(self.certificate, certificate + ".link")
+        os.replace(certificate + ".link", certificate)
+        cluster.wait_for("it has the new certificate", self.answers)
 
     def redis(self) -> redis.Redis:
         """A client that trusts only the certificate that is in the file now."""
@@ -114,9 +128,8 @@ class Https(unittest.TestCase):
         with self.assertRaises(redis.exceptions.ConnectionError):
             redis.Redis(port=self.nodes.redis_ports[0], password=self.nodes.token).ping()
         self.make("rsa:2048", days=20)
-        self.assertFalse(self.redis_answers())
-        self.nodes.send(1, signal.SIGHUP)
-        cluster.wait_for("it has the new certificate", self.redis_answers)
+        self.reload()
+        self.assertTrue(self.redis_answers())
         self.assertTrue(held.ping())
 
     def start_with_redis(self) -> dict[int, bytes]:

@@ -9,10 +9,18 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { CHAIN_MAX = 16 };
 
+struct source_file {
+    char *path;         // owned
+    struct stat status; // from before the file was read
+};
+
 struct certificate {
+    struct source_file chain_file;
+    struct source_file key_file;
     gnutls_x509_crt_t chain[CHAIN_MAX];
     unsigned count;
     gnutls_x509_privkey_t key;
@@ -30,6 +38,8 @@ static void release(struct certificate *certificate)
         gnutls_x509_crt_deinit(certificate->chain[i]);
     if (certificate->key != NULL)
         gnutls_x509_privkey_deinit(certificate->key);
+    free(certificate->chain_file.path);
+    free(certificate->key_file.path);
     free(certificate);
 }
 
@@ -82,9 +92,36 @@ static bool key_matches(const struct certificate *certificate)
            sizes[0] == sizes[1] && memcmp(ids[0], ids[1], sizes[0]) == 0;
 }
 
+static void remember_file(const char *path, struct source_file *out)
+{
+    out->path = memory_copy(path, strlen(path) + 1);
+    (void)stat(path, &out->status); // reading the file reports the error
+}
+
+static bool has_changed(const struct source_file *file)
+{
+    const struct stat *old = &file->status;
+    struct stat now;
+    return stat(file->path, &now) != 0 || now.st_ino != old->st_ino ||
+           now.st_size != old->st_size || now.st_ctim.tv_sec != old->st_ctim.tv_sec ||
+           now.st_ctim.tv_nsec != old->st_ctim.tv_nsec;
+}
+
+bool certificate_has_changed_files(void)
+{
+    return has_changed(&current->chain_file) || has_changed(&current->key_file);
+}
+
+enum err certificate_reload(struct errmsg *detail)
+{
+    return certificate_load(current->chain_file.path, current->key_file.path, detail);
+}
+
 enum err certificate_load(const char *certificate_path, const char *key_path, struct errmsg *detail)
 {
     struct certificate *fresh = memory_zeroed(1, sizeof *fresh);
+    remember_file(certificate_path, &fresh->chain_file);
+    remember_file(key_path, &fresh->key_file);
     enum err error = read_chain(fresh, certificate_path, detail);
     if (error == ERR_OK)
         error = read_key(fresh, key_path, detail);

@@ -24,6 +24,11 @@ WARN_UNUSED enum err certificate_load(const char *certificate_path, const char *
                                       struct errmsg *detail);
 void certificate_release(void);
 
+// These need a loaded certificate. A file has also changed if a link now leads to another one.
+bool certificate_has_changed_files(void);
+// Like certificate_load, with the paths of the loaded certificate.
+WARN_UNUSED enum err certificate_reload(struct errmsg *detail);
+
 // Returns the server certificate's expiry time in seconds since 1970, or 0 if no certificate is
 // loaded.
 int64_t certificate_expiry_s(void);
