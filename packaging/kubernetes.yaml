@@ -91,9 +91,9 @@ spec:
             - --data=/var/lib/brusio/node
             - --token-file=/etc/brusio/token
             - --key-file=/etc/brusio/key
-            - --http=:5000
-            - --redis=:6379
-            - --sentinel=:26379
+            - --http=0.0.0.0:5000
+            - --redis=0.0.0.0:6379
+            - --sentinel=0.0.0.0:26379
             - --listen=0.0.0.0:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
             - --advertise-http=$(POD_NAME).$(PEERS):5000

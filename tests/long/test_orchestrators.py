@@ -123,6 +123,11 @@ class Kubernetes(cluster.ClusterTest):
     def await_ready(self, nodes: containers.Containers, node: int) -> None:
         cluster.wait_for(f"node {node} is ready", lambda: self.passes(nodes, node, "readinessProbe"))
 
+    def test_the_listen_host_of_the_chart_applies_to_every_port(self) -> None:
+        with open(os.path.join(cluster.ROOT, "packaging/chart/templates/nodes.yaml"), encoding="utf-8") as stream:
+            listening = re.findall(r"=\{\{ \.Values\.listenHost \}\}:(\d+)", stream.read())
+        self.assertCountEqual(map(int, listening), self.ports.values())
+
     def test_the_objects_refer_to_each_other(self) -> None:
         labels = self.stateful_set["template"]["metadata"]["labels"]
         headless = self.objects["Service", self.stateful_set["serviceName"]]

@@ -53,9 +53,9 @@ spec:
             - --data=/var/lib/brusio/node
             - --token-file=/etc/brusio/token
             - --key-file=/etc/brusio/key
-            - --http=:5000
-            - --redis=:6379
-            - --sentinel=:26379
+            - --http={{ .Values.listenHost }}:5000
+            - --redis={{ .Values.listenHost }}:6379
+            - --sentinel={{ .Values.listenHost }}:26379
             - --listen={{ .Values.listenHost }}:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
             - --advertise-http=$(POD_NAME).$(PEERS):5000
