@@ -66,7 +66,12 @@ class ExitNotices(cluster.ClusterTest):
             self.skipTest("this user cannot create a PID namespace")
         self.begin(prefix=tuple(CONTAINER))
         (first,) = cluster.children_of(self.nodes.pid(1))
-        cluster.end_by_force(cluster.children_of(first))
+        (node,) = cluster.children_of(first)
+        subprocess.run(["nsenter", "--pid", f"--target={first}", "sh", "-c", "sleep 1000 &"], check=True)
+        (orphan,) = set(cluster.children_of(first)) - {node}
+        os.kill(orphan, signal.SIGKILL)
+        cluster.wait_for("the orphan is reaped", lambda: not os.path.exists(f"/proc/{orphan}"))
+        cluster.end_by_force([node])
         self.expect_failover(1)
         self.assertEqual(self.nodes.processes[1].wait(daemons.ENDS_SECONDS), 128 + signal.SIGKILL)
 

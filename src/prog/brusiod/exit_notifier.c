@@ -75,11 +75,19 @@ static void send_notice(const struct instructions *instructions)
     buf_release(&message);
 }
 
+// SIGCHLD would interrupt the sending of the notice.
+static void stop_reaping(void)
+{
+    (void)signal(SIGCHLD, SIG_DFL);
+}
+
 static void run_notifier(int socket, char **arguments)
 {
     struct instructions instructions = {0};
     set_title(arguments);
-    if (await_exit(socket, &instructions) && instructions.notice.voter_count > 0)
+    bool has_exited = await_exit(socket, &instructions);
+    stop_reaping();
+    if (has_exited && instructions.notice.voter_count > 0)
         send_notice(&instructions);
 }
 
@@ -106,6 +114,27 @@ static void forward_signals_to(pid_t node)
         sigaddset(&forwarded, numbers[i]);
     }
     sigprocmask(SIG_UNBLOCK, &forwarded, NULL);
+}
+
+// Leaves the node itself to await_status.
+static void reap_orphans(int number)
+{
+    int saved = errno;
+    siginfo_t child = {0};
+    (void)number;
+    while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0 && child.si_pid != 0 &&
+           child.si_pid != node_process)
+        (void)waitpid(child.si_pid, NULL, 0);
+    errno = saved;
+}
+
+static void start_reaping(void)
+{
+    sigset_t exits;
+    sigemptyset(&exits);
+    sigaddset(&exits, SIGCHLD);
+    sigaction(SIGCHLD, &(struct sigaction){.sa_handler = reap_orphans}, NULL);
+    sigprocmask(SIG_UNBLOCK, &exits, NULL);
 }
 
 static int await_status(pid_t process)
@@ -137,8 +166,10 @@ static pid_t fork_notifier(int node_end, int notifier_end, char **arguments)
     if (!is_notifier)
         return child;
     close(node_end);
-    if (is_first)
+    if (is_first) {
         forward_signals_to(child);
+        start_reaping();
+    }
     run_notifier(notifier_end, arguments);
     _exit(is_first ? await_status(child) : EXIT_SUCCESS);
 }

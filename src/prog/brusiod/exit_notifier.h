@@ -6,7 +6,7 @@
 //
 // The notifier is normally the node's child. If the program is the first process of a container,
 // its exit would kill all others, so the roles are swapped: the notifier keeps PID 1, forwards
-// signals to the node, and exits with the node's status.
+// signals to the node, reaps orphans, and exits with the node's status.
 //
 // Invariants
 //  1. A running node never closes its end of the socket pair.
