@@ -3,6 +3,7 @@
 BRUSIO_OLDER_DIR contains the brusiod of that release, as in test_upgrade.py.
 """
 
+import itertools
 import os
 import unittest
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -33,6 +34,7 @@ class RedisUpgrade(cluster.ClusterTest):
         self.addCleanup(self.nodes.end)
         self.nodes.programs = {node: OLDER for node in self.nodes.numbers()}
         self.nodes.start()
+        self.rounds = itertools.count()
         self.pool = ThreadPoolExecutor()
         self.addCleanup(self.pool.shutdown, wait=False)
 
@@ -119,7 +121,7 @@ class RedisUpgrade(cluster.ClusterTest):
         self.assertTrue(new.flushdb())
         self.check_single_commands(new, old)
         self.check_watch(new, old)
-        self.check_new_features_wait(new_node)
+        self.check_features_of_the_older_release(new_node)
         self.check_concurrent_transactions()
         for one, other, other_node in ((new, old, old_node), (old, new, new_node)):
             self.check_collections_and_scripts(one, other)
@@ -129,17 +131,13 @@ class RedisUpgrade(cluster.ClusterTest):
             one.rpush("jobs", "job")
             self.assertEqual(reply.result(), (b"jobs", b"job"))
 
-    def check_new_features_wait(self, node: int) -> None:
-        client = self.connect(node)
-        self.assertRaises(redis.ResponseError, client.eval, SPUBLISH, 0)
-        self.assertRaises(redis.ResponseError, client.execute_command, HSETEX)
-        self.assertRaises(redis.ResponseError, client.setbit, "bitmap", 2 ** 26, 1)
-        self.assertEqual(client.info("server")["redis_version"], "7.2.4")
-        refusal = self.nodes.client(node).post("/v1/tokens", TOKEN_WITH_CHANNELS)
-        self.assertIn(b"not_yet", refusal.body)
-        self.assertRaisesRegex(redis.ResponseError, "older release", client.config_set, "maxmemory", "1mb")
-        refusal = self.nodes.client(node).post("/v1/keyspaces", {"name": "cache", "size_limit_bytes": 1})
-        self.assertIn(b"not_yet", refusal.body)
+    def check_features_of_the_older_release(self, node: int) -> None:
+        client, http = self.connect(node), self.nodes.client(node)
+        self.assertEqual([client.eval(SPUBLISH, 0), client.execute_command(HSETEX),
+                          client.setbit("bitmap", 2 ** 26, 1)], [0, 1, 0])
+        self.assertEqual(client.info("server")["redis_version"], "7.4.0")
+        self.expect(http.post("/v1/tokens", {**TOKEN_WITH_CHANNELS, "name": f"app-{next(self.rounds)}"}), 201)
+        self.assertTrue(client.config_set("maxmemory", "1gb"))
         client.execute_command("CLIENT TRACKING ON NOLOOP")
         self.assertTrue(client.set("tracked", 1))
 

@@ -1,7 +1,11 @@
-"""A sharded cluster of the previous release is upgraded and regrouped while clients write."""
+"""A sharded cluster of the previous release is upgraded and regrouped while clients write.
+
+The cluster starts from the directories of 0.2.0, the last release that created scattered keyspaces.
+"""
 
 import contextlib
 import os
+import tarfile
 import typing
 import unittest
 
@@ -15,20 +19,28 @@ WRITES_PER_PHASE = 30
 PAUSE_SECONDS = 0.02
 
 
-class ShardedDaemons(daemons.Daemons):
+class MovedDaemons(daemons.Daemons):
     def role(self, node: int) -> list[str]:
-        role: list[str] = super().role(node)
-        return [*role, "--strategy", "consistent", "--replication-factor", "3"] if "--init" in role else role
+        """All nodes have other addresses than in their stored map, so each is told of all others."""
+        return ["--join", ",".join(self.address(each, self.peer_port(each)) for each in self.numbers() if each != node)]
 
 
 @unittest.skipUnless(os.path.isfile(OLDER), "BRUSIO_OLDER_DIR contains no brusiod: see tools/build-release")
 class ShardedUpgrade(cluster.ClusterTest):
     def setUp(self) -> None:
-        self.nodes = ShardedDaemons(NODES, "--repair-delay", "10m")
+        self.nodes = MovedDaemons(NODES, "--repair-delay", "10m")
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.programs = dict.fromkeys(self.nodes.numbers(), OLDER)
-        self.nodes.start()
+        with tarfile.open(os.path.join(cluster.ROOT, "tests", "formats", "4d003ed-scattered.tar.xz")) as archive:
+            archive.extractall(self.nodes.directory)
+        with open(self.nodes.path("token"), encoding="utf-8") as stream:
+            self.nodes.token = stream.read().strip()
+        for node in self.nodes.numbers():
+            self.nodes.spawn(node)
+        self.nodes.await_serving(*self.nodes.numbers())
+        self.nodes.settle()
+        self.nodes.set_lease(cluster.LONG_LEASE_MS)
         self.written: list[str] = []
 
     def write(self, node: int, threads: cluster.Threads) -> None:
@@ -68,8 +80,6 @@ class ShardedUpgrade(cluster.ClusterTest):
     def test_upgrades_in_place_and_regroups_on_request(self) -> None:
         homes = self.homes()
         for node in self.nodes.numbers():
-            if node == NODES:
-                self.expect(self.nodes.client(1).post("/v1/keyspaces/default/regroup"), 503)
             with self.load_through(node % NODES + 1):
                 self.nodes.stop_node(node)
                 self.nodes.programs[node] = cluster.BRUSIOD

@@ -12,6 +12,9 @@ format-3-in-flight.tar.xz is a cluster of commit 27053bd that was killed during 
 51c1fb7.tar.xz is a killed cluster of two nodes of that commit, with every data type, and a guest that has written a
 note since. 51c1fb7.backup is a backup of the same cluster, in format 2. The files of 4d003ed (0.2.0) have the same
 data, and also a paged string, a geo set, a function, a time limit and a second person.
+
+90537bda (0.3.0) continued that cluster. It added digests, and database 8 with a size limit, expiring hash fields and a
+long bitmap. The last changes of `field-200` came after the backup, and exist only as page deltas in the WAL.
 """
 
 import os
@@ -69,8 +72,8 @@ class ArchiveTest(cluster.ClusterTest):
         cluster.wait_for("nodes 1 and 2 serve", lambda: self.nodes.serves(1) and self.nodes.serves(2))
 
     def connect(self, node: int, database: int = 0) -> redis.Redis:
-        client = redis.Redis(port=self.nodes.redis_ports[node - 1], password=self.nodes.token, db=database,
-                             socket_timeout=cluster.ANSWER_SECONDS)
+        client = redis.Redis(self.nodes.hosts[node - 1], self.nodes.redis_ports[node - 1], db=database,
+                             password=self.nodes.token, socket_timeout=cluster.ANSWER_SECONDS)
         self.addCleanup(client.close)
         return client
 
@@ -88,6 +91,14 @@ class ArchiveTest(cluster.ClusterTest):
         client = self.nodes.client(1)
         self.expect(client.put("once", b"first", Idempotency_Key=IDEMPOTENCY_KEY), 201)
         self.expect(client.get("once"), 404)
+
+    def expect_bundle(self, name: str) -> None:
+        """The old release exported the bundle from a copy of this cluster, after a put and a delete."""
+        client = self.nodes.client(1)
+        with open(os.path.join(FORMATS, name), "rb") as stream:
+            self.expect(client.ask("POST", "/v1/keyspaces/notes/bundle", stream.read()), 200)
+        self.assertEqual(client.get("carried", keyspace="notes").body, b"by hand")
+        self.expect(client.get("shopping", keyspace="notes"), 404)
 
 
 class OldDirectories(ArchiveTest):
@@ -115,14 +126,6 @@ class OldDirectories(ArchiveTest):
         self.write_all({"key-1": "new", "key-2": "new too"}, self.nodes)
         self.expect_values({"key-1": "new", "key-2": "new too"}, self.nodes)
 
-    def expect_bundle(self) -> None:
-        """Commit 27053bd exported the bundle from a copy of this cluster, after a put and a delete."""
-        client = self.nodes.client(1)
-        with open(os.path.join(FORMATS, "format-3.bundle"), "rb") as stream:
-            self.expect(client.ask("POST", "/v1/keyspaces/notes/bundle", stream.read()), 200)
-        self.assertEqual(client.get("carried", keyspace="notes").body, b"by hand")
-        self.expect(client.get("shopping", keyspace="notes"), 404)
-
     def test_format_2_with_durability_commit_opens_whole(self) -> None:
         self.expect_format("format-2.tar.xz", "commit")
 
@@ -131,7 +134,7 @@ class OldDirectories(ArchiveTest):
 
     def test_format_3_with_durability_commit_opens_whole(self) -> None:
         self.expect_format("format-3.tar.xz", "commit", late="in the log", longest="y" * (3 << 20))
-        self.expect_bundle()
+        self.expect_bundle("format-3.bundle")
 
     def test_format_3_with_durability_interval_opens_whole(self) -> None:
         self.expect_format("format-3.tar.xz", "interval", late="in the log", longest="y" * (3 << 20))
@@ -278,6 +281,31 @@ class SecondRelease(EveryDataType):
         self.assertEqual(client.geosearch("places", longitude=13.36, latitude=38.11, radius=1000), [b"Palermo"])
         self.assertEqual(client.fcall("answer", 0), 42)
         self.assertEqual(self.nodes.client(node).ask("GET", "/v1/time-limit").json()["time_limit_ms"], 20000)
+
+
+class ThirdRelease(SecondRelease):
+    COMMIT = "90537bda"
+    GUEST_NOTES = ["welcome", "offline", "offline again"]
+
+    def expect_data(self, node: int) -> None:
+        super().expect_data(node)
+        client = self.connect(node, database=8)
+        self.assertEqual([client.hlen("fields"), client.hget("fields", "field-100"), client.bitpos("long-bitmap", 1)],
+                         [ELEMENTS, b"120", 2 ** 26])
+        self.assertEqual(client.execute_command("HEXPIRETIME fields FIELDS 2 field-7 field-8"), [EXPIRY_S, -1])
+        self.assertEqual(client.config_get("maxmemory", "maxmemory-policy"),
+                         {"maxmemory": str(64 << 20), "maxmemory-policy": "volatile-lru"})
+
+    def test_the_directories_open_whole(self) -> None:
+        super().test_the_directories_open_whole()
+        for node in self.nodes.numbers():
+            self.assertEqual(self.connect(node, database=8).hget("fields", "field-200"), b"205")
+        self.expect_bundle(f"{self.COMMIT}.bundle")
+        ran = cluster.run_program(cluster.BRUSIO, "--endpoint", f"http://127.0.0.1:{self.nodes.http_port(1)}",
+                                  "--token", self.nodes.token, "verify")
+        self.assertEqual(ran.status, 0, ran)
+        for node in self.nodes.numbers():
+            self.assertNotIn("damage", self.nodes.log(node))
 
 
 if __name__ == "__main__":
