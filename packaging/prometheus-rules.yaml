@@ -16,6 +16,12 @@ groups:
         annotations:
           summary: Prometheus cannot scrape the node at {{ $labels.instance }}.
           description: Start the node, or remove it from the cluster and from the scrape targets.
+      - alert: BrusioNodeRestarting
+        expr: changes(process_start_time_seconds{job=~"brusio.*"}[1h]) > 1
+        labels: {severity: warning}
+        annotations:
+          summary: The node at {{ $labels.instance }} has restarted more than once within an hour.
+          description: Look for a crash report in its log, and for an out-of-memory kill in the kernel's log.
       - alert: BrusioKeyspaceUnavailable
         expr: brusio_keyspace_served == 0
         for: 1m

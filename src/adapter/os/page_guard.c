@@ -33,7 +33,8 @@ static void install(int number, struct sigaction *former)
 {
     struct sigaction present;
     // SA_NODEFER keeps the signal unblocked after the handler exits through siglongjmp.
-    struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_NODEFER};
+    struct sigaction action = {.sa_sigaction = on_signal,
+                               .sa_flags = SA_SIGINFO | SA_NODEFER | SA_ONSTACK};
     sigemptyset(&action.sa_mask);
     CHECK(pthread_mutex_lock(&mutex) == 0);
     CHECK(sigaction(number, NULL, &present) == 0);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/integer.h"
 #include "base/text.h"
+#include "core/command/context.h"
 
 enum {
     NAME_BYTES_MAX = 32,
@@ -198,6 +199,8 @@ void command_call(struct call *call, const struct command *command)
 {
     bool in_script = call->origin >= ORIGIN_SCRIPT;
     call->command = command;
+    if (!in_script)
+        call->context->last_command = command->name;
     if (!command_is_allowed(command, call->arguments, call->caller, call->out) ||
         (in_script && !is_allowed_in_script(call, command)))
         return;

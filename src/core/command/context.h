@@ -11,7 +11,8 @@ struct command_context {
     struct command_table table;
     struct scripts scripts;
     struct subscribers subscribers;
-    uint32_t time_limit_ms; // of one transaction (rule 57); 0 for none
+    uint32_t time_limit_ms;   // of one transaction (rule 57); 0 for none
+    const char *last_command; // see executor_last_command
 };
 
 #endif

@@ -95,3 +95,9 @@ struct subscribers *executor_subscribers(const struct executor *executor)
     struct command_context *context = executor->context;
     return &context->subscribers;
 }
+
+const char *executor_last_command(const struct executor *executor)
+{
+    const struct command_context *context = executor->context;
+    return context->last_command;
+}

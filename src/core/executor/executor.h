@@ -19,4 +19,7 @@ struct scripts *executor_scripts(const struct executor *executor);
 // executor_close.
 struct subscribers *executor_subscribers(const struct executor *executor);
 
+// Returns the static name of the last command that has started outside a script, or NULL.
+const char *executor_last_command(const struct executor *executor);
+
 #endif

@@ -6,7 +6,15 @@
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
+#include <sys/time.h>
 #include <unistd.h>
+
+static struct timeval start_time;
+
+void daemon_metrics_note_start(void)
+{
+    (void)gettimeofday(&start_time, NULL);
+}
 
 static double seconds(struct timeval time)
 {
@@ -35,6 +43,8 @@ static void append_process(struct buf *out)
         exposition_add(out, "process_cpu_seconds_total", EXPOSITION_COUNTER,
                        "Total user and system CPU time of the process.",
                        seconds(usage.ru_utime) + seconds(usage.ru_stime));
+    exposition_add(out, "process_start_time_seconds", EXPOSITION_GAUGE,
+                   "Start time of the process, as a Unix timestamp.", seconds(start_time));
     exposition_add(out, "process_resident_memory_bytes", EXPOSITION_GAUGE,
                    "Resident memory of the process, including mapped store pages.",
                    resident_bytes());

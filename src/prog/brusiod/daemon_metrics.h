@@ -14,6 +14,9 @@ struct daemon_metrics {
     uint64_t busy_us; // the total length of the long turns of the event loop
 };
 
+// Call it once, when the process starts.
+void daemon_metrics_note_start(void);
+
 void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out);
 
 #endif
