@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "prog/brusiod/certificate_watch.h"
 #include "prog/brusiod/clock_watch.h"
+#include "prog/brusiod/crash_report.h"
 #include "prog/brusiod/daemon_advice.h"
 #include "prog/brusiod/daemon_metrics.h"
 #include "front/entry/client_tcp.h"
@@ -883,7 +884,9 @@ static int run(const struct daemon_options *options, struct exit_notifier *notif
         daemon.status = EXIT_FAILURE;
         stop(&daemon);
     }
+    crash_report_set_host(daemon.host);
     uv_run(&daemon.loop, UV_RUN_DEFAULT);
+    crash_report_set_host(NULL);
     bool starts_over = !daemon.leaving && guest_service_must_start_over(daemon.guests);
     close_stores(&daemon);
     uv_loop_close(&daemon.loop);
@@ -910,6 +913,8 @@ static enum options_outcome read_options(int count, char **arguments, struct dae
 int main(int count, char **arguments)
 {
     heap_init();
+    crash_report_install();
+    daemon_metrics_note_start();
     struct daemon_options options;
     int status = EXIT_SUCCESS;
     struct exit_notifier notifier = {0};
