@@ -82,6 +82,15 @@ static void encode_keyspace_extension(struct buf *out, const struct map_keyspace
     }
 }
 
+// The cluster versions from which stored maps have these fields.
+enum {
+    STORED_LEVEL_PERMITS = 5,
+    STORED_LEVEL_ZONES = 12,    // and reasons for being down
+    STORED_LEVEL_RESTARTS = 13, // and the time limit
+    STORED_LEVEL_OPTIONS = 14   // of keyspaces, and shard epochs
+};
+
+// The map that guests receive keeps an older version (core/guest/guest_view.c).
 void cluster_map_encode(struct buf *out, const struct cluster_map *map)
 {
     buf_append_u8(out, MAP_FORMAT);
@@ -93,17 +102,20 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_varint(out, map->lease_ms);
     buf_append_varint(out, map->next_keyspace_id);
     buf_append_varint(out, map->level);
-    buf_append_varint(out, map->time_limit_ms);
+    if (map->level >= STORED_LEVEL_RESTARTS)
+        buf_append_varint(out, map->time_limit_ms);
     buf_append_u8(out, map->node_count);
     for (unsigned i = 0; i < map->node_count; i++) {
         encode_node(out, &map->nodes[i]);
         encode_node_extension(out, &map->nodes[i]);
-        encode_restarts(out, &map->nodes[i]);
+        if (map->level >= STORED_LEVEL_RESTARTS)
+            encode_restarts(out, &map->nodes[i]);
     }
     buf_append_u8(out, map->keyspace_count);
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         encode_keyspace(out, &map->keyspaces[i]);
-        encode_keyspace_extension(out, &map->keyspaces[i]);
+        if (map->level >= STORED_LEVEL_OPTIONS)
+            encode_keyspace_extension(out, &map->keyspaces[i]);
     }
     buf_append_u8(out, map->optimistic_count);
     for (unsigned i = 0; i < map->optimistic_count; i++)
@@ -112,14 +124,6 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     for (unsigned i = 0; i < map->permit_count; i++)
         permit_encode(out, &map->permits[i]);
 }
-
-// The cluster versions from which stored maps have these fields.
-enum {
-    STORED_LEVEL_PERMITS = 5,
-    STORED_LEVEL_ZONES = 12,    // and reasons for being down
-    STORED_LEVEL_RESTARTS = 13, // and the time limit
-    STORED_LEVEL_OPTIONS = 14   // of keyspaces, and shard epochs
-};
 
 static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
 {

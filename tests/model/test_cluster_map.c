@@ -219,15 +219,8 @@ TEST(test_cluster_map__of_an_older_release_is_raised_to_the_oldest_version)
     map.keyspace_count = 0;
     map.level = map.nodes[0].level = 9;
     encode(&bytes, &map);
-    // Such a map lacks the time limit, which follows the level. It also lacks the node's extension
-    // and restarts, whose five bytes precede three empty counts.
-    struct cursor head = cursor_of(buf_slice(&bytes));
-    (void)cursor_bytes(&head, 1 + sizeof map.cluster);
-    for (unsigned field = 0; field < 6; field++)
-        (void)cursor_varint(&head);
-    uint8_t *limit = bytes.bytes + bytes.length - cursor_left(&head);
-    memmove(limit, limit + 1, cursor_left(&head) - 1);
-    bytes.length -= 1 + 5;
+    // Such a map lacks the three bytes of the node's extension, which precede three empty counts.
+    bytes.length -= 3;
     assert_int_equal(cluster_map_decode(buf_slice(&bytes), &back), ERR_OK);
     assert_int_equal(back.level, LEVEL_OLDEST);
     assert_int_equal(back.nodes[0].level, LEVEL_OLDEST);
