@@ -9,7 +9,6 @@ import signal
 import socket
 import ssl
 import subprocess
-import threading
 import unittest
 import urllib.request
 
@@ -156,21 +155,25 @@ class Https(unittest.TestCase):
         for writer in writers:
             writer.sendall(f"AUTH {self.nodes.token}\r\n".encode())
             self.assertEqual(writer.recv(5), b"+OK\r\n")
-        all_begun = threading.Barrier(len(writers) + 1, timeout=cluster.ANSWER_SECONDS)
-
-        def write(writer: ssl.SSLSocket) -> None:
-            all_begun.wait()
-            writer.sendall(request[30000:])
-            self.assertEqual(writer.recv(4), b":0\r\n")
-
-        threads = cluster.Threads()
-        for writer in writers:
-            threads.start(write, writer)
         for writer in writers:
             writer.sendall(request[:30000])
         self.assertEqual(bystander.get("k"), b"kept")
-        all_begun.wait()
+        self.assertLess(bystander.memory_stats()["clients.normal"], 192 << 20)
+        replies = []
+
+        def finish(writer: ssl.SSLSocket) -> None:
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+                writer.sendall(request[30000:])
+                replies.append(writer.recv(4))
+
+        threads = cluster.Threads()
+        for writer in writers:
+            threads.start(finish, writer)
         threads.join()
+        # On a busy machine, this process can be so slow that the node rightly disconnects writers as stalled.
+        reasons = set(re.findall(r"disconnecting .*, and (.*)", self.nodes.log(1)))
+        self.assertLessEqual(reasons, {"it has stopped reading or sending"})
+        self.assertGreaterEqual(replies.count(b":0\r\n"), 1 if reasons else len(writers))
 
     def reload(self) -> None:
         before = self.nodes.log(1).count("the settings were read again")

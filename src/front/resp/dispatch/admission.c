@@ -124,6 +124,7 @@ void admission_run(struct resp *resp)
         }
         reserve(client);
         client_schedule(client);
+        client->stream.moved_us = resp->run_us; // the wait does not count as a stall
         admission->advanced_us = resp->run_us;
     }
     admission->advanced_us = resp->run_us;

@@ -59,9 +59,11 @@ static bool is_stalled(const struct client *client)
         client->task.asked > 0 || !list_empty(&client->turn) || admission_is_waiting(client);
     bool holds_much = taken_bytes(client) >= resp->held_bytes_max / SMALL_SHARE_DIVISOR ||
                       client == resp->admission->overdrawn;
+    // A busy I/O thread can take long to deliver input that has arrived.
     return holds_much && (has_unread_replies || !waits_for_node) &&
            resp->run_us >= client->stream.moved_us + STALLED_US &&
-           resp->run_us >= resp->long_run_end_us + STALLED_US;
+           resp->run_us >= resp->long_run_end_us + STALLED_US &&
+           (has_unread_replies || client->stream.ops->unread(client->stream.socket) == 0);
 }
 
 static bool wastes_reservation(const struct client *client)
