@@ -46,6 +46,11 @@ static const char *const table_names[STORE_ENV_TABLES] = {
 // The tables that every format had; a store of an older brusio gets the others when it is opened.
 enum { TABLES_FIRST = STORE_OPERATIONS };
 
+struct slice store_env_table_name(int table)
+{
+    return slice_of_text(table_names[table]);
+}
+
 enum err store_env_error(int result)
 {
     switch (result) {
@@ -401,7 +406,7 @@ int store_env_measure(const struct store_env *env, MDB_txn *txn, struct store_bu
 void store_env_open_tree(const struct store_env *env, MDB_txn *txn, int table,
                          struct store_tree *out)
 {
-    MDB_val name = store_env_value(slice_of_text(table_names[table]));
+    MDB_val name = store_env_value(store_env_table_name(table));
     MDB_val entry;
     store_require(mdb_get(txn, TABLE_LIST, &name, &entry) == MDB_SUCCESS);
     store_tree_init(out, env->map, store_header_root_of(slice_of(entry.mv_data, entry.mv_size)));

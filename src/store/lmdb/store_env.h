@@ -49,6 +49,8 @@ void store_env_close(struct store_env *env);
 // Counts the pages that are in use as `txn` sees them; a result of LMDB.
 int store_env_measure(const struct store_env *env, MDB_txn *txn, struct store_budget *budget);
 
+struct slice store_env_table_name(int table);
+
 // Prepares a cursor on `table` as it was when `txn` began. Damage leaves page_guard_run.
 void store_env_open_tree(const struct store_env *env, MDB_txn *txn, int table,
                          struct store_tree *out);

@@ -171,3 +171,31 @@ void store_header_check(struct store_pages file, size_t free_pages_max)
     check_tables(&census, header.tables);
     check_free_list(&census, &header, free_pages_max);
 }
+
+struct store_root store_header_find_table(struct store_pages file,
+                                          const struct store_header *header, struct slice name)
+{
+    struct store_tree tree;
+    store_tree_init(&tree, file, header->tables);
+    tree.node_flags = NODE_IS_TABLE;
+    store_require(store_tree_seek(&tree, name));
+    const struct store_level *leaf = store_tree_leaf(&tree);
+    store_require(leaf->index < leaf->count &&
+                  slice_equal(store_tree_key(&tree, leaf->index), name));
+    return store_header_root_of(store_tree_value(&tree, leaf->index));
+}
+
+void store_header_find_free(struct store_pages file, const struct store_header *header, bool *out)
+{
+    struct store_tree tree;
+    store_tree_init(&tree, file, header->free_list);
+    for (bool has_entry = store_tree_seek_last(&tree); has_entry;
+         has_entry = store_tree_step(&tree, -1)) {
+        struct slice entry = store_tree_value(&tree, store_tree_leaf(&tree)->index);
+        for (size_t i = number_at(entry, 0); i > 0; i--) {
+            size_t page = number_at(entry, i);
+            store_require(page < file.count);
+            out[page] = true;
+        }
+    }
+}

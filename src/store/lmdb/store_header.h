@@ -33,4 +33,12 @@ void store_header_check(struct store_pages file, size_t free_pages_max);
 // Decodes an entry of the list of tables. Damage leaves page_guard_run.
 struct store_root store_header_root_of(struct slice entry);
 
+// Looks a table up without LMDB. Damage, or a missing table, leaves page_guard_run.
+struct store_root store_header_find_table(struct store_pages file,
+                                          const struct store_header *header, struct slice name);
+
+// Sets the entry of each free page in `out`, which has `file.count` entries. Damage leaves
+// page_guard_run.
+void store_header_find_free(struct store_pages file, const struct store_header *header, bool *out);
+
 #endif

@@ -295,6 +295,29 @@ bool store_tree_seek(struct store_tree *tree, struct slice key)
     return true;
 }
 
+void store_tree_seek_checked(struct store_tree *tree, struct slice key, struct slice *out_end)
+{
+    for (unsigned depth = 0; descend(tree, depth) != store_tree_leaf(tree); depth++) {
+        struct store_level *branch = &tree->path[depth];
+        struct store_level child;
+        store_require(check_level(tree, branch));
+        branch->index = search(tree, branch, key, false);
+        (void)find_child(tree, branch, &child);
+        *out_end = child.high;
+    }
+}
+
+void store_tree_init_leaf(struct store_tree *tree, struct store_pages pages, size_t number)
+{
+    tree->pages = pages;
+    size_t free_start = header_of(open_page(tree, number, STORE_PAGE_LEAF)).free_start;
+    store_require(free_start > HEADER_BYTES);
+    size_t entries = (free_start - HEADER_BYTES) / sizeof(uint16_t);
+    store_tree_init(tree, pages,
+                    (struct store_root){.depth = 1, .entries = entries, .page = number});
+    (void)descend(tree, 0);
+}
+
 static void descend_along_edge(struct store_tree *tree, unsigned depth, int direction)
 {
     for (; depth < tree->root.depth; depth++) {

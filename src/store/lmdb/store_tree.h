@@ -95,6 +95,14 @@ void store_tree_init(struct store_tree *tree, struct store_pages pages, struct s
 // end. Returns false if the tree is empty. The remaining functions need a positioned cursor.
 bool store_tree_seek(struct store_tree *tree, struct slice key);
 
+// Moves to the leaf that covers `key` in a tree that is not empty, and checks the branches above
+// it. Each branch narrows `*out_end` to the upper bound of its child, so after a failure, the keys
+// from `*out_end` on are outside the damaged page.
+void store_tree_seek_checked(struct store_tree *tree, struct slice key, struct slice *out_end);
+
+// Makes a tree of the single leaf with this page number, and moves to its first entry.
+void store_tree_init_leaf(struct store_tree *tree, struct store_pages pages, size_t number);
+
 // Moves to the last entry. Returns false if the tree is empty.
 bool store_tree_seek_last(struct store_tree *tree);
 

@@ -1,0 +1,28 @@
+// Reads what is left of a damaged data store: the intact pairs of its LMDB file (salvage_file.h),
+// with its WAL replayed over them in memory. It changes neither, and no process may have the store
+// open.
+#ifndef BRUSIO_STORE_LMDB_STORE_SALVAGE_H
+#define BRUSIO_STORE_LMDB_STORE_SALVAGE_H
+
+#include "store/lmdb/salvage_file.h"
+
+struct store_salvage;
+
+// Never fails: what cannot be opened reads as damaged. `progress` is borrowed and may be NULL. The
+// caller owns the result.
+struct store_salvage *store_salvage_open(const char *directory, struct progress_hook *progress);
+void store_salvage_close(struct store_salvage *salvage);
+
+// Returns false if any pair may be outdated, because a part of the WAL or of the file's own
+// description is unreadable.
+bool store_salvage_is_current(const struct store_salvage *salvage);
+
+// As salvage_file_get.
+WARN_UNUSED enum err store_salvage_get(struct store_salvage *salvage, enum store_table table,
+                                       struct slice key, struct slice *out);
+
+// As salvage_file_scan, but also returns false after a damaged pair. `visit` may be NULL.
+bool store_salvage_scan(struct store_salvage *salvage, enum store_table table, struct slice first,
+                        struct slice end, salvage_visit *visit, void *context);
+
+#endif
