@@ -4,7 +4,7 @@
 
 static struct slice owner_name(void)
 {
-    return slice_of_text("owner");
+    return slice_of_text(IDENTITY_OWNER_KEY);
 }
 
 static bool see_one(void *context, struct slice key, struct slice value)

@@ -13,4 +13,7 @@ WARN_UNUSED enum err identity_begin(const struct node_config *config, const stru
                                     struct effects *effects, struct identity *out,
                                     struct errmsg *detail);
 
+// The key in STORE_META under which the data store has its node's store ID, in big-endian order.
+#define IDENTITY_OWNER_KEY "owner"
+
 #endif

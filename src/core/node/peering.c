@@ -78,6 +78,9 @@ static enum err keep(struct peering *peering, const struct optimistic_keyspace *
     enum err error =
         gossip_join(&peering->gossip, id, optimistic->id, channel, &setting, peering->now_us);
     if (error == ERR_OK)
+        error =
+            space_restore_digests(&replica_find_any(&peering->gossip, id)->space, peering->effects);
+    if (error == ERR_OK)
         tell_primary(peering, optimistic, id);
     return error == ERR_EXISTS ? ERR_OK : error;
 }

@@ -340,6 +340,10 @@ WARN_UNUSED enum err space_check_slot(struct space *space, struct effects *effec
 // what is there. Costs a walk over everything.
 WARN_UNUSED enum err space_recount(struct space *space, struct effects *effects, bool *out_equal);
 
+// Recounts a damaged space that has no digests. A rebuild leaves it so, because it does not know
+// the secret. Call it before the space is used.
+WARN_UNUSED enum err space_restore_digests(struct space *space, struct effects *effects);
+
 // Removes all that the store has of the space, but for the clock, the next number and the origin's
 // name, at most `most` pairs in one call; true when nothing is left, and the space is a new one.
 // From the first call on, over restarts too, until then it gives nothing and takes nothing

@@ -205,6 +205,13 @@ enum err space_recount(struct space *space, struct effects *effects, bool *out_e
     return error;
 }
 
+enum err space_restore_digests(struct space *space, struct effects *effects)
+{
+    bool matches;
+    bool lacks_digests = space->damaged && space->digests.total.count == 0;
+    return lacks_digests ? space_recount(space, effects, &matches) : ERR_OK;
+}
+
 // --- one slot
 
 struct slot_count {

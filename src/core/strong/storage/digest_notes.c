@@ -196,3 +196,24 @@ enum err digest_notes_load(struct storage *storage)
     free(loader);
     return error;
 }
+
+// --- rebuilding
+
+void digest_notes_restrict(struct slice note, const struct slot_set *slots, const uint64_t *sums,
+                           struct buf *out)
+{
+    enum { HEADER_FIELDS = 4 };
+    struct cursor in = cursor_of(note);
+    for (unsigned i = 0; i < HEADER_FIELDS; i++)
+        buf_append_varint(out, cursor_varint(&in));
+    while (cursor_left(&in) > 0) {
+        unsigned head = cursor_u16_be(&in);
+        uint64_t sum = cursor_u64_be(&in);
+        uint64_t size = cursor_varint(&in);
+        if (!slot_set_has(slots, head % SLOTS))
+            continue;
+        buf_append_u16_be(out, (uint16_t)(sum == sums[head % SLOTS] ? head : head | IS_DAMAGED));
+        buf_append_u64_be(out, sum);
+        buf_append_varint(out, size);
+    }
+}

@@ -23,4 +23,9 @@ void digest_notes_save(struct storage *storage, struct effects *effects);
 // Makes the next digest_notes_save replace all notes of the keyspace.
 void digest_notes_rewrite(struct storage *storage, uint32_t keyspace);
 
+// Appends the note for a store that has only `slots`, whose records add up to `sums` (SLOTS
+// entries). A slot with another digest is marked as damaged (rule 79).
+void digest_notes_restrict(struct slice note, const struct slot_set *slots, const uint64_t *sums,
+                           struct buf *out);
+
 #endif
