@@ -460,6 +460,15 @@ static uint64_t store_headroom_bytes(void *self)
     return store->full_bytes > used ? store->full_bytes - used : 0;
 }
 
+static uint64_t store_spare_bytes(void *self)
+{
+    const struct store_sim *store = self;
+    if (!store->has_limit)
+        return UINT64_MAX;
+    uint64_t used = used_bytes(store);
+    return store->low_bytes > used ? store->low_bytes - used : 0;
+}
+
 static const struct store_ops store_sim_ops = {
     .put = store_put,
     .remove = store_remove,
@@ -473,6 +482,7 @@ static const struct store_ops store_sim_ops = {
     .fetch = start_fetch,
     .room = store_room,
     .headroom = store_headroom_bytes,
+    .spare = store_spare_bytes,
 };
 
 struct store_sim *store_sim_new(struct timeline *timeline, uint64_t seed, const struct delay *sync)

@@ -98,6 +98,12 @@ static uint64_t headroom(void *self)
     return store_headroom(&watched->inner);
 }
 
+static uint64_t spare(void *self)
+{
+    struct watched_store *watched = self;
+    return store_spare(&watched->inner);
+}
+
 struct store watched_store_port(struct watched_store *watched)
 {
     static const struct store_ops ops = {.put = put,
@@ -112,6 +118,7 @@ struct store watched_store_port(struct watched_store *watched)
                                          .is_cached = is_cached,
                                          .fetch = fetch,
                                          .room = room,
+                                         .spare = spare,
                                          .headroom = headroom};
     return (struct store){.ops = &ops, .self = watched};
 }

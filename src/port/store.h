@@ -164,6 +164,10 @@ struct store_ops {
     // reserve. At 0, the store still has space for deletes. NULL: the store has no such limit.
     uint64_t (*headroom)(void *store);
 
+    // Returns how many bytes of the disk or of the size limit may be used before `room` is low.
+    // UINT64_MAX or NULL: the store has no such limit.
+    uint64_t (*spare)(void *store);
+
     // Why `room` says less than plenty, for people. NULL: the store cannot tell.
     struct store_lack (*lack)(void *store);
 };
@@ -201,6 +205,11 @@ static inline void store_barrier(const struct store *store)
 static inline uint64_t store_headroom(const struct store *store)
 {
     return store->ops->headroom != NULL ? store->ops->headroom(store->self) : UINT64_MAX;
+}
+
+static inline uint64_t store_spare(const struct store *store)
+{
+    return store->ops->spare != NULL ? store->ops->spare(store->self) : UINT64_MAX;
 }
 
 static inline void store_limit_values(const struct store *store, store_value_limit *limit)

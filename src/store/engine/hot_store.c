@@ -272,6 +272,15 @@ static uint64_t headroom(void *self)
     return store->lacks_room ? 0 : store_budget_headroom(&store->budget, &load);
 }
 
+static uint64_t spare(void *self)
+{
+    const struct hot_store *store = self;
+    struct store_load load = pending_load(store);
+    struct store_budget flushed = store->budget;
+    flushed.used_bytes += store_budget_need(&flushed, &load);
+    return store->lacks_room ? 0 : store_budget_spare(&flushed);
+}
+
 static struct store_lack lack(void *self)
 {
     const struct hot_store *store = self;
@@ -292,6 +301,7 @@ static const struct store_ops ops = {.put = put,
                                      .visit_skipped = visit_skipped,
                                      .room = room,
                                      .headroom = headroom,
+                                     .spare = spare,
                                      .lack = lack};
 
 struct store hot_store_port(struct hot_store *store)

@@ -301,6 +301,12 @@ static uint64_t headroom(void *self)
     return hot.ops->headroom(hot.self);
 }
 
+static uint64_t spare(void *self)
+{
+    struct store hot = hot_of(self);
+    return store_spare(&hot);
+}
+
 static struct store_lack lack(void *self)
 {
     struct store hot = hot_of(self);
@@ -323,6 +329,7 @@ static const struct store_ops ops = {.put = put,
                                      .fetch = fetch,
                                      .room = room,
                                      .headroom = headroom,
+                                     .spare = spare,
                                      .lack = lack};
 
 struct store store_logged_port(struct store_logged *store)
