@@ -149,6 +149,9 @@ static bool message_is_spared(unsigned kind)
     // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
+    // These need a catch-up during the fault that limits space, which is rare.
+    if (kind == MESSAGE_COPY_SIZE_WANT || kind == MESSAGE_COPY_SIZE || kind == MESSAGE_SPACE)
+        return true;
     // damage_run.c causes damage.
     if (kind == MESSAGE_DAMAGE || kind == MESSAGE_COMPARE_WANT || kind == MESSAGE_COPIES_WANT ||
         kind == MESSAGE_COPIES)

@@ -113,6 +113,9 @@ struct map_node {
     struct restart restarts[RESTARTS_MAX]; // the newest ones, oldest first
     // The cluster has dealt with any writes that the store lost before this incarnation.
     uint64_t repaired_incarnation;
+    // These need LEVEL_0_4 (core/map/crash_loop.h).
+    uint8_t crashes; // in quick succession
+    bool is_on_probation;
 };
 
 // Who holds a slot. Slots with equal sets share one.

@@ -6,14 +6,16 @@
 
 // The first format knew neither keys of nodes nor optimistic keyspaces, the second one no levels.
 enum { MAP_FORMAT_FIRST = 1, MAP_FORMAT_KEYS = 2, MAP_FORMAT = 3 };
-enum { NODE_LEAVING = 1, NODE_REPLACED = 2 };
+enum { NODE_LEAVING = 1, NODE_REPLACED = 2, NODE_ON_PROBATION = 4, NODE_CRASHES_SHIFT = 4 };
 
 static void encode_node(struct buf *out, const struct map_node *node)
 {
     buf_append_u8(out, node->id);
     buf_append_u8(out, (uint8_t)node->state);
-    buf_append_u8(
-        out, (uint8_t)((node->leaving ? NODE_LEAVING : 0) | (node->replaced ? NODE_REPLACED : 0)));
+    buf_append_u8(out, (uint8_t)((node->leaving ? NODE_LEAVING : 0) |
+                                 (node->replaced ? NODE_REPLACED : 0) |
+                                 (node->is_on_probation ? NODE_ON_PROBATION : 0) |
+                                 node->crashes << NODE_CRASHES_SHIFT));
     buf_append_u64_be(out, node->store_id);
     buf_append_varint(out, node->incarnation);
     buf_append_counted(out, slice_of_text(node->peer_address));
@@ -132,7 +134,11 @@ static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
     in->failed |= state >= NODE_STATE_COUNT;
     out->state = in->failed ? NODE_UP : (enum node_state)state;
     uint8_t flags = cursor_u8(in);
-    in->failed |= (flags & ~(NODE_LEAVING | NODE_REPLACED)) != 0;
+    in->failed |= (flags % (1 << NODE_CRASHES_SHIFT) &
+                   ~(NODE_LEAVING | NODE_REPLACED | NODE_ON_PROBATION)) != 0;
+    out->crashes = flags >> NODE_CRASHES_SHIFT;
+    out->is_on_probation = (flags & NODE_ON_PROBATION) != 0;
+    in->failed |= out->is_on_probation && out->crashes == 0;
     out->leaving = (flags & NODE_LEAVING) != 0;
     out->replaced = (flags & NODE_REPLACED) != 0;
     out->store_id = cursor_u64_be(in);
