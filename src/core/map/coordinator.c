@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "core/map/crash_loop.h"
 #include "core/map/exclusion.h"
 #include "core/map/map_step.h"
 #include "core/map/next_map.h"
@@ -67,6 +68,7 @@ static void see_member(struct coordinator *coordinator, const struct map_node *n
     bool same = same_store && seen->incarnation == node->incarnation && seen->state == node->state;
     if (!same) {
         coordinator->due.down &= ~node_bit(node->id);
+        coordinator->due.stable &= ~node_bit(node->id);
         for (unsigned voter = 1; voter <= NODES_MAX; voter++)
             coordinator->lapsed[voter] &= ~node_bit(node->id);
     }
@@ -327,6 +329,9 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
     for (unsigned i = 0; i < agreement->map.node_count; i++) {
         const struct map_node *node = &agreement->map.nodes[i];
         node_set bit = node_bit(node->id);
+        if (node->is_on_probation && node->state == NODE_UP &&
+            now_us >= coordinator->seen[node->id].since_us + crash_loop_probation_ms(node) * 1000)
+            fate.stable |= bit;
         if (node->state == NODE_UP)
             add_down(&fate, silent & bit, DOWN_SILENT);
         else if (node->state == NODE_DOWN && (silent & bit) == 0 &&
@@ -351,15 +356,18 @@ void coordinator_watch(struct coordinator *coordinator, const struct agreement *
     struct wants_fate fate = {0};
     if (agreement_is_voter(agreement))
         fate = fate_of_members(coordinator, agreement, now_us);
-    bool any = (fate.down | fate.up | fate.repair) != 0;
+    bool any = (fate.down | fate.up | fate.repair | fate.stable) != 0;
     bool same = fate.down == coordinator->due.down && fate.up == coordinator->due.up &&
-                fate.repair == coordinator->due.repair;
+                fate.repair == coordinator->due.repair && fate.stable == coordinator->due.stable;
     coordinator->due = fate;
     if (!any)
         coordinator->due_us = 0;
     else if (coordinator->due_us == 0)
         coordinator->due_us = now_us;
     coordinator->look |= any && !same;
+    struct space_shortages shortages = health_space_shortages(&coordinator->health);
+    coordinator->look |= memcmp(&shortages, &coordinator->shortages, sizeof shortages) != 0;
+    coordinator->shortages = shortages;
 }
 
 // --- proposing
@@ -432,7 +440,10 @@ static struct wants_fate fate_with_requests(const struct coordinator *coordinato
     // An exclusion assumes that all other members stay up, so it is reconsidered in the next epoch.
     if (excludes && (wants->stopping & cluster_map_live(map)) != 0)
         fate.down = 0;
-    add_down(&fate, wants->stopping, DOWN_STOPPED);
+    for (node_id id = node_set_first(wants->stopping); id != NODE_NONE;
+         id = node_set_after(wants->stopping, id))
+        add_down(&fate, node_bit(id),
+                 node_set_has(wants->stuck_by[id], id) ? DOWN_STUCK : DOWN_STOPPED);
     // The report of a stuck member may name the other end of the same broken link.
     if (!excludes)
         add_down(&fate, most_stuck(map, wants), DOWN_STUCK);
@@ -471,6 +482,7 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     if (coordinator->proven_us != 0)
         effects_wake(effects, coordinator->proven_us);
     wants->fate = fate_with_requests(coordinator, &agreement->map);
+    wants->shortages = coordinator->shortages;
     wants->prefixes = &coordinator->prefixes;
     if (!next_map_compute(&agreement->map, wants, &next))
         return;

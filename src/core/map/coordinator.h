@@ -47,6 +47,7 @@ struct coordinator {
     uint64_t down_us[NODES_MAX + 1];        // since when a member is down; 0: it is not
     uint64_t held_until_us[NODES_MAX + 1];  // who fell often stays down for a while
     unsigned falls[NODES_MAX + 1];
+    struct space_shortages shortages; // as they were last reported
     uint64_t repair_delay_us;
     struct prefixes prefixes; // what suspects have that nobody else surely has
     struct health health;     // the members' reports of broken links and slow disks

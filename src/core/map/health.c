@@ -145,6 +145,25 @@ node_set health_hung_disks(const struct health *health)
     return hung;
 }
 
+struct space_shortages health_space_shortages(const struct health *health)
+{
+    node_set reporting = health->reporting;
+    struct space_shortages shortages = {0};
+    for (node_id id = node_set_first(reporting); id != NODE_NONE;
+         id = node_set_after(reporting, id)) {
+        shortages.home |= health->members[id].space.home_bytes > 0 ? node_bit(id) : 0;
+        shortages.total |= health->members[id].space.total_bytes > 0 ? node_bit(id) : 0;
+    }
+    return shortages;
+}
+
+uint64_t health_missing_mib(const struct health *health, node_id id)
+{
+    uint64_t bytes =
+        node_set_has(health->reporting, id) ? health->members[id].space.total_bytes : 0;
+    return bytes > 0 ? ((bytes - 1) >> 20) + 1 : 0;
+}
+
 bool health_has_faults(const struct health *health, const struct cluster_map *map)
 {
     for (unsigned i = 0; i < map->node_count; i++)

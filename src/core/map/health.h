@@ -31,6 +31,18 @@ struct damage_report {
     uint64_t unverified_slots; // that had no intact copy, since the process started
 };
 
+// How much more free space a member needs before it copies slots (rule 77).
+struct space_report {
+    uint64_t home_bytes;  // for the slots that are permanently assigned to it
+    uint64_t total_bytes; // for those and the slots of which it is a stand-in
+};
+
+// The members that report a shortage of each kind.
+struct space_shortages {
+    node_set home;
+    node_set total;
+};
+
 struct latency_report {
     node_set slow_links; // the members to which the round trip has become slow (rule 73)
     node_set unheard_by; // the members that have reported to the sender that they do not hear it
@@ -45,6 +57,7 @@ struct member_health {
     struct health_report report;
     struct latency_report latency;
     struct damage_report damage;
+    struct space_report space;
 };
 
 struct health {
@@ -109,6 +122,11 @@ node_set health_slow_disks(const struct health *health);
 #define DISK_HUNG_LATENCY_US UINT64_C(2000000)
 
 node_set health_hung_disks(const struct health *health);
+
+struct space_shortages health_space_shortages(const struct health *health);
+
+// Returns the member's whole shortage, rounded up, or 0 if it has no current report.
+uint64_t health_missing_mib(const struct health *health, node_id id);
 
 // Returns whether any member has a slow disk, or a slow or broken link.
 bool health_has_faults(const struct health *health, const struct cluster_map *map);

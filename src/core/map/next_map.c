@@ -4,6 +4,7 @@
 #include "core/map/next_map.h"
 
 #include "base/check.h"
+#include "core/map/crash_loop.h"
 #include "core/map/next_members.h"
 #include "core/map/next_slots.h"
 #include "core/map/next_targets.h"
@@ -258,6 +259,7 @@ static void hand_over(struct cluster_map *map, const struct change *change, node
 {
     unsigned index = keyspace_index(map, change->keyspace);
     struct replica_set *set = &map->keyspaces[index].sets[0];
+    progress->changed |= crash_loop_end_probation(map, node_bit(change->node) & ~spared);
     if (set->target_primary == change->node || node_set_has(spared, change->node) ||
         (progress->changed_keyspaces >> index & 1) != 0)
         return;

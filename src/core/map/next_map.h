@@ -10,7 +10,7 @@
 // hold what they hold, then they are removed.
 //
 // What a step does, slot by slot
-//  1. joiners that are not live targets stop joining; reported ones are promoted;
+//  1. joiners that are not live targets, or lack space, stop joining; reported ones are promoted;
 //  2. nodes that are not live leave the in-sync set of a shard that has a write to commit (rule 17)
 //     or that splits (rule 72). They stay while fewer than `min_in_sync` replicas are live;
 //  3. when all targets are live and in sync, others leave the list;

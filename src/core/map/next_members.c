@@ -1,5 +1,6 @@
 #include "core/map/next_members.h"
 
+#include "core/map/crash_loop.h"
 #include "core/map/rollback.h"
 #include "core/map/voters.h"
 #include "core/map/zones.h"
@@ -117,6 +118,7 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
     if (admit->claim == CLAIM_TRUSTED)
         progress->trusted |= node_bit(node->id);
     rollback_note_restart(map, node, admit);
+    crash_loop_note_restart(map, node, admit->incarnation);
     node->incarnation = admit->incarnation;
     node->level = admit->level;
     memcpy(node->peer_address, admit->peer_address, sizeof node->peer_address);
@@ -157,6 +159,7 @@ void next_members_set_zones(struct cluster_map *map, const struct wants *wants,
 void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *fate,
                              struct progress *progress)
 {
+    progress->changed |= crash_loop_end_probation(map, fate->stable);
     for (unsigned i = 0; i < map->node_count; i++) {
         struct map_node *node = &map->nodes[i];
         if (node->state == NODE_UP && node_set_has(fate->down, node->id)) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/map/crash_loop.h"
 #include "core/map/prefixes.h"
 #include "core/map/primary_placement.h"
 
@@ -9,10 +10,12 @@
 
 // The choice does not depend on the slot, so a shard fails over as a whole. `turn` spreads the
 // shards of different nodes and keyspaces over the candidates.
-static node_id choose_primary(const struct replica_set *set, node_set live,
+static node_id choose_primary(const struct replica_set *set, node_set live, node_set on_probation,
                               struct primary_preference preference, unsigned turn)
 {
     node_set candidates = set->in_sync & live;
+    if ((candidates & ~on_probation) != 0)
+        candidates &= ~on_probation;
     if (node_set_has(candidates, set->target_primary))
         return set->target_primary;
     candidates = primary_preference_narrow(preference, candidates);
@@ -26,18 +29,21 @@ bool next_slots_choose_primaries(const struct cluster_map *map, const struct key
                                  struct replica_set *slots)
 {
     node_set live = cluster_map_live(map);
+    node_set on_probation = crash_loop_on_probation(map);
     struct primary_preference preference = primary_preference_of(map, keyspace);
     // Who may have all slots; nobody for a while, perhaps, where lists differ.
     struct replica_set all = slots[0];
     for (unsigned slot = 0; slot < SLOTS; slot++)
         all.in_sync &= slots[slot].in_sync;
-    node_id one =
-        keyspace_has_one_primary(keyspace) ? choose_primary(&all, live, preference, 0) : NODE_NONE;
+    node_id one = keyspace_has_one_primary(keyspace)
+                      ? choose_primary(&all, live, on_probation, preference, 0)
+                      : NODE_NONE;
     bool changed = false;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         unsigned turn = keyspace->id + slots[slot].target_primary;
-        node_id primary =
-            one != NODE_NONE ? one : choose_primary(&slots[slot], live, preference, turn);
+        node_id primary = one != NODE_NONE
+                              ? one
+                              : choose_primary(&slots[slot], live, on_probation, preference, turn);
         changed |= slots[slot].primary != primary;
         slots[slot].primary = primary;
     }
@@ -74,9 +80,16 @@ static node_set reported(const struct slots_step *step, uint32_t keyspace,
     return nodes & set->joining;
 }
 
+// Returns the targets that have the space to copy the slot (rule 77).
+static node_set targets_with_space(const struct slots_step *step, const struct replica_set *set)
+{
+    const struct space_shortages *shortages = &step->wants->shortages;
+    return set->target & ~shortages->home & ~(shortages->total & set->stand_ins);
+}
+
 static void begin_joins(const struct slots_step *step, struct replica_set *set, node_set live)
 {
-    node_set missing = set->target & live & ~set->in_sync;
+    node_set missing = targets_with_space(step, set) & live & ~set->in_sync;
     if (missing == 0 || set->joining != 0 || (set->in_sync & live) == 0)
         return;
     set->joining = missing;
@@ -131,7 +144,7 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
     node_set promoted = set->joining != 0 ? reported(step, keyspace, set, slot) : 0;
     settle_doubt(step, keyspace, slot, live, set);
     node_set in_sync_before = set->in_sync;
-    set->joining &= live & set->target & ~step->restarted;
+    set->joining &= live & targets_with_space(step, set) & ~step->restarted;
     promoted &= set->joining;
     set->in_sync |= promoted;
     set->joining &= ~promoted;
@@ -218,7 +231,8 @@ static bool step_together(const struct slots_step *step, const struct keyspace *
     struct replica_set set = slots[0];
     bool is_asked = shrinks_of(step->wants, keyspace->id) != NULL;
     step_slot(step, keyspace->id, SLOTS, live, is_asked ? SHRINK_EARLIER : SHRINK_NONE, &set);
-    set.primary = choose_primary(&set, live, primary_preference_of(step->map, keyspace), 0);
+    set.primary = choose_primary(&set, live, crash_loop_on_probation(step->map),
+                                 primary_preference_of(step->map, keyspace), 0);
     bool changed = !replica_set_equal(&set, &slots[0]);
     for (unsigned slot = 0; slot < SLOTS && changed; slot++)
         slots[slot] = set;
@@ -234,7 +248,8 @@ static bool is_stable(const struct slots_step *step, const struct keyspace *keys
         return false;
     struct replica_set next = *set;
     step_slot(step, keyspace->id, 0, live, may_shrink ? SHRINK_EARLIER : SHRINK_NONE, &next);
-    next.primary = choose_primary(&next, live, primary_preference_of(step->map, keyspace), 0);
+    next.primary = choose_primary(&next, live, crash_loop_on_probation(step->map),
+                                  primary_preference_of(step->map, keyspace), 0);
     return replica_set_equal(&next, set);
 }
 

@@ -21,6 +21,7 @@ void wants_clear(struct wants *wants)
     memset(wants->stuck_by, 0, sizeof wants->stuck_by);
     wants->spared = 0;
     wants->unproven = 0;
+    wants->shortages = (struct space_shortages){0};
     wants->zoned = 0;
     wants->admit_count = 0;
     wants->change_count = 0;

@@ -6,6 +6,7 @@
 #ifndef BRUSIO_CORE_MAP_WANTS_H
 #define BRUSIO_CORE_MAP_WANTS_H
 
+#include "core/map/health.h"
 #include "model/cluster_map.h"
 #include "model/request.h"
 #include "wire/slot_set.h"
@@ -55,6 +56,7 @@ struct wants_fate {
     node_set down;                           // to be taken for dead
     node_set up;                             // are back
     node_set repair;                         // down for so long that others take their place
+    node_set stable;                         // have stayed up for their probation
     enum down_reason reasons[NODES_MAX + 1]; // by node id, for the nodes in `down`
 };
 
@@ -69,6 +71,8 @@ struct wants {
     node_set unproven; // members that may not begin to vote yet. Never on the wire
     node_set zoned;    // members that announce their zone
     char zones[NODES_MAX + 1][ZONE_BYTES_MAX + 1]; // by node id, for the nodes in `zoned`
+    // members that may not be learners. Never on the wire
+    struct space_shortages shortages;
     unsigned admit_count;
     struct want_admit admits[WANT_ADMITS_MAX];
     unsigned change_count;

@@ -43,6 +43,13 @@ void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
                                message->repairs, message->unverified_slots};
 }
 
+void health_reporter_on_space(struct health_reporter *reporter, node_id from,
+                              const struct message_space *message)
+{
+    reporter->health->members[from].space =
+        (struct space_report){message->home_bytes, message->total_bytes};
+}
+
 void health_reporter_on_latency(struct health_reporter *reporter, const struct map_node *from,
                                 const struct message *message, uint64_t now_us)
 {
@@ -96,6 +103,25 @@ static void send_damage(const struct health_reporter *reporter, struct effects *
                        &message);
 }
 
+static void send_space(const struct health_reporter *reporter, struct effects *effects)
+{
+    struct message message = {.kind = MESSAGE_SPACE,
+                              .space = {reporter->space.home_bytes, reporter->space.total_bytes}};
+    agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
+                       &message);
+}
+
+// Returns whether a shortage has begun or ended.
+static bool update_space(struct health_reporter *reporter, node_id self)
+{
+    struct space_report *known = &reporter->health->members[self].space;
+    bool has_changed = (known->home_bytes > 0) != (reporter->space.home_bytes > 0) ||
+                       (known->total_bytes > 0) != (reporter->space.total_bytes > 0);
+    *known = reporter->space;
+    reporter->has_lacked_space |= has_changed;
+    return has_changed;
+}
+
 static void send_report(struct health_reporter *reporter, struct effects *effects)
 {
     const struct health_report *own = &reporter->own;
@@ -109,6 +135,8 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
     send_latency(reporter, effects);
     if (reporter->has_had_damage)
         send_damage(reporter, effects);
+    if (reporter->has_lacked_space)
+        send_space(reporter, effects);
     reporter->sent_us = effects->now_us;
 }
 
@@ -127,7 +155,8 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     *damage = reporter->damage;
     reporter->has_had_damage |= has_new_damage;
     node_set unheard_by = health_unheard_by(reporter->health, self) & ~unheard;
-    bool has_changed = has_new_damage || reporter->changed_us == 0 || unheard != own->unheard ||
+    bool has_changed = update_space(reporter, self) || has_new_damage ||
+                       reporter->changed_us == 0 || unheard != own->unheard ||
                        unheard_by != reporter->unheard_by ||
                        reporter->disk.slowness.is_slow != own->has_slow_disk;
     if (has_changed)

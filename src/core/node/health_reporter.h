@@ -26,6 +26,8 @@ struct health_reporter {
     uint64_t sent_us;
     struct damage_report damage; // set by the node
     bool has_had_damage;
+    struct space_report space; // set by the node
+    bool has_lacked_space;
 };
 
 // Initializes the reporter. `version` is the program's version; it is copied and may be NULL.
@@ -38,11 +40,13 @@ void health_reporter_init(struct health_reporter *reporter, const struct agreeme
 void health_reporter_on_message(struct health_reporter *reporter, node_id from,
                                 const struct message_health *message, uint64_t now_us);
 
-// The same for LATENCY and DAMAGE messages.
+// The same for LATENCY, DAMAGE and SPACE messages.
 void health_reporter_on_latency(struct health_reporter *reporter, const struct map_node *from,
                                 const struct message *message, uint64_t now_us);
 void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
                                const struct message_damage *message);
+void health_reporter_on_space(struct health_reporter *reporter, node_id from,
+                              const struct message_space *message);
 
 // Updates this node's health report and sends it when due. Call this at least once per heartbeat.
 void health_reporter_tick(struct health_reporter *reporter, struct effects *effects);

@@ -82,8 +82,11 @@ void membership_stop_wants(struct membership *membership, struct wants *wants, b
     if (membership->stop_us == 0)
         return;
     membership->leaves |= drained || now_us >= membership->stop_us + paced(membership, DRAIN_US);
-    if (membership->leaves)
-        wants->stopping |= own_bit_if_up(membership);
+    node_set self = membership->leaves ? own_bit_if_up(membership) : 0;
+    wants->stopping |= self;
+    // The map must not record an orderly stop (rule 78).
+    if (self != 0 && membership->has_failed)
+        wants_add_stuck(wants, node_set_first(self), self);
 }
 
 bool membership_has_left(const struct membership *membership)

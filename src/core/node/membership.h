@@ -54,6 +54,7 @@ struct membership {
     uint64_t leases_asked_us;
     node_set lapsed;  // as told last
     uint64_t stop_us; // when it was told to leave; 0: it was not
+    bool has_failed;  // it leaves because its data store has failed
     bool leaves;      // wishes to be taken for dead, and renews no lease
 };
 

@@ -1,6 +1,7 @@
 #include "prog/brusiod/health_watch.h"
 
 #include "base/log.h"
+#include "core/map/crash_loop.h"
 #include "host/warnings.h"
 
 enum { CHECK_INTERVAL_MS = 500 };
@@ -19,6 +20,36 @@ static void log_disks(struct health_watch *watch, const struct health *health)
         else
             log_line(LOG_INFO, "the disk of node %u is no longer slow", id);
     }
+}
+
+static void log_shortages(struct health_watch *watch, const struct health *health)
+{
+    node_set lacking = health_space_shortages(health).total;
+    node_set changed = (lacking ^ watch->shortages) & health->reporting;
+    watch->shortages ^= changed;
+    for (node_id id = node_set_first(changed); id != NODE_NONE; id = node_set_after(changed, id)) {
+        if (node_set_has(lacking, id))
+            log_line(
+                LOG_WARNING,
+                "node %u cannot copy its slots, because it lacks at least %llu MiB; free space on "
+                "its disk, or raise its --store-bytes-max",
+                id, (unsigned long long)health_missing_mib(health, id));
+        else
+            log_line(LOG_INFO, "node %u no longer lacks space for its slots", id);
+    }
+}
+
+static void log_crash_loops(struct health_watch *watch, const struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->node_count; i++) {
+        const struct map_node *node = &map->nodes[i];
+        if (node->is_on_probation && !node_set_has(watch->on_probation, node->id))
+            log_line(LOG_WARNING,
+                     "node %u keeps crashing, so other replicas remain the primaries until it has "
+                     "run for %llu seconds; check its log",
+                     node->id, (unsigned long long)crash_loop_probation_ms(node) / 1000);
+    }
+    watch->on_probation = crash_loop_on_probation(map);
 }
 
 // Logs the links between nodes that have broken or recovered. A link must be broken in two
@@ -96,7 +127,9 @@ void health_watch_poll(struct health_watch *watch, const struct host *host, uint
         return;
     watch->check_ms = now_ms + CHECK_INTERVAL_MS;
     log_risks(watch, host);
+    log_crash_loops(watch, map);
     log_disks(watch, host_health(host));
+    log_shortages(watch, host_health(host));
     for (unsigned i = 0; i < map->node_count; i++) {
         log_links(watch, host_health(host), map, map->nodes[i].id);
         log_slow_links(watch, host_health(host), map->nodes[i].id);

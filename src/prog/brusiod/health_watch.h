@@ -1,6 +1,6 @@
 // Logs when a member's disk becomes slow or a link between two members breaks or becomes slow, and
 // when the fault ends. These faults are logged even if the cluster cannot exclude the node.
-// Also logs when a condition of host/warnings.h begins and ends.
+// Also logs when a shortage of space or a condition of host/warnings.h begins and ends.
 #ifndef BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 #define BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 
@@ -8,8 +8,10 @@
 #include "prog/brusiod/damage_watch.h"
 
 struct health_watch {
-    uint64_t check_ms;   // time of the next check
-    node_set slow_disks; // the nodes whose slow disk has been logged
+    uint64_t check_ms;     // time of the next check
+    node_set slow_disks;   // the nodes whose slow disk has been logged
+    node_set shortages;    // the nodes whose lack of space has been logged
+    node_set on_probation; // as last logged
     // For each node ID: the nodes with higher IDs to which its link is broken. `seen_links` is the
     // result of the last check, and `logged_links` is what has been logged.
     node_set seen_links[NODES_MAX + 1];

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "core/map/crash_loop.h"
 #include "core/map/map_step.h"
 #include "core/map/next_map.h"
 #include "core/map/next_slots.h"
@@ -134,7 +135,8 @@ static void assert_slot_explained(const struct map_walk *walk, uint32_t keyspace
     // A join that goes on keeps its id, and nobody else begins beside it.
     if ((before->joining & after->joining & same) != 0)
         assert_int_equal(after->join_epoch, before->join_epoch);
-    if (node_set_has(after->in_sync & live, after->target_primary))
+    node_set stable = after->in_sync & live & ~crash_loop_on_probation(&walk->next);
+    if (node_set_has(stable != 0 ? stable : after->in_sync & live, after->target_primary))
         assert_int_equal(after->primary, after->target_primary);
 }
 

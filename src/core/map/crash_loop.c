@@ -1,0 +1,40 @@
+#include "core/map/crash_loop.h"
+
+enum { CRASHES_TOLERATED = 2, CRASHES_MAX = 8, PROBATION_MS = 5 * 1000, QUICK_MS = 30 * 1000 };
+
+uint64_t crash_loop_probation_ms(const struct map_node *node)
+{
+    return node->crashes > CRASHES_TOLERATED
+               ? (uint64_t)PROBATION_MS << (node->crashes - CRASHES_TOLERATED - 1)
+               : 0;
+}
+
+// An incarnation is the time at which its process started (rule 2). A node may crash only as a
+// primary, so the time on probation does not show that it has recovered.
+void crash_loop_note_restart(const struct cluster_map *map, struct map_node *node,
+                             uint64_t incarnation)
+{
+    if (!cluster_map_speaks(map, LEVEL_0_4) || node->down_reason == DOWN_STOPPED)
+        node->crashes = 0;
+    else if (incarnation - node->incarnation >= crash_loop_probation_ms(node) + QUICK_MS)
+        node->crashes = 1;
+    else if (node->crashes < CRASHES_MAX)
+        node->crashes++;
+    node->is_on_probation = node->crashes > CRASHES_TOLERATED;
+}
+
+node_set crash_loop_on_probation(const struct cluster_map *map)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        nodes |= map->nodes[i].is_on_probation ? node_bit(map->nodes[i].id) : 0;
+    return nodes;
+}
+
+bool crash_loop_end_probation(struct cluster_map *map, node_set nodes)
+{
+    nodes &= crash_loop_on_probation(map);
+    for (unsigned i = 0; i < map->node_count; i++)
+        map->nodes[i].is_on_probation &= !node_set_has(nodes, map->nodes[i].id);
+    return nodes != 0;
+}
