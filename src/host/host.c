@@ -565,7 +565,7 @@ void host_on_wake(struct host *host)
     host->commit_all = true;
     const struct store *data = &host->ports.data;
     if (data->ops->room(data->self) == STORE_ROOM_NONE)
-        fail_data(host, ERR_FULL);
+        fail_data(host, host_lack(host).of != STORE_LACK_NOTHING ? ERR_FULL : ERR_IO);
     run(host, &event);
 }
 

@@ -119,8 +119,7 @@ class Jobs(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_a_pop_without_a_confirmation_is_found(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..4", "--break", "confirm-waiter")
-        self.assertIn("was acknowledged and is lost", run.stdout)
+        self.assert_found("confirm-waiter", range(1, 40), "was acknowledged and is lost")
 
     @seeds.needs_mutants
     def test_an_exit_before_the_replies_is_found(self) -> None:

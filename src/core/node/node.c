@@ -285,6 +285,10 @@ static void on_liveness(struct node *node, struct effects *effects, uint64_t pee
         health_reporter_on_damage(&node->health_reporter, from->id, &message->damage);
         return;
     }
+    if (message->kind == MESSAGE_SPACE) {
+        health_reporter_on_space(&node->health_reporter, from->id, &message->space);
+        return;
+    }
     if (message->kind == MESSAGE_LATENCY) {
         health_reporter_on_latency(&node->health_reporter, from, message, effects->now_us);
         return;
@@ -608,6 +612,7 @@ static void tick_member(struct node *node, struct effects *effects)
     cluster_clock_tick(&node->clock, effects);
     node->strong.execution.time = node_time(node, effects->now_us);
     node->health_reporter.damage = integrity_summary(strong_integrity(&node->strong));
+    node->health_reporter.space = node->strong.catch_up.space.shortage;
     health_reporter_tick(&node->health_reporter, effects);
     node->agreement.busy.hung_disks = health_hung_disks(&node->coordinator.health);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
@@ -758,6 +763,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         router_stop(&node->router, effects);
         break;
     case NODE_EVENT_DATA_FAILED:
+        node->membership.has_failed = true;
         membership_stop(&node->membership, event->now_us);
         strong_on_data_failed(&node->strong, effects);
         break;

@@ -7,7 +7,9 @@ static bool awaits_slots(const struct cluster_map *map, node_id self)
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             const struct replica_set *set = &map->keyspaces[i].sets[j];
-            if (node_set_has(set->target & ~set->in_sync, self))
+            // A stand-in that lacks space may never copy its slots (rule 77).
+            node_set dropped = set->primary != NODE_NONE ? set->stand_ins & ~set->joining : 0;
+            if (node_set_has(set->target & ~set->in_sync & ~dropped, self))
                 return true;
         }
     }

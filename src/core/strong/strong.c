@@ -68,6 +68,7 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
     quota_set_on_map(&strong->execution.quotas);
     eviction_on_map(&strong->cleanup);
     sync_sessions_on_map(&strong->catch_up);
+    copy_space_continue(&strong->catch_up.space, &strong->storage, effects);
     learner_on_map(strong->catch_up.learner, effects);
     repair_on_map(&strong->repair);
     comparison_on_map(&strong->comparison);
@@ -95,6 +96,7 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     slot_pasts_on_map(&strong->storage.pasts, map,
                       strong->local.live ? strong->local.self : NODE_NONE);
     promotion_on_map(&strong->catch_up);
+    copy_space_on_map(&strong->catch_up.space, &strong->storage);
     if (named && !strong->failed)
         digests_on_map(&strong->storage);
     collection_cache_clear(&strong->storage.cache);
@@ -145,6 +147,7 @@ static void continue_jobs(struct strong *strong, struct effects *effects)
     if (strong->failed)
         return;
     slot_checks_run(&strong->storage, effects);
+    copy_space_continue(&strong->catch_up.space, &strong->storage, effects);
     learner_continue(strong->catch_up.learner, effects);
     repair_continue(&strong->repair, effects);
     salvage_continue(&strong->salvage, effects);
@@ -319,6 +322,10 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_BARRIER_WANT:
     case MESSAGE_BARRIER:
         parting_on_message(&strong->cleanup, effects, from, message);
+        break;
+    case MESSAGE_COPY_SIZE_WANT:
+    case MESSAGE_COPY_SIZE:
+        copy_space_on_message(&strong->catch_up.space, &strong->storage, effects, from, message);
         break;
     case MESSAGE_KEYS_READ:
         key_uses_on_report(strong->execution.uses, &message->keys_read);

@@ -246,6 +246,7 @@ TEST(test_node_leaving__a_node_whose_store_failed_leaves)
     assert_true(node_bench_gave(bench, read, "1"));
     node_bench_run(bench, 500 * BENCH_MS);
     assert_int_equal(node_bench_state(bench, 1, 3), NODE_DOWN);
+    assert_int_equal(cluster_map_node(node_map(bench->nodes[1].node), 3)->down_reason, DOWN_STUCK);
     assert_true(node_has_left(bench->nodes[3].node));
     node_bench_kill(bench, 2);
     node_bench_run(bench, 5 * BENCH_SECOND);

@@ -191,6 +191,31 @@ TEST(test_availability__a_full_node_does_not_stop_puts_to_slots_that_it_lacks)
     bench_free(bench);
 }
 
+TEST(test_availability__a_full_learner_does_not_stop_puts)
+{
+    struct strong_bench *bench = shard_bench_new();
+    scenario_map(bench, EVERYONE, bench_set(ALL, node_bit(J), bench->map.epoch + 1, P));
+    scenario_set_full(bench, J, true);
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, KEY, "value")), ERR_OK);
+    bench_free(bench);
+}
+
+static enum store_room report_failure(void *store)
+{
+    (void)store;
+    return STORE_ROOM_NONE;
+}
+
+TEST(test_availability__a_failed_store_is_not_announced_as_full)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct store_ops failed = *bench->nodes[B]->reader.ops;
+    failed.room = report_failure;
+    bench->nodes[B]->reader.ops = &failed;
+    assert_false(strong_is_full(&bench->nodes[B]->strong));
+    bench_free(bench);
+}
+
 TEST(test_availability__a_node_whose_store_has_failed_serves_nothing)
 {
     struct strong_bench *bench = shard_bench_new();

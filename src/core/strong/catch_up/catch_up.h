@@ -4,6 +4,7 @@
 #define BRUSIO_CORE_STRONG_CATCH_UP_CATCH_UP_H
 
 #include "base/random.h"
+#include "core/strong/catch_up/copy_space.h"
 #include "core/strong/catch_up/promotion.h"
 #include "core/strong/replication/replication.h"
 
@@ -21,6 +22,7 @@ struct catch_up {
     struct rng rng;
     struct learner *learner;
     struct promotions promotions;
+    struct copy_space space;
     struct list sessions; // sync_session.h
 
     size_t sync_range_items;   // SYNC_RANGE_ITEMS, or fewer in tests

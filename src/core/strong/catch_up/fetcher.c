@@ -110,6 +110,8 @@ static bool may_fetch(const struct fetcher *fetcher, struct effects *effects)
 {
     const struct catch_up *catch_up = fetcher->peer->catch_up;
     const struct tail *tail = &catch_up->storage->tail;
+    if (!is_repair(fetcher) && !copy_space_suffices(&catch_up->space, catch_up->storage))
+        return false;
     if (storage_headroom(catch_up->storage) < HEADROOM_BYTES_MIN)
         effects_wake(effects, effects->now_us + STORE_ROOM_STALE_MS * UINT64_C(1000));
     else if (!is_repair(fetcher) && effects->now_us < catch_up->promotions.paced_us)

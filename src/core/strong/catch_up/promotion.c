@@ -107,7 +107,10 @@ static bool next_promotion(const struct catch_up *catch_up, const struct map_key
 void promotion_wants(const struct catch_up *catch_up, struct wants *out)
 {
     const struct cluster_map *map = &catch_up->local->agreement->map;
-    for (unsigned i = 0; catch_up->promotions.is_learner && i < map->keyspace_count; i++) {
+    if (!catch_up->promotions.is_learner ||
+        !copy_space_permits_promotion(&catch_up->space, catch_up->storage))
+        return;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
         struct want_promote promote = {.keyspace = map->keyspaces[i].keyspace.id,
                                        .node = catch_up->local->self,
                                        .incarnation =

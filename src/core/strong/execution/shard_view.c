@@ -268,8 +268,8 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
                             execution->local->self)};
     txn_begin(&execution->txn, &setting);
     if (may_write) {
-        view->lacks_room =
-            (shard->followers & execution->full) != 0 || storage_is_full(execution->storage);
+        view->lacks_room = (shard->followers & shard->set->in_sync & execution->full) != 0 ||
+                           storage_is_full(execution->storage);
         check_room(view, quota_set_find_limited(&execution->quotas, shard->keyspace));
     }
     return &execution->txn;

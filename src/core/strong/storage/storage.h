@@ -76,10 +76,10 @@ WARN_UNUSED enum err storage_init(struct storage *storage, const struct local_no
                                   const struct store *data);
 void storage_release(struct storage *storage);
 
-// Returns whether the store has no room for what users add.
+// Returns whether the store has no room for what users add. A failed store is not full.
 static inline bool storage_is_full(const struct storage *storage)
 {
-    return storage->data->ops->room(storage->data->self) != STORE_ROOM_PLENTY;
+    return storage->data->ops->room(storage->data->self) == STORE_ROOM_LOW;
 }
 
 // Returns how many bytes of records the store can still take, including its reserve.
