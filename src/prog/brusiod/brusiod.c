@@ -88,6 +88,7 @@ struct daemon {
     struct rebuild rebuild;
     struct damaged_store damaged_store;
     bool has_damaged_data;
+    bool is_rebuilt; // the store is suspect because it is new, and not after a power loss
     bool is_signaled;
     struct daemon_advice advice;
     struct clock_watch clock_watch;
@@ -274,7 +275,7 @@ static void end_suspicion(struct daemon *daemon)
     if (!store_logged_suspect(daemon->data))
         return;
     unsigned alone = rebuild_sole_slots(host_map(daemon->host), host_status(daemon->host).self);
-    if (alone > 0)
+    if (alone > 0 && !daemon->is_rebuilt)
         log_line(LOG_WARNING,
                  "%u slots have no replica that is known to have every write, so they use "
                  "this node's data: "
@@ -542,8 +543,7 @@ static enum err open_stores(struct daemon *daemon, struct errmsg *detail)
     if (daemon->advice.is_new)
         error = unmounted_check(directory, detail);
     if (error == ERR_OK)
-        error = rebuild_begin(&daemon->rebuild, directory, daemon->options->rebuild,
-                              daemon->options->force, detail);
+        error = rebuild_begin(&daemon->rebuild, daemon->options, detail);
     if (error == ERR_OK)
         error = open_voter(daemon, path, detail);
     if (error == ERR_OK)
@@ -619,7 +619,8 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                           strerror(errno));
     if (store_logged_suspect(daemon->data))
         config.claim = options->trust_store ? CLAIM_TRUSTED : CLAIM_SUSPECT;
-    if (config.claim != CLAIM_WHOLE && !daemon->damaged_store.is_empty) {
+    daemon->is_rebuilt = daemon->damaged_store.is_empty;
+    if (config.claim != CLAIM_WHOLE && !daemon->is_rebuilt) {
         log_line(LOG_WARNING,
                  "after a power loss, this node's store may be missing acknowledged writes; %s",
                  options->trust_store
@@ -859,11 +860,11 @@ static void raise_open_files(rlim_t enough)
         log_line(LOG_WARNING, "cannot raise the open file limit: %s", strerror(errno));
 }
 
-// Returns true if the node can start over with an empty data store.
+// Returns true if the node can start over with a new data store.
 static bool replace_damaged_data(const struct daemon_options *options)
 {
     struct errmsg reason = {"the node was started with --trust-store"};
-    if (!options->trust_store && damaged_store_replace(options->data_directory, &reason) == ERR_OK)
+    if (!options->trust_store && damaged_store_replace(options, &reason) == ERR_OK)
         return true;
     log_line(LOG_ERROR, "the damaged store is not rebuilt automatically: %s", reason.text);
     return false;

@@ -149,8 +149,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                             "rejoin as a new node and copy the data from other\n"
                                             "replicas. Requires a quorum of the other voters. The\n"
                                             "old node id is removed"),
-    [OPTION_FORCE] = SPEC_FLAG("force", "with --rebuild: move the stores aside even if they\n"
-                                        "have the last in-sync copy of some keys"),
+    [OPTION_FORCE] = SPEC_FLAG("force", "rebuild a damaged store even if the last in-sync\n"
+                                        "copy of some keys may be outdated or, with\n"
+                                        "--rebuild, is left behind"),
     [OPTION_PEER] = SPEC_FLAG("peer", "run as a non-member (roaming) peer, which stores only\n"
                                       "optimistic keyspaces and works offline. --join may\n"
                                       "list members or other peers. It needs no inbound\n"
@@ -578,8 +579,6 @@ static bool is_whole(const struct daemon_options *options)
     if (options->redis_tls && (options->https_certificate == NULL || !has_redis))
         return option_refuse("missing option",
                              "--redis-tls requires --redis and --https-certificate");
-    if (options->force && !options->rebuild)
-        return option_refuse("missing option", "--force requires --rebuild");
     if (options->init && options->rebuild)
         return option_refuse("conflicting options", "--init and --rebuild");
     if (options->roams && (options->init || options->rebuild || options->trust_store))

@@ -1,7 +1,7 @@
 #include "prog/brusiod/damaged_store.h"
 
 #include "base/log.h"
-#include "prog/brusiod/rebuild.h"
+#include "prog/brusiod/carry_over.h"
 #include "prog/offline/offline_voter.h"
 #include "store/common/store_suspicion.h"
 
@@ -18,8 +18,10 @@
 #define DAMAGED "data.damaged"
 #define REPLACED "data.replaced"
 #define EMPTY_FILE "brusio.empty"
+#define KEEP_FILE                                                                                  \
+    "brusio.keep" // in a damaged store with unreadable data that may exist nowhere else
 
-enum { OPEN_DIRECTORIES_MAX = 4, NAME_BYTES_MAX = 64 };
+enum { OPEN_DIRECTORIES_MAX = 4, NAME_BYTES_MAX = 64, KEPT_MAX = 1000 };
 
 // --- files; the functions that change them return false with errno set
 
@@ -74,12 +76,14 @@ static bool remove_store(const char *directory, const char *name)
                                             OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS) == 0;
 }
 
-static bool create_empty_store(const char *directory)
+// Gives a store a name under which it is never deleted.
+static bool keep_store(const char *directory, const char *name, char out[NAME_BYTES_MAX])
 {
-    return remove_store(directory, NEW) && mkdir(path_of(directory, NEW).text, 0700) == 0 &&
-           open_and_sync(directory, NEW "/" STORE_SUSPICION_FILE, O_CREAT) &&
-           open_and_sync(directory, NEW "/" EMPTY_FILE, O_CREAT) &&
-           open_and_sync(directory, NEW, O_DIRECTORY);
+    unsigned number = 0;
+    do
+        snprintf(out, NAME_BYTES_MAX, "data.kept-%u", ++number);
+    while (exists(directory, out) && number < KEPT_MAX);
+    return rename_store(directory, name, out);
 }
 
 static enum err file_failure(const char *directory, struct errmsg *detail)
@@ -110,9 +114,6 @@ static enum err check_replaceable(const char *directory, const struct recovery_s
     const struct map_node *self = cluster_map_node_of_store(&node->map, node->identity.store_id);
     if (self == NULL)
         return errmsg_set(detail, ERR_ILLEGAL, "this node is not a member of a cluster");
-    unsigned sole = rebuild_sole_slots(&node->map, self->id);
-    if (sole > 0)
-        return errmsg_set(detail, ERR_ILLEGAL, "it has the last in-sync copy of %u slots", sole);
     if (exists(directory, DAMAGED))
         return errmsg_set(detail, ERR_EXISTS,
                           "the previous rebuild has not finished; check the disk, and move "
@@ -126,33 +127,108 @@ static enum err check_replaceable(const char *directory, const struct recovery_s
     return ERR_OK;
 }
 
-static bool exchange_stores(const char *directory)
+static enum err check_current(const struct daemon_options *options,
+                              const struct carry_over_result *plan, struct errmsg *detail)
 {
-    return remove_store(directory, REPLACED) && create_empty_store(directory) &&
+    if (plan->outdated_slots == 0 || options->force)
+        return ERR_OK;
+    return errmsg_set(
+        detail, ERR_ILLEGAL,
+        "it has the last in-sync copy of %u slots, and the damage hides which of their keys "
+        "are missing or outdated; restore a backup, or start the node once with --force to "
+        "continue with what is readable",
+        plan->outdated_slots);
+}
+
+// Leaves a synced store in NEW, or nothing. Only `source`, `map` and `self` of `config` are set.
+static enum err create_store(const struct daemon_options *options, struct carry_over_config config,
+                             struct carry_over_result *out, struct errmsg *detail)
+{
+    const char *directory = options->data_directory;
+    struct path target = path_of(directory, NEW);
+    config.target = target.text;
+    config.store_bytes_max = options->store_bytes_max;
+    *out = carry_over_plan(&config);
+    enum err error = check_current(options, out, detail);
+    if (error != ERR_OK)
+        return error;
+    // The store of the previous rebuild may have a readable copy of what is lost now.
+    char kept[NAME_BYTES_MAX];
+    bool keeps_previous = (out->is_incomplete || config.map == NULL) && exists(directory, REPLACED);
+    if (!(keeps_previous ? keep_store(directory, REPLACED, kept)
+                         : remove_store(directory, REPLACED)) ||
+        !remove_store(directory, NEW) || mkdir(target.text, 0700) != 0)
+        return file_failure(directory, detail);
+    error = carry_over_write(&config, out, detail);
+    // A failing disk can have become worse since the plan.
+    if (error == ERR_OK)
+        error = check_current(options, out, detail);
+    if (error != ERR_OK)
+        (void)remove_store(directory, NEW);
+    return error;
+}
+
+static bool exchange_stores(const char *directory, bool keeps_damaged)
+{
+    return (!keeps_damaged || (open_and_sync(directory, CURRENT "/" KEEP_FILE, O_CREAT) &&
+                               open_and_sync(directory, CURRENT, O_DIRECTORY))) &&
+           open_and_sync(directory, NEW "/" STORE_SUSPICION_FILE, O_CREAT) &&
+           open_and_sync(directory, NEW "/" EMPTY_FILE, O_CREAT) &&
+           open_and_sync(directory, NEW, O_DIRECTORY) &&
            rename_store(directory, CURRENT, DAMAGED) && rename_store(directory, NEW, CURRENT);
 }
 
-enum err damaged_store_replace(const char *directory, struct errmsg *detail)
+enum err damaged_store_replace(const struct daemon_options *options, struct errmsg *detail)
 {
+    const char *directory = options->data_directory;
+    struct path source = path_of(directory, CURRENT);
     struct offline_voter *voter = NULL;
     struct recovery_survivor node = {0};
+    struct carry_over_result result = {0};
     enum err error = offline_voter_open(directory, &voter, detail);
     if (error == ERR_OK)
         error = offline_voter_read(voter, &node, detail);
     if (error == ERR_OK)
         error = check_replaceable(directory, &node, detail);
-    if (error == ERR_OK && !exchange_stores(directory))
+    const struct carry_over_config config = {
+        .source = source.text,
+        .map = &node.map,
+        .self = cluster_map_node_of_store(&node.map, node.identity.store_id)};
+    if (error == ERR_OK)
+        error = create_store(options, config, &result, detail);
+    if (error == ERR_OK && !exchange_stores(directory, result.is_incomplete))
         error = file_failure(directory, detail);
     cluster_map_release(&node.map);
     offline_voter_close(voter);
     return error;
 }
 
+enum err damaged_store_carry_optimistic(const struct daemon_options *options, const char *source,
+                                        struct errmsg *detail)
+{
+    const char *directory = options->data_directory;
+    struct carry_over_result result;
+    if (exists(directory, CURRENT) || exists(directory, "voter") || access(source, F_OK) != 0)
+        return ERR_OK;
+    enum err error =
+        create_store(options, (struct carry_over_config){.source = source}, &result, detail);
+    return error != ERR_OK || rename_store(directory, NEW, CURRENT)
+               ? error
+               : file_failure(directory, detail);
+}
+
+// The new store may have accepted optimistic writes.
 static bool put_back(const char *directory)
 {
-    log_line(LOG_WARNING, "rebuild: canceled by --trust-store; the damaged store is used again");
-    return rename_store(directory, CURRENT, NEW) && rename_store(directory, DAMAGED, CURRENT) &&
-           remove_store(directory, NEW);
+    char kept[NAME_BYTES_MAX];
+    if (!rename_store(directory, CURRENT, NEW) || !rename_store(directory, DAMAGED, CURRENT) ||
+        !keep_store(directory, NEW, kept))
+        return false;
+    log_line(LOG_WARNING,
+             "rebuild: canceled by --trust-store; the damaged store is used again, and the new "
+             "one is kept as %s/%s",
+             directory, kept);
+    return true;
 }
 
 enum err damaged_store_resume(struct damaged_store *store, const char *directory, bool trusts_store,
@@ -169,11 +245,12 @@ enum err damaged_store_resume(struct damaged_store *store, const char *directory
                                     .is_empty = exists(directory, CURRENT "/" EMPTY_FILE),
                                     .is_refilling = exists(directory, DAMAGED)};
     if (store->is_empty && store->is_refilling)
-        log_line(LOG_WARNING,
-                 "rebuild: the damaged store is kept as %s/" DAMAGED "; this node waits until "
-                 "other replicas have all of its data, and then copies it. If they are permanently "
-                 "lost, restart it with --trust-store to use the damaged store again",
-                 directory);
+        log_line(
+            LOG_WARNING,
+            "rebuild: the damaged store is kept as %s/" DAMAGED "; this node waits until "
+            "other replicas have its remaining data, and then copies it. If they are permanently "
+            "lost, restart it with --trust-store to use the damaged store again",
+            directory);
     return ERR_OK;
 }
 
@@ -183,7 +260,10 @@ static bool is_needed(const struct cluster_map *map, node_id id)
     for (unsigned i = 0; i < map->keyspace_count; i++)
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             node_set in_sync = map->keyspaces[i].sets[j].in_sync;
-            if (node_set_has(in_sync, id) &&
+            bool is_carried_over = in_sync == node_bit(id) &&
+                                   map->keyspaces[i].sets[j].target == in_sync &&
+                                   map->keyspaces[i].keyspace.options.eviction == EVICT_ANY_KEY;
+            if (node_set_has(in_sync, id) && !is_carried_over &&
                 node_set_count(in_sync & others) < map->keyspaces[i].keyspace.min_in_sync)
                 return true;
         }
@@ -216,9 +296,43 @@ static bool record_admission(const char *directory)
            open_and_sync(directory, CURRENT, O_DIRECTORY);
 }
 
+static void retire_damaged(const char *directory)
+{
+    char kept[NAME_BYTES_MAX];
+    bool keeps = exists(directory, DAMAGED "/" KEEP_FILE);
+    if (!exists(directory, DAMAGED))
+        log_line(LOG_INFO, "rebuild: done: this node is in sync");
+    else if (keeps && keep_store(directory, DAMAGED, kept))
+        log_line(LOG_WARNING,
+                 "rebuild: done: this node is in sync; the damaged store is kept as %s/%s, because "
+                 "some of its data may exist nowhere else",
+                 directory, kept);
+    else if (!keeps && rename_store(directory, DAMAGED, REPLACED))
+        log_line(LOG_INFO, "rebuild: done: this node is in sync, and you can delete %s/" REPLACED,
+                 directory);
+    else
+        log_line(LOG_WARNING, "rebuild: cannot rename %s/" DAMAGED ": %s", directory,
+                 strerror(errno));
+}
+
+// The damaged store is still a copy of most keys, so only an operator may trade it for space.
+static void advise_on_space(struct damaged_store *store, const struct host *host)
+{
+    if (!store->is_refilling || store->has_advised_on_space || !host_is_serving(host) ||
+        health_missing_mib(host_health(host), host_status(host).self) == 0)
+        return;
+    store->has_advised_on_space = true;
+    log_line(LOG_WARNING,
+             "rebuild: paused for lack of space; move %s/" DAMAGED
+             " to another disk, or delete it if "
+             "`brusio verify` finds the other replicas intact",
+             store->directory);
+}
+
 void damaged_store_watch(struct damaged_store *store, const struct host *host)
 {
     const char *directory = store->directory;
+    advise_on_space(store, host);
     if (!(store->is_empty || store->is_refilling) || !host_is_serving(host) ||
         host_map(host)->epoch == store->checked_epoch)
         return;
@@ -230,10 +344,5 @@ void damaged_store_watch(struct damaged_store *store, const struct host *host)
     if (!store->is_refilling || lacks_slots(host_map(host), host_status(host).self))
         return;
     store->is_refilling = false;
-    if (rename_store(directory, DAMAGED, REPLACED) || errno == ENOENT)
-        log_line(LOG_INFO, "rebuild: done: this node is in sync, and you can delete %s/" REPLACED,
-                 directory);
-    else
-        log_line(LOG_WARNING, "rebuild: cannot rename %s/" DAMAGED ": %s", directory,
-                 strerror(errno));
+    retire_damaged(directory);
 }

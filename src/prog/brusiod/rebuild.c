@@ -5,6 +5,7 @@
 #include "store/common/store_directory.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "prog/brusiod/damaged_store.h"
 #include "prog/offline/offline_voter.h"
 
 #include <errno.h>
@@ -253,10 +254,31 @@ static enum err begin(struct rebuild *rebuild, struct errmsg *detail)
     return error == ERR_OK ? write_note(rebuild, REBUILD_SETTING_ASIDE, detail) : error;
 }
 
-enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool asked, bool is_forced,
+static enum err carry_optimistic(const struct rebuild *rebuild,
+                                 const struct daemon_options *options, struct errmsg *detail)
+{
+    char source[PATH_BYTES_MAX];
+    struct errmsg reason = {""};
+    enum err error = path_of(rebuild, "data", true, source, &reason);
+    if (error == ERR_OK)
+        error = damaged_store_carry_optimistic(options, source, &reason);
+    if (error != ERR_OK && !rebuild->is_forced)
+        return errmsg_set(
+            detail, error,
+            "%.400s, or add --force to give up the optimistic writes that no peer has",
+            reason.text);
+    if (error != ERR_OK)
+        log_line(LOG_WARNING, "rebuild: optimistic writes that no peer has remain only in %s",
+                 source);
+    return ERR_OK;
+}
+
+enum err rebuild_begin(struct rebuild *rebuild, const struct daemon_options *options,
                        struct errmsg *detail)
 {
-    *rebuild = (struct rebuild){.directory = directory, .is_forced = is_forced};
+    const char *directory = options->data_directory;
+    bool asked = options->rebuild;
+    *rebuild = (struct rebuild){.directory = directory, .is_forced = options->force};
     enum err error = read_note(rebuild, detail);
     if (error != ERR_OK)
         return error;
@@ -275,6 +297,8 @@ enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool aske
                      "%s; this node rejoins and copies its data from other replicas",
                      rebuild->number, rebuild->number, directory);
     }
+    if (error == ERR_OK && rebuild->phase == REBUILD_REPLACING)
+        error = carry_optimistic(rebuild, options, detail);
     return error;
 }
 

@@ -10,12 +10,13 @@
 //     store is renamed, and no new store is made before it says that both were.
 //  2. The file stays when all is done: as long as it is there no other rebuild begins.
 //
-// It does not judge whether the stores are damaged: the operator did. What only they held is not
-// brought back.
+// It does not judge whether the stores are damaged: the operator did. Only their optimistic
+// keyspaces are carried over.
 #ifndef BRUSIO_PROG_BRUSIOD_REBUILD_H
 #define BRUSIO_PROG_BRUSIOD_REBUILD_H
 
 #include "host/host.h"
+#include "prog/brusiod/daemon_options.h"
 
 enum rebuild_phase {
     REBUILD_NONE,
@@ -36,12 +37,12 @@ struct rebuild {
     uint64_t ask_ms; // not before
 };
 
-// Before the stores of `directory` are opened: begins a rebuild when it is `asked` for and none is
+// Before the stores are opened: begins a rebuild when `options` ask for it and none is
 // known, goes on with one that was begun, or does nothing. ERR_LOCKED (the node runs), ERR_ILLEGAL
-// (it is the only voter, or has the last copy of a slot and `is_forced` is not set), ERR_CORRUPT
+// (it is the only voter, or has the last copy of a slot and --force is not set), ERR_CORRUPT
 // (the file), ERR_EXISTS (too many set aside), ERR_FULL or ERR_IO.
-WARN_UNUSED enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool asked,
-                                   bool is_forced, struct errmsg *detail);
+WARN_UNUSED enum err rebuild_begin(struct rebuild *rebuild, const struct daemon_options *options,
+                                   struct errmsg *detail);
 
 // Returns the number of slots whose only in-sync replica is `node`.
 unsigned rebuild_sole_slots(const struct cluster_map *map, node_id node);

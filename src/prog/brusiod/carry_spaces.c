@@ -1,0 +1,176 @@
+#include "prog/brusiod/carry_spaces.h"
+
+#include "core/causal/knowledge.h"
+#include "core/space/space_store.h"
+
+// A lost clock continues above the operations' counters, except those that must be forged.
+#define CLOCK_STEP_MAX (UINT64_C(1) << 40)
+
+struct derivation {
+    struct store_salvage *source;
+    struct store_builder *target;
+    enum store_table table; // that is being copied
+    struct buf scratch;
+    bool is_complete;
+
+    // The keyspace whose operations are being read.
+    bool has_space;
+    uint64_t space;
+    struct space_state state;
+    struct knowledge known;
+    struct knowledge stable;
+    struct knowledge horizon;
+    struct knowledge strays;
+};
+
+static void load_record(void *context, struct slice key, const struct slice *value)
+{
+    struct derivation *derivation = context;
+    enum record_kind kind;
+    uint64_t origin;
+    uint16_t slot;
+    if (value == NULL || !space_key_read_record(key, &kind, &origin, &slot))
+        return;
+    struct cursor in = cursor_of(*value);
+    if (kind == RECORD_KNOWN)
+        intervals_decode(&in, origin, &derivation->known);
+    else if (kind == RECORD_STABLE)
+        intervals_decode(&in, origin, &derivation->stable);
+    else if (kind == RECORD_HORIZON)
+        intervals_decode(&in, origin, &derivation->horizon);
+    else if (kind == RECORD_STATE && space_state_decode(*value, &derivation->state) != ERR_OK)
+        derivation->state = (struct space_state){0};
+}
+
+// A version vector lists collected operations, so it is valid only together with its horizon.
+static void begin_space(struct derivation *derivation, uint64_t space)
+{
+    struct space_key first;
+    struct space_key end;
+    derivation->has_space = true;
+    derivation->space = space;
+    derivation->state = (struct space_state){0};
+    space_key_range(&first, &end, space);
+    if (store_salvage_scan(derivation->source, STORE_SPACES, space_key_slice(&first),
+                           space_key_slice(&end), load_record, derivation) &&
+        knowledge_contains(&derivation->known, &derivation->horizon) &&
+        knowledge_contains(&derivation->stable, &derivation->horizon))
+        return;
+    knowledge_clear(&derivation->known);
+    knowledge_clear(&derivation->horizon);
+}
+
+static void put_record(struct derivation *derivation, enum record_kind kind, uint64_t origin)
+{
+    struct space_key key;
+    space_key_record(&key, derivation->space, kind, origin, 0);
+    store_builder_put(derivation->target, STORE_SPACES, space_key_slice(&key),
+                      buf_slice(&derivation->scratch));
+    buf_clear(&derivation->scratch);
+}
+
+// Leaves the set empty.
+static void flush_set(struct derivation *derivation, enum record_kind kind, struct knowledge *set)
+{
+    for (uint32_t i = 0; i < set->count; i++) {
+        intervals_encode(&derivation->scratch, &set->origins[i]);
+        put_record(derivation, kind, set->origins[i].origin);
+    }
+    knowledge_release(set);
+    knowledge_init(set);
+}
+
+static void finish_space(struct derivation *derivation)
+{
+    if (!derivation->has_space)
+        return;
+    derivation->state.damaged = true;
+    space_state_encode(&derivation->scratch, &derivation->state);
+    put_record(derivation, RECORD_STATE, 0);
+    flush_set(derivation, RECORD_KNOWN, &derivation->known);
+    flush_set(derivation, RECORD_STABLE, &derivation->stable);
+    flush_set(derivation, RECORD_HORIZON, &derivation->horizon);
+    flush_set(derivation, RECORD_STRAYS, &derivation->strays);
+}
+
+static bool add_version(struct derivation *derivation, const struct stored *stored,
+                        uint64_t id_head)
+{
+    const struct operation *operation = &stored->operation;
+    const struct space_entry entry = {.state = stored->state,
+                                      .expires = operation->expiry_ms != 0,
+                                      .dot = operation->dot,
+                                      .id_head = id_head};
+    struct knowledge *set =
+        stored->state == VERSION_BARE ? &derivation->strays : &derivation->known;
+    struct space_key key;
+    if (!knowledge_has(&derivation->known, entry.dot) && knowledge_add(set, entry.dot) != ERR_OK)
+        return false;
+    if (operation->counter > derivation->state.clock &&
+        operation->counter - derivation->state.clock <= CLOCK_STEP_MAX)
+        derivation->state.clock = operation->counter;
+    space_key_versions(&key, derivation->space, slot_of_key(operation->key), operation->key);
+    space_entry_append(&derivation->scratch, &entry);
+    store_builder_append(derivation->target, STORE_VERSIONS, space_key_slice(&key),
+                         buf_slice(&derivation->scratch));
+    buf_clear(&derivation->scratch);
+    return true;
+}
+
+static void derive_from(void *context, struct slice key, const struct slice *value)
+{
+    struct derivation *derivation = context;
+    struct cursor in = cursor_of(key);
+    uint64_t space = cursor_u64_be(&in);
+    struct stored stored;
+    struct dot dot;
+    uint64_t id_head;
+    if (value == NULL)
+        return;
+    if (!derivation->has_space || space != derivation->space) {
+        finish_space(derivation);
+        begin_space(derivation, space);
+    }
+    if (space_key_read_operation(key, &dot, &id_head) &&
+        stored_decode(*value, space, &stored) == ERR_OK &&
+        add_version(derivation, &stored, id_head))
+        store_builder_put(derivation->target, STORE_OPERATIONS, key, *value);
+    else
+        derivation->is_complete = false;
+}
+
+static void copy_pair(void *context, struct slice key, const struct slice *value)
+{
+    const struct derivation *derivation = context;
+    if (value != NULL)
+        store_builder_put(derivation->target, derivation->table, key, *value);
+}
+
+// The index of labels is left out, because a node builds a missing one.
+static bool scan_tables(struct derivation *derivation, salvage_visit *visit)
+{
+    static const enum store_table tables[] = {STORE_OPERATIONS, STORE_VERSIONS, STORE_SPACES};
+    struct slice none = slice_of(NULL, 0);
+    bool is_intact = true;
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
+        derivation->table = tables[i];
+        is_intact &=
+            store_salvage_scan(derivation->source, tables[i], none, none, visit, derivation);
+    }
+    return is_intact;
+}
+
+bool carry_spaces(struct store_salvage *source, struct store_builder *target)
+{
+    struct derivation derivation = {
+        .source = source, .target = target, .is_complete = store_salvage_is_current(source)};
+    struct slice none = slice_of(NULL, 0);
+    if (derivation.is_complete && scan_tables(&derivation, NULL))
+        return scan_tables(&derivation, copy_pair);
+    buf_init(&derivation.scratch, STORE_VALUE_BYTES_MAX);
+    bool is_readable =
+        store_salvage_scan(source, STORE_OPERATIONS, none, none, derive_from, &derivation);
+    finish_space(&derivation);
+    buf_release(&derivation.scratch);
+    return is_readable && derivation.is_complete;
+}

@@ -1,0 +1,15 @@
+// Carries the optimistic keyspaces of a damaged store over to a new one.
+//
+// Intact tables are copied as they are. Otherwise, the lists of versions and the version vectors
+// are derived from the readable operations, and every keyspace is marked as damaged, so that its
+// node computes the digests again and repairs it in an audit (rule R17).
+#ifndef BRUSIO_PROG_BRUSIOD_CARRY_SPACES_H
+#define BRUSIO_PROG_BRUSIOD_CARRY_SPACES_H
+
+#include "store/lmdb/store_builder.h"
+#include "store/lmdb/store_salvage.h"
+
+// Returns false if operations may be lost. Both arguments are borrowed.
+bool carry_spaces(struct store_salvage *source, struct store_builder *target);
+
+#endif
