@@ -70,6 +70,8 @@ static bool decode_entry(struct node_entry *entry, const json_t *object)
     members_copy(entry->version, sizeof entry->version, object, "version");
     members_copy(entry->damage, sizeof entry->damage, json_object_get(object, "damage"),
                  "description");
+    entry->missing_space_bytes =
+        (uint64_t)json_integer_value(json_object_get(object, "missing_space_bytes"));
     entry->has_slow_disk = json_is_true(json_object_get(object, "slow_disk"));
     entry->disk_latency_s = json_number_value(json_object_get(object, "disk_latency_seconds"));
     entry->ack_s = json_number_value(json_object_get(object, "ack_seconds"));

@@ -35,6 +35,7 @@ struct node_entry {
     char zone[NODE_NAME_BYTES];    // "" if it has none
     char version[NODE_NAME_BYTES]; // of its program; "" if unknown
     char damage[160]; // a description of the damage in its store; empty if there is none
+    uint64_t missing_space_bytes;
     bool has_slow_disk;
     double disk_latency_s;
     double ack_s;          // 0 if the node has not acknowledged a write recently

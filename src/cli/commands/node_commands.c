@@ -101,6 +101,10 @@ static void print_faults(const struct node_list *list)
         bool is_down = strcmp(entry->state, "down") == 0;
         if (entry->damage[0] != '\0')
             printf("node %llu: %s\n", id, entry->damage);
+        if (entry->missing_space_bytes > 0)
+            printf("node %llu cannot copy its slots, because it lacks at least %llu MiB; free "
+                   "space on its disk, or raise its --store-bytes-max\n",
+                   id, (unsigned long long)entry->missing_space_bytes >> 20);
         if (entry->has_slow_disk)
             printf("node %llu has a slow disk: a write takes %.0f ms to become durable\n", id,
                    entry->disk_latency_s * 1000);

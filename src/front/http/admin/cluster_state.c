@@ -156,6 +156,10 @@ static json_t *reason_json(const struct view *view, const struct map_node *node,
     const struct shares *shares = &view->event_log->shares;
     uint32_t target = shares->target[node->id];
     uint32_t awaited = shares->awaited[node->id];
+    unsigned long long missing_mib = health_missing_mib(view->health, node->id);
+    if (health == HEALTH_SYNCING && missing_mib > 0)
+        return json_sprintf("it cannot copy its slots, because it lacks at least %llu MiB of space",
+                            missing_mib);
     json_t *fault = health == HEALTH_UP || health == HEALTH_DOWN ? fault_json(view, node) : NULL;
     if (fault != NULL)
         return fault;

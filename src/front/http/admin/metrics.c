@@ -108,6 +108,9 @@ static void add_health(struct buf *out, const struct health *health, const struc
     exposition_add(out, "brusio_disk_latency_seconds", EXPOSITION_GAUGE,
                    "Time that a recent write needed to become durable on this node.",
                    (double)own->disk_latency_us / 1e6);
+    exposition_add(out, "brusio_missing_space_bytes", EXPOSITION_GAUGE,
+                   "Additional free space that this node needs before it copies its slots.",
+                   (double)health->members[self].space.total_bytes);
     exposition_add(out, "brusio_broken_links", EXPOSITION_GAUGE,
                    "Running members with which this node cannot exchange messages.",
                    node_set_count(health_broken_links(health, map, self)));
