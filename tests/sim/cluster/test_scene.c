@@ -31,7 +31,12 @@ TEST(test_scene__every_kind_and_pace_is_drawn)
     for (unsigned i = 0; i < SCENE_KIND_COUNT; i++)
         assert_true(i == SCENE_FAILOVERS ? kinds[i] == 0 : kinds[i] > SEEDS / 50);
     for (unsigned i = 0; i < SCENE_PACE_COUNT; i++)
-        assert_true(paces[i] > 0);
+        assert_true(i == SCENE_PACE_LONG ? paces[i] == 0 : paces[i] > 0);
+
+    // The long pace is a separate choice of a run.
+    struct scene idle;
+    scene_set_idle_hours(&idle);
+    assert_int_equal(idle.pace, SCENE_PACE_LONG);
 }
 
 TEST(test_scene__is_repeatable)
