@@ -1,4 +1,4 @@
-"""Keys are declared lost while their other replica is away, and that replica returns."""
+"""Keys are damaged while their other replica is away, and that replica returns."""
 
 import pathlib
 import re
@@ -32,7 +32,7 @@ class LostKeysReturnTest(damaged_nodes.DamagedNodesTest):
         for node in (1, 2):
             self.nodes.await_serving(node)
         self.assertFalse(self.verify())
-        self.await_log(1, "had no intact copy", count=2)
+        self.await_log(1, "is unreadable", count=2)
 
         self.nodes.start_node(3)
         self.nodes.settle()
