@@ -11,8 +11,8 @@ static const struct {
     [INTEGRITY_REPAIRED] = {LOG_INFO, "has been repaired"},
     [INTEGRITY_RECOVERED] = {LOG_INFO, "has recovered lost keys from a copy that has returned"},
     [INTEGRITY_COPY_KEPT] =
-        {LOG_WARNING,
-         "has a lost key of which this node keeps a copy. The key is restored if that copy is current; otherwise, 'brusio verify --save-copies DIR' saves it"},
+        {LOG_WARNING, "has a lost key of which this node keeps a copy. The key is restored if that "
+                      "copy is current; otherwise, 'brusio verify --save-copies DIR' saves it"},
     [INTEGRITY_STALLED] =
         {LOG_ERROR,
          "is damaged, and no replica that is up can repair it; start the nodes that are down"},

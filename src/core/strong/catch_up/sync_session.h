@@ -37,9 +37,9 @@ struct sync_session {
     struct slot_set slots;
     struct shard *shard; // looked up again for each new cluster map
     enum session_task task;
-    uint64_t width;          // of the groups whose digests were asked for
+    uint64_t width;           // of the groups whose digests were asked for
     struct slot_set given_up; // the slots that the learner has no copy to repair, in this join
-    struct slot_set doubted; // the slots that the last check has reported as damaged
+    struct slot_set doubted;  // the slots that the last check has reported as damaged
     // a sweep gets its answer once this is reported; 0 before the check ends
     uint64_t barrier_token;
 

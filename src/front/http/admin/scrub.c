@@ -93,9 +93,9 @@ void handle_scrub_copy(struct exchange *exchange)
     else if (read_copy(exchange->front->host, id, &value))
         exchange_bytes(exchange, 200, "application/octet-stream", value);
     else
-        exchange_fail(
-            exchange, 404, "not_found",
-            "this node has no copy with that ID; its key may have been restored, overwritten or deleted");
+        exchange_fail(exchange, 404, "not_found",
+                      "this node has no copy with that ID; its key may have been restored, "
+                      "overwritten or deleted");
 }
 
 void handle_scrub_start(struct exchange *exchange)
