@@ -441,11 +441,17 @@ void store_sim_end_misses(struct store_sim *store)
     store->miss_one_in = 0;
 }
 
+static bool store_is_corrupt(void *self)
+{
+    const struct store_sim *store = self;
+    return store->has_met_page || store->read_error == ERR_CORRUPT;
+}
+
 static enum store_room store_room(void *self)
 {
     const struct store_sim *store = self;
     CHECK(store->open && !store->scanning);
-    if (store->has_met_page || store->read_error == ERR_CORRUPT)
+    if (store_is_corrupt(self))
         return STORE_ROOM_NONE;
     bool is_low = store->has_limit && used_bytes(store) > store->low_bytes;
     return is_low && store->room == STORE_ROOM_PLENTY ? STORE_ROOM_LOW : store->room;
@@ -481,6 +487,7 @@ static const struct store_ops store_sim_ops = {
     .is_cached = is_cached,
     .fetch = start_fetch,
     .room = store_room,
+    .is_corrupt = store_is_corrupt,
     .headroom = store_headroom_bytes,
     .spare = store_spare_bytes,
 };

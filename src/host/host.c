@@ -558,6 +558,15 @@ bool host_call(struct host *host, node_call *call, void *context)
     return true;
 }
 
+// The cause of a failure that no batch has reported.
+static enum err store_failure(const struct host *host)
+{
+    const struct store *data = &host->ports.data;
+    if (data->ops->is_corrupt != NULL && data->ops->is_corrupt(data->self))
+        return ERR_CORRUPT;
+    return host_lack(host).of != STORE_LACK_NOTHING ? ERR_FULL : ERR_IO;
+}
+
 void host_on_wake(struct host *host)
 {
     struct node_event event = {.kind = NODE_EVENT_TICK};
@@ -565,7 +574,7 @@ void host_on_wake(struct host *host)
     host->commit_all = true;
     const struct store *data = &host->ports.data;
     if (data->ops->room(data->self) == STORE_ROOM_NONE)
-        fail_data(host, host_lack(host).of != STORE_LACK_NOTHING ? ERR_FULL : ERR_IO);
+        fail_data(host, store_failure(host));
     run(host, &event);
 }
 

@@ -160,6 +160,9 @@ struct store_ops {
     // others do to the file system shows within about STORE_ROOM_STALE_MS.
     enum store_room (*room)(void *store);
 
+    // Optional. Whether damage is the reason for STORE_ROOM_NONE.
+    bool (*is_corrupt)(void *self);
+
     // Returns how many bytes of keys and values may still be added, including the use of the
     // reserve. At 0, the store still has space for deletes. NULL: the store has no such limit.
     uint64_t (*headroom)(void *store);

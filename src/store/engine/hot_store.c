@@ -255,6 +255,12 @@ static struct store_load pending_load(const struct hot_store *store)
     return load;
 }
 
+static bool is_corrupt(void *self)
+{
+    const struct hot_store *store = self;
+    return store->failed == ERR_CORRUPT;
+}
+
 static enum store_room room(void *self)
 {
     struct hot_store *store = self;
@@ -300,6 +306,7 @@ static const struct store_ops ops = {.put = put,
                                      .visit_damaged = visit_damaged,
                                      .visit_skipped = visit_skipped,
                                      .room = room,
+                                     .is_corrupt = is_corrupt,
                                      .headroom = headroom,
                                      .spare = spare,
                                      .lack = lack};
