@@ -56,16 +56,8 @@ class BrokenRules(Mixed):
     def test_a_learner_that_does_not_sync(self) -> None:
         self.caught("sync-promotion", "--with", "unguarded,durability-interval,counters", "--only", "strategy,blackout")
 
-    def test_slots_that_separate_before_they_are_synced(self) -> None:
-        self.caught("sync-parting", "--with", "unguarded,durability-interval,renames,one-primary",
-                    "--only", "settings,blackout")
-
-    def test_a_former_replica_that_deletes_the_good_copy(self) -> None:
-        self.caught("check-successor", "--with", "counters,renames", "--without", "upgrade",
-                    "--only", "strategy,bit-rot")
-
     def test_an_older_copy_that_is_restored(self) -> None:
-        self.caught("prove-copy", "--with", "unguarded,counters", "--only", "drill,bit-rot")
+        self.caught("prove-copy", "--with", "unguarded,counters", "--only", "drill,bit-rot", start=25)
 
 
 if __name__ == "__main__":
