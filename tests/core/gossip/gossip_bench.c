@@ -63,7 +63,7 @@ static void carry_writes(struct gossip_bench *bench, struct gossip_bench_peer *p
         memory_disk_queue(&peer->disk, write->table, write->remove,
                           effects_bytes(effects, write->key), effects_bytes(effects, write->value));
     }
-    if (effects->write_count == 0)
+    if (effects->write_count == 0 && effects->barrier_token <= peer->token)
         return;
     // All that was written in a step has a token by its end, or has with the next one.
     peer->batches =
