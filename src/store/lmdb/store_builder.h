@@ -1,4 +1,4 @@
-// Writes a new store that nobody has open yet, on the calling thread and without a WAL.
+// Writes a new store that is not open yet, on the calling thread and without a WAL.
 //
 // The store is complete and synced only when store_builder_finish has succeeded. After an error,
 // further writes are ignored, and store_builder_finish returns the error.
