@@ -1,5 +1,6 @@
 #include "core/txn/flush.h"
 
+#include "base/limit.h"
 #include "core/txn/keys.h"
 
 enum { VISITS_MAX = 512, VISITED_BYTES_MAX = 8 << 20 };
@@ -75,8 +76,8 @@ struct collection {
 static bool visit(void *context, struct slice name, const struct record *record)
 {
     struct collection *collection = context;
-    collection->has_more =
-        collection->visits++ == VISITS_MAX || collection->bytes >= VISITED_BYTES_MAX;
+    collection->has_more = LIMIT_REACHED(FLUSH_VISITS, collection->visits++, VISITS_MAX) ||
+                           collection->bytes >= VISITED_BYTES_MAX;
     collection->bytes += record->value.length;
     if (collection->has_more)
         store_key_copy(&collection->next, name);

@@ -1,5 +1,6 @@
 #include "core/strong/catch_up/source_fetch.h"
 
+#include "base/limit.h"
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
 
@@ -103,7 +104,8 @@ static void answer(struct catch_up *catch_up, struct effects *effects,
         append_record(catch_up->storage, session, sync_range_name(names, &names->items[end]),
                       writes);
         budget_charge(&budget, writes->length - before);
-    } while (++end < names->count && fetch->bytes + writes->length < FETCH_BYTES &&
+    } while (++end < names->count &&
+             !LIMIT_REACHED(FETCH_BYTES, fetch->bytes + writes->length, FETCH_BYTES) &&
              !budget_is_spent(&budget));
     struct message message = {.kind = MESSAGE_RANGE_RECORDS,
                               .range_records = {.session = session->id,
@@ -114,7 +116,7 @@ static void answer(struct catch_up *catch_up, struct effects *effects,
     agreement_send(catch_up->local->agreement, effects, session->client, &message);
     fetch->sequence = effects->sequence;
     fetch->bytes += writes->length;
-    if (end < names->count && fetch->bytes < FETCH_BYTES)
+    if (end < names->count && fetch->bytes < LIMIT(FETCH_BYTES, FETCH_BYTES))
         fetch->answered = end;
     else
         sync_range_release(&fetch->names);

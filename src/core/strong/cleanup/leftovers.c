@@ -1,6 +1,7 @@
 #include "core/strong/cleanup/leftovers.h"
 
 #include "base/check.h"
+#include "base/limit.h"
 #include "core/strong/storage/local_write.h"
 
 enum { FOUND_BYTES = 32 << 10, PENDING_REMOVALS_MAX = 16384 };
@@ -17,7 +18,7 @@ static bool visit(void *context, struct slice name, const struct record *record,
     struct step *step = context;
     bool is_held =
         local_holds(step->cleanup->local, store_key_keyspace(name), store_key_slot(name));
-    if (step->found.length >= FOUND_BYTES)
+    if (LIMIT_REACHED(LEFTOVER_BYTES, step->found.length, FOUND_BYTES))
         return false;
     if ((!is_held || record->dead) && tail_find(&step->cleanup->storage->tail, name) == NULL) {
         buf_append_counted(&step->found, name);

@@ -1,6 +1,7 @@
 #include "core/strong/execution/execute.h"
 
 #include "base/check.h"
+#include "base/limit.h"
 #include "base/rule.h"
 #include "core/strong/listing/key_listing.h"
 #include "core/strong/storage/damage.h"
@@ -158,7 +159,8 @@ static enum err check_capacity(const struct call *call)
     // The store's headroom does not reflect the records that are still waiting to be written.
     const struct storage *storage = call->execution->storage;
     size_t waiting_bytes = call->shard->queue.bytes;
-    return waiting_bytes >= SHARD_BYTES_MAX || storage->tail.bytes >= TAIL_BYTES_MAX ||
+    return LIMIT_REACHED(SHARD_BYTES, waiting_bytes, SHARD_BYTES_MAX) ||
+                   storage->tail.bytes >= TAIL_BYTES_MAX ||
                    waiting_bytes > storage_headroom(storage)
                ? ERR_BUSY
                : ERR_OK;

@@ -1,5 +1,6 @@
 #include "core/strong/listing/range_reader.h"
 
+#include "base/limit.h"
 #include "core/strong/storage/key_index.h"
 #include "core/strong/storage/record_header.h"
 #include "core/strong/listing/key_iterator.h"
@@ -184,7 +185,8 @@ static void read_entries(struct reader *reader)
     key_position_set_end(&reader->page.next);
     for (unsigned visits = 0; key_iterator_seek(&iterator, key_position_slice(&reader->from), &key);
          visits++) {
-        if (visits == VISITS_MAX || reader->visited_bytes >= VISITED_BYTES_MAX) {
+        if (LIMIT_REACHED(LISTING_VISITS, visits, VISITS_MAX) ||
+            reader->visited_bytes >= VISITED_BYTES_MAX) {
             key_position_set(&reader->page.next, key.position);
             break;
         }

@@ -1,5 +1,6 @@
 #include "core/strong/replication/intents.h"
 
+#include "base/limit.h"
 #include "base/rule.h"
 #include "core/strong/storage/lost_table.h"
 
@@ -42,8 +43,10 @@ struct stored_note intents_write(struct intents *intents, struct effects *effect
 {
     struct stored_note note = {.kind = kind, .sequence = ++intents->sequence};
     struct note_key key;
-    for (size_t at = 0; at < bytes.length; at += CHUNK_BYTES) {
-        size_t length = bytes.length - at < CHUNK_BYTES ? bytes.length - at : CHUNK_BYTES;
+    for (size_t at = 0, length = 0; at < bytes.length; at += length) {
+        length = bytes.length - at;
+        if (LIMIT_REACHED(INTENT_CHUNK_BYTES, length, CHUNK_BYTES))
+            length = LIMIT(INTENT_CHUNK_BYTES, CHUNK_BYTES);
         effects_put(effects, EFFECT_DATA, STORE_MARKS, note_key_make(&key, note, note.chunks++),
                     slice_of(bytes.bytes + at, length));
     }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/limit.h"
 #include "base/list.h"
 
 #include <stdlib.h>
@@ -46,10 +47,11 @@ void journal_on_map(struct journal *journal, const struct cluster_map *map)
 static struct journal_block *block_with_room(struct journal *journal, size_t name_bytes)
 {
     struct journal_block *block = journal->blocks;
-    if (block != NULL && block->count < BLOCK_ENTRIES &&
+    if (block != NULL && block->count < LIMIT(JOURNAL_KEYS, BLOCK_ENTRIES) &&
         block->name_bytes + name_bytes <= BLOCK_NAME_BYTES)
         return block;
-    if (journal->bytes >= JOURNAL_BYTES_MAX) {
+    // A simulated limit is below the size of a block, so the journal then has a single one.
+    if (LIMIT_REACHED(JOURNAL_KEYS, journal->bytes, JOURNAL_BYTES_MAX)) {
         journal_release(journal);
         journal->overflows++;
     }

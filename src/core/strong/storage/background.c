@@ -1,6 +1,7 @@
 #include "core/strong/storage/background.h"
 
 #include "base/check.h"
+#include "base/limit.h"
 
 enum {
     STEP_US = 2000,
@@ -26,7 +27,7 @@ void budget_charge(struct budget *budget, size_t bytes)
 
 bool budget_is_spent(const struct budget *budget)
 {
-    return budget->items >= STEP_ITEMS || budget->bytes >= STEP_BYTES ||
+    return LIMIT_REACHED(STEP_ITEMS, budget->items, STEP_ITEMS) || budget->bytes >= STEP_BYTES ||
            progress_work_us(budget->progress) >= budget->began_us + STEP_US;
 }
 

@@ -1,6 +1,7 @@
 #include "core/strong/storage/key_counts.h"
 
 #include "base/check.h"
+#include "base/limit.h"
 #include "core/txn/flush.h"
 
 #include <stdlib.h>
@@ -264,7 +265,8 @@ static void save(struct storage *storage, struct effects *effects, struct keyspa
 {
     struct buf *note = &storage->note;
     struct note_name name;
-    bool is_full = counts->needs_full_note || counts->note_count == NOTES_MAX;
+    bool is_full =
+        counts->needs_full_note || LIMIT_REACHED(COUNTER_NOTES, counts->note_count, NOTES_MAX);
     buf_clear(note);
     stamp_encode(note, counts->flushed);
     buf_append_u8(note, counts->needs_recount);

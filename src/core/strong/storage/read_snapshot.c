@@ -1,6 +1,7 @@
 #include "core/strong/storage/read_snapshot.h"
 
 #include "base/check.h"
+#include "base/limit.h"
 
 #include <stdlib.h>
 
@@ -94,7 +95,7 @@ void read_snapshots_save(struct read_snapshots *snapshots, const struct tail_ent
     list_append(&version->history->versions, &version->history_link);
     list_append(&snapshots->versions, &version->link);
     snapshots->bytes += version->size;
-    while (snapshots->bytes > snapshots->bytes_max) {
+    while (LIMIT_REACHED(SAVED_VERSION_BYTES, snapshots->bytes, snapshots->bytes_max + 1)) {
         struct read_snapshot *oldest = snapshot_of(snapshots->open.next);
         oldest->is_lost = true;
         read_snapshot_close(oldest);

@@ -1,0 +1,5 @@
+#include "base/limit.h"
+
+#ifdef BRUSIO_MUTANTS
+struct simulated_limit simulated_limits[LIMIT_COUNT];
+#endif
