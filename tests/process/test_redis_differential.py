@@ -88,6 +88,21 @@ class DifferentialTest(cluster.ClusterTest):
         if reports:
             self.fail("\n" + "\n".join(reports.values()))
 
+    def test_approximate_trimming_keeps_as_many_entries(self) -> None:
+        lines = []
+        for width in (1, 30, 100, 700, 5000):
+            for number in range(1, 250):
+                fields = f"event {'x' * width} jobId {number * 37}" + " prev waiting" * (number % 3 == 0)
+                lines += [f"XADD trimmed MAXLEN ~ 20 {number * 9}-{number % 4} {fields}", "XLEN trimmed"]
+            lines.append("DEL trimmed")
+        replies = []
+        for port, token in ((self.redis_port, None), (self.cluster.described[0]["redis_port"], self.cluster.token)):
+            connection = Connection(port, token, 2)
+            self.addCleanup(connection.close)
+            replies.append(list(connection.pipeline([line.encode().split() for line in lines])))
+        for line, expected, found in zip(lines, *replies):
+            self.assertEqual(found, expected, line)
+
     def test_every_command_is_compared(self) -> None:
         """Commands that concern the connection or the server are in the fixed script of test_redis_replies.py."""
         generated = {command.name for family in FAMILIES.values() for command in family.commands}

@@ -18,6 +18,7 @@ from test_redis_migration import contents, fill
 # Redis replicates most of these as other commands.
 REWRITTEN = ["SPOP set 3", "INCRBYFLOAT float 0.1", "HINCRBYFLOAT hash float 1.5", "SETEX session 9000 ada",
              "GETEX number EX 8000", "EXPIRE list 7000", "BLMOVE list moved LEFT RIGHT 0", "BZPOPMIN zset 0",
+             "XTRIM stream MAXLEN ~ 10 LIMIT 100", "XADD stream MINID ~ 200 LIMIT 100 * a b",
              "XADD stream MAXLEN ~ 150 * a b", "XREADGROUP GROUP idle three COUNT 4 STREAMS stream >",
              "XAUTOCLAIM stream idle four 0 0 COUNT 2", "XREADGROUP GROUP busy one COUNT 2 NOACK STREAMS stream >",
              "GETDEL compressed", "COPY hash copy DB 0", "RENAME copy renamed", "GEOADD places 9 45 milan",

@@ -126,7 +126,7 @@ static bool run_commands(struct call *call, struct slice commands, uint64_t *cou
     const struct buf *out = &call->out->bytes;
     size_t start = writer_mark(call->out);
     bool has_failed = false;
-    nested.origin = ORIGIN_MULTI;
+    nested.origin = ORIGIN_IMPORT;
     while (commands.length > 0 && !has_failed && txn_work(call->txn)) {
         nested.arguments = read_command(&commands, &list);
         run_command(&nested);

@@ -92,6 +92,14 @@ bool call_stream_count(struct call *call, size_t i, uint64_t *out)
     return true;
 }
 
+enum deletion_mode call_deletion_mode(const struct call *call, size_t i)
+{
+    return call_is(call, i, "keepref")  ? DELETION_KEEPREF
+           : call_is(call, i, "delref") ? DELETION_DELREF
+           : call_is(call, i, "acked")  ? DELETION_ACKED
+                                        : DELETION_DEFAULT;
+}
+
 bool call_open_stream(struct call *call, size_t i, struct stream *out)
 {
     return stream_open(call->txn, call_argument(call, i), out) || call_fail(call, ERR_TYPE);

@@ -28,6 +28,9 @@ bool call_range_end(struct call *call, size_t i, struct stream_id *out);
 // Parses a COUNT option in which a negative number means 0.
 bool call_stream_count(struct call *call, size_t i, uint64_t *out);
 
+// Returns which of the options KEEPREF, DELREF and ACKED argument `i` is. Writes no reply.
+enum deletion_mode call_deletion_mode(const struct call *call, size_t i);
+
 // Opens the stream whose key is argument `i`, or replies with WRONGTYPE. After a success, the
 // caller must close the stream.
 WARN_UNUSED bool call_open_stream(struct call *call, size_t i, struct stream *out);

@@ -1,25 +1,12 @@
 // Commands that add, remove and list the entries of a stream.
-#include "core/command/stream_call.h"
-
-// With approximate trimming ("~"), Redis removes entries only in blocks of 100, and by default at
-// most 100 blocks. Using the same block size here means that most XADD calls trim nothing and write
-// only the stream's last page.
-enum { TRIM_STEP = 100, TRIM_DEFAULT_LIMIT = 100 * TRIM_STEP };
-
-enum trim_kind { TRIM_NONE, TRIM_BY_LENGTH, TRIM_BY_ID };
-
-struct trim {
-    enum trim_kind kind;
-    bool is_approximate;
-    int64_t length_max;
-    struct stream_id id_min;
-    int64_t limit; // 0 means no limit; -1 if the option is absent
-};
+#include "core/command/stream_trim.h"
 
 // --- trimming
 
-static bool is_trim_option(const struct call *call, size_t i)
+static bool is_trim_option(const struct call *call, size_t i, const struct trim *trim)
 {
+    if (call_deletion_mode(call, i) != DELETION_DEFAULT)
+        return trim->mode == DELETION_DEFAULT;
     return i + 1 < call_count(call) &&
            (call_is(call, i, "maxlen") || call_is(call, i, "minid") || call_is(call, i, "limit"));
 }
@@ -32,6 +19,10 @@ static bool parse_non_negative(struct call *call, size_t i, const char *if_negat
 // Parses the option at `*i`, and leaves `*i` at its last argument.
 static bool parse_trim_option(struct call *call, size_t *i, struct trim *trim)
 {
+    if (call_deletion_mode(call, *i) != DELETION_DEFAULT) {
+        trim->mode = call_deletion_mode(call, *i);
+        return true;
+    }
     if (call_is(call, *i, "limit"))
         return parse_non_negative(call, ++*i, "The LIMIT argument must be >= 0.", &trim->limit);
     if (trim->kind != TRIM_NONE)
@@ -52,29 +43,9 @@ static bool check_trim(struct call *call, const struct trim *trim, bool is_requi
                                 "strategy");
     if (is_required && trim->kind == TRIM_NONE)
         return call_error(call, "syntax error, XTRIM must be called with a trimming strategy");
-    return trim->limit < 0 || trim->is_approximate ||
+    // Redis replicates "~" as "=" with the exact result, and leaves the LIMIT in the command.
+    return trim->limit < 0 || trim->is_approximate || call->origin == ORIGIN_IMPORT ||
            call_error(call, "syntax error, LIMIT cannot be used without the special ~ option");
-}
-
-// Applies the MAXLEN or MINID option, and returns the number of entries removed.
-static uint64_t trim_stream(struct stream *stream, const struct trim *trim)
-{
-    uint64_t length = stream_length(stream);
-    uint64_t excess = 0;
-    if (trim->kind == TRIM_BY_ID)
-        excess = stream_count_below(stream, trim->id_min);
-    else if (trim->kind == TRIM_BY_LENGTH && length > (uint64_t)trim->length_max)
-        excess = length - (uint64_t)trim->length_max;
-    if (trim->is_approximate) {
-        uint64_t limit = trim->limit < 0 ? TRIM_DEFAULT_LIMIT : (uint64_t)trim->limit;
-        if (limit > 0 && excess > limit)
-            excess = limit;
-        if (excess < length)
-            excess -= excess % TRIM_STEP;
-    }
-    if (excess > 0)
-        tree_remove_range(stream_tree(stream, STREAM_ENTRIES), 0, excess);
-    return excess;
 }
 
 static void xtrim(struct call *call)
@@ -82,12 +53,12 @@ static void xtrim(struct call *call)
     struct trim trim = {.limit = -1};
     struct stream stream;
     for (size_t i = 2; i < call_count(call); i++)
-        if (is_trim_option(call, i) ? !parse_trim_option(call, &i, &trim)
-                                    : !call_syntax_error(call))
+        if (is_trim_option(call, i, &trim) ? !parse_trim_option(call, &i, &trim)
+                                           : !call_syntax_error(call))
             return;
     if (!check_trim(call, &trim, true) || !call_open_stream(call, 1, &stream))
         return;
-    uint64_t removed = trim_stream(&stream, &trim);
+    uint64_t removed = stream_trim(&stream, &trim);
     close_and_notify(&stream.collection, removed > 0, EVENT_XTRIM);
     writer_integer(call->out, (int64_t)removed);
 }
@@ -122,7 +93,7 @@ static bool parse_addition(struct call *call, struct addition *out)
 {
     size_t i = 2;
     *out = (struct addition){.trim.limit = -1};
-    for (; is_trim_option(call, i) || call_is(call, i, "nomkstream"); i++) {
+    for (; is_trim_option(call, i, &out->trim) || call_is(call, i, "nomkstream"); i++) {
         if (call_is(call, i, "nomkstream"))
             out->must_exist = true;
         else if (!parse_trim_option(call, &i, &out->trim))
@@ -171,7 +142,7 @@ static void xadd(struct call *call)
         stream_append(&stream, addition.id, call->arguments.items + addition.first_field,
                       call_count(call) - addition.first_field);
         is_added = true;
-        removed = trim_stream(&stream, &addition.trim);
+        removed = stream_trim(&stream, &addition.trim);
         write_stream_id(call->out, addition.id);
     }
     close_and_notify(&stream.collection, is_added, EVENT_XADD);
@@ -195,6 +166,90 @@ static void xdel(struct call *call)
         writer_integer(call->out, removed);
     }
     close_and_notify(&stream.collection, removed > 0, EVENT_XDEL);
+}
+
+// The arguments of XDELEX and XACKDEL.
+struct deletion {
+    enum deletion_mode mode;
+    size_t first_id; // its position among the arguments
+    size_t id_count;
+};
+
+// The replies of these commands for one ID.
+enum { REPLY_ABSENT = -1, REPLY_DELETED = 1, REPLY_IN_USE = 2 };
+
+static bool parse_deletion(struct call *call, size_t first, struct deletion *out)
+{
+    *out = (struct deletion){0};
+    for (size_t i = first; i < call_count(call); i++) {
+        int64_t count = 0;
+        if (out->mode == DELETION_DEFAULT && call_deletion_mode(call, i) != DELETION_DEFAULT) {
+            out->mode = call_deletion_mode(call, i);
+            continue;
+        }
+        if (!call_is(call, i, "ids") || i + 1 == call_count(call))
+            return call_syntax_error(call);
+        if (!call_integer_in(call, ++i, 1, INT64_MAX, "Number of IDs must be a positive integer",
+                             &count))
+            return false;
+        if ((uint64_t)count >= call_count(call) - i)
+            return call_error(call, "The `numids` parameter must match the number of arguments");
+        out->first_id = i + 1;
+        out->id_count = (size_t)count;
+        i += out->id_count;
+    }
+    return true;
+}
+
+// `group` is NULL for XDELEX.
+static int delete_entry(struct stream *stream, const struct stream_group *group,
+                        struct stream_id id, enum deletion_mode mode)
+{
+    if (group != NULL && !stream_acknowledge(group, id))
+        return REPLY_ABSENT;
+    if (stream_prepare_deletion(stream, id, mode) != ENTRY_UNUSED)
+        return REPLY_IN_USE;
+    return stream_delete(stream, id) || group != NULL ? REPLY_DELETED : REPLY_ABSENT;
+}
+
+static void delete_entries(struct call *call, bool acknowledges)
+{
+    struct deletion deletion;
+    struct stream stream;
+    struct stream_group group;
+    struct stream_id id;
+    if (!call_open_stream(call, 1, &stream))
+        return;
+    uint64_t length = stream_length(&stream);
+    uint64_t pending = tree_count(stream_tree(&stream, STREAM_PENDING));
+    bool exists = acknowledges ? stream_group_find(&stream, call_argument(call, 2), &group)
+                               : stream.collection.key.exists;
+    bool is_valid = parse_deletion(call, acknowledges ? 3 : 2, &deletion);
+    size_t end = deletion.first_id + deletion.id_count;
+    for (size_t i = deletion.first_id; exists && is_valid && i < end; i++)
+        is_valid = call_stream_id(call, i, &id);
+    if (is_valid)
+        writer_array(call->out, deletion.id_count);
+    for (size_t i = deletion.first_id; is_valid && i < end; i++)
+        writer_integer(call->out,
+                       exists && stream_id_parse(call_argument(call, i), 0, &id)
+                           ? delete_entry(&stream, acknowledges ? &group : NULL, id, deletion.mode)
+                           : REPLY_ABSENT);
+    bool has_deleted = stream_length(&stream) < length;
+    bool has_acknowledged = tree_count(stream_tree(&stream, STREAM_PENDING)) < pending;
+    close_and_notify(&stream.collection, has_deleted, EVENT_XDEL);
+    if (has_acknowledged && !has_deleted)
+        key_notify(call->txn, &stream.collection.key, KEY_EVENT_SILENT);
+}
+
+static void xdelex(struct call *call)
+{
+    delete_entries(call, false);
+}
+
+static void xackdel(struct call *call)
+{
+    delete_entries(call, true);
 }
 
 // The arguments of XSETID.
@@ -308,12 +363,18 @@ static void xrevrange(struct call *call)
 
 // clang-format off
 const struct command stream_commands[] = {
+    {"xackdel", xackdel, -6, WRITES, {1, 1, 1}, .level = LEVEL_0_4,
+     .syntax = "key group [KEEPREF|DELREF|ACKED] IDS numids id [id ...]",
+     .summary = "Acknowledge entries of a stream and delete them"},
     {"xadd", xadd, -5, WRITES | GROWS, {1, 1, 1},
-     .syntax = "key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|id field value "
-               "[field value ...]",
+     .syntax = "key [NOMKSTREAM] [KEEPREF|DELREF|ACKED] [MAXLEN|MINID [=|~] threshold "
+               "[LIMIT count]] *|id field value [field value ...]",
      .summary = "Append an entry to a stream"},
     {"xdel", xdel, -3, WRITES, {1, 1, 1}, .syntax = "key id [id ...]",
      .summary = "Delete entries of a stream"},
+    {"xdelex", xdelex, -5, WRITES, {1, 1, 1}, .level = LEVEL_0_4,
+     .syntax = "key [KEEPREF|DELREF|ACKED] IDS numids id [id ...]",
+     .summary = "Delete entries of a stream, with regard to its consumer groups"},
     {"xlen", xlen, 2, READS, {1, 1, 1}, .syntax = "key",
      .summary = "Return the number of entries in a stream"},
     {"xrange", xrange, -4, READS, {1, 1, 1}, .syntax = "key start end [COUNT count]",
@@ -324,7 +385,7 @@ const struct command stream_commands[] = {
      .syntax = "key last-id [ENTRIESADDED count] [MAXDELETEDID id]",
      .summary = "Set the last id and the counters of a stream"},
     {"xtrim", xtrim, -4, WRITES, {1, 1, 1},
-     .syntax = "key MAXLEN|MINID [=|~] threshold [LIMIT count]",
+     .syntax = "key MAXLEN|MINID [=|~] threshold [LIMIT count] [KEEPREF|DELREF|ACKED]",
      .summary = "Delete the oldest entries of a stream"},
     {0},
 };

@@ -357,3 +357,23 @@ bool stream_acknowledge(const struct stream_group *group, struct stream_id id)
                 consumer_pending_key(group, delivery.consumer, id, &key));
     return tree_remove(stream_tree(group->stream, STREAM_PENDING), pending_key(group, id, &key));
 }
+
+enum entry_use stream_prepare_deletion(struct stream *stream, struct stream_id id,
+                                       enum deletion_mode mode)
+{
+    struct tree_cursor at;
+    struct stream_delivery delivery;
+    enum entry_use use = ENTRY_UNUSED;
+    if (mode != DELETION_DELREF && mode != DELETION_ACKED)
+        return use;
+    for (uint64_t i = 0; tree_at(stream_tree(stream, STREAM_GROUPS), i, &at); i++) {
+        struct stream_group group = stream_group_at(stream, &at);
+        if (mode == DELETION_DELREF)
+            (void)stream_acknowledge(&group, id);
+        else if (stream_id_compare(id, group.last_id) > 0)
+            return ENTRY_UNREAD;
+        else if (stream_delivery_find(&group, id, &delivery))
+            use = ENTRY_PENDING;
+    }
+    return use;
+}

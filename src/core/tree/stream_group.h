@@ -97,4 +97,18 @@ void stream_deliver(const struct stream_group *group, const struct stream_consum
 // Returns whether the entry was pending.
 bool stream_acknowledge(const struct stream_group *group, struct stream_id id);
 
+// What the deletion of an entry means for the groups.
+enum deletion_mode {
+    DELETION_DEFAULT, // the same as DELETION_KEEPREF
+    DELETION_KEEPREF, // the entry stays pending
+    DELETION_DELREF,  // the entry is acknowledged in all groups
+    DELETION_ACKED    // the entry is deleted only if all groups have read and acknowledged it
+};
+
+enum entry_use { ENTRY_UNUSED, ENTRY_PENDING, ENTRY_UNREAD };
+
+// Applies `mode` to all groups. The entry may be deleted if the result is ENTRY_UNUSED.
+enum entry_use stream_prepare_deletion(struct stream *stream, struct stream_id id,
+                                       enum deletion_mode mode);
+
 #endif

@@ -36,6 +36,24 @@ COMMAND_TEST(test_stream_commands__approximate_trimming_removes_hundreds)
     EXPECT("xtrim s maxlen ~ 0", ":151");
 }
 
+COMMAND_TEST(test_stream_commands__deletion_modes_respect_other_groups)
+{
+    add_entries(6);
+    run_line("xgroup create s first 0");
+    run_line("xgroup create s second 0");
+    run_line("xreadgroup group first c count 5 streams s >");
+    run_line("xreadgroup group second c count 5 streams s >");
+    EXPECT("xackdel s first acked ids 3 1-0 1-3 1-5", "[:2, :2, :-1]");
+    EXPECT("xackdel s second acked ids 1 1-0", "[:1]");
+    EXPECT("xdelex s acked ids 3 1-0 1-1 1-5", "[:-1, :2, :2]");
+    EXPECT("xdelex s delref ids 1 1-1", "[:1]");
+    EXPECT("xack s second 1-1 1-3", ":1");
+    EXPECT("xtrim s maxlen 0 acked", ":1");
+    EXPECT("xdelex s ids 1 1-2", "[:1]");
+    EXPECT("xtrim s maxlen 1 delref", ":1");
+    EXPECT("xack s first 1-2 1-4", ":1");
+}
+
 COMMAND_TEST(test_stream_commands__xread_resolves_the_dollar_sign_once)
 {
     struct buf expected;

@@ -66,3 +66,17 @@ COMMAND_TEST(test_string_commands__lcs_reports_matches)
     EXPECT("lcs a b idx minmatchlen 4 withmatchlen",
            "[matches, [[[:4, :7], [:5, :8], :4]], len, :6]");
 }
+
+COMMAND_TEST(test_string_commands__msetex_sets_all_keys_or_none)
+{
+    EXPECT("msetex 2 a 1 b 2 nx ex 100", ":1");
+    EXPECT("msetex 2 c 3 b 4 nx", ":0");
+    EXPECT("msetex 2 a 5 c 6 xx", ":0");
+    EXPECT("exists c", ":0");
+    EXPECT("msetex 1 a 7 keepttl", ":1");
+    EXPECT("msetex 1 b 8", ":1");
+    EXPECT("mget a b", "[7, 8]");
+    EXPECT("ttl a", ":100");
+    EXPECT("ttl b", ":-1");
+    EXPECT("msetex 2 a 1 b", "-ERR wrong number of key-value pairs");
+}

@@ -56,6 +56,8 @@ class Command:
     then: tuple[str, ...] = ()
     # The command is generated only if the real server has at least this version.
     since: tuple[int, ...] = ()
+    # Valkey has the command only from this version on.
+    valkey_since: tuple[int, ...] = ()
     may_mutate: bool = True
 
     @property
@@ -159,7 +161,8 @@ class Generator:
     def __init__(self, family: Family, families: list[Family], version: tuple[int, ...]) -> None:
         self.rng = random.Random()
         self.typed = {other.type: other for other in families if other.type is not None}
-        self.commands = [command for command in family.commands if command.since <= version]
+        self.commands = [command for command in family.commands
+                         if command.since <= version and not (9,) <= version < command.valkey_since]
         self.pools = dict(COMMON_POOLS)
         for other in [*families, family]:
             self.pools.update(other.pools)

@@ -5,6 +5,8 @@ from ..replies import shape
 
 LAST_ID = f"{2 ** 64 - 1}-{2 ** 64 - 1}"
 TRIM = "MAXLEN [=] <length> | MINID [=] <id>"
+MODE = "KEEPREF | DELREF | ACKED | ACKED"
+IDS = "IDS (1 <id> | 3 <id>*3 | <count> <id>)"
 BLOCK = "BLOCK (2 | 2 | 2 | -1)"
 CLAIM_OPTIONS = "[IDLE <idle> | TIME (1000 | -5)] [RETRYCOUNT <count>] [FORCE] [JUSTID] [LASTID <id>]"
 TIME_FIELDS = (b"$idle", b"$inactive", b"$seen-time", b"$active-time")
@@ -83,6 +85,9 @@ FAMILY = Family(
         Command(f"XTRIM <stream> ({TRIM}) [LIMIT <count>]"),
         Command("XTRIM <stream> (MAXLEN ~ (100 | 1000) | MINID ~ 1-0) [LIMIT <count>]", 0.5),
         Command("XDEL <stream> <id>...", 2),
+        *(Command(pattern, 2, since=(8, 8), valkey_since=(9, 2)) for pattern in (
+            f"XDELEX <stream> [{MODE}] {IDS} [{MODE}]", f"XACKDEL <stream> <group> [{MODE}] {IDS}",
+            f"XTRIM <stream> ({TRIM}) ({MODE})", f"XADD <stream> ({MODE}) [{TRIM}] <new-id> <member> <value>")),
         Command("XLEN <stream>"),
         Command("XRANGE <stream> (<bound> <bound> | - +) [COUNT <count>]", 2),
         Command("XREVRANGE <stream> (<bound> <bound> | + -) [COUNT <count>]", 2),

@@ -27,6 +27,8 @@ FAMILY = Family(
         Command("MGET <string>..."),
         Command("MSET (<string> <value>)*2"),
         Command("MSETNX (<string> <value>) [<string> <value>]"),
+        Command("MSETEX (1 <string> <value> | 2 (<string> <value>)*2) [NX | XX] [EX (9999 | 0) | KEEPTTL | GET]", 2,
+                since=(8, 4), valkey_since=(9, 1)),
         Command("STRLEN <string>"),
         Command("APPEND <string> <value>"),
         Command("GETRANGE <string> <index> <index>", 2),
@@ -41,6 +43,8 @@ FAMILY = Family(
     ],
     differences=[
         Difference("Brusio adds in decimal, without rounding", r"^H?INCRBYFLOAT", r"^b'\$-?\d{15}", r"^b'\$-?\d{15}"),
+        Difference("Valkey words the errors differently from Redis", "^MSETEX", "^b'-ERR", "numkeys|pairs", since=(9,)),
+        Difference("MSETEX orders its events as in Valkey", "^events", "b'expire', b'set'", since=(8, 4), until=(9,)),
         Difference("LCS has a size limit", r"^LCS", brusio="^b.-ERR .*(too long|limit|memory)"),
     ],
 )
