@@ -63,6 +63,21 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
+// The kernel updates its own figure lazily, so that may be below the current use.
+static uint64_t peak_bytes(uint64_t current)
+{
+    struct rusage usage = {0};
+    getrusage(RUSAGE_SELF, &usage);
+    uint64_t peak = (uint64_t)usage.ru_maxrss << 10;
+    return peak > current ? peak : current;
+}
+
+static void append_size(struct buf *out, const char *name, uint64_t bytes)
+{
+    buf_append_format(out, "%s:%" PRIu64 "\r\n%s_human:%.2fM\r\n", name, bytes, name,
+                      (double)bytes / (1 << 20));
+}
+
 // Monitoring tools compare used_memory with maxmemory, so both describe the selected database if it
 // has a limit.
 static void info_memory(struct buf *out, const struct client *client)
@@ -75,13 +90,16 @@ static void info_memory(struct buf *out, const struct client *client)
     if (strong != NULL && access_has_all_of(&client->access, client_keyspace_id(client)))
         (void)strong_keyspace_size(strong, client_keyspace_id(client), &size);
     uint64_t used = limit != 0 ? size : resident;
+    append_size(out, "used_memory", used);
+    append_size(out, "used_memory_rss", resident);
+    append_size(out, "used_memory_peak", peak_bytes(used));
+    append_size(out, "total_system_memory",
+                (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE));
+    append_size(out, "maxmemory", limit);
     buf_append_format(out,
-                      "used_memory:%" PRIu64 "\r\nused_memory_human:%.2fM\r\n"
-                      "used_memory_rss:%" PRIu64 "\r\nused_memory_dataset:%" PRIu64 "\r\n"
-                      "maxmemory:%" PRIu64 "\r\nmaxmemory_human:%.2fM\r\n"
-                      "maxmemory_policy:%s\r\nmem_fragmentation_ratio:1.00\r\n",
-                      used, (double)used / (1 << 20), resident, size, limit,
-                      (double)limit / (1 << 20), eviction_policy_names[options.eviction]);
+                      "used_memory_dataset:%" PRIu64 "\r\nmaxmemory_policy:%s\r\n"
+                      "mem_fragmentation_ratio:1.00\r\n",
+                      size, eviction_policy_names[options.eviction]);
 }
 
 static void info_persistence(struct buf *out, const struct client *client)
@@ -359,24 +377,16 @@ static void handle_info(struct client *client)
 
 // --- MEMORY STATS
 
-static uint64_t peak_resident_bytes(void)
-{
-    struct rusage usage = {0};
-    getrusage(RUSAGE_SELF, &usage);
-    return (uint64_t)usage.ru_maxrss << 10;
-}
-
 // Reports only what the node measures. The keys are stored on disk, so they have no fields here.
 static void memory_stats(struct client *client)
 {
     const struct resp *resp = client->resp;
     uint64_t resident = resident_bytes();
-    uint64_t peak = peak_resident_bytes();
     const struct {
         const char *name;
         uint64_t bytes;
     } fields[] = {
-        {"peak.allocated", peak > resident ? peak : resident},
+        {"peak.allocated", peak_bytes(resident)},
         {"total.allocated", resident},
         {"clients.normal", resp->held_bytes + resp->client_count * sizeof *client},
         {"clients.tracking", resp->tracker->key_bytes},
