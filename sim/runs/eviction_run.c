@@ -289,7 +289,7 @@ void eviction_run(uint64_t seed, bool traces, struct scripted_result *out)
     struct run *run = memory_zeroed(1, sizeof *run);
     struct cluster_sim *cluster = &run->script.cluster;
     scripted_run_init(&run->script, seed, traces);
-    run->policy = (enum eviction_policy)(seed % EVICTION_POLICY_COUNT);
+    run->policy = (enum eviction_policy)(seed % (EVICT_EXPIRING_KEYS + 1));
     cluster->has_redis = true;
     cluster->primaries = draw(run, 3) == 0 ? PRIMARIES_SPREAD : PRIMARIES_ONE;
     cluster->page_entries_max = 4;

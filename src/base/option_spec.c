@@ -130,10 +130,26 @@ void option_spec_list(const struct option_spec *specs, size_t count, struct opti
     out[count] = (struct option){0};
 }
 
+// Wraps a long list of choices. Returns the width of the last line.
+static int print_with_value(const struct option_spec *spec)
+{
+    enum { COLUMNS = 79 };
+    int indent = printf("  --%s ", spec->name);
+    int width = indent;
+    for (const char *choice = spec->value_name; *choice != '\0';) {
+        int length = (int)strcspn(choice, "|");
+        length += choice[length] == '|';
+        if (width + length > COLUMNS)
+            width = printf("\n%*s", indent, "") - 1;
+        width += printf("%.*s", length, choice);
+        choice += length;
+    }
+    return width;
+}
+
 void option_spec_print(const struct option_spec *spec)
 {
-    int width = spec->value_name != NULL ? printf("  --%s %s", spec->name, spec->value_name)
-                                         : printf("  --%s", spec->name);
+    int width = spec->value_name != NULL ? print_with_value(spec) : printf("  --%s", spec->name);
     if (width >= OPTION_HELP_COLUMN) {
         putchar('\n');
         width = 0;

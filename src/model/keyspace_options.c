@@ -1,8 +1,26 @@
 #include "model/keyspace_options.h"
 
-const char *const eviction_policy_names[EVICTION_POLICY_COUNT] = {"noeviction", "allkeys-lru",
-                                                                  "volatile-lru"};
+const char *const eviction_policy_names[EVICTION_POLICY_COUNT] = {
+    "noeviction",   "allkeys-lru",    "volatile-lru",    "allkeys-lfu",
+    "volatile-lfu", "allkeys-random", "volatile-random", "volatile-ttl"};
 const char *const pipeline_order_names[PIPELINE_ORDER_COUNT] = {"connection", "slot"};
+
+enum eviction_order eviction_order_of(enum eviction_policy policy)
+{
+    static const enum eviction_order orders[EVICTION_POLICY_COUNT] = {
+        [EVICT_ANY_KEY_BY_FREQUENCY] = EVICTION_LFU,
+        [EVICT_EXPIRING_KEYS_BY_FREQUENCY] = EVICTION_LFU,
+        [EVICT_ANY_KEY_AT_RANDOM] = EVICTION_RANDOM,
+        [EVICT_EXPIRING_KEYS_AT_RANDOM] = EVICTION_RANDOM,
+        [EVICT_EXPIRING_KEYS_BY_TTL] = EVICTION_TTL};
+    return orders[policy];
+}
+
+bool eviction_takes_any_key(enum eviction_policy policy)
+{
+    return policy == EVICT_ANY_KEY || policy == EVICT_ANY_KEY_BY_FREQUENCY ||
+           policy == EVICT_ANY_KEY_AT_RANDOM;
+}
 
 unsigned keyspace_options_differences(const struct keyspace_options *a,
                                       const struct keyspace_options *b)

@@ -11,7 +11,25 @@
 #define SIZE_LIMIT_BYTES_MAX (UINT64_C(1) << 49)
 
 // Which keys a keyspace deletes when it exceeds its size limit. If none qualify, it refuses writes.
-enum eviction_policy { EVICT_NOTHING, EVICT_ANY_KEY, EVICT_EXPIRING_KEYS, EVICTION_POLICY_COUNT };
+enum eviction_policy {
+    EVICT_NOTHING,
+    EVICT_ANY_KEY, // this and the next evict by recency
+    EVICT_EXPIRING_KEYS,
+    // The others need LEVEL_0_4.
+    EVICT_ANY_KEY_BY_FREQUENCY,
+    EVICT_EXPIRING_KEYS_BY_FREQUENCY,
+    EVICT_ANY_KEY_AT_RANDOM,
+    EVICT_EXPIRING_KEYS_AT_RANDOM,
+    EVICT_EXPIRING_KEYS_BY_TTL,
+    EVICTION_POLICY_COUNT
+};
+
+// Which of the keys that a policy allows go first.
+enum eviction_order { EVICTION_LRU, EVICTION_LFU, EVICTION_RANDOM, EVICTION_TTL };
+
+enum eviction_order eviction_order_of(enum eviction_policy policy);
+// Returns whether the policy also evicts keys without a TTL.
+bool eviction_takes_any_key(enum eviction_policy policy);
 
 // Which commands of a Redis pipeline take effect in the order in which they were sent: all of
 // them, or only those for the same slot, as in Redis Cluster.
@@ -36,7 +54,7 @@ enum keyspace_option {
     SETS_ALL_OPTIONS = (1 << 5) - 1
 };
 
-// The policies have the names of Redis: "noeviction", "allkeys-lru" and "volatile-lru".
+// The policies have the names of Redis, such as "allkeys-lru".
 extern const char *const eviction_policy_names[EVICTION_POLICY_COUNT];
 extern const char *const pipeline_order_names[PIPELINE_ORDER_COUNT];
 

@@ -86,7 +86,7 @@ class Eviction(cluster.ClusterTest):
         self.assertEqual(holder.returncode, 0)
 
     def test_a_cache_evicts_and_other_databases_do_not(self) -> None:
-        cache, queue = self.limit("allkeys-lfu"), self.connect(1, 0)
+        cache, queue = self.limit("allkeys-lru"), self.connect(1, 0)
         self.assertEqual(set(fill(queue, "job", 300) + fill(cache, "page", 1000)), {OK})
         self.await_size(0.99 * LIMIT, LIMIT)
         self.assertEqual(count_existing(queue, "job", 300), 300)
@@ -95,10 +95,49 @@ class Eviction(cluster.ClusterTest):
         self.assertEqual((fields["maxmemory"], fields["maxmemory_policy"]), (str(LIMIT), "allkeys-lru"))
         self.assertEqual(int(fields["used_memory"]), self.describe()["size_bytes"])
         self.assertGreaterEqual(int(fields["evicted_keys"]), 800)
+        self.assertTrue(int(fields["used_memory"]) <= int(fields["used_memory_peak"]) < int(fields["total_system_memory"]))
+        self.assertRegex(fields["used_memory_peak_human"], r"^[1-9]\d*\.\d\dM$")
         self.assertRegex(self.cluster.succeed("keyspaces").output, rf"{self.name} .* KiB +195.3 KiB +allkeys-lru")
         metrics = b"".join(client.ask("GET", "/metrics").body for client in self.cluster.all_clients()).decode()
         self.assertRegex(metrics, rf'brusio_evicted_keys_total{{keyspace="{self.name}"}} [1-9]')
         self.assertIn(f'brusio_keyspace_size_limit_bytes{{keyspace="{self.name}",eviction="allkeys-lru"}}', metrics)
+
+    def test_volatile_ttl_keeps_the_keys_that_expire_last(self) -> None:
+        """In the second round, the primary uses the expiry index, which has the sessions' first TTLs."""
+        connection = self.limit("volatile-ttl", 5 * LIMIT)
+        for permanent, sessions in ((0, 600), (900, 30)):
+            run(connection, "FLUSHDB")
+            fill(connection, "kept", permanent)
+            for seconds in (500, 86400):
+                fill(connection, "session", sessions, f"EX {seconds}")
+            for batch in range(100):
+                self.assertEqual(set(fill(connection, f"page{batch}:", 10, "EX 900")), {OK})
+            self.await_size(4 * LIMIT, 5 * LIMIT)
+            self.assertEqual(count_existing(connection, "kept", permanent), permanent)
+            self.assertGreaterEqual(count_existing(connection, "session", sessions), 0.9 * sessions)
+
+    def test_lfu_keeps_the_keys_that_any_replica_reads_often(self) -> None:
+        connection = self.limit("allkeys-lfu", 5 * LIMIT)
+        nodes = {node: self.connect(node) for node in self.cluster.numbers()}
+        for node, reader in nodes.items():
+            fill(connection, f"hot{node}:", 20)
+            run_all(reader, [f"GET hot{node}:{i}" for i in range(20)] * 50)
+            self.assertGreater(int(run(reader, f"OBJECT FREQ hot{node}:0")[1:]), 5)
+        for batch in range(60):
+            self.assertEqual(set(fill(connection, f"page{batch}:", 50)), {OK})
+        self.await_size(4 * LIMIT, 5 * LIMIT)
+        self.assertEqual([count_existing(connection, f"hot{node}:", 20) for node in nodes], [20] * 3)
+        self.assertEqual(info(connection)["maxmemory_policy"], "allkeys-lfu")
+
+    def test_a_random_policy_ignores_the_age_of_keys(self) -> None:
+        connection = self.limit("volatile-random", 5 * LIMIT)
+        for prefix, options in (("kept", ""), ("old", "EX 900"), ("new", "EX 9000")):
+            fill(connection, prefix, 300, options)
+        self.limit("volatile-random", 3 * LIMIT)
+        self.await_size(2 * LIMIT, 3 * LIMIT)
+        self.assertEqual(count_existing(connection, "kept", 300), 300)
+        for prefix in ("old", "new"):
+            self.assertIn(count_existing(connection, prefix, 300), range(100, 200))
 
     def test_without_a_policy_only_writes_that_add_data_are_refused(self) -> None:
         connection = self.limit("noeviction")

@@ -76,10 +76,12 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_SIZE_LIMIT] = SPEC_BYTES("size-limit", 0, SIZE_LIMIT_BYTES_MAX,
                                      "limit the size of one copy of the keyspace,\n"
                                      "such as 512MiB; 0 removes the limit"),
-    [OPTION_EVICTION] = SPEC_CHOICE("eviction", "noeviction|allkeys-lru|volatile-lru",
+    [OPTION_EVICTION] = SPEC_CHOICE("eviction",
+                                    "noeviction|allkeys-lru|volatile-lru|allkeys-lfu|volatile-lfu|"
+                                    "allkeys-random|volatile-random|volatile-ttl",
                                     "at the size limit, reject writes (default),\n"
-                                    "delete the least recently used keys, or\n"
-                                    "delete only such keys that have a TTL"),
+                                    "or delete keys as that Redis policy does;\n"
+                                    "volatile-* spares the keys without a TTL"),
     [OPTION_NODES] =
         SPEC_NUMBER("nodes", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes (default 3)"),
     [OPTION_HTTP_PORT] = SPEC_NUMBER("http-port", "PORT", 0, 65535,

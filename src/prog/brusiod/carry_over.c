@@ -161,7 +161,7 @@ static void claim_slots(struct carry_over *carry, struct slice name, const struc
 
 static void report_loss(struct carry_over *carry, const struct keyspace *keyspace, const char *loss)
 {
-    carry->result.is_incomplete |= keyspace->options.eviction != EVICT_ANY_KEY;
+    carry->result.is_incomplete |= !eviction_takes_any_key(keyspace->options.eviction);
     if (carry->logs)
         log_line(LOG_ERROR,
                  "rebuild: this node has the only copy of %u slots of keyspace '%s', and %s",
@@ -199,7 +199,7 @@ static void carry_keyspace(struct carry_over *carry, const struct map_keyspace *
     if (slot_set_is_empty(&carry->slots))
         return;
     bool is_current = is_up_to_date(carry, claim_name);
-    if (!is_current && keyspace->options.eviction == EVICT_ANY_KEY) {
+    if (!is_current && eviction_takes_any_key(keyspace->options.eviction)) {
         report_loss(carry, keyspace, "evicts all their keys, which may be outdated");
         return;
     }

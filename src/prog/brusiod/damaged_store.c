@@ -260,9 +260,9 @@ static bool is_needed(const struct cluster_map *map, node_id id)
     for (unsigned i = 0; i < map->keyspace_count; i++)
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             node_set in_sync = map->keyspaces[i].sets[j].in_sync;
-            bool is_carried_over = in_sync == node_bit(id) &&
-                                   map->keyspaces[i].sets[j].target == in_sync &&
-                                   map->keyspaces[i].keyspace.options.eviction == EVICT_ANY_KEY;
+            bool is_carried_over =
+                in_sync == node_bit(id) && map->keyspaces[i].sets[j].target == in_sync &&
+                eviction_takes_any_key(map->keyspaces[i].keyspace.options.eviction);
             if (node_set_has(in_sync, id) && !is_carried_over &&
                 node_set_count(in_sync & others) < map->keyspaces[i].keyspace.min_in_sync)
                 return true;

@@ -46,3 +46,23 @@ TEST(test_recency__the_cutoff_is_a_quantile_of_the_keys_that_remain)
         assert_in_range(cutoff.rank, taken + step / 2, taken + step * 3 / 2);
     }
 }
+
+TEST(test_recency__a_frequency_grows_logarithmically_and_decays_by_the_minute)
+{
+    struct recency recency;
+    recency_init(&recency, RECENCY_BUCKET_BYTES);
+    recency.keeps_frequent = true;
+    recency_set_minute(&recency, 1000);
+    for (unsigned i = 0; i < 1000; i++)
+        (void)recency_use(&recency, 1);
+    for (uint64_t key = 2; key <= 100; key++)
+        recency_touch(&recency, key);
+    unsigned frequency = recency_frequency(&recency, 1);
+    assert_in_range(frequency, 14, 25);
+    assert_int_equal(recency_frequency(&recency, 100), 5);
+    recency_set_minute(&recency, 1004);
+    assert_int_equal(recency_frequency(&recency, 1), frequency - 3);
+    recency_set_minute(&recency, 5000);
+    assert_int_equal(recency_frequency(&recency, 1), 0);
+    recency_release(&recency);
+}

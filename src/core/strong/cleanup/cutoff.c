@@ -18,7 +18,7 @@ static int compare_ranks(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-void cutoff_end_round(struct cutoff *cutoff, bool repeats)
+static void choose_quantile(struct cutoff *cutoff, bool repeats, unsigned divisor)
 {
     size_t count = cutoff->visited < CUTOFF_SAMPLES ? cutoff->visited : CUTOFF_SAMPLES;
     size_t taken = 0;
@@ -26,6 +26,16 @@ void cutoff_end_round(struct cutoff *cutoff, bool repeats)
     while (repeats && taken < count && cutoff->samples[taken] <= cutoff->rank)
         taken++;
     if (taken < count)
-        cutoff->rank = cutoff->samples[taken + (count - taken) / CUTOFF_DIVISOR];
+        cutoff->rank = cutoff->samples[taken + (count - taken) / divisor];
     cutoff->visited = 0;
+}
+
+void cutoff_end_round(struct cutoff *cutoff, bool repeats)
+{
+    choose_quantile(cutoff, repeats, CUTOFF_DIVISOR);
+}
+
+void cutoff_end_unordered_round(struct cutoff *cutoff)
+{
+    choose_quantile(cutoff, false, CUTOFF_UNORDERED_DIVISOR);
 }

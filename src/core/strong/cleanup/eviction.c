@@ -143,10 +143,10 @@ static enum err evict(const struct step *step, struct shard *shard, struct slice
     struct txn *txn =
         shard_view_begin(&view, step->execution, shard, store_key_slot(name), true, false);
     key_collect(txn, name);
-    bool evicts = victim_scan_confirm(&step->evictor->scan, step->execution, name) &&
-                  txn_stat(txn, name, &record) &&
+    bool evicts = txn_stat(txn, name, &record) &&
                   (!lock_value_may_be_in(name, &record) || txn_get(txn, name, &record)) &&
-                  quota_may_evict(step->quota, name, &record);
+                  quota_may_evict(step->quota, name, &record) &&
+                  victim_scan_confirm(&step->evictor->scan, step->execution, name, &record);
     if (evicts)
         key_discard(txn, name, KEY_EVENT_EVICTED);
     enum err error = commit(step, &view);

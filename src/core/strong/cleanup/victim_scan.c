@@ -19,8 +19,7 @@ enum {
 // A key that the scan has passed, and whose last use is being loaded into the CPU cache.
 struct candidate {
     uint64_t hash;
-    uint64_t
-        order; // ranks the key if none of its uses is remembered; 0 if it is expired or flushed
+    uint64_t order; // its version or expiry time; 0 if it is expired or flushed
     struct store_key name;
 };
 
@@ -33,10 +32,20 @@ struct step {
     struct candidate candidates[CANDIDATES_MAX];
 };
 
-static uint64_t rank_of(const struct execution *execution, uint64_t hash, uint64_t order)
+static bool ranks_by_use(const struct victim_scan *scan)
 {
-    uint64_t last_use = recency_last_use(key_uses_recency(execution->uses), hash);
-    return last_use != 0 ? RANK_USED + last_use : order / 2;
+    return scan->order == EVICTION_LRU || scan->order == EVICTION_LFU;
+}
+
+static uint64_t rank_of(const struct victim_scan *scan, struct execution *execution, uint64_t hash,
+                        uint64_t order)
+{
+    if (!ranks_by_use(scan))
+        return scan->order == EVICTION_TTL ? order : rng_u64(&execution->rng);
+    const struct recency *recency = key_uses_recency(execution->uses);
+    uint64_t last_use = recency_last_use(recency, hash);
+    uint64_t frequency = scan->order == EVICTION_LFU ? recency_frequency(recency, hash) : 0;
+    return last_use != 0 ? RANK_USED + (frequency << RECENCY_TIME_BITS) + last_use : order / 2;
 }
 
 static bool takes(const struct victim_scan *scan, uint64_t rank)
@@ -44,10 +53,14 @@ static bool takes(const struct victim_scan *scan, uint64_t rank)
     return rank <= scan->cutoff.rank || scan->idle_rounds >= SELECTIVE_ROUNDS;
 }
 
-bool victim_scan_confirm(const struct victim_scan *scan, const struct execution *execution,
-                         struct slice name)
+bool victim_scan_confirm(struct victim_scan *scan, struct execution *execution, struct slice name,
+                         const struct record *record)
 {
-    return takes(scan, rank_of(execution, hash64(name, 0), 0));
+    if (ranks_by_use(scan))
+        return takes(scan, rank_of(scan, execution, hash64(name, 0), 0));
+    if (scan->lists_all)
+        cutoff_visit(&scan->cutoff, &execution->rng, record->expiry_ms);
+    return scan->order == EVICTION_RANDOM || takes(scan, record->expiry_ms);
 }
 
 static void rank_candidates(struct step *step)
@@ -55,9 +68,10 @@ static void rank_candidates(struct step *step)
     struct victim_scan *scan = step->scan;
     for (unsigned i = 0; i < step->candidate_count; i++) {
         const struct candidate *key = &step->candidates[i];
-        uint64_t rank = key->order != 0 ? rank_of(step->execution, key->hash, key->order) : 0;
-        cutoff_visit(&scan->cutoff, &step->execution->rng, rank);
-        if (takes(scan, rank))
+        uint64_t rank = key->order != 0 ? rank_of(scan, step->execution, key->hash, key->order) : 0;
+        if (!scan->lists_all)
+            cutoff_visit(&scan->cutoff, &step->execution->rng, rank);
+        if (scan->lists_all || takes(scan, rank))
             store_key_copy(&scan->victims[scan->victim_count++], store_key_slice(&key->name));
     }
     scan->pass_keys += step->candidate_count;
@@ -78,7 +92,8 @@ static bool consider(struct step *step, struct slice name, uint64_t order)
     key->hash = hash64(name, 0);
     key->order = order;
     store_key_copy(&key->name, name);
-    recency_prefetch(key_uses_recency(step->execution->uses), key->hash);
+    if (ranks_by_use(step->scan))
+        recency_prefetch(key_uses_recency(step->execution->uses), key->hash);
     return true;
 }
 
@@ -90,7 +105,8 @@ static bool visit_record(void *context, struct slice name, const struct record *
     if (!quota_may_evict(step->quota, name, record))
         return true;
     bool is_visible = key_is_visible(record, step->flushed, step->execution->time.now_ms);
-    return consider(step, name, is_visible ? record->stamp.counter : 0);
+    uint64_t order = step->scan->order == EVICTION_TTL ? record->expiry_ms : record->stamp.counter;
+    return consider(step, name, is_visible ? order : 0);
 }
 
 static bool visit_expiry(void *context, struct slice entry, struct slice value)
@@ -130,10 +146,12 @@ static void begin_pass(struct victim_scan *scan, const struct storage *storage,
 {
     struct key_count count;
     struct expiry_key first;
-    bool are_rare = quota->policy == EVICT_EXPIRING_KEYS &&
+    bool are_rare = !eviction_takes_any_key(quota->policy) &&
                     key_counts_sum(storage, quota->keyspace, &quota->slots, &count) &&
                     count.expiring < count.keys / RARE_DIVISOR;
     scan->pass = are_rare ? PASS_EXPIRIES : PASS_RECORDS;
+    scan->order = eviction_order_of(quota->policy);
+    scan->lists_all = are_rare && scan->order == EVICTION_TTL;
     scan->pass_keys = 0;
     scan->is_one_round = scan->cutoff.visited == 0;
     record_scan_begin(&scan->records, quota->keyspace, RECORD_KEY);
@@ -153,7 +171,10 @@ static bool is_round_over(const struct victim_scan *scan)
 static enum victim_result end_round(struct victim_scan *scan)
 {
     bool ends_pass = scan->pass == PASS_FINISHED;
-    cutoff_end_round(&scan->cutoff, ends_pass);
+    if (scan->order == EVICTION_LRU)
+        cutoff_end_round(&scan->cutoff, ends_pass);
+    else
+        cutoff_end_unordered_round(&scan->cutoff);
     scan->is_one_round = false;
     if (ends_pass)
         scan->pass = PASS_NONE;

@@ -1,8 +1,9 @@
 // Finds the keys that a primary should evict next (rule 68).
 //
 // The scan circles over the primary's keys like the hand of the CLOCK algorithm, and lists those
-// whose rank is below a cutoff (cutoff.h). Expired and flushed keys rank lowest. Then come the keys
-// of which no use is remembered, by their versions, and then the others, by their last uses.
+// whose rank is below a cutoff (cutoff.h). Expired and flushed keys rank lowest. With LRU and LFU,
+// the keys of which no use is remembered come next, by their versions, and then the others, by
+// their last uses or frequencies. The other policies rank by expiry time or at random.
 //
 // If the policy allows only keys with a TTL and those are rare, the scan reads the expiry index
 // instead of the records.
@@ -24,6 +25,10 @@ struct victim_scan {
     unsigned idle_rounds;
 
     enum { PASS_NONE, PASS_RECORDS, PASS_EXPIRIES, PASS_FINISHED } pass;
+    enum eviction_order order;
+    // The expiry index does not show that a TTL was extended. If the order needs that, the pass
+    // lists all keys, and victim_scan_confirm ranks them by their records.
+    bool lists_all;
     uint64_t pass_keys;
     bool is_one_round; // the current round began together with the pass
     struct record_scan records;
@@ -41,8 +46,8 @@ enum victim_result {
 enum victim_result victim_scan_step(struct victim_scan *scan, struct execution *execution,
                                     const struct quota *quota, struct budget *budget);
 
-// Returns false if a victim has been used since it was found.
-bool victim_scan_confirm(const struct victim_scan *scan, const struct execution *execution,
-                         struct slice name);
+// Returns false if a victim's newest record or last use ranks it too high.
+bool victim_scan_confirm(struct victim_scan *scan, struct execution *execution, struct slice name,
+                         const struct record *record);
 
 #endif

@@ -8,6 +8,7 @@
 
 enum {
     TABLE_BYTES = 16 << 20,
+    MINUTE_US = 60 * 1000 * 1000,
     UNREPORTED_MAX = 16384, // further reads are not reported
     REPORT_US = 20 * 1000   // the longest time between two reports while reads continue
 };
@@ -24,18 +25,22 @@ struct key_uses {
     } unreported[UNREPORTED_MAX];
 };
 
-static bool evicts(const struct map_keyspace *placement)
+static bool evicts_by(const struct map_keyspace *placement, enum eviction_order order)
 {
-    return placement != NULL && placement->keyspace.options.eviction != EVICT_NOTHING;
+    return placement != NULL && placement->keyspace.options.eviction != EVICT_NOTHING &&
+           eviction_order_of(placement->keyspace.options.eviction) == order;
 }
 
 struct key_uses *key_uses_on_map(struct key_uses *uses, const struct local_node *local)
 {
     const struct cluster_map *map = &local->agreement->map;
-    bool is_needed = false;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        is_needed |= evicts(&map->keyspaces[i]);
-    if (!is_needed) {
+    bool has_lru = false;
+    bool has_lfu = false;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        has_lru |= evicts_by(&map->keyspaces[i], EVICTION_LRU);
+        has_lfu |= evicts_by(&map->keyspaces[i], EVICTION_LFU);
+    }
+    if (!has_lru && !has_lfu) {
         key_uses_free(uses);
         return NULL;
     }
@@ -44,6 +49,7 @@ struct key_uses *key_uses_on_map(struct key_uses *uses, const struct local_node 
         uses->local = local;
         recency_init(&uses->recency, TABLE_BYTES);
     }
+    uses->recency.keeps_frequent = has_lfu;
     return uses;
 }
 
@@ -61,7 +67,8 @@ static const struct map_keyspace *tracked_keyspace(const struct key_uses *uses, 
         return NULL;
     const struct map_keyspace *placement =
         cluster_map_keyspace(&uses->local->agreement->map, store_key_keyspace(name));
-    return evicts(placement) ? placement : NULL;
+    return evicts_by(placement, EVICTION_LRU) || evicts_by(placement, EVICTION_LFU) ? placement
+                                                                                    : NULL;
 }
 
 void key_uses_on_read(struct key_uses *uses, struct slice name)
@@ -70,7 +77,8 @@ void key_uses_on_read(struct key_uses *uses, struct slice name)
     if (placement == NULL)
         return;
     uint64_t hash = hash64(name, 0);
-    bool is_repeated = recency_use(&uses->recency, hash) > uses->reported_time;
+    bool is_repeated = recency_use(&uses->recency, hash) > uses->reported_time &&
+                       !evicts_by(placement, EVICTION_LFU);
     node_id primary = map_keyspace_slot(placement, store_key_slot(name))->primary;
     if (is_repeated || primary == uses->local->self || primary == NODE_NONE ||
         uses->unreported_count == UNREPORTED_MAX)
@@ -87,8 +95,16 @@ void key_uses_on_write(struct key_uses *uses, const struct txn_write *write)
         return;
     if (write->record.dead)
         recency_forget(&uses->recency, hash64(write->name, 0));
-    else
-        (void)recency_use(&uses->recency, hash64(write->name, 0));
+    else // opening the key has already counted as a use, if it existed
+        recency_touch(&uses->recency, hash64(write->name, 0));
+}
+
+bool key_uses_frequency(const struct key_uses *uses, struct slice name, uint8_t *out)
+{
+    if (!evicts_by(tracked_keyspace(uses, name), EVICTION_LFU))
+        return false;
+    *out = recency_frequency(&uses->recency, hash64(name, 0));
+    return true;
 }
 
 const struct recency *key_uses_recency(const struct key_uses *uses)
@@ -120,6 +136,7 @@ void key_uses_report(struct key_uses *uses, struct effects *effects)
                       : 0;
     for (node_id id = node_set_first(to); id != NODE_NONE; id = node_set_after(to, id))
         send_report(uses, effects, id);
+    recency_set_minute(&uses->recency, effects->now_us / MINUTE_US);
     uses->reported_time = uses->recency.time;
     uses->recipients = 0;
     uses->unreported_count = 0;

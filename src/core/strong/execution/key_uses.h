@@ -4,8 +4,8 @@
 // A replica sends the primary the hashes of the keys that it has read. These reports are hints:
 // they are neither acknowledged nor stored, and the loss of one can only lower the hit rate.
 //
-// The memory is fixed, and a node allocates it only while some keyspace evicts. Otherwise `uses` is
-// NULL, which all functions but key_uses_recency accept.
+// The memory is fixed, and a node allocates it only for the LRU and LFU policies. Otherwise `uses`
+// is NULL, which all functions but key_uses_recency accept.
 #ifndef BRUSIO_CORE_STRONG_EXECUTION_KEY_USES_H
 #define BRUSIO_CORE_STRONG_EXECUTION_KEY_USES_H
 
@@ -22,6 +22,9 @@ void key_uses_free(struct key_uses *uses);
 // These functions take records of any kind and keyspace.
 void key_uses_on_read(struct key_uses *uses, struct slice name);
 void key_uses_on_write(struct key_uses *uses, const struct txn_write *write);
+
+// Returns false unless the key's keyspace evicts by frequency. A replica knows only its own reads.
+bool key_uses_frequency(const struct key_uses *uses, struct slice name, uint8_t *out);
 
 // Sends the reads since the last call to the primaries.
 void key_uses_report(struct key_uses *uses, struct effects *effects);

@@ -109,7 +109,8 @@ bool quota_may_evict(const struct quota *quota, struct slice name, const struct 
     if (record->dead || store_key_kind(name) != RECORD_KEY || quota->policy == EVICT_NOTHING ||
         lock_value_is_in(name, record))
         return false;
-    return quota->policy == EVICT_ANY_KEY || record->expiry_ms != 0 || !RULE(EVICT_BY_POLICY);
+    return eviction_takes_any_key(quota->policy) || record->expiry_ms != 0 ||
+           !RULE(EVICT_BY_POLICY);
 }
 
 // --- counting

@@ -1,13 +1,15 @@
 #include "core/strong/execution/recency.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 
 #include <stdlib.h>
 
-enum { NO_FINGERPRINT = 0, FINGERPRINT_BITS = 16 };
+enum { NO_FINGERPRINT = 0, FINGERPRINT_BITS = 16, FIRST_FREQUENCY = 5, LOG_FACTOR = 10 };
 
 struct recency_bucket {
     _Alignas(RECENCY_BUCKET_BYTES) uint16_t fingerprints[RECENCY_BUCKET_KEYS];
+    uint8_t frequencies[RECENCY_BUCKET_KEYS]; // as of the last use
     uint32_t times[RECENCY_BUCKET_KEYS];
 };
 
@@ -56,13 +58,42 @@ static uint64_t time_of(const struct recency *recency, const struct recency_buck
     return recency->time - (uint32_t)(recency->time - bucket->times[index]);
 }
 
-static unsigned find_oldest(const struct recency *recency, const struct recency_bucket *bucket)
+static uint8_t frequency_of(const struct recency *recency, const struct recency_bucket *bucket,
+                            unsigned index)
 {
-    unsigned oldest = 0;
-    for (unsigned index = 1; index < RECENCY_BUCKET_KEYS; index++)
-        if (time_of(recency, bucket, index) < time_of(recency, bucket, oldest))
-            oldest = index;
-    return oldest;
+    uint64_t time = time_of(recency, bucket, index);
+    uint8_t frequency = time != 0 ? bucket->frequencies[index] : 0;
+    for (uint8_t minute = (uint8_t)(recency->minute - 1);
+         frequency > 0 && time <= recency->minute_starts[minute]; minute--)
+        frequency--;
+    return frequency;
+}
+
+static unsigned find_replaceable(const struct recency *recency, const struct recency_bucket *bucket)
+{
+    unsigned chosen = 0;
+    uint64_t lowest = UINT64_MAX;
+    for (unsigned index = 0; index < RECENCY_BUCKET_KEYS && lowest != 0; index++) {
+        uint64_t frequency = recency->keeps_frequent ? frequency_of(recency, bucket, index) : 0;
+        uint64_t rank = (frequency << RECENCY_TIME_BITS) + time_of(recency, bucket, index);
+        chosen = rank < lowest ? index : chosen;
+        lowest = rank < lowest ? rank : lowest;
+    }
+    return chosen;
+}
+
+uint8_t recency_frequency(const struct recency *recency, uint64_t hash)
+{
+    const struct recency_bucket *bucket = bucket_of(recency, hash);
+    return frequency_of(recency, bucket, find(bucket, hash));
+}
+
+void recency_set_minute(struct recency *recency, uint64_t minute)
+{
+    if (minute > recency->minute + UINT8_MAX)
+        recency->minute = minute - UINT8_MAX - 1;
+    while (recency->minute < minute)
+        recency->minute_starts[(uint8_t)++recency->minute] = recency->time;
 }
 
 uint64_t recency_last_use(const struct recency *recency, uint64_t hash)
@@ -76,16 +107,38 @@ void recency_prefetch(const struct recency *recency, uint64_t hash)
     __builtin_prefetch(bucket_of(recency, hash));
 }
 
-uint64_t recency_use(struct recency *recency, uint64_t hash)
+static bool should_raise(const struct recency *recency, uint8_t frequency)
+{
+    if (frequency <= FIRST_FREQUENCY || frequency == UINT8_MAX)
+        return frequency < UINT8_MAX;
+    uint32_t random = (uint32_t)hash64(slice_of_text(""), recency->time);
+    return random % (uint32_t)((frequency - FIRST_FREQUENCY) * LOG_FACTOR + 1) == 0;
+}
+
+static uint64_t record_use(struct recency *recency, uint64_t hash, bool counts)
 {
     struct recency_bucket *bucket = bucket_of(recency, hash);
     unsigned index = find(bucket, hash);
     uint64_t previous = time_of(recency, bucket, index);
+    uint8_t frequency = previous != 0 ? frequency_of(recency, bucket, index) : FIRST_FREQUENCY;
+    if (counts && should_raise(recency, frequency))
+        frequency++;
     if (index == RECENCY_BUCKET_KEYS)
-        index = find_oldest(recency, bucket);
+        index = find_replaceable(recency, bucket);
+    bucket->frequencies[index] = frequency;
     bucket->fingerprints[index] = fingerprint_of(hash);
     bucket->times[index] = (uint32_t)++recency->time;
     return previous;
+}
+
+uint64_t recency_use(struct recency *recency, uint64_t hash)
+{
+    return record_use(recency, hash, true);
+}
+
+void recency_touch(struct recency *recency, uint64_t hash)
+{
+    (void)record_use(recency, hash, false);
 }
 
 void recency_forget(struct recency *recency, uint64_t hash)

@@ -65,7 +65,8 @@ static const struct option_field {
     {"size_limit_bytes", SETS_SIZE_LIMIT, parse_size_limit,
      "a number of bytes up to 512 TiB, or 0 for no limit"},
     {"eviction", SETS_EVICTION, parse_eviction,
-     "\"noeviction\", \"allkeys-lru\" or \"volatile-lru\""},
+     "\"noeviction\", \"allkeys-lru\", \"volatile-lru\", \"allkeys-lfu\", \"volatile-lfu\", "
+     "\"allkeys-random\", \"volatile-random\" or \"volatile-ttl\""},
     {"pipeline_order", SETS_PIPELINE_ORDER, parse_pipeline_order, "\"connection\" or \"slot\""},
     {"preferred_node", SETS_PREFERRED_NODE, parse_preferred_node, "a node's number, or null"},
     {"preferred_zone", SETS_PREFERRED_ZONE, parse_preferred_zone,

@@ -15,7 +15,12 @@ const MEGABYTE = 1e6;
 const POLICIES = {
     noeviction: "refuses writes",
     "allkeys-lru": "evicts the least recently used keys",
+    "allkeys-lfu": "evicts the least frequently used keys",
+    "allkeys-random": "evicts keys at random",
     "volatile-lru": "evicts only keys with a TTL",
+    "volatile-lfu": "evicts the least frequently used keys with a TTL",
+    "volatile-random": "evicts random keys with a TTL",
+    "volatile-ttl": "evicts the keys that expire soonest",
 };
 
 /** Returns the sizes of all keyspaces, which it keeps up to date. */

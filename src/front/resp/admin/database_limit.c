@@ -18,20 +18,9 @@ struct keyspace_options database_limit_get(const struct client *client)
 
 bool database_limit_parse_policy(struct slice name, enum eviction_policy *out)
 {
-    static const struct {
-        const char *name;
-        enum eviction_policy policy;
-    } policies[] = {
-        {"noeviction", EVICT_NOTHING},         {"allkeys-lru", EVICT_ANY_KEY},
-        {"allkeys-lfu", EVICT_ANY_KEY},        {"allkeys-random", EVICT_ANY_KEY},
-        {"volatile-lru", EVICT_EXPIRING_KEYS}, {"volatile-lfu", EVICT_EXPIRING_KEYS},
-        {"volatile-ttl", EVICT_EXPIRING_KEYS}, {"volatile-random", EVICT_EXPIRING_KEYS}};
-    for (size_t i = 0; i < sizeof policies / sizeof *policies; i++) {
-        if (argument_is(name, policies[i].name)) {
-            *out = policies[i].policy;
+    for (*out = 0; *out < EVICTION_POLICY_COUNT; ++*out)
+        if (argument_is(name, eviction_policy_names[*out]))
             return true;
-        }
-    }
     return false;
 }
 

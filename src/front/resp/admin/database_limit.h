@@ -8,7 +8,7 @@
 // Returns the options of the selected database, or the defaults if it has no strong keyspace.
 struct keyspace_options database_limit_get(const struct client *client);
 
-// Accepts every policy of Redis. All of them choose among the keys that they allow by recency.
+// Ignores the case of `name`.
 bool database_limit_parse_policy(struct slice name, enum eviction_policy *out);
 
 // Sets the options whose bits are in `which`, and then calls `succeed`. After a failure, replies
