@@ -1,5 +1,8 @@
 // COMMAND and its subcommands, which describe the supported commands to clients.
+#include "base/text.h"
+#include "core/command/glob.h"
 #include "core/command/help.h"
+#include "front/resp/admin/command_metadata.h"
 #include "front/resp/connection/client.h"
 
 typedef void command_writer(struct client *client, const struct command *command);
@@ -14,9 +17,32 @@ static size_t write_all(struct client *client, command_writer *write)
     return table->count;
 }
 
+static size_t count_subcommands(const struct command *command)
+{
+    size_t count = 0;
+    while (command->subcommands != NULL && command->subcommands[count].name != NULL)
+        count++;
+    return count;
+}
+
+// Finds XGROUP for both "xgroup" and "xgroup|create".
+static const struct command *find_top_level(const struct client *client, struct slice name)
+{
+    size_t length = 0;
+    while (length < name.length && name.bytes[length] != '|')
+        length++;
+    return command_table_find(&client->resp->commands.table, slice_of(name.bytes, length));
+}
+
 static const struct command *find_named(const struct client *client, size_t i)
 {
-    return command_table_find(&client->resp->commands.table, client_argument(client, i));
+    const struct command *command = find_top_level(client, client_argument(client, i));
+    if (command == NULL || client_argument_is(client, i, command->name))
+        return command;
+    for (size_t k = 0; k < count_subcommands(command); k++)
+        if (client_argument_is(client, i, command->subcommands[k].name))
+            return &command->subcommands[k];
+    return NULL;
 }
 
 static const char *find_group(const struct command_family *families, const struct command *command)
@@ -30,46 +56,23 @@ static const char *find_group(const struct command_family *families, const struc
 
 // --- COMMAND INFO
 
-static void write_flags(struct client *client, const struct command *command)
-{
-    struct writer *out = &client->out;
-    const char *group = find_group(client->resp->families, command);
-    // Redis Cluster clients need this flag to route a command by its channel.
-    bool is_pubsub = group != NULL && strcmp(group, "pubsub") == 0;
-    static const struct {
-        unsigned flag;
-        const char *name;
-    } names[] = {{WRITES, "write"}, {READS, "readonly"}, {GROWS, "denyoom"}, {BLOCKS, "blocking"}};
-    unsigned flags =
-        (command->flags & WRITES) != 0 ? command->flags & ~(unsigned)READS : command->flags;
-    size_t mark = writer_mark(out);
-    size_t count = 0;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if ((flags & names[i].flag) == 0)
-            continue;
-        writer_status(out, names[i].name);
-        count++;
-    }
-    if (is_pubsub)
-        writer_status(out, "pubsub");
-    if (command->more_keys != NULL)
-        writer_status(out, "movablekeys");
-    writer_array_at(out, mark, count + is_pubsub + (command->more_keys != NULL));
-}
-
 static void write_info(struct client *client, const struct command *command)
 {
     struct writer *out = &client->out;
+    struct key_range keys = command_metadata_keys(command);
     writer_array(out, 10);
     writer_text(out, command->name);
     writer_integer(out, command->arity);
-    write_flags(client, command);
-    writer_integer(out, command->keys.first);
-    writer_integer(out, command->keys.last);
-    writer_integer(out, command->keys.step);
-    // Empty arrays for the ACL categories, tips, key specifications and subcommands.
-    for (int i = 0; i < 4; i++)
-        writer_array(out, 0);
+    command_metadata_write_flags(out, command);
+    writer_integer(out, keys.first);
+    writer_integer(out, keys.last);
+    writer_integer(out, keys.step);
+    writer_set(out, 0); // there are no ACL categories
+    command_metadata_write_tips(out, command);
+    command_metadata_write_key_specs(out, command);
+    writer_array(out, count_subcommands(command));
+    for (size_t i = 0; i < count_subcommands(command); i++)
+        write_info(client, &command->subcommands[i]);
 }
 
 static void command_info(struct client *client)
@@ -87,23 +90,9 @@ static void command_info(struct client *client)
 
 // --- COMMAND DOCS, which redis-cli uses for its help and hints
 
-// Writes one command's entry for COMMAND DOCS. Instead of describing each argument, it reports the
-// whole syntax string as the name of a single argument.
-static void write_doc(struct client *client, const struct command *command)
+// Instead of describing each argument, this reports the whole syntax as the name of a single one.
+static void write_arguments(struct writer *out, const struct command *command)
 {
-    struct writer *out = &client->out;
-    const char *group = find_group(client->resp->families, command);
-    bool has_arguments = command->syntax[0] != '\0';
-    writer_text(out, command->name);
-    writer_map(out, 3 + (size_t)has_arguments);
-    writer_text(out, "summary");
-    writer_text(out, command->summary);
-    writer_text(out, "since");
-    writer_text(out, "1.0.0");
-    writer_text(out, "group");
-    writer_text(out, group != NULL ? group : find_group(command_families, command));
-    if (!has_arguments)
-        return;
     writer_text(out, "arguments");
     writer_array(out, 1);
     writer_map(out, 2);
@@ -111,6 +100,30 @@ static void write_doc(struct client *client, const struct command *command)
     writer_text(out, command->syntax);
     writer_text(out, "type");
     writer_text(out, "string");
+}
+
+static void write_doc(struct client *client, const struct command *command)
+{
+    struct writer *out = &client->out;
+    const struct command *top = find_top_level(client, slice_of_text(command->name));
+    const char *group = find_group(client->resp->families, top);
+    bool has_arguments = command->syntax[0] != '\0';
+    writer_text(out, command->name);
+    writer_map(out, 3 + (size_t)has_arguments + (command->subcommands != NULL));
+    writer_text(out, "summary");
+    writer_text(out, command->summary);
+    writer_text(out, "since");
+    writer_text(out, "1.0.0");
+    writer_text(out, "group");
+    writer_text(out, group != NULL ? group : find_group(command_families, top));
+    if (has_arguments)
+        write_arguments(out, command);
+    if (command->subcommands == NULL)
+        return;
+    writer_text(out, "subcommands");
+    writer_map(out, count_subcommands(command));
+    for (size_t i = 0; i < count_subcommands(command); i++)
+        write_doc(client, &command->subcommands[i]);
 }
 
 static void command_docs(struct client *client)
@@ -133,15 +146,46 @@ static void command_count(struct client *client)
     writer_integer(&client->out, (int64_t)client->resp->commands.table.count);
 }
 
-static void write_name(struct client *client, const struct command *command)
+// Writes the matching names of a command and its subcommands, and returns their number.
+static size_t write_names(struct writer *out, const struct command *command, struct slice pattern)
 {
-    writer_text(&client->out, command->name);
+    size_t count = glob_matches(pattern, slice_of_text(command->name));
+    if (count > 0)
+        writer_text(out, command->name);
+    for (size_t i = 0; i < count_subcommands(command); i++)
+        count += write_names(out, &command->subcommands[i], pattern);
+    return count;
+}
+
+static void list_matching(struct client *client, struct slice pattern)
+{
+    const struct command_table *table = &client->resp->commands.table;
+    size_t mark = writer_mark(&client->out);
+    size_t count = 0;
+    struct buf lower;
+    buf_init(&lower, pattern.length);
+    for (size_t i = 0; i < pattern.length; i++)
+        buf_append_u8(&lower, text_lower(pattern.bytes[i]));
+    for (size_t i = 0; i < COMMAND_TABLE_SLOTS; i++)
+        if (table->slots[i] != NULL)
+            count += write_names(&client->out, table->slots[i], buf_slice(&lower));
+    writer_array_at(&client->out, mark, count);
+    buf_release(&lower);
 }
 
 static void command_list(struct client *client)
 {
-    writer_array(&client->out, client->resp->commands.table.count);
-    (void)write_all(client, write_name);
+    size_t count = client_argument_count(client);
+    bool filters = count == 5 && client_argument_is(client, 2, "filterby");
+    if (count == 2)
+        list_matching(client, slice_of_text("*"));
+    else if (filters && client_argument_is(client, 3, "pattern"))
+        list_matching(client, client_argument(client, 4));
+    else if (filters &&
+             (client_argument_is(client, 3, "module") || client_argument_is(client, 3, "aclcat")))
+        writer_array(&client->out, 0);
+    else
+        writer_error(&client->out, "ERR syntax error");
 }
 
 static void command_getkeys(struct client *client)
@@ -173,22 +217,23 @@ static void command_getkeys(struct client *client)
 }
 
 static const struct command command_subcommands[] = {
-    {"command|count", NULL, 2, 0, .serve = command_count, .syntax = "",
+    {"command|count", NULL, 2, DISCOVERY, .serve = command_count, .syntax = "",
      .summary = "Count the commands"},
-    {"command|docs", NULL, -2, 0, .serve = command_docs, .syntax = "[name ...]",
+    {"command|docs", NULL, -2, DISCOVERY, .serve = command_docs, .syntax = "[name ...]",
      .summary = "Return the documentation of commands"},
-    {"command|getkeys", NULL, -3, 0, .serve = command_getkeys, .syntax = "command [argument ...]",
-     .summary = "Return the keys that a command would use"},
+    {"command|getkeys", NULL, -3, DISCOVERY, .serve = command_getkeys,
+     .syntax = "command [argument ...]", .summary = "Return the keys that a command would use"},
     HELP_SUBCOMMAND("command"),
-    {"command|info", NULL, -2, 0, .serve = command_info, .syntax = "[name ...]",
+    {"command|info", NULL, -2, DISCOVERY, .serve = command_info, .syntax = "[name ...]",
      .summary = "Return the arity, flags and key positions of commands"},
-    {"command|list", NULL, 2, 0, .serve = command_list, .syntax = "",
+    {"command|list", NULL, -2, 0, .serve = command_list, .syntax = "[FILTERBY PATTERN pattern]",
      .summary = "List the names of the commands"},
     {0},
 };
 
 const struct command command_info_commands[] = {
-    {"command", NULL, -1, 0, .serve = command_info, .syntax = "[COUNT|DOCS|GETKEYS|INFO|LIST]",
-     .summary = "List the supported commands", .subcommands = command_subcommands},
+    {"command", NULL, -1, DISCOVERY, .serve = command_info,
+     .syntax = "[COUNT|DOCS|GETKEYS|INFO|LIST]", .summary = "List the supported commands",
+     .subcommands = command_subcommands},
     {0},
 };
