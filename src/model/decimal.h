@@ -8,7 +8,7 @@
 // Appends the sum of two decimal numbers, without an exponent or trailing zeros. Only the first 17
 // fractional digits are used. Returns false and appends nothing if an operand is not a number, or
 // if an operand or the sum has more than DECIMAL_WHOLE_MAX digits before the decimal point.
-#define DECIMAL_WHOLE_MAX 308
+#define DECIMAL_WHOLE_MAX 309 // the digits of the largest double
 bool decimal_add(struct slice left, struct slice right, struct buf *out);
 
 #endif

@@ -39,9 +39,9 @@ TEST(test_decimal__sums_are_exact)
 TEST(test_decimal__refuses_what_is_no_number)
 {
     static const char *const bad[] = {"",      ".",   "-",   "e5",  "1e",    "1e+",     "1 ", " 1",
-                                      "1.2.3", "0x1", "inf", "nan", "1e308", "1e99999", "--1"};
+                                      "1.2.3", "0x1", "inf", "nan", "1e309", "1e99999", "--1"};
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         assert_string_equal(sum_of(bad[i], "1"), "none");
-    assert_string_equal(sum_of("9e307", "9e307"), "none");
+    assert_string_equal(sum_of("9e308", "9e308"), "none");
     assert_string_equal(sum_of("0e999999999999", "1"), "1");
 }
