@@ -13,6 +13,7 @@ import redis.cluster  # type: ignore[import]
 import cluster
 import daemons
 import ports
+from differential.connection import Connection
 
 NODES = 3
 SECONDS = 60
@@ -118,6 +119,55 @@ class RedisClusterTest(RedisClusterCase):
         self.assertEqual(client.mget_nonatomic(KEYS), [str(number) for number in range(len(KEYS))])
         with self.assertRaisesRegex(redis.ResponseError, "^CROSSSLOT "):
             self.client(routes[0].owner).execute_command("MSET", *self.keys_of(routes[0]))
+
+    def connect(self, port: int, token: str | None = None) -> Connection:
+        connection = Connection(port, token or self.cluster.token, 2)
+        self.addCleanup(connection.close)
+        return connection
+
+    def test_every_primary_accepts_the_same_change_of_a_library(self) -> None:
+        self.choose_primaries("spread")
+        self.await_routes(NODES)
+        primaries = [self.connect(port) for port in self.entrances]
+
+        def broadcast(*words: bytes) -> list[typing.Any]:
+            return [primary.pipeline([[b"FUNCTION", *words]])[0] for primary in primaries]
+
+        code = b"#!lua name=shop\nredis.register_function('one', function() return 1 end)"
+        self.assertEqual(broadcast(b"LOAD", code), [b"$shop"] * NODES)
+        self.assertEqual(broadcast(b"LOAD", code + b" "), [b"-ERR Library 'shop' already exists"] * NODES)
+        payload = broadcast(b"DUMP")[0][1:]
+        self.assertEqual(broadcast(b"DELETE", b"shop"), [b"+OK"] * NODES)
+        self.assertEqual(broadcast(b"LIST"), [[b"*"]] * NODES)
+        self.assertEqual(broadcast(b"RESTORE", payload), [b"+OK"] * NODES)
+        self.assertEqual(broadcast(b"LOAD", b"REPLACE", code + b" "), [b"$shop"] * NODES)
+        self.assertEqual(broadcast(b"RESTORE", payload), [b"-ERR Library shop already exists"] * NODES)
+
+    def test_replicas_of_a_master(self) -> None:
+        self.choose_primaries("one")
+        (route,) = self.await_routes(1)
+        owner, replica = self.client(route.owner), self.client(route.replicas[0])
+        lines = [line for line in owner.execute_command("CLUSTER", "NODES").splitlines() if " slave " in line]
+        self.assertEqual(len(lines), NODES - 1)
+        self.assertEqual(owner.execute_command("CLUSTER", "REPLICAS", owner.execute_command("CLUSTER", "MYID")), lines)
+        for name, error in (replica.execute_command("CLUSTER", "MYID"), "not a master"), ("x", "Unknown node x"):
+            self.assertRaisesRegex(redis.ResponseError, error, owner.execute_command, "CLUSTER", "SLAVES", name)
+
+    def test_keys_of_a_slot(self) -> None:
+        self.choose_primaries("one")
+        (route,) = self.await_routes(1)
+        owner = self.client(route.owner)
+        keys, slot = [f"{number}{{slot}}" for number in range(1500)], redis.crc.key_slot(b"slot")
+        owner.mset(dict.fromkeys(keys + KEYS, 1))
+        self.addCleanup(owner.delete, *keys, *KEYS)
+        self.assertEqual([owner.execute_command("CLUSTER", "COUNTKEYSINSLOT", at) for at in (slot - 1, slot)], [0, 1500])
+        for at, count, expected in (slot, 9999, 1500), (slot, 1200, 1200), (slot, 0, 0), (slot - 1, 5, 0):
+            self.assertEqual(owner.execute_command("CLUSTER", "GETKEYSINSLOT", at, count), sorted(keys)[:expected])
+        self.assertRaisesRegex(redis.ResponseError, "Invalid slot", owner.execute_command, "CLUSTER", "COUNTKEYSINSLOT", SLOTS)
+        token = self.cluster.succeed("tokens", "create", "slot", "--role", "read", "--prefix", "999", "--json").json()["token"]
+        scoped = self.connect(route.owner, token)
+        self.assertEqual(scoped.require(b"CLUSTER", b"COUNTKEYSINSLOT", b"%d" % slot), b":1")
+        self.assertEqual(scoped.require(b"CLUSTER", b"GETKEYSINSLOT", b"%d" % slot, b"9"), [b"*", b"$999{slot}"])
 
     @staticmethod
     def keys_of(route: Route) -> list[str]:

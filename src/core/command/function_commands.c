@@ -144,17 +144,25 @@ static bool add_library(struct call *call, struct library *library)
     return is_added;
 }
 
+// Returns whether a stored library of the same name prevents this one from being added.
+static bool has_conflict(struct call *call, const struct library *library)
+{
+    bool is_idempotent = call_is(call, 1, "ensure-loaded") || call_is(call, 1, "ensure-restored");
+    struct library old;
+    return function_store_get(call->txn, library->name, &old) &&
+           !(is_idempotent && slice_equal(old.code, library->code));
+}
+
 static bool parse_load(struct call *call, struct library *library)
 {
     size_t last = call_count(call) - 1;
-    struct library old;
     for (size_t i = 2; i < last; i++)
         if (!call_is(call, i, "replace"))
             return refuse(call, "Unknown option given: ", call_argument(call, i), "");
     library->code = call_argument(call, last);
     if (!read_metadata(call, library->code, &library->name))
         return false;
-    return last > 2 || !function_store_get(call->txn, library->name, &old) ||
+    return last > 2 || !has_conflict(call, library) ||
            refuse(call, "Library '", library->name, "' already exists");
 }
 
@@ -169,7 +177,8 @@ static void function_load(struct call *call)
 
 static void function_delete(struct call *call)
 {
-    if (function_store_remove(call->txn, call_argument(call, 2)))
+    if (function_store_remove(call->txn, call_argument(call, 2)) ||
+        call_is(call, 1, "ensure-deleted"))
         call_ok(call);
     else
         call_error(call, "Library not found");
@@ -236,10 +245,12 @@ static bool restore_libraries(struct call *call, struct slice codes)
         function_store_clear(call->txn);
     // Remove all replaced libraries first, because a function may have moved to another library.
     for (struct cursor in = cursor_of(codes); cursor_left(&in) > 0;) {
-        if (!read_metadata(call, cursor_counted(&in), &library.name))
+        library.code = cursor_counted(&in);
+        if (!read_metadata(call, library.code, &library.name))
             return false;
-        if (function_store_remove(call->txn, library.name) && !call_is(call, 3, "replace"))
+        if (!call_is(call, 3, "replace") && has_conflict(call, &library))
             return refuse(call, "Library ", library.name, " already exists");
+        (void)function_store_remove(call->txn, library.name);
     }
     for (struct cursor in = cursor_of(codes); cursor_left(&in) > 0;) {
         library.code = cursor_counted(&in);
@@ -393,6 +404,14 @@ static const struct command function_subcommands[] = {
     {"function|" #name, function_##name, arity, flags, .syntax = (arguments), .summary = (purpose)},
     FUNCTION_SUBCOMMANDS(X)
 #undef X
+    // Only gateways send the remaining ones.
+    {"function|ensure-deleted", function_delete, 3, FUNCTION_CHANGES, .syntax = "library",
+     .summary = "Like DELETE, but the library may be missing", .level = LEVEL_0_4},
+    {"function|ensure-loaded", function_load, -3, FUNCTION_CHANGES, .syntax = "[REPLACE] code",
+     .summary = "Like LOAD, but an identical library may exist", .level = LEVEL_0_4},
+    {"function|ensure-restored", function_restore, -3, FUNCTION_CHANGES,
+     .syntax = "payload [FLUSH|APPEND|REPLACE]",
+     .summary = "Like RESTORE, but identical libraries may exist", .level = LEVEL_0_4},
     {"function|show", function_lookup_answer, 3, SCRIPTED, .syntax = "query",
      .summary = "Look up a function for another primary"},
     {0},

@@ -1,7 +1,9 @@
 // CLUSTER, READONLY, READWRITE and ASKING: the commands that Redis Cluster clients use to route
 // keys.
 #include "base/address.h"
+#include "base/integer.h"
 #include "core/command/help.h"
+#include "front/resp/keys/walk.h"
 #include "front/resp/topology/roles.h"
 #include "front/resp/topology/routes.h"
 
@@ -43,6 +45,32 @@ static void cluster_myid(struct client *client)
 static void cluster_keyslot(struct client *client)
 {
     writer_integer(&client->out, slot_of_key(client_argument(client, 2)));
+}
+
+// --- COUNTKEYSINSLOT and GETKEYSINSLOT
+
+static void cluster_count_keys(struct client *client)
+{
+    int64_t slot = 0;
+    if (!integer_read(client_argument(client, 2), &slot))
+        client_fail(client, ERR_NOT_INTEGER);
+    else if (slot < 0 || slot >= SLOTS)
+        writer_error(&client->out, "ERR Invalid slot");
+    else
+        walk_count_slot(client, (uint16_t)slot);
+}
+
+static void cluster_get_keys(struct client *client)
+{
+    int64_t slot = 0;
+    int64_t count = 0;
+    if (!integer_read(client_argument(client, 2), &slot) ||
+        !integer_read(client_argument(client, 3), &count))
+        client_fail(client, ERR_NOT_INTEGER);
+    else if (slot < 0 || slot >= SLOTS || count < 0)
+        writer_error(&client->out, "ERR Invalid slot or number of keys");
+    else
+        walk_list_slot(client, (uint16_t)slot, (uint64_t)count);
 }
 
 // --- SLOTS
@@ -204,6 +232,49 @@ static void cluster_nodes(struct client *client)
     buf_release(&text);
 }
 
+// --- REPLICAS
+
+static node_id find_node(const struct cluster_map *map, struct slice name)
+{
+    char id[ID_BYTES + 1];
+    for (unsigned i = 0; i < map->node_count; i++) {
+        write_id(map->nodes[i].store_id, id);
+        if (slice_equal(name, slice_of_text(id)))
+            return map->nodes[i].id;
+    }
+    return NODE_NONE;
+}
+
+static void write_node_lines(struct writer *out, const struct routes *routes, node_set nodes)
+{
+    struct buf line;
+    buf_init(&line, NODES_BYTES_MAX);
+    writer_array(out, node_set_count(nodes));
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
+        buf_clear(&line);
+        append_node(&line, routes, cluster_map_node(routes->map, id));
+        writer_bytes(out, slice_of(line.bytes, line.length - 1)); // without the newline
+    }
+    buf_release(&line);
+}
+
+static void cluster_replicas(struct client *client)
+{
+    struct slice name = client_argument(client, 2);
+    struct routes routes;
+    if (!finds_nodes(client, &routes))
+        return;
+    node_id node = find_node(routes.map, name);
+    if (node == NODE_NONE)
+        writer_error(&client->out, "ERR Unknown node %.*s",
+                     (int)(name.length < ID_BYTES ? name.length : ID_BYTES),
+                     (const char *)name.bytes);
+    else if (routes_followed(&routes, node) != NODE_NONE)
+        writer_error(&client->out, "ERR The specified node is not a master");
+    else
+        write_node_lines(&client->out, &routes, routes_followers(&routes, node));
+}
+
 // --- INFO
 
 static void cluster_info(struct client *client)
@@ -260,6 +331,10 @@ static void handle_asking(struct client *client)
 }
 
 static const struct command cluster_subcommands[] = {
+    {"cluster|countkeysinslot", NULL, 3, 0, .serve = cluster_count_keys, .syntax = "slot",
+     .summary = "Count the keys of a slot"},
+    {"cluster|getkeysinslot", NULL, 4, 0, .serve = cluster_get_keys, .syntax = "slot count",
+     .summary = "List the keys of a slot"},
     HELP_SUBCOMMAND("cluster"),
     {"cluster|info", NULL, 2, 0, .serve = cluster_info, .syntax = "",
      .summary = "Return the cluster's state"},
@@ -269,8 +344,12 @@ static const struct command cluster_subcommands[] = {
      .summary = "Return this node's id"},
     {"cluster|nodes", NULL, 2, 0, .serve = cluster_nodes, .syntax = "",
      .summary = "List the nodes and their slots"},
+    {"cluster|replicas", NULL, 3, 0, .serve = cluster_replicas, .syntax = "id",
+     .summary = "List the replicas of a master"},
     {"cluster|shards", NULL, 2, 0, .serve = cluster_shards, .syntax = "",
      .summary = "List the shards and their nodes"},
+    {"cluster|slaves", NULL, 3, 0, .serve = cluster_replicas, .syntax = "id",
+     .summary = "The former name of CLUSTER REPLICAS"},
     {"cluster|slots", NULL, 2, 0, .serve = cluster_slots, .syntax = "",
      .summary = "List the slot ranges and their nodes"},
     {0},

@@ -6,6 +6,9 @@
 #include "core/command/script_store.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
+#include "front/resp/topology/routes.h"
+
+enum { CHANGE_WORDS_MAX = 4 }; // as in FUNCTION LOAD REPLACE code
 
 // Runs a SCRIPT or FUNCTION command in the keyspace `default`, which holds the scripts and
 // libraries of all databases.
@@ -110,6 +113,35 @@ static void handle_script(struct client *client)
         ask_store(client, client->arguments, respond_script);
 }
 
+// A Redis Cluster client sends a change of the libraries to every master, but the masters share one
+// store. Returns the subcommand that also succeeds if another master has already made the change,
+// or NULL if the client's own subcommand applies.
+static const char *find_idempotent_form(const struct client *client)
+{
+    struct routes routes;
+    if (!client_finds_nodes(client) || !routes_find(client, &routes) ||
+        node_set_count(routes.owners) < 2 || !cluster_map_speaks(routes.map, LEVEL_0_4))
+        return NULL;
+    return client_argument_is(client, 1, "load")      ? "ensure-loaded"
+           : client_argument_is(client, 1, "restore") ? "ensure-restored"
+           : client_argument_is(client, 1, "delete")  ? "ensure-deleted"
+                                                      : NULL;
+}
+
+static void handle_function(struct client *client)
+{
+    const char *subcommand = find_idempotent_form(client);
+    size_t count = client_argument_count(client);
+    struct slice words[CHANGE_WORDS_MAX];
+    if (subcommand == NULL || count > CHANGE_WORDS_MAX) {
+        handle_script(client);
+        return;
+    }
+    memcpy(words, client->arguments.items, count * sizeof *words);
+    words[1] = slice_of_text(subcommand);
+    ask_store(client, (struct arguments){words, count}, respond_script);
+}
+
 // KILL never finds a running script. Scripts are stopped automatically at their time limit,
 // and the node runs no other command while one is executing.
 static void handle_kill(struct client *client)
@@ -135,7 +167,7 @@ static const struct command subcommands[] = {
 // clang-format off
 static const struct command function_subcommands[] = {
 #define X(name, arity, flags, arguments, purpose) \
-    {"function|" #name, NULL, arity, flags, .serve = handle_script, .syntax = (arguments), \
+    {"function|" #name, NULL, arity, flags, .serve = handle_function, .syntax = (arguments), \
      .summary = (purpose)},
     FUNCTION_SUBCOMMANDS(X)
 #undef X

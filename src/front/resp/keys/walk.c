@@ -5,6 +5,8 @@
 // large slot it ends earlier, and the cursor's high bits name a position (scan_positions.h). A node
 // that does not know the position, for example after a restart, starts the slot again, which only
 // repeats keys. A full scan therefore returns every key that existed throughout the scan.
+#include "front/resp/keys/walk.h"
+
 #include "base/check.h"
 #include "base/integer.h"
 #include "core/command/glob.h"
@@ -24,7 +26,9 @@ struct walk {
     bool is_scan;
     bool counts; // DBSIZE: count the keys without returning them
     struct slice pattern;
-    uint16_t from; // the first slot to list
+    uint16_t from;    // the first slot to list
+    bool is_one_slot; // the walk ends after the slot `from`, or after `count_max` keys
+    uint64_t count_max;
     struct list_cursor cursor;
     uint8_t cursor_bytes[LONG_NAME_BYTES];
     uint32_t limit;
@@ -48,9 +52,16 @@ static void end_walk(void *work)
     free(walk);
 }
 
+static bool ends_before(const struct walk *walk, unsigned slot)
+{
+    return walk->is_one_slot ? slot != walk->from || walk->count == walk->count_max : slot == SLOTS;
+}
+
 static void take_key(struct walk *walk, struct slice key)
 {
     uint16_t slot = slot_of_key(key);
+    if (ends_before(walk, slot))
+        return;
     if (slot != walk->last_slot || walk->count == 0) {
         walk->last_slot = slot;
         walk->count_before = walk->count;
@@ -100,7 +111,7 @@ static void answer_all(struct client *client)
 {
     struct walk *walk = client->task.work;
     if (walk->counts) {
-        if (!client_finds_nodes(client) &&
+        if (!client_finds_nodes(client) && !walk->is_one_slot &&
             access_has_all_of(&client->access, client_keyspace_id(client)))
             resp_count_keys(client->resp, client->database, walk->count);
         writer_integer(&client->out, (int64_t)walk->count);
@@ -131,7 +142,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     uint8_t *at = walk->cursor_bytes;
     walk->cursor.slot = reply->cursor.slot;
     walk->cursor.key = slice_copy_to(&at, reply->cursor.key);
-    bool is_over = reply->cursor.slot == SLOTS;
+    bool is_over = ends_before(walk, reply->cursor.slot);
     if (walk->found.bytes.length > FOUND_BYTES_MAX)
         writer_error(&client->out,
                      "ERR the matching keys exceed the reply limit of 64 MiB: use SCAN");
@@ -208,15 +219,40 @@ static void ask_counters(struct client *client)
         ask_page(client);
 }
 
-static void handle_dbsize(struct client *client)
+static void count_keys(struct client *client, const struct walk *first)
 {
-    struct walk *walk = begin(client, &(struct walk){.counts = true, .limit = LIST_LIMIT_MAX});
+    struct walk *walk = begin(client, first);
     struct routes routes;
     bool is_part = client_finds_nodes(client) && routes_find(client, &routes);
-    for (unsigned slot = 0; slot < SLOTS; slot++)
+    for (unsigned slot = walk->from; !ends_before(walk, slot); slot++)
         if (!is_part || routes_scan_includes(&routes, (uint16_t)slot))
             slot_set_add(&walk->uncounted, slot);
     ask_counters(client);
+}
+
+static void handle_dbsize(struct client *client)
+{
+    count_keys(client, &(struct walk){.counts = true, .limit = LIST_LIMIT_MAX});
+}
+
+void walk_count_slot(struct client *client, uint16_t slot)
+{
+    count_keys(client, &(struct walk){.counts = true,
+                                      .from = slot,
+                                      .is_one_slot = true,
+                                      .count_max = UINT64_MAX,
+                                      .limit = LIST_LIMIT_MAX});
+}
+
+void walk_list_slot(struct client *client, uint16_t slot, uint64_t count_max)
+{
+    uint32_t limit = count_max < LIST_LIMIT_MAX ? (uint32_t)count_max + 1 : LIST_LIMIT_MAX;
+    (void)begin(client, &(struct walk){.pattern = slice_of_text("*"),
+                                       .from = slot,
+                                       .is_one_slot = true,
+                                       .count_max = count_max,
+                                       .limit = limit});
+    ask_page(client);
 }
 
 // Applies the TYPE option in argument `i`. Returns false if no key can have that type. A keyspace
