@@ -23,7 +23,7 @@ from differential.grammar import Generator
 ROUND_COMMANDS = 60
 REPORTS_MAX = 5
 # These commands have no counterpart in Redis 7, or end the connection. Other suites test them.
-NOT_COMPARED = {"DELEX", "DELIFEQ", "IMPORT", "QUIT"}
+NOT_COMPARED = {"DELEX", "DELIFEQ", "IMPORT", "QUIT", "WAITAOF"}
 
 
 def seeds() -> range:

@@ -19,6 +19,8 @@ OK, QUEUED = b"+OK", b"+QUEUED"
 NOT_IN_MULTI = {"flushall", "monitor"}
 # A script runs on the primary of one keyspace, and has no connection.
 NOT_IN_SCRIPTS = {"flushall", "info", "command", "lastsave", "asking", "readonly", "readwrite"}
+# WAITAOF is missing in Redis 7.0, and later releases differ in whether scripts may call it.
+NOT_TRIED = {"quit", "reset", "exec", "waitaof"}
 
 
 def run(connection: Connection, commands: str) -> typing.Any:
@@ -78,7 +80,7 @@ class LibrariesTest(cluster.ClusterTest):
         ours = {name[1:].decode() for name in run(self.connect(1), "COMMAND LIST")[1:]}
         not_in_multi, not_in_scripts = set(), set()
         for name, entry in reference.command().items():
-            if name not in ours or (entry["subcommands"] and entry["arity"] < -1) or name in ("quit", "reset", "exec"):
+            if name not in ours or (entry["subcommands"] and entry["arity"] < -1) or name in NOT_TRIED:
                 continue
             command = name + " 0" * (abs(entry["arity"]) - 1)
             connection = self.connect(2)

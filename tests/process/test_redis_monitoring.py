@@ -145,9 +145,13 @@ class MonitoringTest(cluster.ClusterTest):
                          [[b"subscribe", b"a", 1], [b"unsubscribe", b"a", 0], b"OK"])
 
     def test_missing_server_commands_look_unknown_and_give_advice(self) -> None:
-        connection = self.send(1, "WAITAOF 0 0 0", "bgsave")
-        self.assertRaisesRegex(redis.ResponseError, "^unknown command 'WAITAOF': .*commit", connection.read_response)
+        connection = self.send(1, "bgsave")
         self.assertRaisesRegex(redis.ResponseError, "^unknown command 'bgsave': .*backup", connection.read_response)
+
+    def test_an_application_is_told_the_events_that_it_can_subscribe_to(self) -> None:
+        token = self.cluster.succeed("--json", "tokens", "create", "spring", "--role", "write").json()["token"]
+        with redis.Redis(port=self.cluster.described[0]["redis_port"], password=token) as client:
+            self.assertEqual(client.config_get("notify-*"), {"notify-keyspace-events": "AKE"})
 
     def test_wait_returns_at_once_in_a_script(self) -> None:
         self.assertEqual(self.connect().eval("return redis.call('wait', 1, 0)", 0), 0)

@@ -35,7 +35,12 @@ class SentinelTest(cluster.ClusterTest):
         self.assertEqual([int(port) for _, port, _ in master.role()[2]], nodes.redis_ports[1:])
         self.assertEqual(self.connect(nodes.redis_ports[1], nodes.token).role()[:3],
                          ["slave", "127.0.0.1", nodes.redis_ports[0]])
-        for command in "GET k", "MULTI", "PUBLISH a b", "CLIENT LIST", "CONFIG GET save", "SELECT 1":
+        for command in "CLIENT TRACKING ON BCAST", "CLIENT NO-EVICT ON", "CLIENT INFO", "COMMAND COUNT":
+            self.assertTrue(sentinel.execute_command(command))
+        self.assertEqual(sentinel.client_info()["flags"], "N")  # it learns no key names
+        self.assertRaises(redis.AuthenticationError, sentinel.client_list)
+        self.assertTrue(self.connect(nodes.sentinel_ports[2], nodes.token).client_list())
+        for command in "GET k", "MULTI", "PUBLISH a b", "CLIENT KILL ID 1", "CONFIG GET save", "SELECT 1":
             self.assertRaisesRegex(redis.ResponseError, "unknown command", sentinel.execute_command, *command.split())
         self.assertEqual(sentinel.info("keyspace"), {})
 

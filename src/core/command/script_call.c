@@ -9,11 +9,11 @@
 static bool is_front_command(struct slice name)
 {
     static const char *const names[] = {
-        "acl",       "auth",        "client",       "cluster",      "command", "config",
-        "discard",   "exec",        "flushall",     "hello",        "info",    "multi",
-        "quit",      "psubscribe",  "punsubscribe", "reset",        "monitor", "role",
-        "latency",   "module",      "ssubscribe",   "sunsubscribe", "slowlog", "unwatch",
-        "subscribe", "unsubscribe", "watch",        "script",       "function"};
+        "acl",       "auth",        "client",       "cluster",      "command",  "config",
+        "discard",   "exec",        "flushall",     "hello",        "info",     "multi",
+        "quit",      "psubscribe",  "punsubscribe", "reset",        "monitor",  "role",
+        "latency",   "module",      "ssubscribe",   "sunsubscribe", "slowlog",  "unwatch",
+        "subscribe", "unsubscribe", "watch",        "script",       "function", "waitaof"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (argument_is(name, names[i]))
             return true;

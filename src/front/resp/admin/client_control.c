@@ -128,7 +128,11 @@ static void finish_list(struct client *client, const struct query *query)
 
 void client_control_list(struct client *client)
 {
-    submit_with_options(client, (struct client_filter){.action = ACTION_LIST}, finish_list);
+    // A public Sentinel port must not reveal the applications' connections.
+    if (!client_has_token(client))
+        writer_error(&client->out, "NOAUTH Authentication required.");
+    else
+        submit_with_options(client, (struct client_filter){.action = ACTION_LIST}, finish_list);
 }
 
 static void finish_count(struct client *client, const struct query *query)

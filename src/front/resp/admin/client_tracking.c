@@ -146,8 +146,9 @@ static bool switch_tracking(struct client *client, struct switch_request *reques
 {
     if (!read_options(client, request))
         return false;
+    // Libraries send their usual handshake to the Sentinel port too, which has no keys to track.
     if (client_argument_is(client, 2, "on"))
-        return switch_on(client, request);
+        return client->port == PORT_SENTINEL || switch_on(client, request);
     if (!client_argument_is(client, 2, "off"))
         return refuse(client, "syntax error");
     tracking_end(client);

@@ -67,7 +67,12 @@ static struct values current_values(const struct client *client)
     snprintf(values.of[DATABASES], VALUE_BYTES, "%u",
              map == NULL ? DATABASES_BUILT_IN : database_count(map));
     snprintf(values.of[MAXCLIENTS], VALUE_BYTES, "%u", resp->clients_max);
-    snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s", resp->topics->notices);
+    // Subscribers of notification channels get these events whatever the setting. Spring tries to
+    // enable those that are not reported, and does not start if its token may not.
+    const char *delivered = strchr(resp->topics->notices, 'n') != NULL ? "AKEn" : "AKE";
+    snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s",
+             role_includes(client->access.permit.role, ROLE_ADMIN) ? resp->topics->notices
+                                                                   : delivered);
     snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%d", COMMAND_ARGUMENT_BYTES_MAX);
     snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog->threshold_us);
     snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog->length_max);

@@ -1,5 +1,4 @@
-// Server commands: WAIT, ACL WHOAMI and others that client libraries and tools send.
-#include "base/integer.h"
+// Server commands: ACL WHOAMI and others that client libraries and tools send.
 #include "core/command/help.h"
 #include "front/resp/connection/client.h"
 
@@ -26,40 +25,9 @@ static void answer_zero(struct client *client)
     writer_integer(&client->out, 0);
 }
 
-// --- WAIT
-
-// Replication is synchronous, so WAIT never blocks. It replies with the number of other live
-// replicas that are guaranteed to have every acknowledged write.
-static void handle_wait(struct client *client)
-{
-    uint32_t id = 0;
-    int64_t wanted = 0;
-    int64_t timeout_ms = 0;
-    if (!integer_read(client_argument(client, 1), &wanted)) {
-        client_fail(client, ERR_NOT_INTEGER);
-        return;
-    }
-    if (!integer_read(client_argument(client, 2), &timeout_ms) || timeout_ms < 0) {
-        writer_error(&client->out, timeout_ms < 0
-                                       ? "ERR timeout is negative"
-                                       : "ERR timeout is not an integer or out of range");
-        return;
-    }
-    if (!client_keyspace(client, &id))
-        return;
-    const struct cluster_map *map = host_map(client->resp->host);
-    const struct map_keyspace *keyspace = cluster_map_keyspace(map, id);
-    unsigned least = keyspace == NULL ? 0 : NODES_MAX; // optimistic writes wait for no replica
-    for (unsigned i = 0; keyspace != NULL && i < keyspace->set_count; i++) {
-        unsigned count = node_set_count(keyspace->sets[i].in_sync & cluster_map_live(map));
-        least = count < least ? count : least;
-    }
-    writer_integer(&client->out, least > 0 ? least - 1 : 0);
-}
-
 static const struct command acl_subcommands[] = {
     HELP_SUBCOMMAND("acl"),
-    {"acl|whoami", NULL, 2, 0, .serve = acl_whoami, .syntax = "",
+    {"acl|whoami", NULL, 2, DISCOVERY, .serve = acl_whoami, .syntax = "",
      .summary = "Return the name of the connection's token"},
     {0},
 };
@@ -94,7 +62,5 @@ const struct command node_commands[] = {
     {"module", NULL, -2, 0, .syntax = "LIST",
      .summary = "Accepted for compatibility; modules are not supported",
      .subcommands = module_subcommands},
-    {"wait", NULL, 3, 0, .serve = handle_wait, .syntax = "count timeout",
-     .summary = "Return the number of other replicas that store every acknowledged write"},
     {0},
 };

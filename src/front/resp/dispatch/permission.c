@@ -11,7 +11,7 @@ enum { REFUSAL_BYTES = 128 };
 #define ALWAYS_SAVED "every write is already stored; `brusio backup` makes a copy"
 
 // Redis commands that Brusio does not support, with the reason for each. Libraries probe for
-// optional commands, and fall back only after "unknown command", as Redisson does with WAITAOF.
+// optional commands, and fall back only after "unknown command".
 static const struct unsupported {
     const char *name;
     bool is_optional;
@@ -23,8 +23,6 @@ static const struct unsupported {
     {"save", true, ALWAYS_SAVED},
     {"shutdown", true, "stop brusiod with SIGTERM or its service manager"},
     {"swapdb", false, "commands cannot span databases"},
-    {"waitaof", true,
-     "with `durability = commit` on every node, a write is on disk before it is acknowledged"},
 };
 
 static void write_unsupported(struct client *client, const struct unsupported *command)

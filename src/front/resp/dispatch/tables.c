@@ -1,6 +1,7 @@
 #include "front/resp/dispatch/tables.h"
 
 #include "front/resp/admin/client_filter.h"
+#include "front/resp/admin/wait_commands.h"
 #include "front/resp/keys/scan_positions.h"
 
 extern const struct command clustering_commands[];
@@ -17,6 +18,7 @@ extern const struct command script_gateway_commands[];
 extern const struct command sentinel_commands[];
 extern const struct command slowlog_commands[];
 extern const struct command transaction_commands[];
+extern const struct command wait_commands[];
 extern const struct command walk_commands[];
 extern const struct command watch_commands[];
 
@@ -35,6 +37,7 @@ const struct command_family front_families[] = {
     {"sentinel", sentinel_commands},
     {"server", slowlog_commands},
     {"transactions", transaction_commands},
+    {"server", wait_commands},
     {"generic", walk_commands},
     {"transactions", watch_commands},
     {NULL, NULL},
@@ -50,4 +53,5 @@ query_handler *const query_handlers[QUERY_KINDS] = {
     [QUERY_CLIENT_LIST] = client_filter_apply,
     [QUERY_CLIENT_CONTROL] = client_filter_apply,
     [QUERY_SCAN_POSITION] = add_scan_position,
+    [QUERY_SYNC] = wait_answer_sync,
 };

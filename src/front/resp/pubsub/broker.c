@@ -28,6 +28,7 @@ static const struct {
     [QUERY_SHARD_NUMSUB] = {TOPIC_SHARD_CHANNEL, false},
     [QUERY_SHARD_CHANNELS] = {TOPIC_SHARD_CHANNEL, true},
     [QUERY_CLIENT_LIST] = {.answers_with_text = true},
+    [QUERY_SYNC] = {.answers_with_text = true},
 };
 
 static node_set other_members(const struct resp *resp)
@@ -124,7 +125,7 @@ static void take_answer(struct broker *broker, const struct post *post)
             return;
         // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
         // counts of one node only, and adds them up itself.
-        if (!client_finds_nodes(query->client))
+        if (!client_finds_nodes(query->client) || query->kind == QUERY_SYNC)
             add_answer(query, post->text);
         if (query->awaited == 0)
             client_resume(query->client);

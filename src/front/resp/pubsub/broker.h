@@ -21,6 +21,7 @@
 //   QUERY_CLIENT_LIST         client_filter.h      the lines of CLIENT LIST
 //   QUERY_CLIENT_CONTROL      client_filter.h      the number of affected connections
 //   QUERY_SCAN_POSITION       scan_positions.h     empty
+//   QUERY_SYNC                wait_commands.h      wait_commands.h
 //
 // Numbers are varints.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_BROKER_H
@@ -47,6 +48,7 @@ enum query_kind {
     QUERY_CLIENT_CONTROL,
     QUERY_ANNOUNCEMENT, // see announcements.h
     QUERY_SCAN_POSITION,
+    QUERY_SYNC, // needs LEVEL_0_4
     QUERY_KINDS
 };
 
