@@ -11,6 +11,7 @@ class CrashLoopsTest(unittest.TestCase):
         nodes = fleet.Fleet()
         self.addCleanup(nodes.end)
         nodes.begin(3)
+        self.assertEqual(nodes.client(1).ask("PATCH", "/v1/keyspaces/default", b'{"preferred_node":1}').status, 200)
         for _ in range(3):
             nodes.kill(1)
             nodes.start_node(1)

@@ -224,6 +224,19 @@ static enum shrink *choose_shrinks(const struct slots_step *step,
     return shrinks;
 }
 
+// A single primary keeps the role that it got in a failover, unless another node is preferred. A
+// failback would balance nothing, and would disturb Redis Cluster clients a second time.
+static void update_primary(const struct cluster_map *map, const struct keyspace *keyspace,
+                           struct replica_set *set)
+{
+    struct primary_preference preference = primary_preference_of(map, keyspace);
+    set->primary =
+        choose_primary(set, cluster_map_live(map), crash_loop_on_probation(map), preference, 0);
+    if (keyspace->together &&
+        node_set_has(primary_preference_narrow(preference, set->target), set->primary))
+        set->target_primary = set->primary;
+}
+
 static bool step_together(const struct slots_step *step, const struct keyspace *keyspace,
                           struct replica_set *slots)
 {
@@ -231,8 +244,7 @@ static bool step_together(const struct slots_step *step, const struct keyspace *
     struct replica_set set = slots[0];
     bool is_asked = shrinks_of(step->wants, keyspace->id) != NULL;
     step_slot(step, keyspace->id, SLOTS, live, is_asked ? SHRINK_EARLIER : SHRINK_NONE, &set);
-    set.primary = choose_primary(&set, live, crash_loop_on_probation(step->map),
-                                 primary_preference_of(step->map, keyspace), 0);
+    update_primary(step->map, keyspace, &set);
     bool changed = !replica_set_equal(&set, &slots[0]);
     for (unsigned slot = 0; slot < SLOTS && changed; slot++)
         slots[slot] = set;
@@ -248,8 +260,7 @@ static bool is_stable(const struct slots_step *step, const struct keyspace *keys
         return false;
     struct replica_set next = *set;
     step_slot(step, keyspace->id, 0, live, may_shrink ? SHRINK_EARLIER : SHRINK_NONE, &next);
-    next.primary = choose_primary(&next, live, crash_loop_on_probation(step->map),
-                                  primary_preference_of(step->map, keyspace), 0);
+    update_primary(step->map, keyspace, &next);
     return replica_set_equal(&next, set);
 }
 

@@ -23,6 +23,9 @@ static void place_together(const struct cluster_map *map, const struct keyspace 
         primary = slots[0].target_primary;
     else if (node_set_has(eligible, slots[0].primary))
         primary = slots[0].primary; // it took over in a failover, so a handover gains nothing
+    else if (map->keyspaces[0].set_count == 1 &&
+             node_set_has(eligible, map->keyspaces[0].sets[0].primary))
+        primary = map->keyspaces[0].sets[0].primary; // Sentinel's clients are probably there
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         slots[slot].target = nodes;
         slots[slot].target_primary = primary;

@@ -348,11 +348,12 @@ TEST_WITH(test_next_map__one_primary_moves_with_all_slots, map_walk_open, map_wa
     node_id first = only_primary(walk);
     assert_int_not_equal(first, NODE_NONE);
     change(walk, (struct change){.kind = CHANGE_FAIL, .node = first});
-    assert_int_not_equal(only_primary(walk), NODE_NONE);
-    assert_int_not_equal(only_primary(walk), first);
+    node_id successor = only_primary(walk);
+    assert_int_not_equal(successor, NODE_NONE);
+    assert_int_not_equal(successor, first);
     change(walk, (struct change){.kind = CHANGE_RECOVER, .node = first});
     map_walk_to_rest(walk);
-    assert_int_equal(only_primary(walk), first);
+    assert_int_equal(only_primary(walk), successor);
     wished.primaries = PRIMARIES_SPREAD;
     change(walk, wished);
     wants_clear(&walk->wants);
