@@ -21,7 +21,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
           first.missed_age_us == second.missed_age_us &&
           strcmp(first.address, second.address) == 0 &&
           strcmp(first.sentinel_address, second.sentinel_address) == 0 &&
-          first.reports_replica == second.reports_replica);
+          first.reports_replica == second.reports_replica &&
+          first.master.node == second.master.node && first.master.epoch == second.master.epoch);
     buf_release(&encoded);
     return 0;
 }

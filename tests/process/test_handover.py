@@ -78,7 +78,8 @@ class HandoverTest(cluster.ClusterTest):
         self.await_primary(2)
         check(3, "change the preference")
         with self.assertRaisesRegex(redis.ResponseError, "^NOGOODSLAVE .* change the preference"):
-            self.connect(port, self.nodes.token).sentinel_failover("mymaster")
+            for _ in range(2):  # the first one only sends the clients to the primary
+                self.connect(port, self.nodes.token).sentinel_failover("mymaster")
         self.expect(self.http.ask("PATCH", "/v1/keyspaces/default", b'{"primaries":"spread"}'), 200)
         check(2, "several primaries")
 

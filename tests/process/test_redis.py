@@ -704,7 +704,7 @@ class FailureTest(cluster.ClusterTest):
             heard = b""
             while piece := connection.recv(1000):
                 heard += piece
-            self.assertEqual(heard.count(b"-TRYAGAIN "), 2, heard)
+            self.assertIn(heard, (b"", b"+OK\r\n"))  # at most the reply to AUTH
         self.nodes.await_serving(1)
         self.assertEqual([self.client(1).get(key) for key in ("before", "new")], [b"newest"] * 2)
 

@@ -53,6 +53,15 @@ class AvailabilityTest(cluster.ClusterTest):
     def expect_closed(self, connection):
         self.assertRaises(redis.ConnectionError, connection.read_response)
 
+    def await_outage(self, connection, command):
+        """The node closes the connection until the outage has lasted."""
+        def fails():
+            with self.assertRaises(redis.RedisError) as caught:
+                self.run_command(connection, command)
+            return "CLUSTERDOWN" in str(caught.exception)
+
+        cluster.wait_for("the node reports the outage", fails)
+
     def master(self, node):
         return self.run_command(self.connect(node), "SENTINEL GET-MASTER-ADDR-BY-NAME shop")[0].decode()
 
@@ -66,8 +75,6 @@ class AvailabilityTest(cluster.ClusterTest):
         self.network.cut([1], [2, 3])
         writer.send_command("INCR", "counter")
         publisher.send_command("PUBLISH", "elsewhere", "lost")
-        for connection in writer, publisher:
-            self.assertRaisesRegex(redis.ResponseError, "outcome unknown|CLUSTERDOWN", connection.read_response)
         for connection in writer, publisher, idle, subscriber, waiter:
             self.expect_closed(connection)
         self.assertFalse(self.accepts(1))
@@ -82,7 +89,8 @@ class AvailabilityTest(cluster.ClusterTest):
         # The last node knows that nobody else serves, so it keeps explaining that to its clients.
         self.nodes.kill_silently(1, 2)
         cluster.wait_for("the node has lost its lease", lambda: not self.nodes.serves(3))
-        for command in "GET counter", "PUBLISH news lost":
+        self.await_outage(bystander, "GET counter")
+        for command in "INCR counter", "PUBLISH news lost":
             self.assertRaisesRegex(redis.ResponseError, "CLUSTERDOWN", self.run_command, bystander, command)
         self.assertEqual(self.run_command(bystander, "SENTINEL MASTERS"), [])
         self.assertTrue(self.accepts(3))
@@ -110,10 +118,10 @@ class AvailabilityTest(cluster.ClusterTest):
         self.assertEqual(self.run_command(staying, "SET k 2"), b"OK")
         self.assertEqual(self.run_command(self.connect(3, select), "GET k"), b"2")
         strong = self.connect(3)
-        self.assertRaisesRegex(redis.ResponseError, "CLUSTERDOWN", self.run_command, strong, "GET k")
+        self.await_outage(strong, "GET k")
         self.expect_closed(strong)
 
-    def test_a_paused_node_drops_its_subscribers_and_flushes_caches(self):
+    def test_a_paused_node_drops_its_subscribers_and_invalidates_caches(self):
         subscriber, receiver = self.connect(3, "SUBSCRIBE news"), self.connect(3)
         target = self.run_command(receiver, "CLIENT ID")
         self.run_command(receiver, "SUBSCRIBE __redis__:invalidate")
@@ -123,7 +131,7 @@ class AvailabilityTest(cluster.ClusterTest):
         self.nodes.send(3, signal.SIGCONT)
         self.expect_closed(subscriber)
         try:
-            self.assertIn(receiver.read_response()[-1], (None, [b"cached"]))
+            self.assertEqual(receiver.read_response()[-1], [b"cached"])
         except redis.ConnectionError:
             pass  # closing is the other way to invalidate a cache
 

@@ -1,5 +1,6 @@
 """Pipelines, transactions and blocking commands of Redis clients, in each kind of keyspace."""
 
+import contextlib
 import signal
 import socket
 import typing
@@ -167,9 +168,9 @@ class PausedNodeTest(cluster.ClusterTest):
             cluster.wait_for("the other nodes to take over", others_have_taken_over)
             nodes.send(1, signal.SIGCONT)
             nodes.await_serving(1)
-            connection.sendall(b"t 1\r\nSET last 1\r\n")
-            connection.shutdown(socket.SHUT_WR)
-            self.assertEqual({line.split()[0] for line in replies}, {b"-TRYAGAIN"})
+            with contextlib.suppress(ConnectionError):
+                connection.sendall(b"t 1\r\nSET last 1\r\n")
+                self.assertEqual(replies.read(), b"")
         self.assertEqual(other.exists("row", "last"), 0)
 
 

@@ -32,6 +32,12 @@ struct commit {
     uint64_t events;
 };
 
+// FLUSHDB is a COMMIT_MISSED that has a version.
+static inline bool commit_is_flush(const struct commit *commit)
+{
+    return commit->kind == COMMIT_MISSED && !stamp_is_zero(commit->stamp);
+}
+
 // Starts recording commits in the change feed.
 void commits_follow(struct recent *commits);
 

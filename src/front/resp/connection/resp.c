@@ -89,6 +89,14 @@ const struct map_node *resp_own_member(const struct resp *resp)
     return map == NULL ? NULL : cluster_map_node_of_store(map, host_store_id(resp->host));
 }
 
+node_id resp_live_id(const struct resp *resp)
+{
+    const struct map_node *self = resp_own_member(resp);
+    return self != NULL && self->state == NODE_UP && agreement_is_named(host_agreement(resp->host))
+               ? self->id
+               : NODE_NONE;
+}
+
 node_set resp_possibly_running(const struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);
@@ -97,6 +105,13 @@ node_set resp_possibly_running(const struct resp *resp)
         if (resp->has_exited == NULL || !resp->has_exited(resp->context, map->nodes[i].store_id))
             nodes |= node_bit(map->nodes[i].id);
     return nodes;
+}
+
+bool resp_has_lasted(const struct resp *resp, uint64_t since_us)
+{
+    // Longer than a failover or a restart, and shorter than the router's timeout for a request.
+    enum { LASTING_OUTAGE_US = 4 * 1000 * 1000 };
+    return since_us != 0 && resp_now_us(resp) >= since_us + LASTING_OUTAGE_US;
 }
 
 bool resp_is_cut_off(const struct resp *resp)

@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "front/resp/connection/client.h"
 #include "front/resp/keys/batch.h"
+#include "front/resp/keys/transaction.h"
 #include "front/resp/pubsub/topics.h"
 
 enum {
@@ -52,19 +53,18 @@ static bool must_withdraw(struct resp *resp)
     struct withdrawal *withdrawal = resp->withdrawal;
     const struct cluster_map *map = host_map(resp->host);
     if (map == NULL || host_is_serving(resp->host)) {
-        withdrawal->stalled_us = 0;
+        resp->stalled_us = 0;
         return false;
     }
-    // A stopping node that has handed over exits by itself, once its clients have their replies.
     const struct agreement *agreement = host_agreement(resp->host);
     if (agreement->abstains)
-        return resp->is_withdrawn;
+        return resp->is_withdrawn || host_has_left(resp->host);
     // After a pause or a long turn, the node needs time to hear from the others again.
-    if (withdrawal->stalled_us == 0 || withdrawal->pauses != resp->pauses ||
-        agreement->busy.turn_us[agreement_self(agreement)] > withdrawal->stalled_us)
-        withdrawal->stalled_us = resp->run_us;
+    if (resp->stalled_us == 0 || withdrawal->pauses != resp->pauses ||
+        agreement->busy.turn_us[agreement_self(agreement)] > resp->stalled_us)
+        resp->stalled_us = resp->run_us;
     withdrawal->pauses = resp->pauses;
-    uint64_t stall_us = resp->run_us - withdrawal->stalled_us;
+    uint64_t stall_us = resp->run_us - resp->stalled_us;
     if (!resp->is_withdrawn && stall_us < cluster_map_paced_us(map, PATIENCE_US))
         return false;
     if (others_serve_sooner(resp, stall_us)) {
@@ -90,10 +90,55 @@ static bool stores_optimistic_database(const struct resp *resp)
 
 // --- the clients
 
+static bool is_briefly_absent(const struct resp *resp)
+{
+    if (host_is_serving(resp->host) || resp->is_withdrawn || resp_own_member(resp) == NULL ||
+        resp_has_lasted(resp, resp->stalled_us))
+        return false;
+    return resp_live_id(resp) == NODE_NONE || (!lease_is_held(&host_agreement(resp->host)->lease) &&
+                                               !strong_is_resuming(host_strong(resp->host)));
+}
+
+static bool needs_cluster(const struct client *client)
+{
+    const struct resp *resp = client->resp;
+    if (client_argument_count(client) == 0 || client_is_http(client) || !client_has_token(client) ||
+        client->port == PORT_SENTINEL)
+        return false;
+    const struct command *command =
+        command_table_find(&resp->commands.table, client_argument(client, 0));
+    if (command == NULL || (command->flags & NO_AUTH) != 0)
+        return false;
+    if (command->serve != NULL && (command->flags & (PUBLISHES | SUBSCRIBER)) != 0)
+        return true;
+    return ((command->flags & (READS | WRITES | SCRIPTED | IMMEDIATE)) != 0) &&
+           keyspace_mode(host_map(resp->host), client_keyspace_id(client)) != MODE_OPTIMISTIC;
+}
+
+// Closing instead would hit a client again while it reconnects, which makes a Celery worker exit.
+bool withdrawal_holds_command(struct client *client)
+{
+    const struct resp *resp = client->resp;
+    uint64_t held_us = client->task.held_us;
+    client->task.held_us = 0;
+    if (held_us != 0 && client->stream.hung_up &&
+        resp->run_us > held_us + host_map(resp->host)->lease_ms * UINT64_C(1000)) {
+        client_dismiss(client); // it may have written through another node since (rule 37)
+        return true;
+    }
+    if (!is_briefly_absent(resp) || !needs_cluster(client))
+        return false;
+    client->task.held_us = held_us != 0 ? held_us : resp->run_us;
+    client_delay(client);
+    return true;
+}
+
 // A client that has connected to the withdrawn node may still select an optimistic database.
 static bool must_leave(const struct client *client, bool is_new_withdrawal)
 {
     const struct resp *resp = client->resp;
+    if (client_is_http(client))
+        return false;
     if (resp->withdrawal->refuses_connections || !list_empty(&client->subscriber->subscriptions) ||
         client->tracking != NULL)
         return true;
@@ -103,22 +148,41 @@ static bool must_leave(const struct client *client, bool is_new_withdrawal)
 
 static void dismiss(struct client *client)
 {
-    client->stream.dismissed_us = client->resp->run_us;
-    client_close(client, CLOSE_WHEN_IDLE);
-    batch_abandon(client);
-    client_schedule(client);
+    transaction_write_ready(client);
+    client_dismiss(client);
+    batch_cancel(client);
 }
 
 static void dismiss_clients(struct resp *resp, bool is_new_withdrawal)
 {
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
         struct client *client = LIST_ITEM(at, struct client, link);
-        if (client->stream.dismissed_us == 0 && must_leave(client, is_new_withdrawal))
+        if (!client_is_dismissed(client) && must_leave(client, is_new_withdrawal))
             dismiss(client);
-        else if (client->stream.dismissed_us != 0 &&
+        else if (client_is_dismissed(client) &&
                  resp->run_us - client->stream.dismissed_us >= CLOSING_US)
             client_disconnect(client);
     }
+}
+
+static bool lacks_replicas(const struct cluster_map *map)
+{
+    node_set live = cluster_map_live(map);
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct map_keyspace *keyspace = &map->keyspaces[i];
+        for (unsigned j = 0; j < keyspace->set_count; j++)
+            if (node_set_count(keyspace->sets[j].in_sync & live) < keyspace->keyspace.min_in_sync)
+                return true;
+    }
+    return false;
+}
+
+void withdrawal_on_map(struct resp *resp)
+{
+    if (!lacks_replicas(host_map(resp->host)))
+        resp->degraded_us = 0;
+    else if (resp->degraded_us == 0)
+        resp->degraded_us = resp->run_us;
 }
 
 void withdrawal_update(struct resp *resp)
@@ -128,7 +192,7 @@ void withdrawal_update(struct resp *resp)
     resp->is_withdrawn = must_withdraw(resp);
     withdrawal->refuses_connections = resp->is_withdrawn && !stores_optimistic_database(resp);
     bool has_port = resp->ports[PORT_STANDALONE].is_open || resp->ports[PORT_CLUSTER].is_open;
-    if (has_port && resp->is_withdrawn && !was_active)
+    if (has_port && resp->is_withdrawn && !was_active && !host_agreement(resp->host)->abstains)
         log_line(LOG_WARNING, "disconnecting Redis clients, so that they use another node: this "
                               "node is cut off from the cluster or marked as down");
     else if (has_port && was_active && !resp->is_withdrawn)

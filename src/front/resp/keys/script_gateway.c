@@ -56,13 +56,16 @@ static struct slice bulk_contents(struct slice reply)
 }
 
 // Receives the result of fetching or storing a script's body, and passes it to the waiting command.
-// If the script store is unavailable, EVALSHA replies NOSCRIPT, FCALL fails, and EVAL runs without
-// storing its script.
+// If the script store stays unavailable, EVALSHA replies NOSCRIPT, FCALL fails, and EVAL runs
+// without storing its script.
 static void respond_attachment(struct client *client, unsigned place, const struct reply *reply)
 {
     struct result result;
     (void)place;
-    bool has_reply = read_result(reply, &result) == ERR_OK && result.body.length > 0;
+    enum err error = read_result(reply, &result);
+    if (client_dismiss_for(client, error))
+        return;
+    bool has_reply = error == ERR_OK && result.body.length > 0;
     batch_attach(client->batch, has_reply ? bulk_contents(result.body) : slice_of(NULL, 0));
 }
 

@@ -14,6 +14,8 @@ void announcement_encode(struct buf *out, const struct announcement *announcemen
     buf_append_counted(out, slice_of_text(announcement->address));
     buf_append_counted(out, slice_of_text(announcement->sentinel_address));
     buf_append_u8(out, announcement->reports_replica);
+    buf_append_varint(out, announcement->master.node);
+    buf_append_varint(out, announcement->master.epoch);
 }
 
 static void decode_address(struct cursor *in, char out[ADDRESS_BYTES_MAX + 1])
@@ -30,6 +32,10 @@ bool announcement_decode(struct cursor *in, struct announcement *out)
     decode_address(in, out->address);
     decode_address(in, out->sentinel_address);
     out->reports_replica = cursor_u8(in) != 0;
+    if (cursor_left(in) > 0) {
+        out->master.node = (node_id)cursor_varint_max(in, NODES_MAX);
+        out->master.epoch = cursor_varint(in);
+    }
     return !in->failed;
 }
 
@@ -81,6 +87,8 @@ void announcements_receive(struct resp *resp, node_id from, struct cursor *in)
     // A process that has just started does not know this node's address yet.
     if (heard.store_id != last->store_id || heard.incarnation != last->incarnation)
         resp->announcements->due_us = 0;
+    if (heard.master.epoch > resp->announcements->own.master.epoch)
+        resp->announcements->own.master = heard.master;
     *last = heard;
 }
 

@@ -8,8 +8,8 @@
 //
 // An announcement is a query (broker.h) that gets no answer. After its kind come the sender's
 // incarnation, the time of the missed message on the sender's clock (or 0), the age of that message
-// in microseconds, the length-prefixed addresses of the Redis and Sentinel ports, and the flag
-// `reports_replica`.
+// in microseconds, the length-prefixed addresses of the Redis and Sentinel ports, the flag
+// `reports_replica`, and Sentinel's master with its epoch. Release 0.3.0 omits the last two.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 #define BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 
@@ -17,6 +17,12 @@
 #include "model/cluster_map.h"
 
 struct resp;
+
+// The master that Sentinel names (topology/sentinel.h): the primary of database 0 in `epoch`.
+struct master_choice {
+    node_id node;
+    uint64_t epoch; // 0 if there is no choice yet
+};
 
 struct announcement {
     uint64_t store_id; // of the sender; not encoded
@@ -27,6 +33,7 @@ struct announcement {
     char sentinel_address[ADDRESS_BYTES_MAX + 1]; // empty if it has no Sentinel port
     // its standalone port reports the role of a replica, unless it is the master
     bool reports_replica;
+    struct master_choice master; // the newest choice that the sender knows
 };
 
 // The encoding leaves out the query's kind. announcement_decode returns false if it is malformed.
@@ -34,7 +41,7 @@ void announcement_encode(struct buf *out, const struct announcement *announcemen
 bool announcement_decode(struct cursor *in, struct announcement *out);
 
 struct announcements {
-    struct announcement own; // only the addresses and `reports_replica` are set
+    struct announcement own; // only the addresses, `reports_replica` and `master` are set
     uint64_t epoch;          // of the cluster map at the last announcement
     uint64_t due_us;
     // By node id: when the member last failed to acknowledge a message of this node, or 0.

@@ -243,13 +243,31 @@ struct delivery {
     const struct commit *commit; // of a keyspace notification
 };
 
+// Redis Cluster clients subscribe on every primary, so a primary reports only the slots that it
+// owns (topology/routes.h).
+static bool belongs_to_other_primary(const struct resp *resp, const struct commit *commit)
+{
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace(host_map(resp->host), commit->keyspace);
+    node_id self = resp_live_id(resp);
+    node_id primary = map_keyspace_slot(keyspace, slot_of_key(commit->key))->primary;
+    if (primary == self || host_entrance(resp->host, primary) == NULL)
+        return false;
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (keyspace->sets[i].primary == self)
+            return true;
+    return false;
+}
+
 // A client can change its token after it has subscribed, so each delivery checks the scope.
 static bool may_receive(const struct client *client, struct slice channel, struct delivery delivery)
 {
     if (delivery.kind == DELIVER_MESSAGE)
         return topics_allow(client, TOPIC_CHANNEL, channel);
     return delivery.commit == NULL ||
-           access_has_key(&client->access, delivery.commit->keyspace, delivery.commit->key);
+           (access_has_key(&client->access, delivery.commit->keyspace, delivery.commit->key) &&
+            !(client_finds_nodes(client) &&
+              belongs_to_other_primary(client->resp, delivery.commit)));
 }
 
 static bool pattern_receives(struct slice pattern, struct delivery delivery)

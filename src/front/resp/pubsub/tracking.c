@@ -11,8 +11,8 @@
 enum {
     KEYS_MAX_DEFAULT = 1000000,
     KEY_BYTES_TOTAL_MAX = 64 << 20,
-    // A client with more pending invalidations than this gets a flush message instead.
-    INVALIDATED_BYTES_MAX = 1 << 20
+    // A client with more pending invalidations than this is disconnected.
+    INVALIDATED_BYTES_MAX = 8 << 20
 };
 
 struct tracked_key {
@@ -38,6 +38,7 @@ void tracker_release(struct tracker *tracker)
 {
     CHECK(tracker->keys.count == 0);
     table_release(&tracker->keys);
+    free(tracker->coverage.keyspaces);
 }
 
 // --- the tracked keys
@@ -82,7 +83,7 @@ static void remove_keys_of(struct tracking *tracking)
 static void invalidate(struct tracking *tracking, struct slice key)
 {
     buf_append_counted(&tracking->invalidated, key);
-    tracking->must_flush |= tracking->invalidated.overflown;
+    tracking->must_disconnect |= tracking->invalidated.overflown;
     client_schedule(tracking->client);
 }
 
@@ -133,12 +134,28 @@ static void flush_clients(const struct list *clients)
     }
 }
 
-static void flush_all(const struct tracker *tracker)
+// Handles changes that the feed may lack. `slots` is NULL if they can be in any slot.
+static void report_gap(struct tracking *tracking, const struct slot_set *slots)
 {
     if (!RULE(FLUSH_CACHES))
         return;
-    flush_clients(&tracker->clients);
-    flush_clients(&tracker->broadcast_clients);
+    tracking->must_disconnect |= tracking->options.is_broadcast;
+    client_schedule(tracking->client);
+    for (struct list *at = tracking->keys.next, *next; at != &tracking->keys; at = next) {
+        struct tracked_key *entry = LIST_ITEM(at, struct tracked_key, of_client);
+        next = at->next;
+        if (slots == NULL ||
+            slot_set_has(slots, slot_of_key(slice_of(entry->bytes, entry->length))))
+            invalidate_entry(tracking->client->resp->tracker, entry);
+    }
+}
+
+static void report_gap_to_all(const struct tracker *tracker, const struct slot_set *slots)
+{
+    const struct list *lists[] = {&tracker->clients, &tracker->broadcast_clients};
+    for (size_t i = 0; i < 2; i++)
+        for (struct list *at = lists[i]->next; at != lists[i]; at = at->next)
+            report_gap(LIST_ITEM(at, struct tracking, link), slots);
 }
 
 // --- prefixes
@@ -163,12 +180,9 @@ size_t tracker_prefix_count(const struct tracker *tracker)
 
 // --- the change feed
 
-static bool is_among(const uint32_t *keyspaces, unsigned count, uint32_t keyspace)
+static bool has_clients(const struct tracker *tracker)
 {
-    for (unsigned i = 0; i < count; i++)
-        if (keyspaces[i] == keyspace)
-            return true;
-    return false;
+    return !list_empty(&tracker->clients) || !list_empty(&tracker->broadcast_clients);
 }
 
 bool tracker_can_broadcast(const struct resp *resp, uint32_t database)
@@ -178,37 +192,22 @@ bool tracker_can_broadcast(const struct resp *resp, uint32_t database)
            strong_has_all(host_strong(resp->host), keyspace);
 }
 
-// Without a lease, the node cannot know whether the cluster has excluded it from replication.
-static unsigned find_covered(const struct host *host, uint32_t out[KEYSPACES_MAX])
+static void update_coverage(struct resp *resp)
 {
-    const struct cluster_map *map = host_map(host);
-    unsigned count = 0;
-    if (map == NULL || !lease_is_held(&host_agreement(host)->lease))
-        return 0;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        if (strong_has_all(host_strong(host), map->keyspaces[i].keyspace.id))
-            out[count++] = map->keyspaces[i].keyspace.id;
-    return count;
+    struct slot_set lost;
+    if (feed_coverage_update(&resp->tracker->coverage, resp, &lost))
+        report_gap_to_all(resp->tracker, &lost);
 }
 
 void tracker_update(struct resp *resp)
 {
-    struct tracker *tracker = resp->tracker;
-    uint32_t covered[KEYSPACES_MAX] = {0};
-    unsigned count = find_covered(resp->host, covered);
-    for (unsigned i = 0; i < tracker->covered_count; i++)
-        if (!is_among(covered, count, tracker->covered[i]))
-            flush_all(tracker);
-    memcpy(tracker->covered, covered, sizeof covered);
-    tracker->covered_count = count;
-    const struct list *clients = &tracker->broadcast_clients;
+    const struct list *clients = &resp->tracker->broadcast_clients;
+    if (has_clients(resp->tracker))
+        update_coverage(resp);
     for (struct list *at = clients->next; at != clients; at = at->next) {
         struct tracking *tracking = LIST_ITEM(at, struct tracking, link);
-        if (tracker_can_broadcast(resp, tracking->database))
-            continue;
-        client_evict(tracking->client, "this node can no longer track all keys for it");
-        if (tracking->receiver != NULL)
-            client_evict(tracking->receiver, "this node can no longer track all keys for it");
+        if (!tracker_can_broadcast(resp, tracking->database))
+            report_gap(tracking, NULL);
     }
 }
 
@@ -245,10 +244,12 @@ static void handle_commit(struct tracker *tracker, const struct commit *commit)
 {
     const struct list *clients = &tracker->broadcast_clients;
     struct tracked_key *entry;
-    if (commit->kind == COMMIT_MISSED) { // FLUSHDB is reported in this way too
-        flush_all(tracker);
-        return;
+    if (commit_is_flush(commit)) {
+        flush_clients(&tracker->clients);
+        flush_clients(clients);
     }
+    if (commit->kind == COMMIT_MISSED) // the slots that the node catches up on are not covered
+        return;
     const struct wanted_key wanted = {.key = commit->key};
     while ((entry = (void *)table_find(&tracker->keys, hash64(commit->key, 0), is_unreviewed,
                                        &wanted)) != NULL) {
@@ -293,19 +294,13 @@ static void review(struct resp *resp, struct tracking *tracking)
     tracking->must_review = false;
     for (uint64_t after = tracking->review_commit; after < resp->tracker->last_commit; after++) {
         if (commits_after(commits, after, &commit) != ERR_OK) {
-            remove_keys_of(tracking);
-            tracking->must_flush = true;
+            report_gap(tracking, NULL);
             return;
         }
         if (commit.kind != COMMIT_MISSED &&
             database_number(host_map(resp->host), commit.keyspace, &database))
             review_commit(resp->tracker, tracking, &commit);
     }
-}
-
-static bool has_clients(const struct tracker *tracker)
-{
-    return !list_empty(&tracker->clients) || !list_empty(&tracker->broadcast_clients);
 }
 
 bool tracker_has_work(const struct resp *resp)
@@ -329,7 +324,7 @@ void tracker_run(struct resp *resp)
             handle_commit(tracker, &commit);
     }
     if (error == ERR_TOO_LARGE)
-        flush_all(tracker);
+        report_gap_to_all(tracker, NULL);
     tracker->last_commit = commits->last;
 }
 
@@ -341,6 +336,7 @@ static struct tracking *tracking_new(struct client *client, bool is_broadcast)
     struct tracker *tracker = resp->tracker;
     struct tracking *tracking = memory_zeroed(1, sizeof *tracking);
     host_follow_strong(resp->host);
+    update_coverage(resp);
     if (!has_clients(tracker))
         tracker->last_commit = strong_commits(host_strong(resp->host))->last;
     tracking->client = client;
@@ -403,15 +399,10 @@ static bool tracks_reads(const struct tracking *tracking)
            (tracking->is_marked ? !tracking->options.is_opt_out : !tracking->options.is_opt_in);
 }
 
-static bool is_covered(const struct client *client)
-{
-    const struct tracker *tracker = client->resp->tracker;
-    return is_among(tracker->covered, tracker->covered_count, client_keyspace_id(client));
-}
-
 static void track(struct client *client, struct slice key)
 {
-    if (!is_covered(client))
+    if (!feed_coverage_includes(&client->resp->tracker->coverage, client_keyspace_id(client),
+                                slot_of_key(key)))
         invalidate(client->tracking, key);
     else if (!client->tracking->options.is_broadcast)
         add_key(client->resp->tracker, client->tracking, key);
@@ -441,7 +432,7 @@ void tracking_add_transactions(struct client *client, struct cursor in)
     if (!tracks_reads(client->tracking))
         return;
     client->tracking->requested_commit = resp->tracker->last_commit;
-    client->tracking->was_covered = is_covered(client);
+    client->tracking->requested_coverage = resp->tracker->coverage.updates;
     while (program_next_command(&in, &resp->arguments, &arguments))
         add_keys(client, command_resolve(&resp->commands.table, arguments, &resp->discarded),
                  arguments);
@@ -459,13 +450,16 @@ void tracking_add_result(struct client *client, const struct result *result)
 {
     struct tracking *tracking = client->tracking;
     own_writes_add(&tracking->own_writes, result->writes);
-    for (struct cursor in = cursor_of(result->read_keys); cursor_left(&in) > 0;)
-        track(client, cursor_counted(&in));
-    if (result->read_keys.length == 0 || tracking->options.is_broadcast)
-        return;
-    // The feed has a gap if it did not cover the keyspace when the script was submitted.
-    tracking->must_flush |= !tracking->was_covered && is_covered(client);
-    schedule_review(tracking, tracking->requested_commit);
+    // The feed may have a gap if its coverage has changed since the script was submitted.
+    bool may_have_gap = tracking->requested_coverage != client->resp->tracker->coverage.updates;
+    for (struct cursor in = cursor_of(result->read_keys); cursor_left(&in) > 0;) {
+        if (may_have_gap)
+            invalidate(tracking, cursor_counted(&in));
+        else
+            track(client, cursor_counted(&in));
+    }
+    if (result->read_keys.length > 0 && !tracking->options.is_broadcast)
+        schedule_review(tracking, tracking->requested_commit);
 }
 
 // --- invalidation messages
@@ -536,11 +530,24 @@ static void send_messages(const struct tracking *tracking)
     buf_release(&out.bytes);
 }
 
+static void disconnect(struct client *client)
+{
+    if (client == NULL || client_is_dismissed(client))
+        return;
+    incidents_note_disconnection(client, "this node can no longer track all keys for it");
+    client_dismiss(client);
+}
+
 void tracking_send(struct client *client)
 {
     struct tracking *tracking = client->tracking;
     if (tracking != NULL && tracking->must_review)
         review(client->resp, tracking);
+    if (tracking != NULL && tracking->must_disconnect) {
+        disconnect(client);
+        disconnect(tracking->receiver);
+        return;
+    }
     if (tracking == NULL || (tracking->invalidated.length == 0 && !tracking->must_flush))
         return;
     send_messages(tracking);

@@ -5,7 +5,8 @@
 //
 // Guarantees
 //  1. An invalidation is never missed. If the feed may be incomplete, because the node has lost its
-//     lease, fallen out of sync or dropped commits, all clients get a flush message.
+//     lease, fallen out of sync or dropped commits, the affected keys are invalidated by name, and
+//     clients in broadcast mode are disconnected. Only FLUSHDB and FLUSHALL cause a flush message.
 //  2. A key that the feed does not cover is invalidated as soon as it has been read. A client in
 //     broadcast mode is disconnected if the feed stops covering its database.
 //  3. A key is tracked from before it is read, and its invalidation is sent after the read's reply.
@@ -18,6 +19,7 @@
 #include "base/table.h"
 #include "core/command/command.h"
 #include "core/command/program.h"
+#include "front/resp/pubsub/feed_coverage.h"
 #include "front/resp/pubsub/own_writes.h"
 #include "model/cluster_map.h"
 
@@ -47,8 +49,9 @@ struct tracking {
     struct list keys;
     struct buf invalidated; // the length-prefixed keys that the client has not been told about
     bool must_flush;
-    uint64_t requested_commit; // the tracker's `last_commit` when the last batch was submitted
-    bool was_covered;          // the feed covered its keyspace then
+    bool must_disconnect;        // keys may have changed that cannot be named
+    uint64_t requested_commit;   // the tracker's `last_commit` when the last batch was submitted
+    uint64_t requested_coverage; // the tracker's `coverage.updates` then
     // If `must_review` is set, the commits after this one are examined again before invalidations
     // are sent.
     uint64_t review_commit;
@@ -75,9 +78,7 @@ struct tracker {
     size_t key_count;     // of distinct keys
     int64_t keys_max;     // the setting tracking-table-max-keys; 0 for no limit
     uint64_t last_commit; // sequence number of the last commit that was handled
-    // The keyspaces of which the feed has every commit.
-    uint32_t covered[KEYSPACES_MAX];
-    unsigned covered_count;
+    struct feed_coverage coverage;
 };
 
 void tracker_init(struct tracker *tracker);
@@ -89,7 +90,7 @@ void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max);
 // Returns the number of prefixes, summed over all clients in broadcast mode.
 size_t tracker_prefix_count(const struct tracker *tracker);
 
-// Finds the keyspaces that the change feed covers. Call it periodically and for each new map.
+// Finds the slots that the change feed covers. Call it periodically and for each new map.
 void tracker_update(struct resp *resp);
 // Returns whether broadcast mode can work in the database.
 bool tracker_can_broadcast(const struct resp *resp, uint32_t database);

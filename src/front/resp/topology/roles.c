@@ -28,14 +28,53 @@ node_set roles_nodes(const struct resp *resp, enum port_kind port)
     return open;
 }
 
+static node_id primary_of(const struct cluster_map *map)
+{
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, 0);
+    return keyspace == NULL ? NODE_NONE : map_keyspace_slot(keyspace, 0)->primary;
+}
+
 node_id roles_master(const struct resp *resp)
 {
     node_set open = roles_nodes(resp, PORT_STANDALONE);
     if (open == 0 || resp_is_cut_off(resp))
         return NODE_NONE;
-    const struct map_keyspace *keyspace = cluster_map_keyspace(host_map(resp->host), 0);
-    node_id primary = keyspace == NULL ? NODE_NONE : map_keyspace_slot(keyspace, 0)->primary;
+    if (node_set_has(open, resp->announcements->own.master.node))
+        return resp->announcements->own.master.node;
+    node_id primary = primary_of(host_map(resp->host));
     return node_set_has(open, primary) ? primary : node_set_first(open);
+}
+
+// Release 0.3.0 always names the primary, and the sentinels should agree.
+bool roles_choose_master(struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    struct master_choice *master = &resp->announcements->own.master;
+    node_id primary = primary_of(map);
+    if (!cluster_map_speaks(map, LEVEL_0_4) || map->epoch <= master->epoch ||
+        primary == master->node || !node_set_has(roles_nodes(resp, PORT_STANDALONE), primary))
+        return false;
+    *master = (struct master_choice){primary, map->epoch};
+    resp->announcements->due_us = 0;
+    return true;
+}
+
+static bool has_heard_all(const struct resp *resp)
+{
+    node_set others = cluster_map_live(host_map(resp->host)) & ~node_bit(resp_live_id(resp));
+    for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id))
+        if (announcements_of(resp, id)->store_id == 0)
+            return false;
+    return true;
+}
+
+// A node that has just started must first learn whom the others have chosen.
+void roles_replace_lost_master(struct resp *resp)
+{
+    node_id master = resp->announcements->own.master.node;
+    if (host_is_serving(resp->host) && !node_set_has(roles_nodes(resp, PORT_STANDALONE), master) &&
+        has_heard_all(resp))
+        (void)roles_choose_master(resp);
 }
 
 node_set roles_replicas(const struct resp *resp)

@@ -30,6 +30,11 @@ node_set roles_nodes(const struct resp *resp, enum port_kind port);
 node_id roles_master(const struct resp *resp);
 node_set roles_replicas(const struct resp *resp);
 
+// Makes the primary of database 0 the master on all nodes. Returns whether that is a change.
+bool roles_choose_master(struct resp *resp);
+// Does the same if the master no longer serves. Call it periodically.
+void roles_replace_lost_master(struct resp *resp);
+
 // Returns the replication offset. Every serving node returns all writes that have been acknowledged
 // so far, so the offset is the cluster time in milliseconds.
 static inline int64_t roles_offset(const struct host *host)

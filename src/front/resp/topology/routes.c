@@ -1,6 +1,7 @@
 #include "front/resp/topology/routes.h"
 
 #include "base/address.h"
+#include "front/resp/topology/moved_slots.h"
 
 static node_id owner_by(const struct routes *routes, const struct replica_set *set)
 {
@@ -106,7 +107,7 @@ bool routes_redirect(const struct client *client, const struct command *command,
         keyspace != NULL ? map_keyspace_slot(keyspace, slot) : &(struct replica_set){0};
     const char *address = host_entrance(host, set->primary);
     if (self == NULL || address == NULL || set->primary == self->id ||
-        reads_here(client, command, set, self->id))
+        reads_here(client, command, set, self->id) || moved_slots_include(client->resp, slot))
         return false;
     struct slice name = address_host(address);
     if (out != NULL)

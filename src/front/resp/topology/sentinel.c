@@ -48,6 +48,7 @@ static void publish_switch(struct resp *resp, const char *former, const char *ma
 void sentinel_update(struct resp *resp)
 {
     struct sentinel *sentinel = resp->sentinel;
+    roles_replace_lost_master(resp);
     node_id master = roles_master(resp);
     if (master == NODE_NONE)
         return;
@@ -231,12 +232,14 @@ static void sentinel_check_quorum(struct client *client)
 static void respond_failover(struct client *client, unsigned place, const struct reply *reply)
 {
     (void)place;
-    if (reply->error == ERR_OK)
+    if (reply->error == ERR_OK) {
+        (void)roles_choose_master(client->resp);
         writer_status(&client->out, "OK");
-    else if (reply->error == ERR_ILLEGAL)
+    } else if (reply->error == ERR_ILLEGAL) {
         writer_error(&client->out, NO_SUCCESSOR);
-    else
+    } else {
         client_fail(client, reply->error);
+    }
 }
 
 // Unlike Sentinel, this replies only when the handover has been decided.
@@ -245,6 +248,11 @@ static void sentinel_failover(struct client *client)
     node_id master = NODE_NONE;
     if (!find_named(client, &master))
         return;
+    // If the primary role has already left the master, only the clients have to follow it.
+    if (roles_choose_master(client->resp) && roles_master(client->resp) != master) {
+        writer_status(&client->out, "OK");
+        return;
+    }
     const struct cluster_map *map = host_map(client->resp->host);
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, 0);
     node_set others = roles_nodes(client->resp, PORT_STANDALONE) & ~node_bit(master);

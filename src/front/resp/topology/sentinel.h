@@ -1,8 +1,10 @@
 // The discovery commands of Redis Sentinel, with which clients find a node that works.
 //
-// Every node acts as a sentinel for one master. That master is the primary of database 0, because
-// its clients save a network hop. The nodes need not vote or even agree, because a client that uses
-// another node or a former master is still served correctly.
+// Every node acts as a sentinel for one master. A new master is the primary of database 0, because
+// its clients save a network hop. It remains the master for as long as it serves, because clients
+// react to a change by closing their connections and repeating the unanswered commands. The nodes
+// adopt the newest choice that they hear of. They need not vote, because a client that uses another
+// node or a former master is still served correctly.
 //
 // A node that is cut off reports no master, so that the client asks the next node.
 #ifndef BRUSIO_FRONT_RESP_TOPOLOGY_SENTINEL_H
