@@ -119,6 +119,10 @@ test("the console asks before it deletes, and the Cluster view shows what is slo
         await run('ECHO "<i>\\x41\\x00"', "<i>A\\x00");
         await run("GET queue", "WRONGTYPE");
         await expectUsable(page);
+        await run("MSET plain queue queue x", "It replaces the list queue with a string.");
+        await button(page.getByRole("dialog"), "Cancel").click();
+        await run("set queue x", "It replaces the list queue with a string.");
+        await button(page.getByRole("dialog"), "Cancel").click();
         await run("MULTI", "Enter the whole transaction");
         await run('del "big one"', "cannot be undone");
         assert.equal(await redis("EXISTS", "big one"), 1);

@@ -38,6 +38,11 @@ test("keys are found by prefix and displayed as text, JSON or hexadecimal", () =
         await button(page, "Save").click();
         await page.getByText("Saved.").waitFor();
         assert.equal(String(await read("default/user%2F1")), '{"big":12345678901234567890}');
+        await page.reload();
+        await value(page).fill('{\n  "a b": [\n    12345678901234567891\n  ]\n}');
+        await button(page, "Save").click();
+        await page.getByText("Saved.").waitFor();
+        assert.equal(String(await read("default/user%2F1")), '{"a b":[12345678901234567891]}');
         await page.getByLabel("Prefix").fill("other");
         await open(page, "other\\xff");
         await page.getByRole("heading", { name: "other\\xff" }).waitFor();

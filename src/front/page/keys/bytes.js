@@ -103,6 +103,12 @@ export function parseName(text) {
 }
 
 /**
+ * Removes the white space between the tokens of JSON.
+ * @param {string} json
+ */
+export const compactJson = (json) => json.replace(/("(?:[^"\\]|\\.)*")|\s+/g, "$1");
+
+/**
  * Pretty-prints JSON. It works on tokens instead of parsed values, so that large numbers keep all their digits.
  * @param {string} json
  */

@@ -6,7 +6,7 @@ import { navigate } from "../base/route.js";
 import { useKeyspaces } from "./keys.js";
 import { binaryOf, pipeline, readable } from "./redis.js";
 
-/** @typedef {{text: string, commands: string[][]}} Input */
+/** @typedef {{text: string, commands: string[][], replaced?: string}} Input */
 
 const HISTORY_MAX = 100;
 const ELEMENTS_MAX = 1000;
@@ -23,6 +23,29 @@ const isDestructive = ([name, ...rest]) =>
     DESTRUCTIVE.test(name) ||
     DESTRUCTIVE_PAIR.test(`${name} ${rest[0]}`) ||
     rest.slice(1).some((word) => OVERWRITING_OPTION.test(word));
+
+/**
+ * Returns the keys to which a command writes a string, whatever their type.
+ * @param {string[]} words
+ */
+function overwrittenKeys([name, ...rest]) {
+    if (/^MSET$/i.test(name)) return rest.filter((_, at) => at % 2 === 0);
+    const keepsCollection = /^SET$/i.test(name) && rest.slice(2).some((word) => /^(NX|GET)$/i.test(word));
+    return /^(SET|P?SETEX)$/i.test(name) && !keepsCollection ? rest.slice(0, 1) : [];
+}
+
+/**
+ * Describes each collection that the commands would replace with a string.
+ * @param {string} keyspace
+ * @param {string[][]} commands
+ */
+async function replacedCollections(keyspace, commands) {
+    const keys = [...new Set(commands.flatMap(overwrittenKeys))];
+    const questions = keys.map((key) => ["TYPE", key]);
+    return (await pipeline(keyspace, questions)).flatMap((type, at) =>
+        typeof type === "string" && type !== "none" && type !== "string" ? `the ${type} ${readable(keys[at])}` : [],
+    );
+}
 
 const WORD = /(?:"((?:\\.|[^"\\])*)"|'((?:\\'|[^'])*)'|([^ \t"'][^ \t]*))(?=[ \t]|$)|[^ \t]/g;
 /** @type {Record<string, string>} */
@@ -122,7 +145,8 @@ export function Console({ route: [keyspaceName] }) {
     /** @param {FormData} data */
     const submit = async (data) => {
         const input = parse(fieldOf(data, "command"));
-        if (input.commands.some(isDestructive)) setUnconfirmed(input);
+        const replaced = (await replacedCollections(keyspace, input.commands)).join(", ");
+        if (replaced || input.commands.some(isDestructive)) setUnconfirmed({ ...input, replaced });
         else await run(input);
     };
     const isGlobal = unconfirmed?.commands.some(([name]) => name.toUpperCase() === "FLUSHALL");
@@ -137,6 +161,7 @@ export function Console({ route: [keyspaceName] }) {
             unconfirmed &&
             html`<${Confirm} title="Run this command?" verb="Run" danger action=${() => run(unconfirmed)} onClose=${() => setUnconfirmed(null)}>
             <pre>${unconfirmed.text}</pre>
+            ${unconfirmed.replaced && html`<p>It replaces ${unconfirmed.replaced} with a string.</p>`}
             <p>${isGlobal ? "It deletes the keys of all keyspaces." : `It runs in the keyspace ${keyspace}, and its effect cannot be undone.`}</p>
         <//>`
         }`;

@@ -77,7 +77,7 @@ const inputOf = (data) => ({ format: fieldOf(data, "format"), text: fieldOf(data
  * @param {Bytes} original
  */
 function bytesOf({ format, text }, original) {
-    return text === FORMATS[format].print(original) ? original : FORMATS[format].parse(text);
+    return text === FORMATS[format].print(original) ? original : FORMATS[format].parse(text, original);
 }
 
 /**

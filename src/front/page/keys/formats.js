@@ -1,5 +1,5 @@
 // The formats in which the editor displays a value: text, JSON and hexadecimal.
-import { fromHex, fromText, indentJson, toHex, toText } from "./bytes.js";
+import { compactJson, fromHex, fromText, indentJson, toHex, toText } from "./bytes.js";
 
 /** @param {string} text */
 function isJsonObject(text) {
@@ -19,19 +19,25 @@ function editableText(bytes) {
     return text?.includes("\r") ? null : text;
 }
 
-/** @param {string} text */
-function fromJson(text) {
+/**
+ * The editor indents JSON only for display, so a value that had one line is saved on one line.
+ * @param {string} text
+ * @param {Bytes} [original]
+ */
+function fromJson(text, original) {
     try {
         JSON.parse(text);
     } catch (error) {
         throw new Error(`The value is not valid JSON: ${error.message}`);
     }
-    return fromText(text);
+    const isCompact = original && /^[^\n]+\n?$/.test(toText(original) ?? "");
+    return fromText(isCompact ? compactJson(text) : text);
 }
 
 /**
  * `print` returns null if the format cannot represent the bytes. `parse` throws if the text is invalid.
- * @type {Record<string, {label: string, print: (bytes: Bytes) => string | null, parse: (text: string) => Bytes}>}
+ * @type {Record<string, {label: string, print: (bytes: Bytes) => string | null,
+ *     parse: (text: string, original?: Bytes) => Bytes}>}
  */
 export const FORMATS = {
     text: { label: "Text", print: editableText, parse: fromText },

@@ -2,7 +2,7 @@
 import { request } from "../base/api.js";
 import { ConfirmButton } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
-import { html, useState } from "../base/library.js";
+import { html, useLayoutEffect, useRef, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
 import { saveChange } from "../offline/outbox.js";
 import { Author, shortId } from "./author.js";
@@ -28,7 +28,7 @@ function Origin({ note }) {
 function OwnerActions({ note, onEdit }) {
     const remove = () => saveChange(note, note, null);
     return html`
-        <button type="button" class="plain" onClick=${onEdit}>Edit</button>
+        <button type="button" class="plain" name="edit" onClick=${onEdit}>Edit</button>
         <${ConfirmButton} title="Delete your note?" verb="Delete" action=${remove}>
             <p>The note will be permanently deleted for everyone. Replies to it will remain.</p>
         <//>`;
@@ -50,6 +50,22 @@ function ModeratorActions({ note, onChanged }) {
 }
 
 /**
+ * Returns the focus to the button that opened a form when the form closes. The result must refer to the buttons' parent.
+ * @param {string | null} openForm the name of that button
+ */
+function useReturnedFocus(openForm) {
+    const buttons = useRef(/** @type {HTMLElement | null} */ (null));
+    const previous = useRef(openForm);
+    useLayoutEffect(() => {
+        /** @type {HTMLElement | null | undefined} */
+        const opener = buttons.current?.querySelector(`[name=${previous.current}]`);
+        if (openForm === null && document.activeElement === document.body) opener?.focus();
+        previous.current = openForm;
+    }, [openForm]);
+    return buttons;
+}
+
+/**
  * `children` are the replies.
  * @param {NoteProps & {linkTitle: string | null, children: Children}} props
  */
@@ -57,6 +73,7 @@ export function Note({ note, linkTitle, onChanged, children }) {
     const { me, roleIn } = useLinksContext();
     const role = roleIn(note.channel);
     const [openForm, setOpenForm] = useState(() => formWithDraft(note));
+    const buttons = useReturnedFocus(openForm);
     const isMine = note.author === me;
     const onClose = () => setOpenForm(null);
     return html`<li>
@@ -69,8 +86,8 @@ export function Note({ note, linkTitle, onChanged, children }) {
             <${Problem} change=${note.change} />
             <${Origin} note=${note} />
             <${Versions} note=${note} isMine=${isMine && role !== "read"} onChanged=${onChanged} />
-            <div class="row" hidden=${openForm === "edit"}>
-                ${role !== "read" && html`<button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>`}
+            <div class="row" hidden=${openForm === "edit"} ref=${buttons}>
+                ${role !== "read" && html`<button type="button" class="plain" name="reply" onClick=${() => setOpenForm("reply")}>Reply</button>`}
                 ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onEdit=${() => setOpenForm("edit")} />`}
                 ${role === "moderate" && !isMine && html`<div class="row apart"><${ModeratorActions} note=${note} onChanged=${onChanged} /></div>`}
             </div>
