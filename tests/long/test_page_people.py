@@ -18,7 +18,7 @@ class People(unittest.TestCase):
 
     def test_a_phone_loses_nothing(self) -> None:
         pages.browser()
-        server, spare = cluster.Cluster(1), cluster.Cluster(1)
+        server, spare = cluster.Cluster(1), cluster.Cluster(2)
         for nodes in server, spare:
             self.addCleanup(nodes.end)
             nodes.start()

@@ -1,6 +1,6 @@
 // A phone loses nothing when its proxy, its browser or its server fails, or when the page is upgraded.
 //
-// BRUSIO_SPARE is the directory of an empty cluster, into which the last test restores a backup.
+// BRUSIO_SPARE is the directory of an empty cluster of two nodes, into which the last test restores a backup.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFileSync, renameSync, rmSync } from "node:fs";
@@ -23,9 +23,12 @@ class Network {
     target = new URL(node);
     status = null;
     losesCreation = false;
+    isSilent = false;
+    ignored = [];
     open = new Set();
 
     intercept = (response, next) => {
+        if (this.isSilent) return this.ignored.push(response.req.url);
         if (this.status) return response.writeHead(this.status).end("{}");
         this.open.add(response);
         return this.losesCreation && response.req.url === "/v1/annotations" ? next(() => this.fail(502)) : next();
@@ -125,6 +128,29 @@ test("a retry does not revive a note, and a new invitation does not strand one",
         await expectEverywhere("from the holiday");
     }));
 
+test("the page catches up when new connections work, although the old ones stay silent", () =>
+    withPhone("tunnel", async ({ page, network, send, expectEverywhere }) => {
+        network.isSilent = true;
+        await page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
+        await postOffline(page, "from the train");
+        await until(() => ["/v1/events", "/v1/annotation-changes"].every((path) => network.ignored.includes(path)));
+        network.isSilent = false;
+        await send("POST", "", { channel: "tunnel", link: LINK, text: "news" });
+        await noteWith(page, "news").waitFor({ timeout: 30000 });
+        await expectEverywhere("from the train", "news");
+    }));
+
+test("the focus returns to the button that opened a form", () =>
+    withPhone("focus", async ({ page }) => {
+        await post(page, "draft");
+        await edit(page, "draft", "question");
+        await page.locator("[name=edit]:focus").waitFor();
+        await button(page, "Reply").click();
+        await page.getByLabel("Your reply").fill("answer");
+        await button(page, "Post reply").click();
+        await noteWith(page, "question").locator("[name=reply]:focus").waitFor();
+    }));
+
 test("a request that gets no response is repeated after its deadline", () =>
     withPhone("silent", async ({ page, expectEverywhere }) => {
         let attempts = 0;
@@ -215,18 +241,39 @@ test("after a rollback, the phone gives back its notes, edits and deletions", ()
         assert.deepEqual(await created(), before);
     }));
 
-test("during a restore, the phone keeps its copy, and does not revive what was deleted before the backup", () =>
-    withPhone("restore", async ({ page, network, removeElsewhere, expectEverywhere }) => {
+const sparePort = (number) => JSON.parse(readFileSync(join(SPARE, "cluster.json"))).nodes[number - 1].http_port;
+
+async function switchToLaggingMember({ page, network, notes, expectEverywhere }) {
+    await brusio(SPARE, "cluster", "kill", "2");
+    for (const text of ["mistake", "typo"]) await post(page, text);
+    await expectEverywhere("kept", "mistake", "typo", "waiting");
+    await brusio(SPARE, "cluster", "kill", "1");
+    // The command waits for a quorum.
+    const restarted = brusio(SPARE, "cluster", "restart", "2");
+    network.target.port = sparePort(2);
+    await remove(page, "mistake");
+    await edit(page, "typo", "mended");
+    await postOffline(page, "new");
+    await until(async () => (await storedIn(page)).texts.includes("new"));
+    await Promise.all([restarted, brusio(SPARE, "cluster", "restart", "1")]);
+    await expectEverywhere("kept", "mended", "new", "waiting");
+    assert.ok((await notes()).every((note) => !note.conflicts?.length));
+}
+
+test("neither a restore nor a lagging member erases the phone's copy or revives a note", () =>
+    withPhone("restore", async (phone) => {
+        const { page, network, removeElsewhere, expectEverywhere } = phone;
         const backup = join(SPARE, "backup");
         for (const text of ["kept", "regret"]) await post(page, text);
         network.fail(502);
         await removeElsewhere("regret");
         await brusio(DIRECTORY, "backup", backup);
         await postOffline(page, "waiting");
-        network.target.port = JSON.parse(readFileSync(join(SPARE, "cluster.json"))).nodes[0].http_port;
+        network.target.port = sparePort(1);
         network.status = null;
         await page.getByText("This device still has its copy").waitFor();
         assert.deepEqual(await storedIn(page), { texts: ["kept", "regret"], unsent: 1 });
         await brusio(SPARE, "restore", backup);
         await expectEverywhere("kept", "waiting");
+        await switchToLaggingMember(phone);
     }));

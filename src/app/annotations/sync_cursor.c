@@ -11,6 +11,7 @@ void sync_cursor_release(struct sync_cursor *cursor)
     knowledge_release(&cursor->control);
     knowledge_release(&cursor->held);
     knowledge_release(&cursor->floor);
+    knowledge_release(&cursor->awaited);
     *cursor = (struct sync_cursor){0};
 }
 
@@ -27,6 +28,10 @@ enum err sync_cursor_format(const struct sync_cursor *cursor, struct buf *out)
     knowledge_encode(&bytes, &cursor->control);
     knowledge_encode(&bytes, &cursor->held);
     knowledge_encode(&bytes, &cursor->floor);
+    if (!knowledge_is_empty(&cursor->awaited)) {
+        knowledge_encode(&bytes, &cursor->awaited);
+        buf_append_varint(&bytes, cursor->awaited_ms);
+    }
     base64_append(out, buf_slice(&bytes));
     enum err error = bytes.overflown || out->overflown ? ERR_TOO_LARGE : ERR_OK;
     buf_release(&bytes);
@@ -46,6 +51,11 @@ static bool decode(struct slice bytes, struct sync_cursor *out)
     knowledge_decode(&in, &out->control);
     knowledge_decode(&in, &out->held);
     knowledge_decode(&in, &out->floor);
+    if (cursor_left(&in) > 0) {
+        knowledge_decode(&in, &out->awaited);
+        out->awaited_ms = cursor_varint(&in);
+        in.failed |= knowledge_is_empty(&out->awaited);
+    }
     return cursor_finish(&in) == ERR_OK;
 }
 

@@ -20,6 +20,10 @@ struct sync_cursor {
     // These two are empty except during a pass over the whole channel.
     struct knowledge held;  // the operations that the client has from before the pass
     struct knowledge floor; // the horizon at the start of the pass
+    // What the client has seen and a node lacked, and since when (UTC). The text omits both fields
+    // while the set is empty.
+    struct knowledge awaited;
+    uint64_t awaited_ms;
 };
 
 void sync_cursor_release(struct sync_cursor *cursor);

@@ -86,6 +86,8 @@ struct replica {
     char channel[KEYSPACE_NAME_BYTES_MAX + 1]; // within the family; empty: the keyspace itself
     struct replica_friend friends[REPLICA_FRIENDS_MAX];
     uint32_t next_friend;
+    // By node ID: the start of the last session that delivered everything that this member had.
+    uint64_t synced_us[NODES_MAX + 1];
     uint64_t next_rumor_us;
     uint64_t next_session_us;
     struct replica_idle idle;

@@ -220,6 +220,16 @@ static void note_other(const struct gossip *gossip, struct replica *replica,
         replica->entrusted = replica->given;
 }
 
+static void record_member_sync(struct replica *replica, const struct session *session)
+{
+    const struct cluster_map *map = replica->primary.map;
+    const struct map_node *member =
+        map != NULL ? cluster_map_node_of_store(map, session->peer) : NULL;
+    if (member != NULL && session->opener &&
+        (session->verdict == SESSION_APPLIED || session->verdict == SESSION_EQUAL))
+        replica->synced_us[member->id] = session->began_us;
+}
+
 // Applies the results of a finished session, and frees it.
 static void conclude(struct gossip *gossip, struct effects *effects, struct session *session)
 {
@@ -231,6 +241,7 @@ static void conclude(struct gossip *gossip, struct effects *effects, struct sess
             replica->clean_audit_us = session->began_us;
     }
     note_other(gossip, replica, session);
+    record_member_sync(replica, session);
     // The data changed during the session (SESSION_AGAIN), so schedule the next session early.
     if (session->opener && session->verdict == SESSION_AGAIN) {
         uint64_t soon_ms = replica->setting.anti_entropy_ms / AGAIN_SOONER;

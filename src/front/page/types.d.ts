@@ -281,6 +281,7 @@ interface ChannelChanges {
     cursor?: string;
     reset: boolean;
     behind: boolean;
+    lagging?: boolean;
     expired: boolean;
     more: boolean;
     annotations?: Annotation[];

@@ -10,6 +10,7 @@
 #include "app/annotations/http/author_names.h"
 #include "app/annotations/http/local_read.h"
 #include "app/annotations/http/moderation.h"
+#include "app/annotations/http/sync_lag.h"
 #include "app/annotations/http/sync_plan.h"
 #include "base/check.h"
 #include "base/percent.h"
@@ -194,6 +195,8 @@ static void plan_channel(struct exchange *exchange, const char *name)
     if (notes == NULL || role == CHANNEL_ROLE_NONE)
         return;
     read_cursor(gossip, channel, given, &cursor);
+    enum sync_lag lag = sync_lag_check(exchange->front->host, notes, control, &cursor);
+    work->plan.is_behind = lag == SYNC_LOST;
     enum err error = sync_plan_make(&notes->space, control, &cursor, &work->plan);
     work->next_item = 0;
     work->has_more |= work->plan.has_more;
@@ -201,6 +204,8 @@ static void plan_channel(struct exchange *exchange, const char *name)
     work->channel = json_pack("{ss,ss,sb,sb,sb,sb}", "name", name, "role", channel_role_name(role),
                               "reset", work->plan.starts_pass, "behind", work->plan.is_behind,
                               "expired", work->plan.is_expired, "more", work->plan.has_more);
+    if (lag == SYNC_LAGGING)
+        members_put(work->channel, "lagging", json_true());
     append_to(work->answer, "channels", work->channel);
     if (error == ERR_OK &&
         (!work->plan.is_behind || annotation_recovery_is_ready(exchange, channel)))

@@ -107,8 +107,7 @@ static void apply_control_records(struct planner *planner)
     struct buf keys;
     buf_init(&keys, (size_t)EXAMINED_MAX * KEY_BYTES_MAX);
     knowledge_missing(known, &planner->cursor->control, &added);
-    if (!knowledge_contains(known, &planner->cursor->control) ||
-        !examine(space, &added, append_key, &keys))
+    if (!examine(space, &added, append_key, &keys))
         require_pass(planner, PASS_OF_ANNOTATIONS);
     struct cursor in = cursor_of(buf_slice(&keys));
     while (cursor_left(&in) > 0 && planner->pass != PASS_OF_ANNOTATIONS)
@@ -196,8 +195,6 @@ enum err sync_plan_make(struct space *notes, struct replica *control, struct syn
     struct space_summary summary;
     space_summarise(notes, 0, &summary);
     plan->count = 0;
-    plan->is_behind = !knowledge_contains(&notes->known, &cursor->seen) ||
-                      !knowledge_contains(&notes->known, &cursor->held);
     plan->is_expired = cursor->space != 0 && may_miss_deletion(notes, cursor);
     // A repair changes the live versions without adding an operation.
     bool is_repaired = cursor->digest != 0 && cursor->digest != summary.live &&

@@ -26,7 +26,7 @@ struct sync_item {
 struct sync_plan {
     int budget; // what is left of SYNC_BUDGET; carried from one channel to the next
     bool starts_pass;
-    bool is_behind;  // this node lacks operations that the client has seen
+    bool is_behind;  // set by the caller: operations that the client has seen are lost
     bool is_expired; // tombstones that the client has not seen may have been garbage-collected
     bool has_more;
     size_t count;

@@ -50,6 +50,23 @@ export function restartEvents() {
 }
 
 /**
+ * Calls `listener` for each event of a type. Returns a function that ends the subscription.
+ * @template {keyof ServerEvents} Type
+ * @param {Type} type
+ * @param {(data: ServerEvents[Type]) => void} listener
+ */
+export function onEvent(type, listener) {
+    /** @type {ServerEventListener} */
+    const filter = (received, data) => {
+        if (received === type) listener(/** @type {ServerEvents[Type]} */ (data));
+    };
+    listeners.add(filter);
+    return () => {
+        listeners.delete(filter);
+    };
+}
+
+/**
  * Calls `listener` for each event of a type while the component is mounted.
  * @template {keyof ServerEvents} Type
  * @param {Type} type
@@ -59,15 +76,8 @@ export function useEvent(type, listener) {
     const latest = useRef(listener);
     latest.current = listener;
     useEffect(() => {
-        /** @type {ServerEventListener} */
-        const filter = (received, data) => {
-            if (received === type) latest.current(/** @type {ServerEvents[Type]} */ (data));
-        };
-        listeners.add(filter);
         reconnect ??= connect();
-        return () => {
-            listeners.delete(filter);
-        };
+        return onEvent(type, (data) => latest.current(data));
     }, [type]);
 }
 

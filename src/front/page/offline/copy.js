@@ -1,7 +1,7 @@
 // Keeps the copy of the notes current, by asking the node what has changed since the copy's cursors.
-import { request } from "../base/api.js";
 import { useEffect } from "../base/library.js";
 import { announce, useAnnotationChanges } from "../base/live.js";
+import { call } from "./call.js";
 import { merge } from "./merge.js";
 import { keyOf, patchCopy, stored, update, userOf } from "./storage.js";
 
@@ -13,6 +13,8 @@ const TIMEOUT_MS = 60000;
 /** @type {Session | null} */
 let session = null;
 let namesVersion = "";
+let lagTimer = 0;
+let lagDelayMs = PAUSE_MS;
 // A repair can remove notes from a guest peer without a trace. That peer is local, so each visit lists everything.
 let startsOver = false;
 
@@ -34,6 +36,17 @@ function queueOffers(offers) {
     ]);
 }
 
+/**
+ * No event reports that the changes for which a lagging node waits are lost, so this polls with exponential backoff.
+ * @param {Changes} changes
+ */
+function pollWhileLagging({ channels }) {
+    const isLagging = channels.some(({ lagging }) => lagging);
+    clearTimeout(lagTimer);
+    lagDelayMs = isLagging ? Math.min(2 * lagDelayMs, TIMEOUT_MS) : PAUSE_MS;
+    if (isLagging) lagTimer = setTimeout(refreshSoon, lagDelayMs);
+}
+
 /** Fetches and applies one response. Returns whether the copy is current. */
 async function fetchChanges() {
     const { sync, notes } = stored;
@@ -44,7 +57,8 @@ async function fetchChanges() {
     );
     const json = { cursors, authors: needsNames ? authorsOfCopy() : undefined };
     /** @type {Changes} */
-    const changes = await (await request("POST", "/v1/annotation-changes", { json, timeoutMs: TIMEOUT_MS })).json();
+    const changes = await call("POST", "/v1/annotation-changes", { json, timeoutMs: TIMEOUT_MS });
+    pollWhileLagging(changes);
     if (stored.sync !== sync || userOf(session) !== user) return false;
     const { offers, ...patch } = merge({ sync, notes }, changes, user);
     namesVersion = changes.names_version;

@@ -2,7 +2,8 @@
 //
 // After a reset, the node lists a whole channel again. Each listed note is marked with that *pass*, and the unmarked
 // notes are removed at its end. If the node has lost changes, the user's own notes and deletions become *offers*:
-// entries of the outbox that the node applies unless it has something newer.
+// entries of the outbox that the node applies unless it has something newer. A node that only lags behind another member
+// does not change the copy's newer notes, and reports them again when it has caught up.
 import { keyOf, randomHex } from "./storage.js";
 
 const DELETIONS_MAX = 500;
@@ -94,8 +95,18 @@ class Merge {
         Object.assign(state, { isInPass: false, isRecovering: false, isExpired: false });
     }
 
+    /**
+     * Returns whether the copy has a later version of a note, or its deletion.
+     * @param {Annotation} note
+     */
+    isOutdated(note) {
+        const key = keyOf(note);
+        const [kept, deleted] = [this.notes.get(key), this.deletions.get(key)];
+        return kept ? kept.modified > note.modified : deleted !== undefined && deleted.modified >= note.modified;
+    }
+
     /** @param {ChannelChanges} changes */
-    applyChannel({ name, cursor, reset, behind, expired, more, ...lists }) {
+    applyChannel({ name, cursor, reset, behind, lagging, expired, more, ...lists }) {
         const { annotations = [], unchanged = [], deleted = [], hidden = [] } = lists;
         const state = this.sync.channels.get(name) ?? { cursor: "", pass: "" };
         /** @param {string[]} ids */
@@ -107,10 +118,10 @@ class Merge {
         if (reset) Object.assign(state, { pass: randomHex(), isInPass: true });
         if (behind) this.offerDeletions(name);
         for (const note of find(unchanged)) this.changed.set(keyOf(note), { ...note, pass: state.pass });
-        for (const note of annotations) this.receive(note, state);
+        for (const note of annotations) if (!lagging || !this.isOutdated(note)) this.receive(note, state);
         for (const note of find(deleted)) this.rememberDeletion(note);
         for (const note of find([...deleted, ...hidden])) this.changed.set(keyOf(note), null);
-        if (state.isInPass && !more) this.endPass(name, state);
+        if (state.isInPass && !more && !lagging) this.endPass(name, state);
     }
 
     /** @param {string} channel */

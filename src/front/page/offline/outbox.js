@@ -3,9 +3,10 @@
 // The outbox holds at most one change for each note, after any offer of it (merge.js). The page chooses the id of a new
 // note, and a change lists the contents that it may replace. Sending a change again after a lost response therefore has
 // no second effect, and a change never overwrites an edit that its author has not seen.
-import { ApiError, getJson, request } from "../base/api.js";
+import { ApiError } from "../base/api.js";
 import { useEffect } from "../base/library.js";
 import { useEvent } from "../base/live.js";
+import { call } from "./call.js";
 import { refresh, synchronize } from "./copy.js";
 import { keyOf, randomHex, reread, stored, update, useStored, worksOffline } from "./storage.js";
 
@@ -35,6 +36,12 @@ const contentOf = (note) =>
  */
 export const isSameContent = (a, b) => JSON.stringify(contentOf(a)) === JSON.stringify(contentOf(b));
 
+class LagError extends Error {
+    constructor() {
+        super("This server has not received the latest version of the note yet. Try again later.");
+    }
+}
+
 class ConflictError extends Error {
     /** @param {Annotation | null} current */
     constructor(current) {
@@ -51,7 +58,7 @@ const pathOf = ({ id, channel }) => `/v1/annotations/${id}?channel=${channel}`;
  * @returns {Promise<Annotation | null>}
  */
 function fetchNote(change) {
-    return getJson(pathOf(change), undefined, TIMEOUT_MS).then(
+    return call("GET", pathOf(change), { timeoutMs: TIMEOUT_MS }).then(
         (/** @type {{annotation: Annotation}} */ { annotation }) => annotation,
         (error) => (error.status === NOT_FOUND ? null : Promise.reject(error)),
     );
@@ -89,7 +96,7 @@ async function create(change) {
     // A full device must not keep the outbox from shrinking.
     await replace(change, { ...change, firstSent, undelete: undefined }).catch(() => {});
     try {
-        await request("POST", "/v1/annotations", {
+        await call("POST", "/v1/annotations", {
             json: { ...fieldsOf(change), id, undelete },
             timeoutMs: TIMEOUT_MS,
         });
@@ -100,10 +107,28 @@ async function create(change) {
     }
 }
 
+/**
+ * Returns whether the node lacks the version of a note that the copy has. A write there could not replace that version,
+ * so a deleted note would return, and an edit would conflict with it.
+ * @param {Change} change
+ * @param {Annotation | null} current the node's version
+ */
+async function isNodeBehind(change, current) {
+    const differs = () => {
+        const kept = stored.notes.get(keyOf(change));
+        return kept !== undefined && kept.version !== current?.version;
+    };
+    if (differs()) await synchronize();
+    return differs();
+}
+
 /** @param {Change} change */
 async function write(change) {
     const { content, replaces } = change;
     const current = await fetchNote(change);
+    if (await isNodeBehind(change, current)) throw new LagError();
+    // The check may have found that the note was lost, and it must be given back first.
+    if (waitingChanges().some((each) => each.offer && keyOf(each) === keyOf(change))) throw new LagError();
     if (isSameContent(current, content)) return;
     if (!replaces.some((each) => isSameContent(current, each))) throw new ConflictError(current);
     if (!current) return create(change);
@@ -112,13 +137,13 @@ async function write(change) {
         headers: { "If-Match": `"${current.version}"` },
         timeoutMs: TIMEOUT_MS,
     };
-    await request(content ? "PATCH" : "DELETE", pathOf(change), options);
+    await call(content ? "PATCH" : "DELETE", pathOf(change), options);
 }
 
 /** @param {Change} change */
 async function giveBack(change) {
     const json = { ...change.offer, modified: change.modified, annotation: fieldsOf(change) };
-    await request("POST", `/v1/annotations/${change.id}/recover?channel=${change.channel}`, {
+    await call("POST", `/v1/annotations/${change.id}/recover?channel=${change.channel}`, {
         json,
         timeoutMs: TIMEOUT_MS,
     });
@@ -137,8 +162,8 @@ async function deliver(change) {
 }
 
 /**
- * Sends a change, and returns whether it is done. A conflict or a refusal is recorded in the change. Any other error
- * is thrown.
+ * Sends a change, and returns whether it is done. A conflict or a refusal is recorded in the change. A change that must
+ * wait for a lagging node is postponed. Any other error is thrown.
  * @param {Change} change
  */
 async function send(change) {
@@ -146,6 +171,10 @@ async function send(change) {
         await deliver(change);
         return true;
     } catch (error) {
+        if (error instanceof LagError) {
+            postponed.add(change.revision);
+            return false;
+        }
         const isRefusal = error instanceof ApiError && error.status < 500 && !TEMPORARY_STATUSES.includes(error.status);
         if (!isRefusal && !(error instanceof ConflictError)) throw error;
         const theirs = error instanceof ConflictError ? error.theirs : undefined;
@@ -157,8 +186,11 @@ async function send(change) {
 let isSignedIn = false;
 let retryTimer = 0;
 let isSending = false;
+/** @type {Set<string>} the revisions of the changes that wait for the next attempt */
+const postponed = new Set();
 
-const waitingChanges = () => (isSignedIn ? stored.outbox.filter((change) => !change.problem) : []);
+const waitingChanges = () =>
+    isSignedIn ? stored.outbox.filter((change) => !change.problem && !postponed.has(change.revision)) : [];
 
 /** A change stays in the outbox until the copy has its result, so the device has each note at all times. */
 async function sendBatch() {
@@ -175,8 +207,15 @@ async function sendBatch() {
         if (done.size > 0) {
             await synchronize();
             await update("outbox", (changes) => changes.filter((change) => !done.has(change.revision)));
+            postponed.clear();
         }
     }
+}
+
+function retryLater() {
+    // The user may close the browser now, so ask it not to evict the outbox when space is short.
+    navigator.storage?.persist?.();
+    retryTimer = setTimeout(flush, RETRY_MS);
 }
 
 /** Sends the waiting changes. The lock keeps two tabs from sending at the same time. */
@@ -184,12 +223,12 @@ async function flush() {
     if (isSending) return;
     isSending = true;
     clearTimeout(retryTimer);
+    postponed.clear();
     try {
         while (waitingChanges().length > 0) await (navigator.locks?.request("brusio outbox", sendBatch) ?? sendBatch());
+        if (postponed.size > 0) retryLater();
     } catch {
-        // The user may close the browser now, so ask it not to evict the outbox when space is short.
-        navigator.storage?.persist?.();
-        retryTimer = setTimeout(flush, RETRY_MS);
+        retryLater();
     }
     isSending = false;
 }
