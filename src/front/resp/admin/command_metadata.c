@@ -33,33 +33,30 @@ static const struct label flags[] = {
     {"blocking", "wait waitaof", BLOCKS},
     {"no_auth", "", NO_AUTH},
     {"no_mandatory_keys", .commands = "eval eval_ro evalsha evalsha_ro fcall fcall_ro"},
-    {"pubsub",
-     .commands =
-         "psubscribe publish pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels "
-         "pubsub|shardnumsub punsubscribe subscribe unsubscribe " SHARD_CHANNEL_COMMANDS},
+    {"pubsub", .commands = "psubscribe publish pubsub|channels pubsub|numpat pubsub|numsub "
+                           "pubsub|shardchannels pubsub|shardnumsub punsubscribe subscribe "
+                           "unsubscribe " SHARD_CHANNEL_COMMANDS},
     {0},
 };
 
 static const struct label tips[] = {
     {"nondeterministic_output",
-     .commands =
-         "client|info client|list cluster|getkeysinslot cluster|info cluster|nodes cluster|replicas "
-         "cluster|shards cluster|slaves cluster|slots dump function|stats hrandfield hscan info "
-         "lastsave latency|history latency|latest memory|stats object|encoding object|freq "
-         "object|idletime object|refcount pttl randomkey scan slowlog|get slowlog|len spop srandmember "
-         "sscan time ttl xadd xautoclaim xclaim xinfo|consumers xpending xtrim zrandmember zscan"},
+     .commands = "client|info client|list cluster|getkeysinslot cluster|info cluster|nodes "
+                 "cluster|replicas cluster|shards cluster|slaves cluster|slots dump "
+                 "function|stats hrandfield hscan info lastsave latency|history latency|latest "
+                 "memory|stats object|encoding object|freq object|idletime object|refcount pttl "
+                 "randomkey scan slowlog|get slowlog|len spop srandmember sscan time ttl xadd "
+                 "xautoclaim xclaim xinfo|consumers xpending xtrim zrandmember zscan"},
     {"nondeterministic_output_order",
-     .commands =
-         "command command|docs command|info command|list function|list hgetall hkeys hvals keys "
-         "module|list sdiff sinter smembers sunion"},
+     .commands = "command command|docs command|info command|list function|list hgetall hkeys "
+                 "hvals keys module|list sdiff sinter smembers sunion"},
     {"request_policy:all_nodes",
-     .commands =
-         "client|setinfo client|setname config|resetstat config|set latency|history latency|latest "
-         "latency|reset script|flush script|load slowlog|get slowlog|len slowlog|reset"},
+     .commands = "client|setinfo client|setname config|resetstat config|set latency|history "
+                 "latency|latest latency|reset script|flush script|load slowlog|get slowlog|len "
+                 "slowlog|reset"},
     {"request_policy:all_shards",
-     .commands =
-         "dbsize flushall flushdb function|kill function|stats info keys memory|stats ping randomkey "
-         "script|exists script|kill wait waitaof " FUNCTION_WRITES},
+     .commands = "dbsize flushall flushdb function|kill function|stats info keys memory|stats "
+                 "ping randomkey script|exists script|kill wait waitaof " FUNCTION_WRITES},
     {"request_policy:multi_shard", .commands = "del exists mget mset msetex touch unlink"},
     {"request_policy:special", .commands = "scan"},
     {"response_policy:agg_logical_and", .commands = "script|exists"},
@@ -67,9 +64,8 @@ static const struct label tips[] = {
     {"response_policy:agg_sum",
      .commands = "dbsize del exists latency|reset slowlog|len touch unlink"},
     {"response_policy:all_succeeded",
-     .commands =
-         "client|setinfo client|setname config|resetstat config|set flushall flushdb mset msetex ping "
-         "script|flush script|load slowlog|reset " FUNCTION_WRITES},
+     .commands = "client|setinfo client|setname config|resetstat config|set flushall flushdb "
+                 "mset msetex ping script|flush script|load slowlog|reset " FUNCTION_WRITES},
     {"response_policy:one_succeeded", .commands = "function|kill script|kill"},
     {"response_policy:special",
      .commands = "function|stats info latency|history latency|latest memory|stats randomkey scan"},
