@@ -37,6 +37,11 @@ struct files_ops {
     // Fills `out` with `length` bytes, all of which the file must have (ERR_IO).
     enum err (*read)(void *files, struct file *file, uint64_t offset, uint8_t *out, size_t length);
 
+    // Maps the first `length` bytes (not 0) of the file for reading, until `unmap`. Returns NULL if
+    // that fails. Both may be NULL.
+    uint8_t *(*map)(void *files, struct file *file, size_t length);
+    void (*unmap)(uint8_t *bytes, size_t length);
+
     // Writes `head`, behind it `body`, and then `zeros` zeros, at most FILE_PAGE_BYTES, with one
     // system call unless the kernel takes less or `body` has very many parts.
     // `offset` is at most the file's length.

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -164,7 +165,24 @@ static enum err file_sync_names(void *self)
     return result_of(fsync(fd_of(self)));
 }
 
+static uint8_t *file_map(void *self, struct file *file, size_t length)
+{
+    (void)self;
+    void *bytes = mmap(NULL, length, PROT_READ, MAP_SHARED, file->fd, 0);
+    if (bytes == MAP_FAILED)
+        return NULL;
+    (void)madvise(bytes, length, MADV_SEQUENTIAL);
+    return bytes;
+}
+
+static void file_unmap(uint8_t *bytes, size_t length)
+{
+    CHECK(munmap(bytes, length) == 0);
+}
+
 static const struct files_ops ops = {.open = file_open,
+                                     .map = file_map,
+                                     .unmap = file_unmap,
                                      .close = file_close,
                                      .length = file_length,
                                      .read = file_read,

@@ -81,14 +81,12 @@ static enum err get_pair(void *file, enum store_table table, struct slice key, s
     return salvage_file_get(file, table, key, out);
 }
 
-static bool read_log(const struct files *files, const char *name, uint8_t **out, size_t *out_length)
+static bool read_log(const struct files *files, const char *name, struct log_content *out)
 {
     struct log_file log = {0};
-    bool is_read = log_file_open(files, name, false, &log) == ERR_OK &&
-                   log_file_read(&log, out, out_length) == ERR_OK;
+    bool is_read =
+        log_file_open(files, name, false, &log) == ERR_OK && log_file_read(&log, out) == ERR_OK;
     log_file_close(&log);
-    if (!is_read)
-        *out_length = 0;
     return is_read;
 }
 
@@ -97,18 +95,18 @@ static bool replay(struct store_salvage *salvage, const struct files *files,
                    const struct log_mark *mark, const struct log_checkpoint *checkpoint)
 {
     static const char *const names[LOG_FILES] = {STORE_LOG_FILE_0, STORE_LOG_FILE_1};
-    uint8_t *bytes[LOG_FILES] = {0};
+    struct log_content loaded[LOG_FILES] = {{0}};
     struct slice logs[LOG_FILES] = {{0}};
     struct log_end end;
     bool is_complete = checkpoint != NULL;
     for (int i = 0; i < LOG_FILES; i++) {
-        is_complete &= read_log(files, names[i], &bytes[i], &logs[i].length);
-        logs[i].bytes = bytes[i];
+        is_complete &= read_log(files, names[i], &loaded[i]);
+        logs[i] = slice_of(loaded[i].bytes, loaded[i].length);
     }
     uint64_t first = checkpoint != NULL ? checkpoint->sequence + 1 : find_last_run(logs, mark->key);
     is_complete &= log_replay(logs, mark->key, first, replay_record, salvage, &end) == ERR_OK;
     for (int i = 0; i < LOG_FILES; i++)
-        free(bytes[i]);
+        log_content_release(&loaded[i]);
     return is_complete && !end.gap && !end.lost_synced;
 }
 

@@ -35,9 +35,20 @@ WARN_UNUSED enum err log_file_open(const struct files *files, const char *name, 
                                    struct log_file *out);
 void log_file_close(struct log_file *log);
 
-// Gives all bytes of the file in `*out`, to be freed, with their number in `*out_length`. Also
-// ERR_CORRUPT (too long).
-WARN_UNUSED enum err log_file_read(const struct log_file *log, uint8_t **out, size_t *out_length);
+struct log_content {
+    uint8_t *bytes; // owned, and read-only
+    size_t length;
+    void (*unmap)(uint8_t *bytes, size_t length); // NULL if `bytes` is a copy
+};
+
+// Provides the whole file. Where possible it is mapped, so that the kernel reads and evicts its
+// pages as needed. Returns ERR_CORRUPT if it exceeds LOG_FILE_BYTES_MAX, or ERR_IO.
+WARN_UNUSED enum err log_file_read(const struct log_file *log, struct log_content *out);
+// Accepts a zeroed struct.
+void log_content_release(struct log_content *content);
+
+// Writes the file's bytes again, so that the next sync covers all of them.
+WARN_UNUSED enum err log_file_rewrite(const struct log_file *log);
 
 // Makes the file at least `length` bytes long.
 WARN_UNUSED enum err log_file_reserve(struct log_file *log, uint64_t length);

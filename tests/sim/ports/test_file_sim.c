@@ -233,20 +233,20 @@ static void survey_log(struct file_sim *on, struct survey *out)
     struct files port = file_sim_port(on);
     struct log_mark mark;
     struct log_file log;
-    uint8_t *bytes;
-    size_t length;
+    struct log_content content;
     *out = (struct survey){0};
     assert_int_equal(log_mark_read(&port, any_boot, &mark), ERR_OK);
     assert_int_equal(log_file_open(&port, STORE_LOG_FILE_0, false, &log), ERR_OK);
-    assert_int_equal(log_file_read(&log, &bytes, &length), ERR_OK);
+    assert_int_equal(log_file_read(&log, &content), ERR_OK);
     struct log_record record;
-    for (size_t at = 0; log_record_find(slice_of(bytes, length), mark.key, 1, &at, &record);) {
+    for (size_t at = 0;
+         log_record_find(slice_of(content.bytes, content.length), mark.key, 1, &at, &record);) {
         assert_true(out->count < ROT_RECORDS);
         out->numbers[out->count++] = record.sequence;
-        out->starts[out->count] = (size_t)(record.ops.bytes + record.ops.length - bytes);
+        out->starts[out->count] = (size_t)(record.ops.bytes + record.ops.length - content.bytes);
         out->synced = record.synced;
     }
-    free(bytes);
+    log_content_release(&content);
     log_file_close(&log);
 }
 
