@@ -12,11 +12,21 @@ static uint64_t read_all(struct slice input, size_t piece, bool is_stranger)
     size_t there = 0;
     enum command_state state = COMMAND_PARTIAL;
     command_reader_init(&reader);
+    reader.bytes_max = 160;
     while (state != COMMAND_BROKEN && !(state == COMMAND_PARTIAL && there == input.length)) {
         there = piece < input.length - there ? there + piece : input.length;
         do {
             struct slice left = slice_of(input.bytes + begin, there - begin);
             state = command_reader_read(&reader, left, is_stranger);
+            size_t skipped = 0;
+            if (state == COMMAND_OVERSIZED)
+                state = command_reader_skip(&reader, left, &skipped);
+            CHECK(skipped <= left.length);
+            begin += skipped;
+            if (state == COMMAND_OVERSIZED) {
+                sum = sum * 31 + begin;
+                continue;
+            }
             if (state != COMMAND_WHOLE)
                 break;
             CHECK(reader.length > 0 && reader.length <= left.length);

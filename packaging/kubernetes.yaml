@@ -135,6 +135,8 @@ spec:
             # A node answers late while it runs a long command.
             timeoutSeconds: 15
           resources:
+            limits:
+              memory: 1Gi
             requests:
               cpu: 500m
               memory: 1Gi

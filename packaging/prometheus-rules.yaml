@@ -22,6 +22,13 @@ groups:
         annotations:
           summary: The node at {{ $labels.instance }} has restarted more than once within an hour.
           description: Look for a crash report in its log, and for an out-of-memory kill in the kernel's log.
+      - alert: BrusioRequestMemoryShort
+        expr: increase(brusio_request_memory_waits_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Large requests keep waiting for memory on the node at {{ $labels.instance }}.
+          description: Give the node more memory, or make the clients read and write large values in parts.
       - alert: BrusioKeyspaceUnavailable
         expr: brusio_keyspace_served == 0
         for: 1m

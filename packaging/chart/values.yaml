@@ -10,6 +10,8 @@ listenHost: 0.0.0.0
 extraArgs: []
 resources:
   requests: {cpu: 500m, memory: 1Gi}
+  # A node derives the sizes of its caches and buffers from this limit.
+  limits: {memory: 1Gi}
 nodeSelector: {}
 tolerations: []
 onePodPerMachine: true

@@ -149,6 +149,9 @@ static bool message_is_spared(unsigned kind)
     // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
+    // Only nodes with a small memory account send this.
+    if (kind == MESSAGE_MEMORY)
+        return true;
     // These need a catch-up during the fault that limits space, which is rare.
     if (kind == MESSAGE_COPY_SIZE_WANT || kind == MESSAGE_COPY_SIZE || kind == MESSAGE_SPACE)
         return true;

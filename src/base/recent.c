@@ -16,10 +16,15 @@ static void forget_oldest(struct recent *recent)
     buf_release(entry);
 }
 
-void recent_release(struct recent *recent)
+void recent_forget_all(struct recent *recent)
 {
     while (recent->forgotten < recent->last)
         forget_oldest(recent);
+}
+
+void recent_release(struct recent *recent)
+{
+    recent_forget_all(recent);
     free(recent->ring);
     *recent = (struct recent){0};
 }

@@ -23,6 +23,8 @@ struct recent {
 
 // Frees all entries. A zeroed struct is a valid, disabled buffer.
 void recent_release(struct recent *recent);
+// Frees all entries. Their numbers are not used again.
+void recent_forget_all(struct recent *recent);
 
 // Enables the buffer. Does nothing if it is already enabled.
 void recent_follow(struct recent *recent, uint32_t count_max, size_t bytes_max);

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { PARTS_FIRST = 16 };
+enum { PARTS_FIRST = 16, KEPT_BYTES_MAX = 2 << 20 };
 
 void rope_init(struct rope *rope, size_t own_bytes_max)
 {
@@ -35,6 +35,8 @@ void rope_clear(struct rope *rope)
     CHECK(rope->frozen == NULL);
     release_parts(rope);
     buf_clear(&rope->own);
+    if (rope->own.capacity > KEPT_BYTES_MAX)
+        rope_release(rope);
 }
 
 void rope_append(struct rope *rope, struct shared_slice bytes)

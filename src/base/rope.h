@@ -46,7 +46,7 @@ struct rope_view {
 // `own_bytes_max` limits only the bytes that the rope copies.
 void rope_init(struct rope *rope, size_t own_bytes_max);
 void rope_release(struct rope *rope);
-// Releases the parts and empties the rope, but keeps its memory.
+// Releases the parts and empties the rope, but keeps its memory unless that is large.
 void rope_clear(struct rope *rope);
 
 static inline size_t rope_length(const struct rope *rope)

@@ -30,7 +30,7 @@ typedef bool snapshot_has(void *context, uint32_t keyspace, uint16_t slot);
 
 // Creates a snapshot of `count` keyspaces, given by ID. All queued writes must have been applied to
 // the store. `bytes_max` limits the memory for the old record versions that copy-on-write saves,
-// and is SNAPSHOT_BYTES_MAX except in tests.
+// and is at most SNAPSHOT_BYTES_MAX.
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
                               void *context, size_t bytes_max);
 // Frees the snapshot. `snapshot` may be NULL.
@@ -64,5 +64,8 @@ bool snapshot_keyspace(const struct snapshot *snapshot, size_t index, uint32_t *
 
 // Makes all further reads fail, unless the last page has been read.
 void snapshot_fail(struct snapshot *snapshot, enum err error);
+
+// Returns the memory that the snapshot uses now.
+size_t snapshot_bytes(const struct snapshot *snapshot);
 
 #endif

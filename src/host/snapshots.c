@@ -65,6 +65,15 @@ void snapshots_end_all(struct snapshots *snapshots)
         end(&snapshots->items[i]);
 }
 
+size_t snapshots_bytes(const struct snapshots *snapshots)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
+        if (snapshots->items[i].snapshot != NULL)
+            bytes += snapshot_bytes(snapshots->items[i].snapshot);
+    return bytes;
+}
+
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
                     bool is_removal, uint64_t now_us)
 {

@@ -33,6 +33,9 @@ struct snapshot *snapshots_find(struct snapshots *snapshots, uint64_t id, uint64
 void snapshots_end(struct snapshots *snapshots, uint64_t id);
 void snapshots_end_all(struct snapshots *snapshots);
 
+// Returns the memory of all open snapshots.
+size_t snapshots_bytes(const struct snapshots *snapshots);
+
 // Calls snapshot_keep on every open snapshot. Call it before each put or remove of a record.
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
                     bool is_removal, uint64_t now_us);

@@ -32,7 +32,15 @@ struct script_budget {
     uint64_t began_us; // by progress_work_us
     uint64_t limit_us;
     uint64_t steps;
+    size_t heap_bytes_max; // 0 for SCRIPT_MEMORY_BYTES_MAX
+    // Before each progress report, receives by how much the heap has grown. Borrowed; may be NULL.
+    size_t *grown_bytes;
 };
+
+static inline size_t script_budget_heap_max(const struct script_budget *budget)
+{
+    return budget->heap_bytes_max != 0 ? budget->heap_bytes_max : SCRIPT_MEMORY_BYTES_MAX;
+}
 
 struct script_id {
     uint64_t owner; // the script's owner; different owners never share an interpreter

@@ -289,7 +289,7 @@ class CommandsTest(RedisTest):
             (("GETDEL", "joint-d"), b"c"),
             (("DEL", "joint-a", "joint-b", "joint-c"), 2),
             (("GET", "joint-a"), None),
-            (("SET", "joint-e", "e" * (9 << 20)), redis.ResponseError),
+            (("RPUSH", "joint-e", "e" * (9 << 20)), redis.ResponseError),
             (("SET", "joint-e", "e"), True),
             (("INCR", "joint-f"), 1),
         ]
@@ -334,8 +334,8 @@ class CommandsTest(RedisTest):
         large = os.urandom(1 << 20)
         client.set("large", large)
         self.assertEqual(self.new_client(3).get("large"), large)
-        with self.assertRaisesRegex(redis.ResponseError, "string exceeds maximum allowed size"):
-            client.set("large", b"x" * (VALUE_BYTES_MAX + 1))
+        client.set("large", b"x" * (VALUE_BYTES_MAX + 1))
+        self.assertEqual(client.strlen("large"), VALUE_BYTES_MAX + 1)
         client.set("large", b"")
         self.assertEqual(client.get("large"), b"")
         client.delete("large")

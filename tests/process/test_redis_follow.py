@@ -152,7 +152,7 @@ class Following(SourceTest):
         self.assertEqual(self.target.keys(), [b"precious"])
 
     def test_it_stops_at_a_command_that_it_cannot_apply(self) -> None:
-        for command in (("MOVE", "before", "3"), ("SET", "huge", "x" * (9 << 20)), ("LPUSH", "foreign", "x")):
+        for command in (("MOVE", "before", "3"), ("RPUSH", "huge", "x" * (9 << 20)), ("LPUSH", "foreign", "x")):
             self.source.flushall()
             follower = self.follow(f"{self.url}/0", "--replace")
             self.target.set("foreign", "string")

@@ -24,6 +24,7 @@ struct meter {
     lua_State *thread;            // the coroutine that is running
     enum script_outcome verdict;  // SCRIPT_DONE until the script is stopped
     size_t heap_bytes;
+    size_t start_bytes; // `heap_bytes` when the running script began
     size_t large_bytes; // the part of the heap that is in large blocks
     int period;         // instructions between two calls of the hook
     int calls;          // calls of meter_count_call since the time limit was last checked

@@ -13,6 +13,7 @@
 
 enum {
     CACHE_BYTES_MAX = 8 << 20, // the live memory that an interpreter may keep between scripts
+    CACHE_HEAP_DIVISOR = 6,
     SCRATCH_BYTES_KEPT = 256 << 10,
     WORDS_MAX = 1 << 20,
     SOURCE_PIECE_BYTES = 1024,
@@ -307,8 +308,15 @@ void runtime_free(struct runtime *runtime)
     free(runtime);
 }
 
-bool runtime_recycle(struct runtime *runtime)
+size_t runtime_heap_bytes(const struct runtime *runtime)
 {
+    return runtime->interpreter.meter.heap_bytes;
+}
+
+bool runtime_recycle(struct runtime *runtime, size_t heap_bytes_max)
+{
+    size_t share = heap_bytes_max / CACHE_HEAP_DIVISOR;
+    size_t cache_bytes_max = share < CACHE_BYTES_MAX ? share : CACHE_BYTES_MAX;
     struct interpreter *interpreter = &runtime->interpreter;
     if (interpreter->meter.verdict != SCRIPT_DONE)
         return false;
@@ -317,12 +325,12 @@ bool runtime_recycle(struct runtime *runtime)
         buf_init(&interpreter->encoded, ENCODED_BYTES_MAX);
     }
     // Lua's incremental collector keeps the heap below about twice the live memory.
-    if (interpreter->meter.heap_bytes <= 2 * (size_t)CACHE_BYTES_MAX)
+    if (interpreter->meter.heap_bytes <= 2 * cache_bytes_max)
         return true;
     lua_pushnil(interpreter->lua);
     lua_setfield(interpreter->lua, STACK_GLOBALS, "KEYS");
     lua_pushnil(interpreter->lua);
     lua_setfield(interpreter->lua, STACK_GLOBALS, "ARGV");
     (void)lua_gc(interpreter->lua, LUA_GCCOLLECT, 0);
-    return interpreter->meter.heap_bytes <= CACHE_BYTES_MAX;
+    return interpreter->meter.heap_bytes <= cache_bytes_max;
 }

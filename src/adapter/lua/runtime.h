@@ -22,7 +22,9 @@ enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *
                                 struct buf *reply);
 
 // Releases the memory that the last script no longer needs. Returns false if the runtime must be
-// freed instead: a script was stopped, or the cache has grown too large.
-bool runtime_recycle(struct runtime *runtime);
+// freed instead: a script was stopped, or the cache leaves too little of `heap_bytes_max`.
+bool runtime_recycle(struct runtime *runtime, size_t heap_bytes_max);
+
+size_t runtime_heap_bytes(const struct runtime *runtime);
 
 #endif

@@ -21,6 +21,7 @@ struct place {
 struct engine {
     struct list idle; // the places that no call is using, least recently used first
     size_t idle_count;
+    size_t heap_bytes_max; // of one script, as of the last `load`
     uint64_t clearings;
 };
 
@@ -63,16 +64,27 @@ static void free_oldest(struct engine *engine)
     free_place(place_of(list_take_first(&engine->idle)));
 }
 
+static size_t idle_bytes(const struct engine *engine)
+{
+    size_t bytes = 0;
+    for (struct list *link = engine->idle.next; link != &engine->idle; link = link->next)
+        bytes += runtime_heap_bytes(place_of(link)->runtime);
+    return bytes;
+}
+
 static void return_place(struct engine *engine, struct place *place)
 {
     list_append(&engine->idle, &place->link);
-    if (++engine->idle_count > IDLE_PLACES_MAX)
+    engine->idle_count++;
+    while (engine->idle_count > IDLE_PLACES_MAX ||
+           (engine->idle_count > 1 && idle_bytes(engine) > engine->heap_bytes_max / 2))
         free_oldest(engine);
 }
 
 static void recycle_place(struct engine *engine, struct place *place)
 {
-    if (place->clearings == engine->clearings && runtime_recycle(place->runtime))
+    if (place->clearings == engine->clearings &&
+        runtime_recycle(place->runtime, engine->heap_bytes_max))
         return_place(engine, place);
     else
         free_place(place);
@@ -87,7 +99,7 @@ static struct place *take_place_for(struct engine *engine, const struct script_i
         link = link->previous;
     if (link != &engine->idle) {
         struct place *place = take_place(engine, place_of(link));
-        if (runtime_recycle(place->runtime))
+        if (runtime_recycle(place->runtime, engine->heap_bytes_max))
             return place;
         free_place(place);
     }
@@ -110,6 +122,7 @@ static bool find(void *self, const struct script_id *id, unsigned *flags)
 static enum script_outcome load(void *self, const struct script_id *id, struct slice source,
                                 unsigned flags, struct script_budget *budget, struct buf *reply)
 {
+    ((struct engine *)self)->heap_bytes_max = script_budget_heap_max(budget);
     struct place *place = take_place_for(self, id);
     enum script_outcome outcome =
         runtime_load(place->runtime, &id->digest, source, flags, budget, reply);

@@ -148,6 +148,18 @@ void writer_over_limit(struct writer *out)
     writer_error(out, "OOM command not allowed when used memory > 'maxmemory'.");
 }
 
+void writer_too_large(struct writer *out, uint64_t account_bytes)
+{
+    writer_error(out,
+                 "ERR the command exceeds a size limit and was not executed: a key may have "
+                 "%u KiB and an element %u MiB; a transaction may write %zu MiB or %zu records, "
+                 "and one command may load %zu MiB",
+                 LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20,
+                 memory_share_of(account_bytes, SHARE_WRITE) >> 20,
+                 memory_share_of(account_bytes, SHARE_RECORDS),
+                 memory_share_of(account_bytes, SHARE_READ) >> 20);
+}
+
 void writer_failure(struct writer *out, const struct caller *caller, enum err error)
 {
     switch (error) {
@@ -170,12 +182,7 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
         writer_error(out, "CROSSSLOT Keys in request don't hash to the same slot");
         break;
     case ERR_TOO_LARGE:
-        writer_error(out,
-                     "ERR the command exceeds a size limit and was not executed: a key may have "
-                     "%u KiB and a value %u MiB; a transaction may write %u MiB or %u records, "
-                     "and one command may load %u MiB",
-                     LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20, TXN_WRITTEN_BYTES_MAX >> 20,
-                     TXN_WRITES_MAX, TXN_READ_BYTES_MAX >> 20);
+        writer_too_large(out, MEMORY_ACCOUNT_BYTES_MAX);
         break;
     case ERR_FORBIDDEN:
         writer_error(out,

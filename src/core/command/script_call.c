@@ -124,8 +124,8 @@ void script_call_run(struct call *call, const struct script_id *id, unsigned fla
     struct call nested = *call;
     writer_init_nested(&nested_out, call->out);
     // A larger reply would not fit in the script's memory.
-    if (nested_out.bytes.max > SCRIPT_MEMORY_BYTES_MAX)
-        nested_out.bytes.max = SCRIPT_MEMORY_BYTES_MAX;
+    if (nested_out.bytes.max > scripts_memory_max(call->txn))
+        nested_out.bytes.max = scripts_memory_max(call->txn);
     nested.out = &nested_out;
     nested.mark = txn_mark(call->txn);
     nested.origin =

@@ -53,4 +53,7 @@ bool scripts_load_library(struct scripts *scripts, struct call *call, const stru
 void scripts_run(struct scripts *scripts, struct call *call, const struct script_id *id,
                  const struct script_call *script);
 
+// Returns the size limit of the heap of a script that runs in `txn`.
+size_t scripts_memory_max(const struct txn *txn);
+
 #endif

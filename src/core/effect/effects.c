@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { CAPACITY_FIRST = 16 };
+enum { CAPACITY_FIRST = 16, WRITES_KEPT_MAX = 16384 };
 
 void effects_init(struct effects *effects)
 {
@@ -18,6 +18,11 @@ static void clear_writes(struct effects *effects)
     for (size_t i = 0; i < effects->write_count; i++)
         shared_release(effects->writes[i].owner);
     effects->write_count = effects->shared_write_bytes = 0;
+    if (effects->write_capacity <= WRITES_KEPT_MAX)
+        return;
+    free(effects->writes);
+    effects->writes = NULL;
+    effects->write_capacity = 0;
 }
 
 void effects_release(struct effects *effects)

@@ -43,6 +43,12 @@ struct space_shortages {
     node_set total;
 };
 
+// A member's memory account (rule 90).
+struct memory_report {
+    uint64_t account_bytes; // 0 if the member has not reported it
+    bool is_backlogged;     // see memory_account_is_backlogged
+};
+
 struct latency_report {
     node_set slow_links; // the members to which the round trip has become slow (rule 73)
     node_set unheard_by; // the members that have reported to the sender that they do not hear it
@@ -58,6 +64,7 @@ struct member_health {
     struct latency_report latency;
     struct damage_report damage;
     struct space_report space;
+    struct memory_report memory;
 };
 
 struct health {

@@ -2,6 +2,7 @@
 
 // For one interval after a change, reports are sent this many times as often.
 enum { REPEATS = 5 };
+enum { BACKLOG_POLL_US = 5 * 1000 };
 
 // Copies the program version into a health report. Versions are displayed in terminals and web
 // pages, so a version that is too long or not printable ASCII is dropped.
@@ -122,6 +123,35 @@ static bool update_space(struct health_reporter *reporter, node_id self)
     return has_changed;
 }
 
+static void send_memory(const struct health_reporter *reporter, struct effects *effects)
+{
+    struct message message = {
+        .kind = MESSAGE_MEMORY,
+        .memory = {reporter->memory.account_bytes, reporter->memory.is_backlogged}};
+    agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
+                       &message);
+}
+
+void health_reporter_on_memory(struct health_reporter *reporter, node_id from,
+                               const struct message_memory *message)
+{
+    reporter->health->members[from].memory =
+        (struct memory_report){message->account_bytes, message->is_backlogged};
+}
+
+void health_reporter_watch_memory(struct health_reporter *reporter, struct effects *effects,
+                                  const struct memory_account *account)
+{
+    bool is_backlogged = memory_account_is_backlogged(account);
+    bool has_changed = is_backlogged != reporter->memory.is_backlogged;
+    if (has_changed || account->bytes < MEMORY_ACCOUNT_BYTES_MAX)
+        reporter->memory = (struct memory_report){account->bytes, is_backlogged};
+    if (has_changed && agreement_is_named(reporter->agreement))
+        send_memory(reporter, effects);
+    if (is_backlogged)
+        effects_wake(effects, effects->now_us + BACKLOG_POLL_US);
+}
+
 static void send_report(struct health_reporter *reporter, struct effects *effects)
 {
     const struct health_report *own = &reporter->own;
@@ -137,6 +167,8 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
         send_damage(reporter, effects);
     if (reporter->has_lacked_space)
         send_space(reporter, effects);
+    if (reporter->memory.account_bytes != 0)
+        send_memory(reporter, effects);
     reporter->sent_us = effects->now_us;
 }
 

@@ -5,6 +5,7 @@
 #ifndef BRUSIO_CORE_NODE_HEALTH_REPORTER_H
 #define BRUSIO_CORE_NODE_HEALTH_REPORTER_H
 
+#include "base/memory_account.h"
 #include "core/map/agreement.h"
 #include "core/map/health.h"
 #include "core/node/disk_monitor.h"
@@ -26,7 +27,8 @@ struct health_reporter {
     uint64_t sent_us;
     struct damage_report damage; // set by the node
     bool has_had_damage;
-    struct space_report space; // set by the node
+    struct space_report space;   // set by the node
+    struct memory_report memory; // zero while there is nothing to report
     bool has_lacked_space;
 };
 
@@ -55,5 +57,12 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
 // those are the members that it cannot reach. Otherwise there are none: requests wait, because the
 // next cluster map will mark one end of the broken link as down.
 node_set health_reporter_unreachable(const struct health_reporter *reporter);
+
+void health_reporter_on_memory(struct health_reporter *reporter, node_id from,
+                               const struct message_memory *message);
+// Reports the start or end of a backlog of replies at once. Call it in each tick, and while large
+// messages arrive.
+void health_reporter_watch_memory(struct health_reporter *reporter, struct effects *effects,
+                                  const struct memory_account *account);
 
 #endif

@@ -165,7 +165,19 @@ const char *node_entrance(const struct node *node, node_id of)
 
 void node_follow_posts(struct node *node)
 {
-    posts_follow(&node->posts);
+    posts_follow(&node->posts, node->strong.local.memory->shares[SHARE_MESSAGES]);
+}
+
+void node_forget_posts(struct node *node)
+{
+    recent_forget_all(&node->posts);
+}
+
+void node_measure_memory(const struct node *node)
+{
+    strong_measure_memory(&node->strong);
+    node->strong.local.memory->used[USE_REPLICATION] +=
+        parcels_unacknowledged_bytes(&node->parcels) + node->posts.bytes;
 }
 
 struct background *node_background(struct node *node)

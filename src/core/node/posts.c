@@ -1,8 +1,8 @@
 #include "core/node/posts.h"
 
-void posts_follow(struct recent *posts)
+void posts_follow(struct recent *posts, size_t bytes_max)
 {
-    recent_follow(posts, POSTS_MAX, POSTS_BYTES_MAX);
+    recent_follow(posts, POSTS_MAX, bytes_max);
 }
 
 void posts_add(struct recent *posts, const struct post *post)

@@ -8,7 +8,6 @@
 #include "core/map/agreement.h"
 
 #define POSTS_MAX 8192u
-#define POSTS_BYTES_MAX (64u << 20)
 
 enum post_kind { POST_MESSAGE, POST_QUERY, POST_ANSWER };
 
@@ -23,7 +22,7 @@ struct post {
 };
 
 // Starts buffering pub/sub messages.
-void posts_follow(struct recent *posts);
+void posts_follow(struct recent *posts, size_t bytes_max);
 
 // Appends a pub/sub message. Does nothing until posts_follow has been called.
 void posts_add(struct recent *posts, const struct post *post);

@@ -31,7 +31,8 @@
 enum err strong_init(struct strong *strong, const struct agreement *agreement,
                      const struct store *data, uint64_t seed)
 {
-    strong->local = (struct local_node){.agreement = agreement};
+    memory_account_init(&strong->default_account, 0);
+    strong->local = (struct local_node){.agreement = agreement, .memory = &strong->default_account};
     strong->failed = false;
     enum err stored = storage_init(&strong->storage, &strong->local, data);
     enum err replicated = replication_init(&strong->replication, &strong->storage);
@@ -44,6 +45,25 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     execution_init(&strong->execution, &strong->listings, ~seed);
     enum err error = cleanup_init(&strong->cleanup, &strong->execution, &strong->catch_up);
     return stored != ERR_OK ? stored : replicated != ERR_OK ? replicated : error;
+}
+
+void strong_set_account(struct strong *strong, struct memory_account *account)
+{
+    strong->local.memory = account;
+    strong->storage.snapshots.bytes_max = account->shares[SHARE_SNAPSHOT];
+    strong->replication.receipts.bytes_max = account->shares[SHARE_RECEIPTS];
+    strong->replication.journal.bytes_max = account->shares[SHARE_HISTORY];
+}
+
+void strong_measure_memory(const struct strong *strong)
+{
+    const struct replication *replication = &strong->replication;
+    size_t *used = strong->local.memory->used;
+    used[USE_WAITING] = strong->execution.waiting.bytes + replication->held_bytes;
+    used[USE_READS] = strong->execution.claims.bytes + strong->storage.snapshots.bytes;
+    used[USE_REPLICATION] = strong->storage.tail.bytes + replication->receipts.bytes +
+                            replication->journal.bytes + replication->deferred_bytes +
+                            replication->commits.bytes;
 }
 
 void strong_release(struct strong *strong)
@@ -473,7 +493,7 @@ bool strong_is_resuming(const struct strong *strong)
 
 void strong_follow(struct strong *strong)
 {
-    commits_follow(&strong->replication.commits);
+    commits_follow(&strong->replication.commits, strong->local.memory->shares[SHARE_HISTORY]);
 }
 
 const struct recent *strong_commits(const struct strong *strong)

@@ -26,6 +26,7 @@
 #ifndef BRUSIO_CORE_STRONG_STRONG_H
 #define BRUSIO_CORE_STRONG_STRONG_H
 
+#include "base/memory_account.h"
 #include "base/recent.h"
 #include "core/map/agreement.h"
 #include "core/map/wants.h"
@@ -183,5 +184,10 @@ bool strong_is_checking(const struct strong *strong, uint32_t keyspace);
 struct background *strong_background(struct strong *strong);
 
 void strong_invariants(const struct strong *strong);
+
+// Borrows `account` until strong_release.
+void strong_set_account(struct strong *strong, struct memory_account *account);
+// Updates the account's entries for waiting requests, reads and replication.
+void strong_measure_memory(const struct strong *strong);
 
 #endif

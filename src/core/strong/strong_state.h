@@ -13,6 +13,7 @@
 
 struct strong {
     struct local_node local;
+    struct memory_account default_account; // applies until strong_set_account
     struct storage storage;
     struct replication replication;
     struct catch_up catch_up;

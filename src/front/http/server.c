@@ -42,8 +42,7 @@ enum {
     IDLE_TIMEOUT_S = 60,
     REQUEST_TIMEOUT_MS = 30000,
     CHANGE_TIMEOUT_MS = 120000,
-    HELD_BYTES_MAX = 64 << 20,
-    // Bodies take up to half of it, so that there is room for answers.
+    // Bodies take up to half of the server's memory, so that there is room for answers.
     BODIES_PARTS = 2,
     // More at once would only wait elsewhere: what a node takes in goes through several disks and
     // sockets.
@@ -94,7 +93,10 @@ static size_t body_bytes_max(const struct exchange *exchange)
     };
     bool sends = exchange->method == METHOD_PUT || exchange->method == METHOD_POST ||
                  exchange->method == METHOD_PATCH;
-    return exchange->route != NULL && sends ? limits[exchange->route->body] : FIELDS_BYTES_MAX;
+    if (exchange->route == NULL || !sends)
+        return FIELDS_BYTES_MAX;
+    size_t share = host_memory(exchange->front->host)->shares[SHARE_COMMAND];
+    return limits[exchange->route->body] < share ? limits[exchange->route->body] : share;
 }
 
 // What was refused for another reason stays so.
@@ -365,7 +367,9 @@ static void set_limits(struct front *front, const struct http_server_config *con
     front->limit_us[PATIENCE_ROOM] = request_ms * 1000 / ROOM_TIMEOUT_PARTS;
     front->value_bytes_max =
         config->value_bytes_max > 0 ? config->value_bytes_max : VALUE_BYTES_MAX;
-    front->held_bytes_max = config->held_bytes_max > 0 ? config->held_bytes_max : HELD_BYTES_MAX;
+    front->held_bytes_max = config->held_bytes_max > 0
+                                ? config->held_bytes_max
+                                : host_memory(config->host)->shares[SHARE_HTTP];
     front->intake_queues[INTAKE_MEMORY].bytes_max = front->held_bytes_max / BODIES_PARTS;
     front->intake_queues[INTAKE_WORK].bytes_max =
         config->intake_bytes_max > 0 ? config->intake_bytes_max : INTAKE_BYTES_MAX;
@@ -513,6 +517,7 @@ void http_server_run(struct http_server *server)
         server->front.reporter->run(server->front.report);
     stream_run_some(&server->front);
     MHD_run(server->daemon);
+    host_memory(server->front.host)->used[USE_HTTP] = server->front.held_bytes;
 }
 
 uint64_t http_server_timeout_ms(struct http_server *server)

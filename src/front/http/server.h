@@ -60,7 +60,7 @@ struct http_server_config {
     uint32_t request_timeout_ms;  // until a request for records is given up; 30,000
     uint32_t change_timeout_ms;   // until a change of the map is given up; 120,000
     size_t value_bytes_max;       // at most VALUE_BYTES_MAX, the default
-    size_t held_bytes_max;        // of bodies and answers of all requests together; 64 MiB
+    size_t held_bytes_max;        // of bodies and answers of all requests together; SHARE_HTTP
     size_t intake_bytes_max;      // of large bodies worked on at once, others wait; 16 MiB
 };
 

@@ -53,6 +53,21 @@ static void append_process(struct buf *out)
                        "Maximum number of open file descriptors.", (double)files.rlim_cur);
 }
 
+static void append_memory(const struct memory_account *account, struct buf *out)
+{
+    struct exposition family;
+    exposition_begin(&family, out, "brusio_request_memory_bytes", EXPOSITION_GAUGE,
+                     "Memory that requests use, by purpose.");
+    for (enum memory_use use = 0; use < USE_COUNT; use++) {
+        const struct exposition_label label = {"use", memory_use_names[use]};
+        exposition_value(&family, &label, 1, (double)account->used[use]);
+    }
+    exposition_add(out, "brusio_request_memory_limit_bytes", EXPOSITION_GAUGE,
+                   "The value of --request-memory.", (double)account->bytes);
+    exposition_add(out, "brusio_request_memory_waits_total", EXPOSITION_COUNTER,
+                   "Large requests that have had to wait for memory.", (double)account->waits);
+}
+
 static void append_build(struct buf *out)
 {
     struct exposition family;
@@ -118,6 +133,7 @@ void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out
         metrics->net != NULL ? net_tcp_counters(metrics->net) : (struct net_tcp_counters){0};
     append_build(out);
     append_process(out);
+    append_memory(metrics->memory, out);
     exposition_add(out, "brusio_busy_seconds_total", EXPOSITION_COUNTER,
                    "Total time for which single pieces of work have kept all clients waiting.",
                    (double)metrics->busy_us / 1e6);

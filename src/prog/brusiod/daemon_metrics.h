@@ -4,10 +4,12 @@
 #define BRUSIO_PROG_BRUSIOD_DAEMON_METRICS_H
 
 #include "adapter/net/net_tcp.h"
+#include "base/memory_account.h"
 #include "store/engine/store_logged.h"
 #include "base/buf.h"
 
 struct daemon_metrics {
+    const struct memory_account *memory; // borrowed
     const char *directory;
     struct store_logged *data;
     const struct net_tcp *net;

@@ -5,6 +5,7 @@
 #include "adapter/tls/certificate.h"
 #include "base/check.h"
 #include "base/manual.h"
+#include "base/memory_account.h"
 #include "base/option_spec.h"
 #include "base/secret_file.h"
 #include "base/text.h"
@@ -24,6 +25,8 @@ enum {
     REPAIR_DELAY_S_DEFAULT = 60,
     MEMORY_DEFAULT_SHARE = 4, // the rest is for requests and the kernel's page cache
     MEMORY_CACHE_SHARE = 4,
+    MEMORY_KERNEL_SHARE = 8, // for sockets and the page cache
+    MEMORY_PROGRAM_BYTES = 16 << 20,
     REPAIR_DELAY_S_MAX = 86400,
     SYNC_MIB_PER_S_DEFAULT = 64,
     SYNC_MIB_PER_S_MAX = 65536,
@@ -75,6 +78,7 @@ enum {
     OPTION_LEASE,
     OPTION_STORE_BYTES,
     OPTION_MEMORY,
+    OPTION_REQUEST_MEMORY,
     OPTION_LOG_LEVEL,
     OPTION_LOG_FORMAT,
     // The others stand on the command line only.
@@ -233,6 +237,11 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_MEMORY] = SPEC_BYTES("memory", MEMORY_BYTES_MIN, UINT64_C(1) << 40,
                                  "memory for caches and memtables (default: a quarter\n"
                                  "of the RAM or of the cgroup's limit, at most 4GiB)"),
+    [OPTION_REQUEST_MEMORY] =
+        SPEC_BYTES("request-memory", MEMORY_BYTES_MIN, MEMORY_ACCOUNT_BYTES_MAX,
+                   "memory for requests, replies and replication\n"
+                   "(default: most of what --memory leaves of the RAM\n"
+                   "or of the cgroup's limit, at most 4GiB)"),
     [OPTION_LOG_LEVEL] = SPEC_CHOICE("log-level", "debug|info|warning|error",
                                      "minimum severity to log (default: info)"),
     [OPTION_LOG_FORMAT] =
@@ -466,6 +475,9 @@ static void take_number(size_t option, uint64_t number, struct daemon_options *o
     case OPTION_STORE_BYTES:
         out->store_bytes_max = number;
         break;
+    case OPTION_REQUEST_MEMORY:
+        out->account_bytes = number;
+        break;
     case OPTION_MEMORY:
         out->memory_bytes = number;
         break;
@@ -654,6 +666,13 @@ static void derive_guest_options(struct daemon_options *out)
     CHECK(net_address_parse(reached, &out->guest.reached) == ERR_OK);
 }
 
+static uint64_t default_account_bytes(uint64_t limit, uint64_t memory_bytes)
+{
+    uint64_t taken = memory_bytes + limit / MEMORY_KERNEL_SHARE + MEMORY_PROGRAM_BYTES;
+    uint64_t left = limit > taken + MEMORY_BYTES_MIN ? limit - taken : MEMORY_BYTES_MIN;
+    return left < MEMORY_ACCOUNT_BYTES_MAX ? left : MEMORY_ACCOUNT_BYTES_MAX;
+}
+
 static void divide_memory(struct daemon_options *out)
 {
     if (out->memory_bytes == 0) {
@@ -661,6 +680,8 @@ static void divide_memory(struct daemon_options *out)
         share = share < MEMORY_BYTES_DEFAULT_MAX ? share : MEMORY_BYTES_DEFAULT_MAX;
         out->memory_bytes = share > MEMORY_BYTES_MIN ? share : MEMORY_BYTES_MIN;
     }
+    if (out->account_bytes == 0)
+        out->account_bytes = default_account_bytes(memory_limit(), out->memory_bytes);
     out->cache_bytes = out->memory_bytes / MEMORY_CACHE_SHARE;
 }
 

@@ -68,6 +68,7 @@ struct daemon_options {
     uint32_t lease_ms; // of a new cluster; 0: the usual length
     uint64_t sync_bytes_per_s;
     uint64_t store_bytes_max; // 0: the store's default
+    uint64_t account_bytes;   // see base/memory_account.h
     size_t memory_bytes;
     size_t cache_bytes; // the part of `memory_bytes` for the cache of collections
     enum log_level log_level;

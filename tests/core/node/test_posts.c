@@ -3,6 +3,8 @@
 
 #include "testing.h"
 
+enum { POSTS_BYTES_MAX = 4 << 20 };
+
 static void add(struct recent *posts, const char *channel, struct slice text)
 {
     posts_add(posts, &(struct post){.channel = slice_of_text(channel), .text = text});
@@ -13,7 +15,7 @@ TEST(test_posts__come_in_order_while_somebody_follows)
     struct recent posts = {0};
     struct post post;
     add(&posts, "a", slice_of_text("unheard"));
-    posts_follow(&posts);
+    posts_follow(&posts, POSTS_BYTES_MAX);
     assert_int_equal(posts_after(&posts, 0, &post), ERR_NOT_FOUND);
     add(&posts, "a", slice_of_text("one"));
     add(&posts, "", slice_of_text(""));
@@ -30,7 +32,7 @@ TEST(test_posts__are_bounded_in_number_and_bytes)
     static uint8_t large[POSTS_BYTES_MAX / 4];
     struct recent posts = {0};
     struct post post;
-    posts_follow(&posts);
+    posts_follow(&posts, POSTS_BYTES_MAX);
     for (unsigned i = 0; i <= POSTS_MAX; i++)
         add(&posts, "a", slice_of_text("b"));
     assert_int_equal(posts_after(&posts, 0, &post), ERR_TOO_LARGE);

@@ -177,8 +177,13 @@ TEST(test_batches__writes_wait_while_the_tail_is_full)
 
 TEST(test_batches__reads_wait_while_the_held_replies_are_large)
 {
-    enum { VALUE_BYTES = 4 << 20, READS = HELD_BYTES_MAX / VALUE_BYTES + 4 };
+    enum {
+        VALUE_BYTES = 1 << 20,
+        HELD_BYTES_MAX = 8 << 20,
+        READS = HELD_BYTES_MAX / VALUE_BYTES + 4
+    };
     struct strong_bench *bench = shard_bench_new();
+    bench->nodes[P]->strong.local.memory->shares[SHARE_OUTPUT] = HELD_BYTES_MAX;
     char *value = calloc(1, VALUE_BYTES + 1);
     uint64_t reads[READS];
     memset(value, 'v', VALUE_BYTES);

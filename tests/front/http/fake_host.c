@@ -128,6 +128,7 @@ void fake_host_init(struct host *host)
         (struct host){.has_map = true, .now_us = 1, .wall_ms = FAKE_WALL_MS, .bundle = "a bundle"};
     quota_set_init(&host->strong.execution.quotas, &host->strong.replication);
     buf_init(&host->conflicts, 1 << 20);
+    memory_account_init(&host->memory, 0);
     struct cluster_map *map = &host->map;
     cluster_map_init(map);
     map->cluster = (struct cluster_id){.high = 0xabc, .low = 0xdef};
@@ -522,6 +523,11 @@ void host_follow(struct host *host)
     feed_follow(&host->gossip.feed);
 }
 
+struct memory_account *host_memory(struct host *host)
+{
+    return &host->memory;
+}
+
 const struct strong *host_strong(const struct host *host)
 {
     return &host->strong;
@@ -529,7 +535,7 @@ const struct strong *host_strong(const struct host *host)
 
 void host_follow_strong(struct host *host)
 {
-    commits_follow(&host->strong.replication.commits);
+    commits_follow(&host->strong.replication.commits, host->memory.shares[SHARE_HISTORY]);
 }
 
 const struct health *host_health(const struct host *host)

@@ -46,6 +46,7 @@ struct host {
     struct bundle_counts import;
     struct node_status status;
     struct health health;
+    struct memory_account memory;
     struct fake_record records[FAKE_RECORDS_MAX];
     uint64_t sequence;
 

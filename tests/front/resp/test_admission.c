@@ -90,8 +90,9 @@ static int start(void **state)
                                               .host = node->host,
                                               .clock = clock_sim_port(node->clock),
                                               .net = client_net_sim_port(node->client_net),
-                                              .clients_max = RESP_CLIENTS_MAX,
-                                              .held_bytes_max = LIMIT_BYTES};
+                                              .clients_max = RESP_CLIENTS_MAX};
+    host_memory(node->host)->shares[SHARE_CLIENTS] = LIMIT_BYTES;
+    host_memory(node->host)->shares[SHARE_INPUT] = LIMIT_BYTES / 2;
     resp_server_close(node->redis);
     assert_int_equal(resp_server_open(&config, &node->redis, NULL), ERR_OK);
     run_for(5 * SECOND_US);

@@ -10,10 +10,19 @@ static void read_all(const char *text, size_t piece, bool is_stranger, struct bu
     size_t begin = 0;
     size_t there = 0;
     command_reader_init(&reader);
+    reader.bytes_max = 100;
     buf_init(out, 4096);
     while (begin < length) {
         enum command_state state =
             command_reader_read(&reader, slice_of(text + begin, there - begin), is_stranger);
+        size_t skipped = 0;
+        if (state == COMMAND_OVERSIZED)
+            state = command_reader_skip(&reader, slice_of(text + begin, there - begin), &skipped);
+        begin += skipped;
+        if (state == COMMAND_OVERSIZED) {
+            buf_append_format(out, "oversized\n");
+            continue;
+        }
         if (state == COMMAND_BROKEN) {
             buf_append_format(out, "%s", reader.problem.text);
             break;
@@ -55,6 +64,17 @@ TEST(test_command_reader__reads_arrays_in_any_pieces)
     expect("*2\r\n$3\r\nGET\r\n$1\r\n", "");
 }
 
+TEST(test_command_reader__skips_oversized_commands)
+{
+#define LONG_ARGUMENT                                                                              \
+    "$50\r\nPING\r\nPING\r\nPING\r\nPING\r\nPING\r\nPING\r\nPING\r\nPING\r\n$1\r\n"
+    expect("*2\r\n" LONG_ARGUMENT LONG_ARGUMENT "GET a\r\n", "oversized\nGET|a|\n");
+    expect("*3\r\n" LONG_ARGUMENT LONG_ARGUMENT "$0\r\n\r\nGET a\r\n", "oversized\nGET|a|\n");
+    expect("*4\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\nGET a\r\n", "oversized\nGET|a|\n");
+    expect("*3\r\n" LONG_ARGUMENT LONG_ARGUMENT "$x\r\n",
+           "ERR Protocol error: invalid bulk length");
+}
+
 TEST(test_command_reader__reads_typed_lines)
 {
     expect("set  a b\r\n\r\nget a\n", "set|a|b|\n\nget|a|\n");
@@ -70,7 +90,7 @@ TEST(test_command_reader__says_what_is_broken)
     expect("*1048577\r\n", "ERR Protocol error: invalid multibulk length");
     expect("*1\r\n:1\r\n", "ERR Protocol error: expected '$' before the length of an argument");
     expect("*1\r\n$-1\r\n", "ERR Protocol error: invalid bulk length");
-    expect("*1\r\n$33554433\r\n", "ERR Protocol error: invalid bulk length");
+    expect("*1\r\n$536870913\r\n", "ERR Protocol error: invalid bulk length");
 }
 
 TEST(test_command_reader__takes_little_of_strangers)

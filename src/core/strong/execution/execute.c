@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/limit.h"
 #include "base/rule.h"
+#include "core/strong/execution/memory_claim.h"
 #include "core/strong/listing/key_listing.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/execution/reads.h"
@@ -10,12 +11,10 @@
 #include "core/strong/replication/held.h"
 #include "model/slot_list.h"
 
-// Limits on the size of uncommitted records (the tail), for one replication group (shard) and for
-// the whole node. New writes wait while either limit is reached.
+// New writes wait while the uncommitted records (the tail) of their shard have this size.
 #define SHARD_BYTES_MAX (16u << 20)
-#define TAIL_BYTES_MAX (128u << 20)
-// A node refuses requests while its waiting requests and held replies take this much memory.
-#define WAITING_BYTES_MAX (1u << 30)
+// Clients free memory outside the node's steps, so the requests that wait for it are polled.
+#define MEMORY_POLL_US 1000
 
 // A blocking command that another node has forwarded counts as confirmed for this long while it is
 // parked, and not at all once it has blocked (rule 55).
@@ -30,8 +29,8 @@
 #define FETCH_STALL_US (2 * 1000 * 1000)
 
 // OFFERED: the request was answered with ERR_CONFIRM. SUSPENDED: it continues on a fiber (reads.h).
-// A request that is PARKED with pending fetches waits for those.
-enum outcome { ANSWERED, OFFERED, SUSPENDED, PARKED, BLOCKED };
+// A request that is PARKED with pending fetches waits for those. STARVED: it waits for memory.
+enum outcome { ANSWERED, OFFERED, SUSPENDED, PARKED, BLOCKED, STARVED };
 
 struct call {
     struct execution *execution;
@@ -40,6 +39,7 @@ struct call {
     const struct request *request;
     uint64_t deadline_us;
     bool needs_confirmation;
+    bool has_priority; // see memory_claim.h
     struct shard *shard;
     uint16_t slot;
     unsigned restarts; // of a read
@@ -89,9 +89,13 @@ static bool is_blocking(const struct request *request)
     return request->kind == REQUEST_RUN && request->run.wait_since_ms != 0;
 }
 
-// Runs the request. Returns the number of the newest uncommitted replication batch that the request
-// has read or written, or 0 if there is none. The reply must wait until that batch is committed.
-static uint64_t run(const struct call *call, bool may_write, struct reply *reply)
+static size_t share_of(const struct execution *execution, enum memory_share share)
+{
+    return execution->local->memory->shares[share];
+}
+
+// Runs the request, and returns its view. The reply must wait until the view's batch is committed.
+static struct shard_view run(const struct call *call, bool may_write, struct reply *reply)
 {
     struct execution *execution = call->execution;
     struct write_prefetch write;
@@ -102,9 +106,11 @@ static uint64_t run(const struct call *call, bool may_write, struct reply *reply
     // A blocking command that waited for a fetch would lose its place in the queue of its key.
     if (may_write && !is_blocking(call->request))
         write_prefetch_attach(&write, txn, call->prefetch);
+    memory_claim_begin(&write.view, txn, call->request, call->has_priority);
     execution->executor.run(execution->executor.context, txn, call->request, reply);
+    memory_claim_end(&write.view);
     shard_view_end(&write.view);
-    return write.view.batch;
+    return write.view;
 }
 
 static enum outcome offer(const struct call *call)
@@ -134,16 +140,16 @@ static enum outcome run_on_primary(const struct call *call)
     // A gateway that is down would leave its commands blocked until their deadline.
     if (call->needs_confirmation && (call->deadline_us == 0 || is_gateway_down(call)))
         return offer(call);
-    uint64_t batch = run(call, !call->needs_confirmation, &reply);
+    const struct shard_view view = run(call, !call->needs_confirmation, &reply);
     if (reply.error == ERR_RETRY && call->needs_confirmation)
         return offer(call);
     if (reply.error == ERR_BUSY)
-        return PARKED;
+        return view.claim.is_refused ? STARVED : PARKED;
     if (txn->waits.length > 0 && reply.error == ERR_OK)
         return BLOCKED;
     if (txn->has_written && call->request->identity.number != 0)
-        add_receipt(call, &reply, batch);
-    return hold(call, &reply, batch);
+        add_receipt(call, &reply, view.batch);
+    return hold(call, &reply, view.batch);
 }
 
 // Returns ERR_OK if the shard can take another transaction now, ERR_UNAVAILABLE if it cannot commit
@@ -160,7 +166,7 @@ static enum err check_capacity(const struct call *call)
     const struct storage *storage = call->execution->storage;
     size_t waiting_bytes = call->shard->queue.bytes;
     return LIMIT_REACHED(SHARD_BYTES, waiting_bytes, SHARD_BYTES_MAX) ||
-                   storage->tail.bytes >= TAIL_BYTES_MAX ||
+                   storage->tail.bytes >= share_of(call->execution, SHARE_TAIL) ||
                    waiting_bytes > storage_headroom(storage)
                ? ERR_BUSY
                : ERR_OK;
@@ -242,8 +248,12 @@ static enum outcome park_read(const struct call *call)
                                                                           : PARKED;
 }
 
-static enum outcome finish_read(const struct call *call, const struct reply *reply, uint64_t batch)
+static enum outcome finish_read(const struct call *call, const struct reply *reply,
+                                const struct shard_view *view)
 {
+    uint64_t batch = view->batch;
+    if (reply->error == ERR_BUSY && view->claim.is_refused)
+        return STARVED;
     if (call->request->consistency == CONSISTENCY_LOCAL)
         return reply->error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, reply);
     if (reply->error == ERR_RETRY) {
@@ -295,15 +305,15 @@ static enum outcome try_read(const struct call *call)
                             : NULL;
     if (read == NULL) {
         struct reply reply;
-        uint64_t batch = run(call, false, &reply);
-        return finish_read(call, &reply, batch);
+        const struct shard_view view = run(call, false, &reply);
+        return finish_read(call, &reply, &view);
     }
-    read_start(read, call->shard, call->slot, call->effects->now_us);
+    read_start(read, call->shard, call->slot, call->has_priority, call->effects->now_us);
     if (!read->has_ended) {
         watch_delay(execution, call->effects, read->prefetch.pending == 0);
         return SUSPENDED;
     }
-    enum outcome outcome = finish_read(call, &read->reply, read->view.batch);
+    enum outcome outcome = finish_read(call, &read->reply, &read->view);
     reads_return(execution, read);
     return outcome;
 }
@@ -324,7 +334,7 @@ static enum outcome try_call(struct call *call)
     const struct request *request = call->request;
     if (request->consistency != CONSISTENCY_LOCAL &&
         (call->execution->time.is_pending ||
-         call->execution->replication->held_bytes >= HELD_BYTES_MAX))
+         call->execution->replication->held_bytes >= share_of(call->execution, SHARE_CLIENTS)))
         return PARKED;
     if (request_kinds[request->kind].is_listing)
         return key_listing_run(call->execution->listings, call->effects, call->handle, request,
@@ -335,7 +345,10 @@ static enum outcome try_call(struct call *call)
     call->shard = shard_of(call->execution->replication, request->keyspace, call->slot);
     if (call->shard == NULL || !fits_shard(call))
         return refuse(call, ERR_RETRY);
-    return request_is_write(request) ? try_write(call) : try_read(call);
+    call->execution->claims.effects = call->effects;
+    enum outcome outcome = request_is_write(request) ? try_write(call) : try_read(call);
+    txn_trim_output(&call->execution->txn);
+    return outcome;
 }
 
 static bool needs_confirmation(const struct execution *execution, uint64_t now_us,
@@ -348,13 +361,17 @@ static bool needs_confirmation(const struct execution *execution, uint64_t now_u
            RULE(CONFIRM_WAITER);
 }
 
-// Puts a request whose outcome is PARKED or BLOCKED into the state in which it waits.
+// Puts a request that must wait into the state for its outcome.
 static void postpone(const struct call *call, struct queued_request *waiter, enum outcome outcome)
 {
     struct execution *execution = call->execution;
     if (outcome == BLOCKED) {
         if (waiter->state != WAITER_BLOCKED)
             waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
+    } else if (outcome == STARVED) {
+        waiting_starve(&execution->waiting, waiter);
+        execution->local->memory->waits++;
+        effects_wake(call->effects, call->effects->now_us + MEMORY_POLL_US);
     } else if (call->prefetch->pending > 0) {
         waiting_fetch(&execution->waiting, waiter, call->prefetch->pending, call->effects->now_us);
         watch_delay(execution, call->effects, false);
@@ -365,7 +382,7 @@ static void postpone(const struct call *call, struct queued_request *waiter, enu
 
 static bool must_wait(enum outcome outcome)
 {
-    return outcome == PARKED || outcome == BLOCKED;
+    return outcome == PARKED || outcome == BLOCKED || outcome == STARVED;
 }
 
 static enum outcome try_waiter(struct execution *execution, struct effects *effects,
@@ -376,6 +393,7 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                                 .rounds = waiter->fetch_rounds};
     struct call call = {.execution = execution,
                         .restarts = waiter->restarts,
+                        .has_priority = waiter->state == WAITER_STARVED,
                         .prefetch = &prefetch,
                         .effects = effects,
                         .handle = waiter->handle,
@@ -445,6 +463,13 @@ static void note_backlog(struct execution *execution, struct effects *effects)
     effects_wake(effects, effects->now_us);
 }
 
+// Large requests leave half of the share to the small ones.
+static bool has_room_to_wait(const struct execution *execution, const struct request *request)
+{
+    bool is_large = request->value.length > share_of(execution, SHARE_SMALL);
+    return execution->waiting.bytes < share_of(execution, SHARE_WAITING) / (is_large ? 2 : 1);
+}
+
 void execute_request(struct execution *execution, struct effects *effects, uint64_t handle,
                      const struct request *request)
 {
@@ -456,7 +481,7 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
                         .prefetch = &prefetch};
     if (request_wait_ms(request) > 0)
         call.deadline_us = effects->now_us + request_wait_ms(request) * UINT64_C(1000);
-    if (execution->waiting.bytes + execution->replication->held_bytes >= WAITING_BYTES_MAX) {
+    if (!has_room_to_wait(execution, request)) {
         (void)answer(&call, &(struct reply){.error = ERR_BUSY});
         return;
     }
@@ -491,6 +516,20 @@ static void try_parked(struct execution *execution, struct effects *effects,
     replication_answer(execution->replication, effects, waiter->handle,
                        &(struct reply){.error = ERR_BUSY});
     waiting_remove(&execution->waiting, waiter);
+}
+
+// Small requests go first, but one large one runs in each tick even if they have used up the turn.
+static void serve_starved(struct execution *execution, struct effects *effects)
+{
+    struct queued_request *waiter;
+    execution->claims.effects = effects;
+    while (!execution->is_resuming && (waiter = memory_claim_next(execution)) != NULL) {
+        (void)try_waiter(execution, effects, waiter);
+        serve_blocked(execution, effects);
+        if (must_yield(execution) || effects_over_budget(effects))
+            break;
+    }
+    effects_wake(effects, effects->now_us + MEMORY_POLL_US);
 }
 
 void execute_waiting(struct execution *execution, struct effects *effects)
@@ -530,7 +569,7 @@ static void end_read(struct execution *execution, struct effects *effects, struc
                               .slot = read->txn.setting.slot,
                               .prefetch = &prefetch};
     enum outcome outcome =
-        read->is_abandoned ? PARKED : finish_read(&call, &read->reply, read->view.batch);
+        read->is_abandoned ? PARKED : finish_read(&call, &read->reply, &read->view);
     if (must_wait(outcome)) {
         struct queued_request *waiter =
             waiting_add(&execution->waiting, call.handle, call.request, effects->now_us, 0);
@@ -544,6 +583,7 @@ static void end_read(struct execution *execution, struct effects *effects, struc
 
 static void continue_read(struct execution *execution, struct effects *effects, struct read *read)
 {
+    execution->claims.effects = effects;
     read_resume(read, effects->now_us);
     if (read->has_ended)
         end_read(execution, effects, read);
@@ -579,6 +619,8 @@ void execute_continue(struct execution *execution, struct effects *effects)
         waiting_park(&execution->waiting, waiter);
         note_backlog(execution, effects);
     }
+    if (waiting_first_starved(&execution->waiting) != NULL)
+        serve_starved(execution, effects);
     struct read *read = execution->is_resuming ? NULL : reads_next(execution, stalled_us);
     if (read != NULL)
         continue_read(execution, effects, read);
@@ -616,7 +658,10 @@ uint64_t execute_delayed_since_us(const struct execution *execution)
 {
     const struct read *read = reads_oldest(execution);
     const struct queued_request *waiter = waiting_first_fetching(&execution->waiting);
+    const struct queued_request *starved = waiting_first_starved(&execution->waiting);
     uint64_t since_us = execution->backlog_us;
+    if (starved != NULL)
+        since_us = earlier_us(since_us, starved->since_us);
     if (read != NULL)
         since_us = earlier_us(since_us, read->began_us);
     return waiter != NULL ? earlier_us(since_us, waiter->fetching_us) : since_us;
@@ -629,6 +674,8 @@ static void unblock_all(struct execution *execution)
     struct waiting *waiting = &execution->waiting;
     while (!list_empty(&waiting->blocked))
         waiting_park(waiting, LIST_ITEM(waiting->blocked.next, struct queued_request, link));
+    while (!list_empty(&waiting->starved))
+        waiting_park(waiting, waiting_first_starved(waiting));
     waiting->may_proceed = true;
 }
 

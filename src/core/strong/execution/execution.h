@@ -3,6 +3,7 @@
 #ifndef BRUSIO_CORE_STRONG_EXECUTION_EXECUTION_H
 #define BRUSIO_CORE_STRONG_EXECUTION_EXECUTION_H
 
+#include "core/map/health.h"
 #include "core/strong/execution/key_uses.h"
 #include "core/strong/execution/quota.h"
 #include "core/strong/execution/waiting.h"
@@ -20,6 +21,13 @@ struct read_pool {
     unsigned taken_count;
 };
 
+// The memory that running requests have claimed (memory_claim.h).
+struct memory_claims {
+    size_t bytes;
+    bool is_priority_taken;
+    const struct effects *effects; // borrowed for the step in which a request runs
+};
+
 struct execution {
     const struct local_node *local;
     struct storage *storage;
@@ -30,6 +38,8 @@ struct execution {
     struct rng rng;
     struct waiting waiting;
     struct read_pool reads;
+    struct memory_claims claims;
+    const struct health *health; // set by the node; may be NULL
     struct quota_set quotas;
     struct key_uses *uses;
     uint64_t epoch;           // of the last map for which execute_on_map ran

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/strong/execution/memory_claim.h"
 #include "core/strong/storage/record_header.h"
 #include "core/strong/storage/damage.h"
 
@@ -9,7 +10,7 @@
 
 enum {
     IDLE_MAX = 64,
-    KEPT_BYTES_MAX = 256 << 10, // of each buffer of an idle read
+    KEPT_BYTES_MAX = 64 << 10, // of the request's copy in an idle read
     SLICE_MIN_US = 1000,
     GETS_PER_REPORT = 8,
     // Reads that have worked for longer than this may hold much memory, so only the oldest few of
@@ -57,7 +58,9 @@ static bool is_valid(struct read *read)
 
 static void suspend(struct read *read)
 {
-    if (!is_valid(read) || read->txn.error != ERR_OK)
+    if (is_valid(read))
+        txn_claim_memory(&read->txn);
+    if (read->txn.error != ERR_OK)
         return;
     if (read->has_read && read->snapshot.snapshots == NULL && RULE(READ_SNAPSHOT))
         open_snapshot(read);
@@ -87,7 +90,7 @@ static void report_progress(struct progress_hook *progress)
     if (may_suspend && has_used_turn(read))
         suspend(read);
     // A script that reads nothing looks only at its time limit.
-    if (!is_valid(read))
+    if (!is_valid(read) || read->view.claim.is_refused)
         progress->work_us += UINT64_C(1000) * UINT32_MAX;
 }
 
@@ -198,6 +201,7 @@ static void run(void *context)
     struct read *read = context;
     const struct executor *executor = &read->view.execution->executor;
     executor->run(executor->context, &read->txn, &read->request, &read->reply);
+    memory_claim_end(&read->view);
     read->has_ended = true;
 }
 
@@ -215,7 +219,8 @@ static void enter(struct read *read, uint64_t now_us)
         read_snapshot_close(&read->snapshot);
 }
 
-void read_start(struct read *read, struct shard *shard, uint16_t slot, uint64_t now_us)
+void read_start(struct read *read, struct shard *shard, uint16_t slot, bool has_priority,
+                uint64_t now_us)
 {
     static const struct txn_source_ops ops = {.get = get,
                                               .lend = lend,
@@ -231,6 +236,7 @@ void read_start(struct read *read, struct shard *shard, uint16_t slot, uint64_t 
     setting.ops = &ops;
     setting.progress = &read->progress;
     txn_begin(&read->txn, &setting);
+    memory_claim_begin(&read->view, &read->txn, &read->request, has_priority);
     read->began_us = now_us;
     enter(read, now_us);
     if (!read->has_ended)
@@ -316,8 +322,7 @@ void reads_return(struct execution *execution, struct read *read)
         read_free(execution, read);
         return;
     }
-    if (read->txn.output.capacity > KEPT_BYTES_MAX)
-        buf_release(&read->txn.output);
+    txn_trim_output(&read->txn);
     if (read->request_bytes.capacity > KEPT_BYTES_MAX)
         buf_release(&read->request_bytes);
     list_append(&pool->idle, &read->link);

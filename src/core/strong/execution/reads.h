@@ -58,7 +58,8 @@ void reads_return(struct execution *execution, struct read *read);
 void reads_release(struct execution *execution);
 
 // These functions run the read until it is suspended or has ended.
-void read_start(struct read *read, struct shard *shard, uint16_t slot, uint64_t now_us);
+void read_start(struct read *read, struct shard *shard, uint16_t slot, bool has_priority,
+                uint64_t now_us);
 void read_resume(struct read *read, uint64_t now_us);
 // Makes a suspended read end without a result.
 void read_abandon(struct read *read);

@@ -5,6 +5,14 @@
 
 #include "core/strong/execution/execution.h"
 
+// The memory of one request (memory_claim.h).
+struct memory_claim {
+    const struct request *request;
+    size_t bytes;
+    bool has_priority;
+    bool is_refused;
+};
+
 struct shard_view {
     struct execution *execution;
     struct shard *shard;
@@ -14,6 +22,7 @@ struct shard_view {
     // the transaction with ERR_BUSY.
     uint64_t *ticket;
     uint64_t cache_misses;
+    struct memory_claim claim;
 };
 
 // Starts a request that runs in `slot`, and returns its transaction. All requests reuse the same

@@ -12,6 +12,7 @@ void waiting_init(struct waiting *waiting)
     list_init(&waiting->parked);
     list_init(&waiting->fetching);
     list_init(&waiting->blocked);
+    list_init(&waiting->starved);
     list_init(&waiting->ready);
     list_init(&waiting->suspended);
     table_init(&waiting->by_handle);
@@ -23,6 +24,7 @@ void waiting_release(struct waiting *waiting)
     struct list *link;
     list_move_all(&waiting->parked, &waiting->fetching);
     list_move_all(&waiting->parked, &waiting->blocked);
+    list_move_all(&waiting->parked, &waiting->starved);
     while ((link = list_take_first(&waiting->parked)) != NULL)
         waiting_remove(waiting, LIST_ITEM(link, struct queued_request, link));
     table_release(&waiting->by_handle);
@@ -79,12 +81,15 @@ void waiting_remove(struct waiting *waiting, struct queued_request *waiter)
 // it would lose its place in the queues.
 static void move(struct waiting *waiting, struct queued_request *waiter, enum waiter_state to)
 {
+    enum { POSTPONED = 1 << WAITER_PARKED | 1 << WAITER_FETCHING | 1 << WAITER_STARVED };
     static const unsigned legal[] = {
-        [WAITER_PARKED] = 1 << WAITER_PARKED | 1 << WAITER_FETCHING | 1 << WAITER_BLOCKED,
+        [WAITER_PARKED] = POSTPONED | 1 << WAITER_BLOCKED,
         [WAITER_FETCHING] = 1 << WAITER_PARKED,
-        [WAITER_BLOCKED] = 1 << WAITER_PARKED | 1 << WAITER_FETCHING,
+        [WAITER_BLOCKED] = POSTPONED,
+        [WAITER_STARVED] = 1 << WAITER_PARKED | 1 << WAITER_FETCHING | 1 << WAITER_BLOCKED,
     };
-    struct list *lists[] = {&waiting->parked, &waiting->fetching, &waiting->blocked};
+    struct list *lists[] = {&waiting->parked, &waiting->fetching, &waiting->blocked,
+                            &waiting->starved};
     CHECK((legal[waiter->state] >> to & 1) != 0);
     CHECK((waiter->state == WAITER_BLOCKED) == (waiter->place_count > 0));
     unblock(waiting, waiter);
@@ -95,6 +100,18 @@ static void move(struct waiting *waiting, struct queued_request *waiter, enum wa
 void waiting_park(struct waiting *waiting, struct queued_request *waiter)
 {
     move(waiting, waiter, WAITER_PARKED);
+}
+
+void waiting_starve(struct waiting *waiting, struct queued_request *waiter)
+{
+    move(waiting, waiter, WAITER_STARVED);
+}
+
+struct queued_request *waiting_first_starved(const struct waiting *waiting)
+{
+    return list_empty(&waiting->starved)
+               ? NULL
+               : LIST_ITEM(waiting->starved.next, struct queued_request, link);
 }
 
 void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,

@@ -1,10 +1,11 @@
-// The client requests that wait on a replica. A request waits in one of three states:
+// The client requests that wait on a replica. A request waits in one of four states:
 //
 //   - Parked: it has not run, because of a failover, a pending change of the cluster map or too
 //     many uncommitted writes.
 //   - Fetching: it has not run, because the store is reading its records from the disk.
 //   - Blocked: it is a blocking command that has found nothing, and waits for a write to one of its
 //     keys.
+//   - Starved: it needs much memory, and waits for its turn (memory_claim.h).
 //
 // A waiting request has had no effect and can be withdrawn. The reply to a request that
 // has run waits in replication/held.h.
@@ -16,7 +17,7 @@
 #include "base/table.h"
 #include "model/request.h"
 
-enum waiter_state { WAITER_PARKED, WAITER_FETCHING, WAITER_BLOCKED };
+enum waiter_state { WAITER_PARKED, WAITER_FETCHING, WAITER_BLOCKED, WAITER_STARVED };
 
 // A request that was postponed ("parked"), or a blocking command that waits for a write.
 struct queued_request {
@@ -63,6 +64,7 @@ struct waiting {
     struct list parked;
     struct list fetching; // ordered by `fetching_us`
     struct list blocked;
+    struct list starved;
     struct table by_handle; // all waiting requests
     struct table queues;
     uint64_t block_count; // calls of waiting_block
@@ -83,6 +85,9 @@ struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
                                    uint64_t deadline_us);
 void waiting_remove(struct waiting *waiting, struct queued_request *waiter);
 void waiting_park(struct waiting *waiting, struct queued_request *waiter);
+void waiting_starve(struct waiting *waiting, struct queued_request *waiter);
+// Returns the request that has waited for memory for the longest time, or NULL.
+struct queued_request *waiting_first_starved(const struct waiting *waiting);
 // Makes a request wait for `count` fetches.
 void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,
                    uint64_t now_us);

@@ -85,7 +85,7 @@ struct reply feed_page_read(struct listings *listings, const struct request *req
     if (!local_is_primary(listings->local,
                           local_slot(listings->local, request->keyspace, request->slot)))
         return (struct reply){.error = ERR_RETRY};
-    commits_follow(&listings->replication->commits);
+    commits_follow(&listings->replication->commits, listings->local->memory->shares[SHARE_HISTORY]);
     if (position == FEED_NEWEST)
         position = listings->replication->commits.last;
     buf_init(&entries, out->max);

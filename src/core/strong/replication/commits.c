@@ -1,8 +1,8 @@
 #include "core/strong/replication/commits.h"
 
-void commits_follow(struct recent *commits)
+void commits_follow(struct recent *commits, size_t bytes_max)
 {
-    recent_follow(commits, COMMITS_MAX, COMMITS_BYTES_MAX);
+    recent_follow(commits, COMMITS_MAX, bytes_max);
 }
 
 void commits_add(struct recent *commits, const struct commit *commit)

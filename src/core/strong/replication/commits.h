@@ -10,7 +10,6 @@
 #include "model/record.h"
 
 #define COMMITS_MAX 65536u
-#define COMMITS_BYTES_MAX (64u << 20)
 
 enum commit_kind {
     COMMIT_PUT,
@@ -39,7 +38,7 @@ static inline bool commit_is_flush(const struct commit *commit)
 }
 
 // Starts recording commits in the change feed.
-void commits_follow(struct recent *commits);
+void commits_follow(struct recent *commits, size_t bytes_max);
 
 // Appends a commit. Does nothing until commits_follow has been called.
 void commits_add(struct recent *commits, const struct commit *commit);

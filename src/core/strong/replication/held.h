@@ -4,10 +4,6 @@
 
 #include "core/strong/replication/replication.h"
 
-// Requests wait while the held replies reach this size. One commit can release all of them, so they
-// must fit into the effects of one step (EFFECTS_BYTES_MAX).
-#define HELD_BYTES_MAX (256u << 20)
-
 // A replication batch that must commit before a reply may be sent.
 struct dependency {
     struct shard *shard;

@@ -51,7 +51,8 @@ static struct journal_block *block_with_room(struct journal *journal, size_t nam
         block->name_bytes + name_bytes <= BLOCK_NAME_BYTES)
         return block;
     // A simulated limit is below the size of a block, so the journal then has a single one.
-    if (LIMIT_REACHED(JOURNAL_KEYS, journal->bytes, JOURNAL_BYTES_MAX)) {
+    size_t bytes_max = journal->bytes_max != 0 ? journal->bytes_max : JOURNAL_BYTES_MAX;
+    if (LIMIT_REACHED(JOURNAL_KEYS, journal->bytes, bytes_max)) {
         journal_release(journal);
         journal->overflows++;
     }

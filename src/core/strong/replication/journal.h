@@ -28,7 +28,8 @@ struct journal {
     size_t capacity;
     struct journal_block *blocks; // the memory of the entries
     size_t bytes;
-    uint64_t overflows; // how often it has started over at JOURNAL_BYTES_MAX
+    size_t bytes_max;   // 0 for JOURNAL_BYTES_MAX
+    uint64_t overflows; // how often it has started over at that size
 };
 
 // Leaves the journal empty and usable.

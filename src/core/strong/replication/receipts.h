@@ -42,6 +42,7 @@ struct receipt {
 
 struct receipts {
     size_t bytes; // the total size of the replies
+    size_t bytes_max;
     struct table table;
     struct list gateways;
     struct list unplaced;

@@ -3,12 +3,14 @@
 #ifndef BRUSIO_CORE_STRONG_STORAGE_LOCAL_NODE_H
 #define BRUSIO_CORE_STRONG_STORAGE_LOCAL_NODE_H
 
+#include "base/memory_account.h"
 #include "base/progress.h"
 #include "core/map/agreement.h"
 #include "model/request.h"
 
 struct local_node {
     struct progress_hook *progress; // set by the node; may be NULL
+    struct memory_account *memory;  // borrowed
     const struct agreement *agreement;
     node_id self; // NODE_NONE unless the map names this incarnation
     bool live;    // the map calls this node up, and its store has not failed

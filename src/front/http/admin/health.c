@@ -81,6 +81,12 @@ void handle_readyz(struct exchange *exchange)
                       reason(host_map(host), &status));
         return;
     }
+    if (host_memory(host)->is_port_stalled) {
+        exchange_fail(exchange, 503, "unavailable",
+                      "the Redis port makes no progress, because the clients' buffers are full; "
+                      "raise --request-memory or the container's memory limit");
+        return;
+    }
     if (needs_share && !status.roams && status.is_catching_up) {
         fail_catching_up(exchange, host_map(host), &status);
         return;

@@ -19,6 +19,14 @@ static bool name_record(struct exchange *exchange, struct request *request,
            target_replica(exchange, named) != NULL;
 }
 
+static void refuse_long_string(struct exchange *exchange)
+{
+    size_t share = host_memory(exchange->front->host)->shares[SHARE_READ];
+    exchange_fail(exchange, 413, err_name(ERR_TOO_LARGE),
+                  "the string exceeds %zu MiB: read it in parts with the Redis command GETRANGE",
+                  (share < STRING_READ_BYTES_MAX ? share : STRING_READ_BYTES_MAX) >> 20);
+}
+
 static void respond_get(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
@@ -27,9 +35,7 @@ static void respond_get(struct exchange *exchange, const struct reply *reply)
         exchange_fail(exchange, 409, "type",
                       "the key holds a collection: read it from /v1/collections/<keyspace>/<key>");
     else if (reply->error == ERR_TOO_LARGE)
-        exchange_fail(exchange, 413, err_name(ERR_TOO_LARGE),
-                      "the string exceeds %u MiB: read it in parts with the Redis command GETRANGE",
-                      STRING_READ_BYTES_MAX >> 20);
+        refuse_long_string(exchange);
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else if (conditions_check_read(exchange, reply->stamp, 0))

@@ -203,7 +203,7 @@ static void read_page(struct exchange *exchange)
         exchange_fail(exchange, 409, "overrun",
                       "the snapshot was dropped because clients overwrote more than %u MiB of its "
                       "values before they were read; start a new snapshot and read it faster",
-                      (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
+                      (unsigned)(host_memory(exchange->front->host)->shares[SHARE_SNAPSHOT] >> 20));
     } else if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else {

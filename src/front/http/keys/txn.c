@@ -67,8 +67,8 @@ static void fail_transaction(struct exchange *exchange, const struct reply *repl
                       "the transaction is too large, and nothing was done: the limits are %u MiB "
                       "of writes and %u MiB of results (%u MiB of results if it has an "
                       "Idempotency-Key)",
-                      TXN_WRITTEN_BYTES_MAX >> 20, CONDITIONAL_REPLY_BYTES_MAX >> 20,
-                      VALUE_BYTES_MAX >> 20);
+                      (unsigned)(host_memory(exchange->front->host)->shares[SHARE_WRITE] >> 20),
+                      CONDITIONAL_REPLY_BYTES_MAX >> 20, VALUE_BYTES_MAX >> 20);
     else
         exchange_fail_put(exchange, reply);
 }

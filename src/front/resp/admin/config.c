@@ -73,7 +73,7 @@ static struct values current_values(const struct client *client)
     snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s",
              role_includes(client->access.permit.role, ROLE_ADMIN) ? resp->topics->notices
                                                                    : delivered);
-    snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%d", COMMAND_ARGUMENT_BYTES_MAX);
+    snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%zu", client->reader.bytes_max);
     snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog->threshold_us);
     snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog->length_max);
     snprintf(values.of[TRACKED_KEYS], VALUE_BYTES, "%" PRId64, resp->tracker->keys_max);

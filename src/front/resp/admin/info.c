@@ -78,6 +78,13 @@ static void append_size(struct buf *out, const char *name, uint64_t bytes)
                       (double)bytes / (1 << 20));
 }
 
+static void append_account(struct buf *out, const struct memory_account *account)
+{
+    append_size(out, "request_memory", memory_account_used(account));
+    append_size(out, "request_memory_limit", account->bytes);
+    buf_append_format(out, "request_memory_waits:%" PRIu64 "\r\n", account->waits);
+}
+
 // Monitoring tools compare used_memory with maxmemory, so both describe the selected database if it
 // has a limit.
 static void info_memory(struct buf *out, const struct client *client)
@@ -100,6 +107,7 @@ static void info_memory(struct buf *out, const struct client *client)
                       "used_memory_dataset:%" PRIu64 "\r\nmaxmemory_policy:%s\r\n"
                       "mem_fragmentation_ratio:1.00\r\n",
                       size, eviction_policy_names[options.eviction]);
+    append_account(out, host_measure_memory(client->resp->host));
 }
 
 static void info_persistence(struct buf *out, const struct client *client)

@@ -10,7 +10,7 @@ enum { SPANS_FIRST = 8, SPANS_KEPT = 1024, LINE_END_BYTES = 2 };
 
 void command_reader_init(struct command_reader *reader)
 {
-    *reader = (struct command_reader){0};
+    *reader = (struct command_reader){.bytes_max = COMMAND_BYTES_MAX};
     buf_init(&reader->typed, COMMAND_LINE_BYTES_MAX);
 }
 
@@ -35,7 +35,7 @@ void command_reader_next(struct command_reader *reader)
     reader->arguments.count = 0;
     reader->length = 0;
     reader->announced = 0;
-    reader->in_argument = false;
+    reader->in_argument = reader->is_oversized = false;
 }
 
 size_t command_reader_held(const struct command_reader *reader)
@@ -155,6 +155,16 @@ static bool take_line(struct command_reader *reader, struct slice input, struct 
     return true;
 }
 
+// `bytes` more belong to the command before the lengths of its last `arguments` arguments.
+static enum command_state oversized(struct command_reader *reader, size_t bytes, size_t arguments)
+{
+    reader->is_oversized = true;
+    reader->skip_bytes = reader->length + bytes;
+    reader->announced = arguments;
+    reader->length = reader->arguments.count = 0;
+    return COMMAND_OVERSIZED;
+}
+
 static enum command_state read_head(struct command_reader *reader, struct slice line,
                                     bool is_unauthenticated)
 {
@@ -165,6 +175,8 @@ static enum command_state read_head(struct command_reader *reader, struct slice 
     if (is_unauthenticated && count > UNAUTHENTICATED_ARGUMENTS_MAX)
         return broken(reader, "unauthenticated multibulk length");
     reader->announced = count > 0 ? (size_t)count : 0;
+    if (reader->announced > reader->bytes_max / (sizeof *reader->spans + sizeof *reader->items))
+        return oversized(reader, 0, reader->announced);
     return reader->announced > 0 ? COMMAND_PARTIAL : COMMAND_WHOLE;
 }
 
@@ -179,11 +191,41 @@ static enum command_state read_length(struct command_reader *reader, struct slic
         return broken(reader, "invalid bulk length");
     if (is_unauthenticated && length > UNAUTHENTICATED_ARGUMENT_BYTES_MAX)
         return broken(reader, "unauthenticated bulk length");
-    if (reader->length + (size_t)length > COMMAND_BYTES_MAX)
-        return broken(reader, "too big a request");
+    if (reader->length + (size_t)length > reader->bytes_max || reader->is_oversized)
+        return oversized(reader, (size_t)length + LINE_END_BYTES,
+                         reader->announced - reader->arguments.count - 1);
     add_span(reader, (struct span){reader->length, (size_t)length});
     reader->in_argument = true;
     return COMMAND_PARTIAL;
+}
+
+static enum command_state await_length(struct command_reader *reader, struct slice input)
+{
+    return input.length - reader->length > COMMAND_LINE_BYTES_MAX
+               ? broken(reader, "too big bulk count string")
+               : partial(reader, 1);
+}
+
+enum command_state command_reader_skip(struct command_reader *reader, struct slice input,
+                                       size_t *skipped)
+{
+    struct slice line;
+    *skipped = 0;
+    do {
+        size_t bytes = reader->skip_bytes < input.length ? reader->skip_bytes : input.length;
+        input = slice_of(input.bytes + bytes, input.length - bytes);
+        reader->skip_bytes -= bytes;
+        *skipped += bytes;
+        if (reader->skip_bytes > 0)
+            return partial(reader, 1);
+        if (reader->announced == 0) {
+            command_reader_next(reader);
+            return COMMAND_OVERSIZED;
+        }
+        if (!take_line(reader, input, &line))
+            return await_length(reader, input);
+    } while (read_length(reader, line, false) == COMMAND_OVERSIZED);
+    return COMMAND_BROKEN;
 }
 
 static enum command_state read_arguments(struct command_reader *reader, struct slice input,
@@ -199,11 +241,11 @@ static enum command_state read_arguments(struct command_reader *reader, struct s
             reader->length += needed;
             reader->in_argument = false;
         } else if (!take_line(reader, input, &line)) {
-            return input.length - reader->length > COMMAND_LINE_BYTES_MAX
-                       ? broken(reader, "too big bulk count string")
-                       : partial(reader, 1);
-        } else if (read_length(reader, line, is_unauthenticated) == COMMAND_BROKEN) {
-            return COMMAND_BROKEN;
+            return await_length(reader, input);
+        } else {
+            enum command_state state = read_length(reader, line, is_unauthenticated);
+            if (state != COMMAND_PARTIAL)
+                return state;
         }
     }
     return whole(reader, input.bytes);
@@ -213,6 +255,8 @@ enum command_state command_reader_read(struct command_reader *reader, struct sli
                                        bool is_unauthenticated)
 {
     struct slice line;
+    if (reader->is_oversized)
+        return COMMAND_OVERSIZED;
     if (reader->announced > 0)
         return read_arguments(reader, input, is_unauthenticated);
     if (!take_line(reader, input, &line))

@@ -25,7 +25,7 @@ void remote_view_add(struct remote_view *view, struct slice text)
         view->keys = memory_resize(view->keys, view->capacity * sizeof *view->keys);
     }
     view->keys[view->count] = (struct remote_key){.text = text};
-    buf_init(&view->keys[view->count++].value, VALUE_BYTES_MAX);
+    buf_init(&view->keys[view->count++].value, STRING_BYTES_MAX);
 }
 
 static int compare_keys(const void *left, const void *right)
@@ -131,6 +131,7 @@ void remote_view_begin(struct remote_view *view, struct txn *txn, struct rng *rn
                                          .keyspace = view->keyspace,
                                          .reach = TXN_ALL_SLOTS,
                                          .may_write = true,
+                                         .lacks_pages = true,
                                          .now_ms = now_ms,
                                          .stamp = stamp_make(1, 1, 1)});
 }

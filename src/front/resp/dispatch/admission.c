@@ -85,6 +85,7 @@ bool admission_request(struct client *client)
         reserve(client);
     else
         list_append(grows ? &admission->growing : &admission->arriving, &input->link);
+    client->resp->memory->waits += admission_is_waiting(client);
     return !admission_is_waiting(client);
 }
 

@@ -12,41 +12,44 @@ enum {
     LONG_RUN_US = STALLED_US / 2,
     FULL_US_MAX = 20 * 1000 * 1000,
     // The replies to commands that were already submitted can exceed the limit by this factor.
-    EXCESS_FACTOR_MAX = 8,
+    EXCESS_FACTOR_MAX = 2,
+    UNREADY_US = FULL_US_MAX / 2,
     // A client that holds less than this part of the limit is not worth disconnecting early.
-    SMALL_SHARE_DIVISOR = 1024
+    SMALL_SHARE_DIVISOR = 4096
 };
 
-static void set_held(struct client *client, size_t held, size_t output_held)
+static void set_held(struct client *client, size_t held, size_t unsent, size_t overhead)
 {
     client->resp->held_bytes += held - client->profile.held;
-    client->resp->output_bytes += output_held - client->profile.output_held;
+    client->resp->memory->used[USE_CONNECTIONS] += overhead - client->profile.overhead;
     client->profile.held = held;
-    client->profile.output_held = output_held;
+    client->profile.overhead = overhead;
+    client_output_set(client, unsent);
 }
 
 void client_memory_forget(struct client *client)
 {
     admission_forget(client);
-    set_held(client, 0, 0);
+    set_held(client, 0, 0, 0);
 }
 
 void client_memory_count(struct client *client)
 {
-    size_t held = client->stream.in.capacity + client->out.bytes.capacity +
-                  client->stream.news.capacity + client->profile.name.capacity +
-                  client->profile.library.capacity + client->profile.library_version.capacity +
-                  client->subscriber->bytes + command_reader_held(&client->reader) +
-                  client_socket_held(client) + transaction_held(client) +
-                  batch_held(client->batch) +
+    // The unused part of a large buffer is not resident.
+    size_t unsent = client_output_bytes(client) + transaction_replies_held(client);
+    size_t held = client->stream.in.capacity + client_output_bytes(client) +
+                  client->profile.name.capacity + client->profile.library.capacity +
+                  client->profile.library_version.capacity + client->subscriber->bytes +
+                  command_reader_held(&client->reader) + client_socket_held(client) +
+                  transaction_held(client) + batch_held(client->batch) + client->task.work_bytes +
                   (client->query != NULL ? client->query->body.capacity : 0);
-    set_held(client, held, held - admission_count(client));
+    set_held(client, held, unsent, held - unsent - admission_count(client));
 }
 
 // Includes memory that is only reserved.
 static size_t taken_bytes(const struct client *client)
 {
-    return client->profile.output_held + client->input.share_bytes;
+    return client->profile.unsent + client->profile.overhead + client->input.share_bytes;
 }
 
 // Returns whether the client holds much memory that only the client itself can release.
@@ -69,6 +72,16 @@ static bool is_stalled(const struct client *client)
 static bool wastes_reservation(const struct client *client)
 {
     return client->input.reserved_bytes > 0 && !admission_is_waiting(client) && is_stalled(client);
+}
+
+static bool has_output(const struct client *client)
+{
+    return client->profile.unsent > 0;
+}
+
+static bool has_stopped_reading(const struct client *client)
+{
+    return has_output(client) && is_stalled(client);
 }
 
 // Considers all clients if `qualifies` is NULL.
@@ -102,22 +115,47 @@ static struct client *with_reason(struct client *client, const char *reason)
     return client;
 }
 
+// Returns for how long `holds` has been true.
+static uint64_t track_us(const struct resp *resp, bool holds, uint64_t *since_us)
+{
+    if (!holds || *since_us == 0)
+        *since_us = holds ? resp->run_us : 0;
+    return holds ? resp->run_us - *since_us : 0;
+}
+
+void client_memory_report(const struct resp *resp)
+{
+    resp->memory->used[USE_INPUT] = resp->input_bytes;
+    resp->memory->is_port_stalled =
+        (resp->full_us != 0 && resp->run_us >= resp->full_us + UNREADY_US) ||
+        resp->run_us >= resp->admission->advanced_us + FULL_US_MAX + UNREADY_US;
+}
+
+static struct client *find_stalled(struct resp *resp, bool is_full, bool is_backlogged)
+{
+    if (is_full)
+        return find_largest(resp, is_stalled);
+    struct client *client = is_backlogged ? find_largest(resp, has_stopped_reading) : NULL;
+    return client == NULL && admission_has_queue(resp->admission)
+               ? find_largest(resp, wastes_reservation)
+               : client;
+}
+
 struct client *client_memory_find_excess(struct resp *resp)
 {
     bool is_full = client_memory_is_full(resp);
-    if (!is_full)
-        resp->full_us = 0;
-    else if (resp->full_us == 0)
-        resp->full_us = resp->run_us;
-    if (!is_full && !admission_has_queue(resp->admission))
+    bool is_backlogged = memory_account_is_backlogged(resp->memory);
+    uint64_t full_us = track_us(resp, is_full, &resp->full_us);
+    uint64_t backlog_us = track_us(resp, is_backlogged, &resp->backlog_us);
+    if (!is_full && !is_backlogged && !admission_has_queue(resp->admission))
         return NULL;
     // I/O threads get the replies only at the end of a run, so no client could read them earlier.
     uint64_t now_us = resp_now_us(resp);
     if (now_us >= resp->run_us + LONG_RUN_US)
         resp->long_run_end_us = now_us;
-    if (is_full && (resp->run_us - resp->full_us >= FULL_US_MAX ||
-                    client_memory_counted(resp) / EXCESS_FACTOR_MAX > resp->held_bytes_max))
-        return with_reason(find_largest(resp, NULL),
+    if (full_us >= FULL_US_MAX || backlog_us >= FULL_US_MAX ||
+        client_memory_counted(resp) / EXCESS_FACTOR_MAX > resp->held_bytes_max)
+        return with_reason(find_largest(resp, is_full ? NULL : has_output),
                            "the clients' buffers are full, and its own are the largest");
     // After a long turn, all clients look stalled.
     if (host_was_long_busy(resp->host))
@@ -125,6 +163,6 @@ struct client *client_memory_find_excess(struct resp *resp)
     struct client *slow = find_slow_sender(resp);
     if (slow != NULL)
         return with_reason(slow, "the clients' buffers are full, and it sends too slowly");
-    return with_reason(find_largest(resp, is_full ? is_stalled : wastes_reservation),
+    return with_reason(find_stalled(resp, is_full, is_backlogged),
                        "the clients' buffers are full, and it has stopped reading or sending");
 }

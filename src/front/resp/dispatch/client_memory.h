@@ -1,8 +1,9 @@
 // Bounds the memory of all clients' commands and replies.
 //
-// Above the limit, clients begin no further commands, so that a burst of large replies
-// only delays them. A client is disconnected only if that does not help: it has stopped reading or
-// sending, or the memory stays above the limit for long, or it grows far beyond the limit.
+// While unread replies exceed their share of the memory account, large requests wait on the
+// replicas (rule 90). If all buffers together exceed their limit too, clients begin no further
+// commands. A client is disconnected only if waiting does not help: it has stopped reading or
+// sending, or the memory stays above a limit for long, or it grows far beyond the second one.
 //
 // Input has a limit of its own (admission.h), and never counts for more than that. Half-read
 // commands alone can therefore not fill the memory and stop the small commands of other clients.
@@ -13,7 +14,7 @@
 
 static inline size_t client_memory_counted(const struct resp *resp)
 {
-    return resp->output_bytes +
+    return resp->memory->used[USE_REPLIES] + resp->memory->used[USE_CONNECTIONS] +
            (resp->input_bytes < resp->input_bytes_max ? resp->input_bytes : resp->input_bytes_max);
 }
 
@@ -26,6 +27,9 @@ static inline bool client_memory_is_full(const struct resp *resp)
 void client_memory_count(struct client *client);
 // Must be called before the client is freed.
 void client_memory_forget(struct client *client);
+
+// Tells the memory account about the input, and whether the server is stalled.
+void client_memory_report(const struct resp *resp);
 
 // Returns the next client to disconnect and logs the reason, or returns NULL.
 struct client *client_memory_find_excess(struct resp *resp);

@@ -31,6 +31,11 @@ static struct socket_transfer send_replies(void *self, struct slice bytes)
                                     replies->overflown ? SOCKET_FAILED : SOCKET_READY};
 }
 
+static size_t count_held(const void *self)
+{
+    return ((const struct memory_socket *)self)->call->replies.length;
+}
+
 static size_t count_unread(const void *self)
 {
     return cursor_left(&((const struct memory_socket *)self)->unread);
@@ -86,6 +91,7 @@ enum err http_client_open(struct resp *resp, struct redis_call *call, struct err
     static const struct client_net_ops ops = {.receive = receive_commands,
                                               .send = send_replies,
                                               .unread = count_unread,
+                                              .held = count_held,
                                               .address = get_address,
                                               .descriptor = get_descriptor,
                                               .close = close_socket};

@@ -1,11 +1,9 @@
 #include "front/resp/keys/each_key.h"
 
 #include "base/check.h"
+#include "front/resp/keys/assembly.h"
 
 #include <stdlib.h>
-
-// The maximum total size of the values in one reply.
-enum { ANSWER_BYTES_MAX = 64 << 20 };
 
 struct found {
     bool is_there;
@@ -19,18 +17,24 @@ struct each {
     size_t next; // index of the next argument to request
     int64_t count;
     size_t value_bytes;
-    enum err error; // ERR_UNKNOWN if any request returned it, otherwise the last error
+    bool is_discarded; // the values did not fit, and must be requested again
+    enum err error;    // ERR_UNKNOWN if any request returned it, otherwise the last error
     struct writer values;
     struct found found[CLIENT_ASKED_MAX];
 };
 
-static void end_each(void *work)
+static void discard_values(struct each *each)
 {
-    struct each *each = work;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
         buf_release(&each->found[i].value);
     buf_release(&each->values.bytes);
-    free(each);
+    each->is_discarded = true;
+}
+
+static void end_each(void *work)
+{
+    discard_values(work);
+    free(work);
 }
 
 static void respond(struct client *client, unsigned place, const struct reply *reply)
@@ -46,8 +50,10 @@ static void respond(struct client *client, unsigned place, const struct reply *r
     each->value_bytes += each->wants_values ? reply->value.length : 0;
     if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && !lacks_value)
         each->error = each->error == ERR_UNKNOWN ? ERR_UNKNOWN : reply->error;
-    else if (each->value_bytes > ANSWER_BYTES_MAX)
+    else if (each->value_bytes > assembly_bytes_max(client))
         each->error = ERR_TOO_LARGE;
+    else if (each->is_discarded || !assembly_resize(client, each->value_bytes))
+        discard_values(each);
     else if (found->is_there && each->wants_values)
         buf_append_slice(&found->value, reply->value);
 }
@@ -68,8 +74,8 @@ static void answer(struct client *client)
     struct each *each = client->task.work;
     if (each->error == ERR_TOO_LARGE) {
         writer_error(&client->out,
-                     "ERR the values exceed the reply limit of %d bytes: request fewer keys",
-                     ANSWER_BYTES_MAX);
+                     "ERR the values exceed the reply limit of %zu bytes: request fewer keys",
+                     assembly_bytes_max(client));
     } else if (each->error != ERR_OK) {
         client_fail_deleting(client, each->error,
                              each->kind == REQUEST_DELETE ? (uint64_t)each->count : 0);
@@ -83,9 +89,23 @@ static void answer(struct client *client)
 
 static void ask_some(struct client *client);
 
+static void start_over(struct client *client)
+{
+    struct each *each = client->task.work;
+    each->next = 1;
+    each->value_bytes = 0;
+    each->is_discarded = false;
+    if (assembly_await_priority(client, start_over))
+        ask_some(client);
+}
+
 static void take_some(struct client *client)
 {
     struct each *each = client->task.work;
+    if (each->is_discarded && each->error == ERR_OK) {
+        start_over(client);
+        return;
+    }
     unsigned asked = (unsigned)((each->next - 2) % CLIENT_ASKED_MAX) + 1;
     if (each->wants_values)
         write_found(each, asked);
@@ -119,7 +139,7 @@ static void begin(struct client *client, uint32_t keyspace, enum request_kind ki
     writer_init(&each->values);
     each->values.version = client->out.version;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
-        buf_init(&each->found[i].value, VALUE_BYTES_MAX);
+        buf_init(&each->found[i].value, STRING_BYTES_MAX);
     client->task.work = each;
     client->task.end_work = end_each;
     ask_some(client);

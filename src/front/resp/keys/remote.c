@@ -171,12 +171,12 @@ static void run_command(struct client *client)
 static void respond_read(struct client *client, unsigned place, const struct reply *reply)
 {
     struct remote *remote = client->task.work;
-    enum err error = remote_view_store(&remote->view, remote->base + place, reply);
     remote->read_bytes += reply->value.length;
+    enum err error = remote->read_bytes > client->resp->memory->shares[SHARE_READ]
+                         ? ERR_TOO_LARGE
+                         : remote_view_store(&remote->view, remote->base + place, reply);
     if (error != ERR_OK)
         remote->error = error;
-    else if (remote->read_bytes > TXN_READ_BYTES_MAX)
-        remote->error = ERR_TOO_LARGE;
 }
 
 static void read_keys(struct client *client)

@@ -60,13 +60,15 @@ size_t transaction_queue_held(const struct client *client)
     return transaction != NULL ? transaction->commands.capacity + transaction->locals.capacity : 0;
 }
 
+size_t transaction_replies_held(const struct client *client)
+{
+    return client->transaction != NULL ? client->transaction->replies.length : 0;
+}
+
 size_t transaction_held(const struct client *client)
 {
-    const struct transaction *transaction = client->transaction;
-    size_t held = client->watches->keys.capacity;
-    if (transaction != NULL)
-        held += transaction_queue_held(client) + transaction->replies.capacity;
-    return held;
+    return client->watches->keys.capacity + transaction_queue_held(client) +
+           transaction_replies_held(client);
 }
 
 // --- queueing
@@ -120,8 +122,8 @@ static bool queue(struct client *client, const struct command *command)
     transaction->count++;
     if (!transaction->commands.overflown && !transaction->locals.overflown)
         return true;
-    writer_error(&client->out, "ERR the transaction exceeds the limit of %d bytes",
-                 QUEUED_BYTES_MAX);
+    writer_error(&client->out, "ERR the transaction exceeds the limit of %zu bytes",
+                 transaction->commands.max);
     return false;
 }
 
@@ -280,9 +282,11 @@ static void handle_multi(struct client *client)
         return;
     }
     struct transaction *transaction = memory_zeroed(1, sizeof *transaction);
-    buf_init(&transaction->commands, QUEUED_BYTES_MAX);
+    size_t bytes_max =
+        client->reader.bytes_max < QUEUED_BYTES_MAX ? client->reader.bytes_max : QUEUED_BYTES_MAX;
+    buf_init(&transaction->commands, bytes_max);
     buf_init(&transaction->resolved, QUEUED_BYTES_MAX);
-    buf_init(&transaction->locals, QUEUED_BYTES_MAX);
+    buf_init(&transaction->locals, bytes_max);
     buf_init(&transaction->replies, RUN_REPLY_BYTES_MAX);
     client->transaction = transaction;
     writer_status(&client->out, "OK");

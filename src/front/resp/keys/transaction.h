@@ -24,6 +24,8 @@ size_t transaction_count(const struct client *client);
 size_t transaction_held(const struct client *client);
 // Returns the part of those bytes that holds the queued commands.
 size_t transaction_queue_held(const struct client *client);
+// Returns the size of the replies to EXEC that are still to be written.
+size_t transaction_replies_held(const struct client *client);
 
 // Finds the script with this digest among the transaction's SCRIPT LOAD commands, which run only
 // after the commands on keys. `body` is valid until the transaction ends.

@@ -11,6 +11,7 @@
 #include "base/integer.h"
 #include "core/command/glob.h"
 #include "core/command/scan_commands.h"
+#include "front/resp/keys/assembly.h"
 #include "front/resp/keys/key_count.h"
 #include "front/resp/keys/scan_positions.h"
 #include "front/resp/pubsub/broker.h"
@@ -19,7 +20,7 @@
 
 #include <stdlib.h>
 
-enum { COUNT_STANDARD = 10, FOUND_BYTES_MAX = 64 << 20 };
+enum { COUNT_STANDARD = 10 };
 
 struct walk {
     // The command is SCAN, which replies once it has listed at least the whole hash slot `from`.
@@ -123,6 +124,16 @@ static void answer_all(struct client *client)
 
 static void ask_page(struct client *client);
 
+static void start_over(struct client *client)
+{
+    struct walk *walk = client->task.work;
+    buf_release(&walk->found.bytes);
+    walk->cursor = (struct list_cursor){.slot = walk->from};
+    walk->count = 0;
+    if (assembly_await_priority(client, start_over))
+        ask_page(client);
+}
+
 static void respond_page(struct client *client, unsigned place, const struct reply *reply)
 {
     struct walk *walk = client->task.work;
@@ -143,9 +154,12 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     walk->cursor.slot = reply->cursor.slot;
     walk->cursor.key = slice_copy_to(&at, reply->cursor.key);
     bool is_over = ends_before(walk, reply->cursor.slot);
-    if (walk->found.bytes.length > FOUND_BYTES_MAX)
+    if (walk->found.bytes.length > assembly_bytes_max(client))
         writer_error(&client->out,
-                     "ERR the matching keys exceed the reply limit of 64 MiB: use SCAN");
+                     "ERR the matching keys exceed the reply limit of %zu MiB: use SCAN",
+                     assembly_bytes_max(client) >> 20);
+    else if (!walk->is_scan && !assembly_resize(client, walk->found.bytes.length))
+        client_then(client, start_over);
     else if (walk->is_scan && reply->cursor.slot != walk->from)
         answer_scan(client);
     else if (walk->is_scan && walk->listed >= LIST_LIMIT_MAX)

@@ -156,6 +156,7 @@ void broker_run(struct resp *resp)
         else
             (void)topics_publish(resp->topics, TOPIC_CHANNEL, post.channel, post.text);
     }
+    host_forget_posts(resp->host);
 }
 
 bool broker_has_work(const struct resp *resp)

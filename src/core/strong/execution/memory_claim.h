@@ -1,0 +1,31 @@
+// Admits the requests that need much memory on a replica (rule 90).
+//
+// The size of a reply or a transaction is not known before it runs. Every request therefore starts,
+// and claims memory once it has outgrown SHARE_SMALL. If the claim is refused, its transaction is
+// discarded, and the request waits in a queue, where it holds only its own text.
+//
+// Invariants
+//  1. A request that comes from the queue has *priority*: it is not refused for a shortage again.
+//  2. At most one request has priority, and it gets it only while the output is within its share.
+//     The output thus exceeds its share by at most one request.
+//  3. A request that would not fit on one of its replicas, or whose reply would not fit on its
+//     gateway, fails before it has written anything.
+#ifndef BRUSIO_CORE_STRONG_EXECUTION_MEMORY_CLAIM_H
+#define BRUSIO_CORE_STRONG_EXECUTION_MEMORY_CLAIM_H
+
+#include "core/strong/execution/shard_view.h"
+
+// Makes `txn`, which has just begun on `view`, claim its memory. Borrows `request` until
+// memory_claim_end.
+void memory_claim_begin(struct shard_view *view, struct txn *txn, const struct request *request,
+                        bool has_priority);
+void memory_claim_end(struct shard_view *view);
+
+// Returns the request in the queue that can run with priority now, or NULL.
+struct queued_request *memory_claim_next(const struct execution *execution);
+
+// Returns whether a large value may be returned at once, without a transaction.
+bool memory_claim_allows_fast_read(const struct execution *execution,
+                                   const struct request *request);
+
+#endif
