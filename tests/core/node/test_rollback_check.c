@@ -55,6 +55,31 @@ static bool stays_in_sync(struct node_bench *bench, unsigned number)
     return stays;
 }
 
+// Node 3 dies before it hears of the commit, so a write intent names the record.
+static bool a_damaged_tail_counts_as_complete(void)
+{
+    struct node_bench *bench = node_bench_new(3);
+    const char *key = node_bench_key_of(bench, 1);
+    struct store_key name;
+    store_key_of_key(&name, 0, slice_of_text(key));
+    bench->lost_kind = MESSAGE_BATCH_COMMIT;
+    assert_int_equal(node_bench_await(bench, node_bench_put(bench, 1, key, "1")), ERR_OK);
+    node_bench_kill(bench, 3);
+    bench->lost_kind = MESSAGE_DIGESTS; // a learner stays one
+    memory_disk_find(&bench->nodes[3].disks[EFFECT_DATA], STORE_RECORDS, store_key_slice(&name))
+        ->is_corrupt = true;
+    node_bench_start(bench, 3);
+    bool stays = stays_in_sync(bench, 3);
+    node_bench_free(bench);
+    return stays;
+}
+
+TEST_WITH(test_rollback_check__a_node_with_a_damaged_tail_catches_up, NULL, broken_rule_mend)
+{
+    assert_false(a_damaged_tail_counts_as_complete());
+    broken_rule_goes_wrong(RULE_DOUBT_TAIL, a_damaged_tail_counts_as_complete);
+}
+
 static bool an_old_copy_is_not_repaired(void)
 {
     struct node_bench *bench = node_bench_new(3);

@@ -1,6 +1,7 @@
 // Records that are declared lost, and copies that return or are given up (rules 74 and 75).
 
 #include "broken_rule.h"
+#include "core/txn/field_timer.h"
 #include "damage_bench.h"
 #include "testing.h"
 #include "core/strong/storage/key_counts.h"
@@ -155,6 +156,56 @@ TEST(test_lost_copies__a_missing_record_waits_for_a_replaced_replica)
     damage_map(bench, ALL, ALL, 0, P);
     damage_settle(bench);
     assert_true(shard_reads(bench, P, KEY, "1"));
+    bench_free(bench);
+}
+
+TEST(test_lost_copies__the_timer_of_a_hash_recovers)
+{
+    struct strong_bench *bench = damage_bench_new();
+    struct store_key head;
+    struct store_key timer;
+    struct buf record;
+    store_key_of_key(&head, BENCH_KEYSPACE, slice_of_text(KEY));
+    field_timer_name(&timer, store_key_slice(&head));
+    struct slice name = store_key_slice(&timer);
+    buf_init(&record, VALUE_BYTES_MAX);
+    record_encode(&record, &(struct record){.stamp = stamp_make(1, 0, P)});
+    for (node_id id = P; id <= (node_id)Q; id++) {
+        memory_disk_put(&bench->nodes[id]->memory, STORE_RECORDS, name, buf_slice(&record));
+        damage_forget_digests(bench, id);
+    }
+    buf_release(&record);
+    damage_map(bench, ALL, ALL, 0, P);
+    damage_settle(bench);
+    scenario_map(bench, node_bit(P), bench_set(node_bit(P), 0, 0, P));
+    memory_disk_find(&bench->nodes[P]->memory, STORE_RECORDS, name)->is_corrupt = true;
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    let_the_others_catch_up(bench);
+    assert_non_null(memory_disk_find(&bench->nodes[P]->memory, STORE_RECORDS, name));
+    assert_int_equal(damage_of(bench, P)->lost.count, 0);
+    bench_free(bench);
+}
+
+// B and Q never reach the primary at the same time, and each has begun another attempt by then.
+TEST(test_lost_copies__a_loss_is_accepted_although_the_learners_take_turns)
+{
+    struct strong_bench *bench = damage_bench_new();
+    for (node_id id = P; id <= (node_id)Q; id++)
+        damage_drop(bench, id, KEY);
+    damage_map(bench, ALL, node_bit(P), WITHOUT(P), P);
+    damage_start_scrub(bench, P);
+    for (unsigned turn = 0; turn < 8; turn++) {
+        node_id id = turn % 2 == 0 ? B : Q;
+        bench->cut[B] = bench->cut[Q] = node_bit(P);
+        bench->cut[id] = 0;
+        bench_live(bench, 40, PROBE_US);
+        for (unsigned i = 0; i < 40 && bench_count(bench, id, P, MESSAGE_KIND_COUNT) == 0; i++)
+            bench_pass(bench, PROBE_US);
+        (void)bench_deliver(bench, id, P);
+    }
+    assert_true(damage_of(bench, P)->counts[INTEGRITY_DAMAGED] > 0);
+    assert_int_equal(damage_of(bench, P)->damaged_slots, 0);
     bench_free(bench);
 }
 
