@@ -15,7 +15,8 @@ void pairs_release(struct pairs *pairs)
 {
     for (size_t i = 0; i < pairs->count; i++)
         free(pairs->items[i]);
-    free(pairs->items);
+    if (pairs->items != NULL)
+        free(pairs->items - pairs->front);
     pairs_init(pairs);
 }
 
@@ -74,6 +75,19 @@ const struct pair *pairs_find(const struct pairs *pairs, struct slice key)
     return is_at(pairs, index, key) ? pairs->items[index] : NULL;
 }
 
+static void make_room(struct pairs *pairs)
+{
+    size_t margin = pairs->count / 2 + CAPACITY_FIRST;
+    pairs->capacity = pairs->count + 2 * margin;
+    struct pair **places = memory_new(pairs->capacity * sizeof(struct pair *));
+    if (pairs->items != NULL) {
+        memcpy(places + margin, pairs->items, pairs->count * sizeof(struct pair *));
+        free(pairs->items - pairs->front);
+    }
+    pairs->items = places + margin;
+    pairs->front = margin;
+}
+
 void pairs_put(struct pairs *pairs, struct slice key, struct slice value)
 {
     size_t index = pairs_from(pairs, key);
@@ -87,13 +101,17 @@ void pairs_put(struct pairs *pairs, struct slice key, struct slice value)
         return;
     }
     CHECK(pairs->count < PAIRS_MAX);
-    if (pairs->count == pairs->capacity) {
-        pairs->capacity = pairs->capacity > 0 ? pairs->capacity * 2 : CAPACITY_FIRST;
-        pairs->items = memory_resize(pairs->items, pairs->capacity * sizeof(struct pair *));
-    }
+    if (pairs->front == 0 || pairs->front + pairs->count == pairs->capacity)
+        make_room(pairs);
     struct pair **place = &pairs->items[index];
-    memmove(place + 1, place, (pairs->count - index) * sizeof *place);
-    *place = pair;
+    if (index < pairs->count / 2) {
+        memmove(pairs->items - 1, pairs->items, index * sizeof *place);
+        pairs->items--;
+        pairs->front--;
+    } else {
+        memmove(place + 1, place, (pairs->count - index) * sizeof *place);
+    }
+    pairs->items[index] = pair;
     pairs->count++;
 }
 
@@ -107,5 +125,11 @@ void pairs_remove(struct pairs *pairs, struct slice key)
     pairs->bytes -= key.length + (*place)->value.length;
     free(*place);
     pairs->count--;
-    memmove(place, place + 1, (pairs->count - index) * sizeof *place);
+    if (index < pairs->count / 2) {
+        memmove(pairs->items + 1, pairs->items, index * sizeof *place);
+        pairs->items++;
+        pairs->front++;
+    } else {
+        memmove(place, place + 1, (pairs->count - index) * sizeof *place);
+    }
 }

@@ -21,6 +21,7 @@ struct pair {
 struct pairs {
     struct pair **items;
     size_t count;
+    size_t front; // free places before `items`, so that a change can move the shorter side
     size_t capacity;
     size_t hint;    // the index behind the last change; most batches are in ascending order
     uint64_t bytes; // of all keys and values

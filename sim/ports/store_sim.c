@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/list.h"
+#include "sim/ports/engine_sim.h"
 
 #include <stdlib.h>
 
@@ -12,7 +13,8 @@ struct write {
     bool removal;
     struct slice key;
     struct slice value;
-    uint8_t bytes[]; // both
+    struct slice delta;
+    uint8_t bytes[]; // all three
 };
 
 struct batch {
@@ -37,6 +39,7 @@ struct store_sim {
     enum store_sim_sight sight;
     struct pairs durable[STORE_TABLE_COUNT]; // what a crash leaves: every reported batch
     struct pairs seen[STORE_TABLE_COUNT];    // what get and scan show: every visible batch
+    struct engine_sim *engine;               // has every visible batch; may be NULL
 
     // Of a steady store: what a loss of power leaves, and what was reported since.
     bool steady;
@@ -107,6 +110,25 @@ static void batch_apply(const struct batch *batch, struct pairs tables[STORE_TAB
     }
 }
 
+static void batch_give_to_engine(const struct batch *batch, struct engine_sim *engine)
+{
+    struct store port = engine_sim_port(engine);
+    for (struct list *node = batch->writes.next; node != &batch->writes; node = node->next) {
+        const struct write *write = LIST_ITEM(node, struct write, node);
+        struct shared *owner = shared_new(write->value.length);
+        uint8_t *at = owner->bytes;
+        const struct shared_slice value = {slice_copy_to(&at, write->value), owner};
+        if (write->removal)
+            port.ops->remove(port.self, write->table, write->key);
+        else
+            store_put_delta(&port, write->table, write->key, value, write->delta);
+        shared_release(owner);
+    }
+    if (batch->is_barrier)
+        store_barrier(&port);
+    engine_sim_commit(engine);
+}
+
 // How long a steady store leaves what was reported without a sync.
 enum { STEADY_US = 1000000 };
 
@@ -131,6 +153,8 @@ static void show(struct store_sim *store, uint64_t until)
         const struct batch *batch = LIST_ITEM(node, struct batch, node);
         if (batch->number > store->visible && batch->number <= until) {
             batch_apply(batch, store->seen);
+            if (store->engine != NULL)
+                batch_give_to_engine(batch, store->engine);
             store->visible = batch->number;
         }
     }
@@ -152,6 +176,8 @@ static void on_steady(void *context, void *argument)
     struct store_sim *store = context;
     (void)argument;
     store->steady_event = TIMELINE_NO_EVENT;
+    if (store->engine != NULL)
+        engine_sim_sync(store->engine);
     sync_steady(store, UINT64_MAX);
 }
 
@@ -213,6 +239,8 @@ static void on_synced(void *context, void *argument)
     store->sync_event = TIMELINE_NO_EVENT;
     end_loan(store);
     show(store, until);
+    if (store->engine != NULL)
+        engine_sim_await_reports(store->engine);
     settle(store, until);
     store->reported = until;
     begin_sync(store);
@@ -223,21 +251,20 @@ static void on_synced(void *context, void *argument)
 }
 
 static void add_write(struct store_sim *store, enum store_table table, bool removal,
-                      struct slice key, struct slice value)
+                      struct slice key, struct slice value, struct slice delta)
 {
     CHECK(store->open && !store->scanning);
     CHECK((unsigned)table < STORE_TABLE_COUNT);
     CHECK(key.length >= 1 && key.length <= STORE_KEY_BYTES_MAX);
     CHECK(value.length <= STORE_VALUE_BYTES_MAX);
     CHECK(store->filling->write_count < STORE_SIM_BATCH_WRITES_MAX);
-    struct write *write = memory_new(sizeof *write + key.length + value.length);
+    struct write *write = memory_new(sizeof *write + key.length + value.length + delta.length);
+    uint8_t *at = write->bytes;
     write->table = table;
     write->removal = removal;
-    memcpy(write->bytes, key.bytes, key.length);
-    if (value.length > 0)
-        memcpy(write->bytes + key.length, value.bytes, value.length);
-    write->key = slice_of(write->bytes, key.length);
-    write->value = slice_of(write->bytes + key.length, value.length);
+    write->key = slice_copy_to(&at, key);
+    write->value = slice_copy_to(&at, value);
+    write->delta = slice_copy_to(&at, delta);
     list_append(&store->filling->writes, &write->node);
     store->filling->write_count++;
     store->filling->put_bytes += removal ? 0 : key.length + value.length;
@@ -259,12 +286,18 @@ static uint64_t used_bytes(const struct store_sim *store)
 
 static void store_put(void *self, enum store_table table, struct slice key, struct slice value)
 {
-    add_write(self, table, false, key, value);
+    add_write(self, table, false, key, value, slice_of(NULL, 0));
+}
+
+static void put_delta(void *self, enum store_table table, struct slice key,
+                      struct shared_slice value, struct slice delta)
+{
+    add_write(self, table, false, key, value.slice, delta);
 }
 
 static void store_remove(void *self, enum store_table table, struct slice key)
 {
-    add_write(self, table, true, key, slice_of(NULL, 0));
+    add_write(self, table, true, key, slice_of(NULL, 0), slice_of(NULL, 0));
 }
 
 static void barrier(void *self)
@@ -322,6 +355,8 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
     if (store->read_error != ERR_OK)
         return store->read_error;
     const struct pair *pair = pairs_find(&store->seen[table], key);
+    if (store->engine != NULL)
+        engine_sim_check_get(store->engine, table, key, pair);
     if (pair == NULL)
         return ERR_NOT_FOUND;
     if (meets_damaged_page(store, table, key) || slice_equal(pair->value, CORRUPT_VALUE))
@@ -355,8 +390,9 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
         return store->read_error;
     const struct pairs *pairs = &store->seen[table];
     enum err error = ERR_OK;
+    size_t visits = 1;
     store->scanning = true;
-    for (size_t i = pairs_from(pairs, first); i < pairs->count; i++) {
+    for (size_t i = pairs_from(pairs, first); i < pairs->count; i++, visits++) {
         if (end.length > 0 && slice_compare(pairs->items[i]->key, end) >= 0)
             break;
         const struct pair *pair = pairs->items[i];
@@ -369,6 +405,8 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
             break;
     }
     store->scanning = false;
+    if (store->engine != NULL)
+        engine_sim_check_scan(store->engine, table, first, end, pairs, visits);
     return error;
 }
 
@@ -457,26 +495,29 @@ static enum store_room store_room(void *self)
     return is_low && store->room == STORE_ROOM_PLENTY ? STORE_ROOM_LOW : store->room;
 }
 
-static uint64_t store_headroom_bytes(void *self)
+static uint64_t bytes_below(const struct store_sim *store, uint64_t limit)
 {
-    const struct store_sim *store = self;
     if (!store->has_limit)
         return UINT64_MAX;
     uint64_t used = used_bytes(store);
-    return store->full_bytes > used ? store->full_bytes - used : 0;
+    return limit > used ? limit - used : 0;
+}
+
+static uint64_t store_headroom_bytes(void *self)
+{
+    const struct store_sim *store = self;
+    return bytes_below(store, store->full_bytes);
 }
 
 static uint64_t store_spare_bytes(void *self)
 {
     const struct store_sim *store = self;
-    if (!store->has_limit)
-        return UINT64_MAX;
-    uint64_t used = used_bytes(store);
-    return store->low_bytes > used ? store->low_bytes - used : 0;
+    return bytes_below(store, store->low_bytes);
 }
 
 static const struct store_ops store_sim_ops = {
     .put = store_put,
+    .put_delta = put_delta,
     .remove = store_remove,
     .commit = store_commit,
     .barrier = barrier,
@@ -561,7 +602,7 @@ static void drop_unsynced(struct store_sim *store)
     store->unsynced_count = 0;
 }
 
-void store_sim_crash(struct store_sim *store, uint64_t survivors)
+static void end_process(struct store_sim *store, uint64_t survivors)
 {
     CHECK(store->open && !store->scanning);
     timeline_cancel(store->timeline, store->sync_event);
@@ -579,6 +620,38 @@ void store_sim_crash(struct store_sim *store, uint64_t survivors)
     store->open = false;
 }
 
+// Returns how many of the batches that were not reported have reached the WAL.
+static uint64_t logged_count(const struct store_sim *store)
+{
+    return store->visible > store->reported ? store->visible - store->reported : 0;
+}
+
+static void check_recovery(struct store_sim *store)
+{
+    for (unsigned table = 0; store->engine != NULL && table < STORE_TABLE_COUNT; table++)
+        engine_sim_check_scan(store->engine, (enum store_table)table, slice_of(NULL, 0),
+                              slice_of(NULL, 0), &store->durable[table], SIZE_MAX);
+}
+
+void store_sim_crash(struct store_sim *store, uint64_t survivors)
+{
+    if (store->engine != NULL) {
+        CHECK(engine_sim_restart(store->engine, false) == 0);
+        survivors = logged_count(store);
+    }
+    end_process(store, survivors);
+    check_recovery(store);
+}
+
+// Faults change the pairs behind the engine's back. They then replace it with one that has flushed
+// and synced everything.
+void store_sim_add_engine(struct store_sim *store)
+{
+    engine_sim_free(store->engine);
+    store->engine = engine_sim_new(
+        rng_u64(&store->rng), store->steady ? DURABILITY_INTERVAL : DURABILITY_COMMIT, store->seen);
+}
+
 void store_sim_make_steady(struct store_sim *store)
 {
     CHECK(store->opening == 0);
@@ -590,11 +663,20 @@ uint64_t store_sim_unsynced(const struct store_sim *store)
     return store->unsynced_count;
 }
 
-void store_sim_lose_power(struct store_sim *store, uint64_t survivors)
+// Returns how many of the reported batches that were not synced have survived.
+static uint64_t cut_power_of_engine(struct store_sim *store, uint64_t survivors)
 {
-    store_sim_crash(store, 0);
-    if (!store->steady)
-        return;
+    uint64_t logged = logged_count(store);
+    if (store->steady && survivors >= store->unsynced_count)
+        engine_sim_sync(store->engine);
+    uint64_t lost = engine_sim_restart(store->engine, true);
+    CHECK(lost <= logged + store->unsynced_count);
+    end_process(store, lost < logged ? logged - lost : 0);
+    return store->unsynced_count - (lost < logged ? 0 : lost - logged);
+}
+
+static void forget_unsynced(struct store_sim *store, uint64_t survivors)
+{
     sync_steady(store, survivors);
     timeline_cancel(store->timeline, store->steady_event);
     store->steady_event = TIMELINE_NO_EVENT;
@@ -604,6 +686,17 @@ void store_sim_lose_power(struct store_sim *store, uint64_t survivors)
         pairs_copy(&store->durable[table], &store->synced[table]);
         pairs_copy(&store->seen[table], &store->synced[table]);
     }
+}
+
+void store_sim_lose_power(struct store_sim *store, uint64_t survivors)
+{
+    if (store->engine != NULL)
+        survivors = cut_power_of_engine(store, survivors);
+    else
+        end_process(store, 0);
+    if (store->steady)
+        forget_unsynced(store, survivors);
+    check_recovery(store);
 }
 
 bool store_sim_is_suspect(const struct store_sim *store)
@@ -622,6 +715,7 @@ void store_sim_free(struct store_sim *store)
         return;
     if (store->open)
         store_sim_crash(store, 0);
+    engine_sim_free(store->engine);
     timeline_cancel(store->timeline, store->steady_event);
     drop_unsynced(store);
     buf_release(&store->damaged);
@@ -655,6 +749,8 @@ void store_sim_put_back(struct store_sim *store, const struct pairs copy[STORE_T
         pairs_copy(&store->seen[table], &copy[table]);
         pairs_copy(&store->synced[table], &copy[table]);
     }
+    if (store->engine != NULL)
+        store_sim_add_engine(store);
 }
 
 bool store_sim_damage_page(struct store_sim *store, uint64_t index)
@@ -669,9 +765,29 @@ bool store_sim_damage_page(struct store_sim *store, uint64_t index)
     return true;
 }
 
+static bool is_being_written(const struct store_sim *store, enum store_table table,
+                             struct slice key)
+{
+    for (struct list *link = store->unreported.next; link != &store->unreported;
+         link = link->next) {
+        const struct list *writes = &LIST_ITEM(link, struct batch, node)->writes;
+        for (struct list *node = writes->next; node != writes; node = node->next) {
+            const struct write *write = LIST_ITEM(node, struct write, node);
+            if (write->table == table && slice_equal(write->key, key))
+                return true;
+        }
+    }
+    return false;
+}
+
 void store_sim_alter(struct store_sim *store, enum store_table table, struct slice key,
                      const struct slice *value)
 {
+    // The engine would read a pair that is being rewritten from its memtable.
+    if (store->engine != NULL && is_being_written(store, table, key))
+        return;
+    if (store->engine != NULL)
+        sync_steady(store, UINT64_MAX);
     // A copy with another version of the pair is not affected. The durable one changes last.
     struct pairs *copies[] = {&store->synced[table], &store->seen[table], &store->durable[table]};
     const struct pair *durable = pairs_find(&store->durable[table], key);
@@ -685,6 +801,8 @@ void store_sim_alter(struct store_sim *store, enum store_table table, struct sli
         else
             pairs_remove(copies[i], key);
     }
+    if (store->engine != NULL)
+        store_sim_add_engine(store);
 }
 
 void store_sim_corrupt(struct store_sim *store, enum store_table table, struct slice key)

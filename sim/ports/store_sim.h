@@ -77,6 +77,10 @@ void store_sim_crash(struct store_sim *store, uint64_t survivors);
 // Makes a store that was never opened (checked) one of durability `interval`.
 void store_sim_make_steady(struct store_sim *store);
 
+// From now on, the real storage engine runs beside the store (engine_sim.h). Its WAL then decides
+// which batches survive a power loss, unless all are to survive. Call it before the first opening.
+void store_sim_add_engine(struct store_sim *store);
+
 // As store_sim_crash, for a machine that loses power: none of the unreported batches stays, and of
 // the reported ones that no sync has taken yet the first `survivors`. A steady store is suspect
 // from then on, until it is trusted, as it may have lost some.

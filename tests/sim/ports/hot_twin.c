@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/delta.h"
+#include "sim/ports/engine_sim.h"
 
 #include <stdlib.h>
 
@@ -47,27 +48,11 @@ static void on_base_done(void *context, uint64_t batch, enum err error)
     hot_store_base_done(twin->store, batch, fault != ERR_OK ? fault : error);
 }
 
-// In several batches, as LMDB has it: a crash may leave any part.
 static uint64_t fill_base(void *context, const struct hot_table *table, struct slice note_key,
                           struct slice note_value)
 {
     struct hot_twin *twin = context;
-    const struct store *base = &twin->base_port;
-    for (unsigned i = 0; i < STORE_TABLE_COUNT; i++) {
-        struct hot_cursor at = hot_table_seek(table, (enum store_table)i, slice_of(NULL, 0));
-        for (; hot_cursor_entry(&at) != NULL; hot_cursor_next(&at)) {
-            const struct hot_entry *entry = hot_cursor_entry(&at);
-            if (entry->removed)
-                base->ops->remove(base->self, (enum store_table)i, hot_entry_key(entry));
-            else
-                base->ops->put(base->self, (enum store_table)i, hot_entry_key(entry),
-                               hot_entry_value(entry));
-            if (rng_one_in(&twin->rng, 3))
-                (void)base->ops->commit(base->self);
-        }
-    }
-    base->ops->put(base->self, STORE_META, note_key, note_value);
-    return base->ops->commit(base->self);
+    return engine_sim_fill_base(&twin->base_port, &twin->rng, table, note_key, note_value);
 }
 
 static uint32_t state_of(const struct hot_twin *twin, uint64_t record)

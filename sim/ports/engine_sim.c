@@ -1,0 +1,219 @@
+#include "sim/ports/engine_sim.h"
+
+#include "base/check.h"
+#include "sim/ports/file_sim.h"
+#include "sim/ports/store_sim.h"
+#include <stdlib.h>
+
+struct engine_sim {
+    struct rng rng;
+    struct file_sim *disk;
+    struct timeline *timeline; // of the base, which advances only when the engine lets it
+    struct store_sim *base;
+    struct hot_store_config config;
+    struct hot_store *store;
+    uint64_t committed;
+    uint64_t reported;
+};
+
+uint64_t engine_sim_fill_base(const struct store *base, struct rng *rng,
+                              const struct hot_table *table, struct slice note_key,
+                              struct slice note_value)
+{
+    unsigned batches = 0;
+    for (unsigned i = 0; i < STORE_TABLE_COUNT; i++) {
+        struct hot_cursor at = hot_table_seek(table, (enum store_table)i, slice_of(NULL, 0));
+        for (; hot_cursor_entry(&at) != NULL; hot_cursor_next(&at)) {
+            const struct hot_entry *entry = hot_cursor_entry(&at);
+            if (entry->removed)
+                base->ops->remove(base->self, (enum store_table)i, hot_entry_key(entry));
+            else
+                base->ops->put(base->self, (enum store_table)i, hot_entry_key(entry),
+                               hot_entry_value(entry));
+            if (rng_one_in(rng, 3) && ++batches < STORE_SIM_UNREPORTED_MAX / 2)
+                (void)base->ops->commit(base->self);
+        }
+    }
+    base->ops->put(base->self, STORE_META, note_key, note_value);
+    return base->ops->commit(base->self);
+}
+
+static uint64_t flush_table(void *context, const struct hot_table *table, struct slice note_key,
+                            struct slice note_value)
+{
+    struct engine_sim *engine = context;
+    return engine_sim_fill_base(&engine->config.base, &engine->rng, table, note_key, note_value);
+}
+
+static void on_flushed(void *context, uint64_t batch, enum err error)
+{
+    const struct engine_sim *engine = context;
+    hot_store_base_done(engine->store, batch, error);
+}
+
+static void on_reported(void *context, uint64_t batch, enum err error)
+{
+    struct engine_sim *engine = context;
+    CHECK(error == ERR_OK);
+    engine->reported = batch;
+}
+
+void engine_sim_sync(struct engine_sim *engine)
+{
+    const struct files *files = &engine->config.files;
+    struct file *logs[LOG_FILES];
+    hot_store_log_files(engine->store, logs);
+    for (int i = 0; i < LOG_FILES; i++)
+        CHECK(files->ops->sync(files->self, logs[i]) == ERR_OK);
+    hot_store_synced(engine->store, hot_store_position(engine->store).sequence);
+}
+
+static void advance(void *context)
+{
+    struct engine_sim *engine = context;
+    if (timeline_step(engine->timeline))
+        return;
+    CHECK(hot_store_awaits_sync(engine->store));
+    engine_sim_sync(engine);
+}
+
+static void recover(struct engine_sim *engine)
+{
+    engine->config.seed = rng_u64(&engine->rng);
+    engine->config.base = store_sim_open(engine->base, on_flushed, engine);
+    engine->store = hot_store_new(&engine->config);
+    engine->committed = engine->reported = 0;
+    CHECK(hot_store_recover(engine->store, "the simulated disk", NULL) == ERR_OK);
+}
+
+struct engine_sim *engine_sim_new(uint64_t seed, enum durability durability,
+                                  const struct pairs contents[STORE_TABLE_COUNT])
+{
+    enum { TABLE_BYTES_MIN = 16 << 10, DOUBLINGS = 5, LOG_ROOM_BYTES = 4096 };
+    static const struct delay base_sync = {.us_min = 1, .us_max = 50};
+    struct engine_sim *engine = memory_zeroed(1, sizeof *engine);
+    rng_init(&engine->rng, seed);
+    size_t table_bytes = (size_t)TABLE_BYTES_MIN << rng_below(&engine->rng, DOUBLINGS);
+    engine->disk = file_sim_new(seed);
+    engine->timeline = timeline_new();
+    engine->base = store_sim_new(engine->timeline, seed, &base_sync);
+    store_sim_put_back(engine->base, contents);
+    engine->config = (struct hot_store_config){.files = file_sim_port(engine->disk),
+                                               .boot = {0, 1},
+                                               .durability = durability,
+                                               .table_bytes_max = table_bytes,
+                                               .log_bytes_max = table_bytes,
+                                               .log_room_bytes = LOG_ROOM_BYTES,
+                                               .cache_bytes_max = table_bytes,
+                                               .base_fill = flush_table,
+                                               .wait = advance,
+                                               .done = on_reported,
+                                               .context = engine};
+    recover(engine);
+    return engine;
+}
+
+void engine_sim_free(struct engine_sim *engine)
+{
+    if (engine == NULL)
+        return;
+    hot_store_free(engine->store);
+    store_sim_free(engine->base);
+    timeline_free(engine->timeline);
+    file_sim_free(engine->disk);
+    free(engine);
+}
+
+struct store engine_sim_port(struct engine_sim *engine)
+{
+    return hot_store_port(engine->store);
+}
+
+void engine_sim_commit(struct engine_sim *engine)
+{
+    struct store port = engine_sim_port(engine);
+    engine->committed = port.ops->commit(port.self);
+    if (rng_one_in(&engine->rng, 2))
+        (void)timeline_step(engine->timeline);
+}
+
+void engine_sim_await_reports(struct engine_sim *engine)
+{
+    if (engine->config.durability == DURABILITY_COMMIT)
+        engine_sim_sync(engine);
+    hot_store_poll(engine->store);
+    while (engine->reported < engine->committed) {
+        advance(engine);
+        hot_store_poll(engine->store);
+    }
+}
+
+uint64_t engine_sim_restart(struct engine_sim *engine, bool loses_power)
+{
+    uint64_t sequence = hot_store_position(engine->store).sequence;
+    hot_store_free(engine->store);
+    store_sim_crash(engine->base, rng_below(&engine->rng, store_sim_unreported(engine->base) + 1));
+    if (loses_power) {
+        file_sim_power_lost(engine->disk);
+        engine->config.boot[0]++;
+    } else {
+        file_sim_process_died(engine->disk);
+    }
+    recover(engine);
+    return sequence - hot_store_position(engine->store).sequence;
+}
+
+void engine_sim_check_get(struct engine_sim *engine, enum store_table table, struct slice key,
+                          const struct pair *expected)
+{
+    struct store port = engine_sim_port(engine);
+    struct slice value;
+    enum err error = port.ops->get(port.self, table, key, &value);
+    if (expected == NULL)
+        CHECK(error == ERR_NOT_FOUND);
+    else if (store_sim_is_corrupt(expected))
+        CHECK(error == ERR_CORRUPT);
+    else
+        CHECK(error == ERR_OK && slice_equal(value, expected->value));
+}
+
+struct comparison {
+    const struct pairs *model;
+    size_t next;
+    size_t end;
+    size_t left;
+};
+
+static const struct pair *take_expected(struct comparison *comparison, struct slice key)
+{
+    CHECK(comparison->next < comparison->end);
+    const struct pair *expected = comparison->model->items[comparison->next++];
+    CHECK(slice_equal(expected->key, key));
+    return expected;
+}
+
+static bool compare_pair(void *context, struct slice key, struct slice value)
+{
+    struct comparison *comparison = context;
+    CHECK(slice_equal(take_expected(comparison, key)->value, value));
+    return --comparison->left > 0;
+}
+
+static bool compare_damaged(void *context, struct slice key)
+{
+    struct comparison *comparison = context;
+    CHECK(store_sim_is_corrupt(take_expected(comparison, key)));
+    return --comparison->left > 0;
+}
+
+void engine_sim_check_scan(struct engine_sim *engine, enum store_table table, struct slice first,
+                           struct slice end, const struct pairs *model, size_t count_max)
+{
+    struct store port = engine_sim_port(engine);
+    struct comparison comparison = {model, pairs_from(model, first),
+                                    end.length > 0 ? pairs_from(model, end) : model->count,
+                                    count_max};
+    port.ops->visit_damaged(port.self, compare_damaged);
+    CHECK(port.ops->scan(port.self, table, first, end, compare_pair, &comparison) == ERR_OK);
+    CHECK(comparison.left == 0 || comparison.next >= comparison.end);
+}
