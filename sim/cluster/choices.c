@@ -2,10 +2,21 @@
 
 #include "base/hash.h"
 #include "base/number.h"
+#include "model/keyspace_options.h"
 
 #include <string.h>
 
 #define BIT(id) (UINT64_C(1) << CHOICE_##id)
+
+#define SCRIPTS (BIT(SINGLE_FAULTS) | BIT(LIVENESS) | BIT(CRASHES) | BIT(BUSY))
+#define STORAGE (BIT(INTERVAL) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
+#define CHECKED_KEYS                                                                               \
+    (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
+     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS))
+
+_Static_assert(CHOICE_FIRST_LIMIT <= 64, "a set of choices is one word");
+
+enum { LIMIT_PERCENT = 20 };
 
 static const struct {
     const char *name;
@@ -16,6 +27,11 @@ static const struct {
 #define X(id, name, percent, least, most) {name, percent, least, most},
     CHOICE_TABLE(X)
 #undef X
+#ifdef BRUSIO_MUTANTS
+#define X(id, name, least, most) {name, LIMIT_PERCENT, least, most},
+        LIMIT_TABLE(X)
+#undef X
+#endif
 };
 
 // The only combinations that never run. An earlier row takes precedence.
@@ -24,16 +40,23 @@ static const struct {
     uint64_t excluded;
 } conflicts[] = {
     // The optimistic workload has its own phases, and its roaming peers serve no strong keyspace.
-    {CHOICE_OPTIMISTIC, ~(BIT(OPTIMISTIC) | BIT(INTERVAL) | BIT(ZONES) | BIT(MISS_ONE_IN) |
-                          BIT(SLOW_FETCHES) | BIT(RANGE_ITEMS))},
+    {CHOICE_OPTIMISTIC, ~(STORAGE | BIT(RANDOM_FAULTS) | BIT(ZONES) | BIT(SLOW_FETCHES))},
+    // These scripts revert, give up or evict any key of the keyspace, and end the run.
+    {CHOICE_DAMAGE, ~(STORAGE | BIT(ONE_PRIMARY))},
+    {CHOICE_RECOVERY, ~(STORAGE | BIT(ONE_PRIMARY))},
+    {CHOICE_EVICTION, ~(STORAGE | BIT(ONE_PRIMARY))},
+    // A run has one script, which needs three nodes.
+    {CHOICE_FEW_NODES, SCRIPTS},
+    {CHOICE_BUSY, SCRIPTS},
+    {CHOICE_CRASHES, SCRIPTS},
+    // It assigns the zones itself.
+    {CHOICE_LIVENESS, SCRIPTS | BIT(ZONES)},
     // These checkers cannot tell a permitted loss from a bug.
-    {CHOICE_UNGUARDED,
-     BIT(COMMANDS) | BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(KEYSPACES) | BIT(JOBS)},
+    {CHOICE_UNGUARDED, CHECKED_KEYS | BIT(COMMANDS) | BIT(KEYSPACES)},
     // FLUSHDB would delete the keys of these workloads.
-    {CHOICE_COMMANDS,
-     BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(COUNTERS) | BIT(JOBS) | BIT(RENAMES)},
-    // A register with a TTL must live until it expires.
-    {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS)},
+    {CHOICE_COMMANDS, CHECKED_KEYS | BIT(COUNTERS) | BIT(RENAMES)},
+    // Their keys with a TTL must live until they expire.
+    {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS) | BIT(LIFETIMES)},
     // Both replace the scene.
     {CHOICE_IDLE_HOURS, BIT(FAILOVERS)},
 };
@@ -51,8 +74,11 @@ uint64_t choice_seed(enum choice choice, uint64_t seed)
 bool choices_parse(struct choices *choices, const char *text, bool is_on)
 {
     size_t length = strcspn(text, "=");
+    bool is_rest = !is_on && strcmp(text, "others") == 0;
     for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
-        uint64_t value = is_on ? rows[choice].least : 0;
+        uint64_t value = is_on ? CHOICE_ANY : 0;
+        if (is_rest && !choices->is_pinned[choice] && choice != CHOICE_RANDOM_FAULTS)
+            choices_pin(choices, choice, 0);
         if (!slice_equal(slice_of(text, length), slice_of_text(rows[choice].name)))
             continue;
         if (text[length] == '=' && (!is_on || !number_parse(text + length + 1, rows[choice].least,
@@ -61,7 +87,7 @@ bool choices_parse(struct choices *choices, const char *text, bool is_on)
         choices_pin(choices, choice, (unsigned)value);
         return true;
     }
-    return false;
+    return is_rest;
 }
 
 // Finds two choices that are on and exclude each other, of which at least `pinned` are pinned.
@@ -69,9 +95,9 @@ static bool find_conflict(const struct choices *choices, int pinned, enum choice
 {
     for (size_t i = 0; i < sizeof conflicts / sizeof *conflicts; i++) {
         pair[0] = conflicts[i].choice;
-        for (pair[1] = CHOICE_INTERVAL; pair[1] < CHOICE_COUNT; pair[1]++)
-            if ((conflicts[i].excluded >> pair[1] & 1) != 0 && choices->of[pair[0]] != 0 &&
-                choices->of[pair[1]] != 0 &&
+        for (pair[1] = CHOICE_INTERVAL; pair[1] < CHOICE_FIRST_LIMIT; pair[1]++)
+            if (pair[0] != pair[1] && (conflicts[i].excluded >> pair[1] & 1) != 0 &&
+                choices->of[pair[0]] != 0 && choices->of[pair[1]] != 0 &&
                 choices->is_pinned[pair[0]] + choices->is_pinned[pair[1]] >= pinned)
                 return true;
     }
@@ -89,8 +115,8 @@ void choices_draw(struct choices *choices, uint64_t seed)
     for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
         uint64_t hash = choice_seed(choice, seed);
         unsigned values = rows[choice].most - rows[choice].least + 1;
-        if (!choices->is_pinned[choice])
-            choices->of[choice] = hash % 100 < rows[choice].percent
+        if (!choices->is_pinned[choice] || choices->of[choice] == CHOICE_ANY)
+            choices->of[choice] = choices->is_pinned[choice] || hash % 100 < rows[choice].percent
                                       ? rows[choice].least + (unsigned)(hash / 100 % values)
                                       : 0;
     }

@@ -5,6 +5,7 @@
 #ifndef BRUSIO_SIM_CLUSTER_CHOICES_H
 #define BRUSIO_SIM_CLUSTER_CHOICES_H
 
+#include "base/limit.h"
 #include "base/slice.h"
 
 // Each row has the identifier, the name, the percentage of seeds in which the value is not 0, and
@@ -25,6 +26,7 @@
     X(MAINTENANCE, "maintenance", 50, 1, 1)                                                        \
     X(RAISED_EPOCHS, "raised-epochs", 20, 1, 1)                                                    \
     X(LONG_STEPS, "long-steps", 66, 1, 1)                                                          \
+    X(RANDOM_FAULTS, "random-faults", 100, 1, 1)                                                   \
     X(OPTIMISTIC, "optimistic", 8, 1, 1)                                                           \
     X(COMMANDS, "commands", 20, 1, 1)                                                              \
     X(REGISTERS, "registers", 50, 1, 1)                                                            \
@@ -37,13 +39,39 @@
     X(SETTINGS, "settings", 60, 1, 1)                                                              \
     X(SIZE_LIMIT_KIB, "size-limit-kib", 12, 12, 48)                                                \
     X(BIT_ROT, "bit-rot", 35, 1, 1)                                                                \
-    X(UNGUARDED, "unguarded", 25, 1, 1)
+    X(UNGUARDED, "unguarded", 25, 1, 1)                                                            \
+    X(PIPELINES, "pipelines", 25, 1, 1)                                                            \
+    X(WORKERS, "workers", 25, 1, 1)                                                                \
+    X(LIFETIMES, "lifetimes", 30, 1, 1)                                                            \
+    X(LISTINGS, "listings", 30, 1, 1)                                                              \
+    X(BACKUPS, "backups", 30, 1, 1)                                                                \
+    X(GOSSIP, "gossip", 12, 1, 1)                                                                  \
+    X(HANG_UPS, "hang-ups", 30, 1, 1)                                                              \
+    X(SLOW_LINKS, "slow-links", 20, 1, 1)                                                          \
+    X(HEAL_QUORUM, "heal-quorum", 40, 1, 1)                                                        \
+    X(FEW_NODES, "few-nodes", 8, 1, 2)                                                             \
+    X(SINGLE_FAULTS, "single-faults", 8, 1, 4)                                                     \
+    X(LIVENESS, "liveness", 3, 1, 5)                                                               \
+    X(CRASHES, "crashes", 2, 1, 4)                                                                 \
+    X(BUSY, "busy", 2, 1, 5)                                                                       \
+    X(DAMAGE, "damage", 3, 1, 1)                                                                   \
+    X(RECOVERY, "recovery", 2, 1, 3)                                                               \
+    X(EVICTION, "eviction", 2, 1, EVICTION_POLICY_COUNT)                                           \
+    X(REAL_ENGINE, "real-engine", 15, 1, 1)
+
+// A pinned value that is drawn from the choice's range.
+#define CHOICE_ANY UINT32_MAX
 
 enum choice {
 #define X(id, name, percent, least, most) CHOICE_##id,
     CHOICE_TABLE(X)
 #undef X
-        CHOICE_COUNT
+        CHOICE_FIRST_LIMIT,
+#ifdef BRUSIO_MUTANTS
+    CHOICE_COUNT = CHOICE_FIRST_LIMIT + LIMIT_COUNT // one for each row of base/limit.h
+#else
+    CHOICE_COUNT = CHOICE_FIRST_LIMIT
+#endif
 };
 
 // A zeroed struct pins nothing.
@@ -64,7 +92,8 @@ static inline void choices_pin(struct choices *choices, enum choice choice, unsi
 }
 
 // Pins a choice that is written as NAME=VALUE, or as NAME, which `is_on` then decides. Returns
-// false if the name or the value is invalid.
+// false if the name or the value is invalid. Turning off "others" turns off every choice that is
+// not pinned yet, except for the random faults.
 bool choices_parse(struct choices *choices, const char *text, bool is_on);
 
 // Returns whether two pinned choices exclude each other, and then sets `pair`.

@@ -15,6 +15,14 @@
 #define CLUSTER_SIM_EPOCHS_MAX (1 << 18)
 #define CLUSTER_SIM_WATCHED_MAX 16
 
+// What clients have to expect. Only a script, which injects one fault at a time, narrows it.
+enum disturbance {
+    DISTURBANCE_ANY,
+    DISTURBANCE_CRASH, // of one node
+    DISTURBANCE_STOP,  // a planned stop or a pause of one node
+    DISTURBANCE_NONE   // no command may fail
+};
+
 struct cluster_sim {
     struct timeline *timeline;
     struct net_sim *net;
@@ -33,6 +41,13 @@ struct cluster_sim {
     bool upgrades;
     uint32_t sync_range_items; // 0: the default
     uint32_t page_entries_max; // of collections; 0: the default
+    bool has_engine;           // the real WAL and memtables run beside the data stores
+    bool takes_snapshots;      // they rely on the real store's immediate visibility of a commit
+    bool clients_hang_up;      // some clients disconnect before their replies
+    bool has_drift;            // a fault has changed the rate of a clock
+    bool may_expire_late;      // all nodes have restarted while a clock was wrong (rule 54)
+    bool has_slot_order;       // some map has ordered pipelines only by slot (rule 72)
+    enum disturbance disturbance;
     struct delay sync;
     unsigned miss_one_in;      // so often a read of a data store misses the page cache; 0: never
     struct delay fetch;        // how long a miss takes

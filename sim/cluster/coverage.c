@@ -146,7 +146,7 @@ static bool message_is_spared(unsigned kind)
     if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER ||
         message_owner(kind) == OWNER_SUBSCRIBERS)
         return true;
-    // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
+    // These follow a pause with a forwarded write, which is rare here and common with `workers`.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
     // Only nodes with a small memory account send this.
@@ -168,6 +168,11 @@ static bool message_is_spared(unsigned kind)
     return message_is_optimistic((enum message_kind)kind);
 }
 
+static bool kind_is_spared(unsigned kind)
+{
+    return kind == COVERAGE_QUORUM_SERVES; // the preset `strong` heals all nodes at once
+}
+
 struct part {
     const char *what;
     const uint64_t *counts;
@@ -181,7 +186,7 @@ unsigned coverage_print(const struct coverage *coverage, FILE *out)
     const struct part parts[] = {
         {"fault", coverage->faults, FAULT_KINDS_OF_PRESETS, fault_text, NULL},
         {"message", coverage->messages, MESSAGE_KIND_COUNT, message_text, message_is_spared},
-        {"met", coverage->kinds, COVERAGE_KIND_COUNT, kind_text, NULL},
+        {"met", coverage->kinds, COVERAGE_KIND_COUNT, kind_text, kind_is_spared},
     };
     unsigned never = 0;
     for (unsigned p = 0; p < sizeof parts / sizeof parts[0]; p++)

@@ -42,6 +42,7 @@
     X(NODE_STARTED_AGAIN, "a node restarts with its data")                                         \
     X(SUSPECT_ADMITTED, "a node serves again after it lost data")                                  \
     X(NODE_WENT_ON, "a paused node resumes")                                                       \
+    X(QUORUM_SERVES, "a quorum serves while the other nodes stay faulty")                          \
     X(FETCHED, "a request waits for the disk")                                                     \
     X(MIN_IN_SYNC, "map: min_in_sync rises above 1")                                               \
     X(TRANSACTION_COMMITTED, "transaction: committed")                                             \

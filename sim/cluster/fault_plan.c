@@ -20,6 +20,18 @@ static const unsigned weights[FAULT_KIND_COUNT] = {
 #undef X
 };
 
+const struct chosen_fault chosen_faults[] = {{CHOICE_INTERVAL, FAULT_POWER_OF_ONE},
+                                             {CHOICE_INTERVAL, FAULT_POWER_LOSS},
+                                             {CHOICE_DAMAGED_PAGES, FAULT_PAGE_DAMAGED},
+                                             {CHOICE_RAISED_EPOCHS, FAULT_RAISED_EPOCH},
+                                             {CHOICE_LONG_STEPS, FAULT_LONG_STEP},
+                                             {CHOICE_SETTINGS, FAULT_SETTINGS},
+                                             {CHOICE_SLOW_LINKS, FAULT_SLOW_LINKS},
+                                             {CHOICE_BIT_ROT, FAULT_BIT_ROT},
+                                             {CHOICE_BIT_ROT, FAULT_SCRUB},
+                                             {CHOICE_UNGUARDED, FAULT_BLACKOUT},
+                                             {.choice = CHOICE_COUNT}};
+
 const char *fault_name(enum fault_kind kind)
 {
     return (unsigned)kind < FAULT_KIND_COUNT ? names[kind] : "none";

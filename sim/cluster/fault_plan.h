@@ -11,6 +11,7 @@
 #ifndef BRUSIO_SIM_CLUSTER_FAULT_PLAN_H
 #define BRUSIO_SIM_CLUSTER_FAULT_PLAN_H
 
+#include "sim/cluster/choices.h"
 #include "sim/cluster/scene.h"
 #include "sim/ports/held_kinds.h"
 
@@ -49,7 +50,8 @@
     X(OLD_COPY, "old copy", 0)              /* of a node's stores is put back */                   \
     X(RAISED_EPOCH, "raised epoch", 0)      /* as a restore does (rule 48) */                      \
     X(LONG_STEP, "long step", 0)            /* one or several, which send BUSY (rule 56) */        \
-    X(SETTINGS, "settings", 0) /* a handover, a regroup, or another lease or option */             \
+    X(SETTINGS, "settings", 0)     /* a handover, a regroup, or another lease or option */         \
+    X(SLOW_LINKS, "slow links", 0) /* to and from one node */                                      \
     X(SCRUB, "scrub", 0)                                                                           \
     X(BIT_ROT, "bit rot", 0)   /* of a few records on one node */                                  \
     X(BLACKOUT, "blackout", 0) /* a power loss of all nodes that spares nothing */
@@ -67,6 +69,12 @@ enum fault_kind {
 
 // The presets `strong`, `commands` and `optimistic` draw only the kinds below this number.
 #define FAULT_KINDS_OF_PRESETS ((unsigned)FAULT_SETTINGS)
+
+// The kinds that a choice adds to a plan. The last row has the choice CHOICE_COUNT.
+extern const struct chosen_fault {
+    enum choice choice;
+    enum fault_kind kind;
+} chosen_faults[];
 
 // "power loss"; never NULL.
 const char *fault_name(enum fault_kind kind);

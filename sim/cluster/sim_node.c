@@ -223,6 +223,11 @@ static void on_fetched(void *context, uint64_t tag)
     after_event(node);
 }
 
+void sim_node_after_call(struct sim_node *node)
+{
+    after_event(node);
+}
+
 void sim_node_report_stall(struct sim_node *node)
 {
     host_on_data_stalled(node->host);
@@ -260,6 +265,10 @@ static void make_stores(struct sim_node *node)
     node->data = store_sim_new(cluster->timeline, rng_u64(&cluster->rng), &cluster->sync);
     if (cluster->steady)
         store_sim_make_steady(node->data);
+    if (cluster->has_engine)
+        store_sim_add_engine(node->data);
+    if (cluster->takes_snapshots)
+        store_sim_set_sight(node->data, STORE_SIM_SEES_COMMITTED);
     node->voter = store_sim_new(cluster->timeline, rng_u64(&cluster->rng), &cluster->sync);
 }
 
@@ -355,7 +364,7 @@ static void end_node(struct sim_node *node, enum ending ending)
 {
     CHECK(node->state != SIM_NODE_DEAD);
     drop_process(node);
-    if (ending != ENDING_CRASH && node->cluster->steady)
+    if (ending != ENDING_CRASH && (node->cluster->steady || node->cluster->has_engine))
         lose_unsynced(node, ending == ENDING_POWER_LUCKY);
     else
         crash_store(node, node->data);

@@ -55,6 +55,9 @@ struct sim_node {
     uint64_t epoch_seen; // since its start
     // The time on its clock since which its map has lacked a keyspace, or 0.
     uint64_t outdated_since_us;
+    // The last single pause that has outlasted its lease.
+    uint64_t lapsed_from_us;
+    uint64_t lapsed_until_us;
     struct watcher_sim watcher;
     struct long_steps long_steps;
     struct exit_notice notice; // of an earlier process (notifier_sim.h)
@@ -95,6 +98,9 @@ void sim_node_lose_power(struct sim_node *node, bool lucky);
 // Stops the process of a running node, and continues that of a stopped one.
 void sim_node_stop(struct sim_node *node);
 void sim_node_continue(struct sim_node *node);
+
+// Ends the turn of a running node whose host was called directly, as the HTTP server does.
+void sim_node_after_call(struct sim_node *node);
 
 // Tells a running node that its data store has a write stall, and that the flush has advanced.
 void sim_node_report_stall(struct sim_node *node);

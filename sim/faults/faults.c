@@ -156,6 +156,7 @@ static bool set_clock_rate(struct faults *faults, const struct fault *fault, str
                                         : (int32_t)draw - FAULTS_RATE_PPM_MAX;
     cluster_sim_trace(faults->cluster, "node %u: clock at %d ppm", node->index + 1, (int)rate);
     clock_sim_set_rate(node->clock, rate);
+    faults->cluster->has_drift = true;
     return true;
 }
 
@@ -206,6 +207,25 @@ static bool split(struct faults *faults, struct fault_event *event, struct rng *
     if (event->from == 0 || event->to == 0)
         return false;
     cut_parts(event, true);
+    return true;
+}
+
+void faults_delay_links(const struct sim_node *node, uint64_t extra_us)
+{
+    const struct cluster_sim *cluster = node->cluster;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (i == node->index)
+            continue;
+        net_sim_delay(cluster->net, node->store_id, cluster->nodes[i].store_id, extra_us);
+        net_sim_delay(cluster->net, cluster->nodes[i].store_id, node->store_id, extra_us);
+    }
+}
+
+static bool slow_links(struct fault_event *event, struct rng *rng)
+{
+    const struct sim_node *node = fault_node(event->faults, event->fault, rng);
+    event->from = UINT32_C(1) << node->index;
+    faults_delay_links(node, rng_below(rng, SECOND_US / 2));
     return true;
 }
 
@@ -377,6 +397,8 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return take_long(faults, event->fault, rng);
     case FAULT_SETTINGS:
         return fault_settings(faults, rng);
+    case FAULT_SLOW_LINKS:
+        return slow_links(event, rng);
     case FAULT_SCRUB:
         return fault_scrub(faults, event->fault, rng);
     case FAULT_BIT_ROT:
@@ -409,6 +431,9 @@ static void end_fault(struct fault_event *event)
     case FAULT_PAIR_APART:
     case FAULT_CUT_OFF:
         cut_parts(event, false);
+        break;
+    case FAULT_SLOW_LINKS:
+        faults_delay_links(&faults->cluster->nodes[__builtin_ctz(event->from)], 0);
         break;
     case FAULT_NET_STORM:
         net_sim_set_faults(faults->cluster->net, &faults->net);
@@ -478,6 +503,7 @@ static void on_begin(void *context, void *argument)
     if (!take_effect(event, &rng))
         return;
     faults->cluster->coverage.faults[event->fault->kind]++;
+    faults->effective[event->fault->round] |= FAULT_KIND_BIT(event->fault->kind);
     event->going_on = true;
     event->event = timeline_add(timeline_of(faults),
                                 timeline_now_us(timeline_of(faults)) + event->fault->lasts_us,

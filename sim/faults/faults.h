@@ -80,8 +80,9 @@ struct faults {
     struct stop_all stop_all;
     struct disk_loop disk_loop;
     struct old_copy copy;
-    uint32_t away;   // nodes that do not start again, one bit for each index
-    bool must_serve; // the cluster, as it is once faults have stopped
+    uint64_t effective[FAULT_ROUNDS_MAX]; // the kinds that took effect, as FAULT_KIND_BIT
+    uint32_t away;                        // nodes that do not start again, one bit for each index
+    bool must_serve;                      // the cluster, as it is once faults have stopped
 };
 
 void faults_init(struct faults *faults, struct cluster_sim *cluster, const struct fault_plan *plan,
@@ -113,6 +114,9 @@ void old_copy_release(struct old_copy *copy);
 
 // Returns a read-only store with the metadata table `meta`, which it borrows.
 struct store faults_metadata_store(struct pairs *meta);
+
+// Adds a delay to all links of a node, in both directions. 0 removes it.
+void faults_delay_links(const struct sim_node *node, uint64_t extra_us);
 
 // Starts what is dead, and what was removed, anew.
 void faults_restart(struct faults *faults);

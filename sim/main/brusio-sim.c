@@ -1,5 +1,7 @@
 // The simulator: whole clusters in virtual time, one seed each.
 
+#include "base/check.h"
+#include "sim/cluster/pair_coverage.h"
 #include "sim/runs/strong_pool.h"
 #include "sim/runs/strong_shrink.h"
 #include "sim/main/sim_check.h"
@@ -7,7 +9,7 @@
 #include "sim/main/sim_epidemic.h"
 #include "sim/main/sim_guests.h"
 #include "sim/main/sim_progress.h"
-#include "sim/main/sim_scenarios.h"
+#include "sim/main/presets.h"
 #include "sim/main/sim_shards.h"
 #include "sim/main/sim_sync.h"
 
@@ -20,7 +22,8 @@ enum { STEPS_MAX = 20000, NODES_LEAST = 3, NODES_MOST = 16, MEMBERS_MOST = 12 };
 
 struct options {
     const struct sim_command *command;
-    struct choices preset; // what the command pins
+    struct sim_command scripted; // of a preset that runs a script
+    struct choices preset;       // what the command pins
     struct strong_run_setting setting;
     uint64_t last;
     unsigned jobs;
@@ -40,6 +43,8 @@ struct totals {
     uint64_t messages;
     uint64_t events;
     struct coverage coverage;
+    struct pair_coverage pairs;
+    uint64_t reached[LIMIT_COUNT];
     uint64_t excused[EXCUSE_COUNT];
     uint64_t failed;
     uint64_t failed_seed; // the lowest
@@ -125,7 +130,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                               "bit-rot,zones=3"),
     [OPTION_WITHOUT] = SPEC_TEXT("without", "F",
                                  "turn off these choices, or skip these faults\n"
-                                 "of the plan, by number: jobs,3,7-12"),
+                                 "of the plan, by number: jobs,3,7-12. `others`\n"
+                                 "turns off all choices that no option names"),
     [OPTION_ONLY] = SPEC_TEXT("only", "K",
                               "inject only these kinds of faults, on a reliable\n"
                               "network: stop-of-all, disk-lost-in-a-loop,\n"
@@ -240,27 +246,43 @@ static const struct sim_command optimistic_command = {
 
 static const struct sim_command run_command = {
     .name = "run",
-    .usage =
-        "Usage: brusio-sim run --seeds A..B [--jobs J] [--with C] [--without C] [--verbose]\n"
-        "       brusio-sim run --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
-        "\n"
-        "Runs clusters in which each seed chooses its settings, workloads and faults\n"
-        "independently. `strong`, `commands` and `optimistic` are presets of this command. It\n"
-        "adds pipelines, client-side caches, job queues, renames, expiry, eviction, changes of\n"
-        "settings, bit rot, and power losses that spare no node.\n",
+    .usage = "Usage: brusio-sim run --seeds A..B [--jobs J] [--with C] [--without C] [--verbose]\n"
+             "       brusio-sim run --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+             "\n"
+             "Runs clusters in which each seed chooses its settings, workloads and faults\n"
+             "independently. The other commands that inject faults into a cluster are presets of\n"
+             "this one. In mutants builds, a seed also shrinks internal limits.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,
     .take = take,
 };
 
-// A preset has one main workload, and none of the choices from CHOICE_COUNTERS on.
+// The seed still chooses the primaries, the cache misses and the ranges of catch-up.
+static void select_script(const struct preset *preset, struct options *out)
+{
+    struct choices *pinned = &out->setting.pinned;
+    out->scripted = run_command;
+    out->scripted.name = preset->name;
+    out->scripted.usage = preset->usage;
+    out->command = &out->scripted;
+    CHECK(parse_list("random-faults,others", false, &out->setting));
+    CHECK(parse_list(preset->choices, true, &out->setting));
+    pinned->is_pinned[CHOICE_ONE_PRIMARY] = false;
+    pinned->is_pinned[CHOICE_MISS_ONE_IN] = false;
+    pinned->is_pinned[CHOICE_RANGE_ITEMS] = false;
+    out->preset = *pinned;
+}
+
+// Any other preset has one main workload, and none of the choices from CHOICE_COUNTERS on.
 static void select_command(const char *name, struct options *out)
 {
     bool optimistic = strcmp(name, optimistic_command.name) == 0;
     bool commands = strcmp(name, commands_command.name) == 0;
     out->command = &run_command;
-    if (strcmp(name, run_command.name) == 0)
+    if (preset_named(name) != NULL)
+        select_script(preset_named(name), out);
+    if (strcmp(name, out->command->name) == 0)
         return;
     out->command = optimistic ? &optimistic_command
                    : commands ? &commands_command
@@ -317,7 +339,7 @@ static void print_pinned(const struct choices *preset, const struct choices *pin
             (preset->is_pinned[choice] && preset->of[choice] == pinned->of[choice]))
             continue;
         printf("%s%s", before, choice_name(choice));
-        if (pinned->of[choice] > 1)
+        if (is_on && pinned->of[choice] != CHOICE_ANY)
             printf("=%u", pinned->of[choice]);
         before = ",";
     }
@@ -365,7 +387,44 @@ static void print_totals(const struct totals *totals)
                excuse_row(excuse));
 }
 
+// Returns the number of pairs that have not met.
+static unsigned print_mix(const struct totals *totals)
+{
+    printf("healed quorums that served: %" PRIu64 "\n",
+           totals->coverage.kinds[COVERAGE_QUORUM_SERVES]);
+    for (unsigned i = CHOICE_FIRST_LIMIT; i < CHOICE_COUNT; i++)
+        printf("%s%" PRIu64 " %s%s", i == CHOICE_FIRST_LIMIT ? "seeds that reached a limit: " : "",
+               totals->reached[i - CHOICE_FIRST_LIMIT], choice_name((enum choice)i),
+               i + 1 < CHOICE_COUNT ? ", " : "\n");
+    return pair_coverage_print(&totals->pairs, totals->options->coverage, stdout);
+}
+
 // --- runs
+
+static bool take_scripted(void *context, uint64_t seed, const struct strong_run_result *result)
+{
+    struct totals *totals = context;
+    const char *fault = result->fault != NULL ? result->fault : "an unknown fault";
+    totals->seeds++;
+    totals->failed += !result->passed;
+    sim_progress_count(totals->options->setting.seed, totals->options->last);
+    if (!result->passed)
+        printf("seed %" PRIu64 " failed with %s: %s\n", seed, fault, result->violation);
+    else if (totals->options->verbose && result->outcome[0] != '\0')
+        printf("seed %" PRIu64 ": %s\n", seed, result->outcome);
+    else if (totals->options->verbose)
+        printf("seed %" PRIu64 " passed, ending with %s\n", seed, fault);
+    return true;
+}
+
+static int run_scripted(const struct options *options)
+{
+    struct totals totals = {.options = options};
+    strong_pool_run(&options->setting, options->last, options->jobs, take_scripted, &totals);
+    printf("%" PRIu64 " seeds passed, %" PRIu64 " failed\n", totals.seeds - totals.failed,
+           totals.failed);
+    return totals.failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
 
 static bool take_result(void *context, uint64_t seed, const struct strong_run_result *result)
 {
@@ -377,6 +436,10 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
         totals->excused[i] += result->excuses[i];
         is_excused |= result->excuses[i];
     }
+    for (unsigned round = 0; round < FAULT_ROUNDS_MAX; round++)
+        pair_coverage_add(&totals->pairs, &result->choices, result->faults[round]);
+    for (unsigned i = 0; i < LIMIT_COUNT; i++)
+        totals->reached[i] += result->reached[i];
     totals->virtual_us += result->virtual_us;
     totals->operations += result->operations;
     totals->epochs += result->epochs;
@@ -414,6 +477,8 @@ static int run_seeds(const struct options *options)
         return EXIT_FAILURE;
     }
     print_totals(&totals);
+    if (options->command == &run_command)
+        return print_mix(&totals) > 0 && options->coverage ? EXIT_FAILURE : EXIT_SUCCESS;
     return options->coverage && coverage_print(&totals.coverage, stdout) > 0 ? EXIT_FAILURE
                                                                              : EXIT_SUCCESS;
 }
@@ -459,8 +524,11 @@ static enum sim_reading read_options(int count, char **arguments, struct options
     out->verbose = numbers[OPTION_VERBOSE] != 0;
     if (out->setting.seed > out->last)
         return sim_command_refuse(command, "--seeds is missing");
-    if (out->setting.seed != out->last && (out->shrink || out->plan || out->setting.trace))
+    if (out->setting.seed != out->last &&
+        (out->shrink || out->plan || (out->setting.trace && command != &out->scripted)))
         return sim_command_refuse(command, "--shrink, --plan and --trace need a single seed");
+    if (out->setting.nodes > 0)
+        choices_pin(&out->setting.pinned, CHOICE_FEW_NODES, 0);
     if (choices_find_conflict(&out->setting.pinned, pair)) {
         char reason[128];
         snprintf(reason, sizeof reason, "%s cannot run together with %s", choice_name(pair[0]),
@@ -473,8 +541,8 @@ static enum sim_reading read_options(int count, char **arguments, struct options
         (out->coverage || out->setting.nodes > MEMBERS_MOST))
         return sim_command_refuse(command,
                                   "optimistic runs allow at most 12 nodes and no --coverage");
-    if (command != &strong_command && out->coverage)
-        return sim_command_refuse(command, "--coverage applies only to `brusio-sim strong`");
+    if (command != &strong_command && command != &run_command && out->coverage)
+        return sim_command_refuse(command, "--coverage applies only to `strong` and `run`");
     return SIM_READ;
 }
 
@@ -488,7 +556,9 @@ static int run_cluster(int count, char **arguments)
         strong_run_print_plan(&options.setting);
         return EXIT_SUCCESS;
     }
-    return options.shrink ? shrink(&options) : run_seeds(&options);
+    if (options.shrink)
+        return shrink(&options);
+    return options.command == &options.scripted ? run_scripted(&options) : run_seeds(&options);
 }
 
 int main(int count, char **arguments)
@@ -496,14 +566,13 @@ int main(int count, char **arguments)
     static const struct {
         const char *name;
         int (*run)(int count, char **arguments); // the name is the first argument
-    } commands[] = {
-        {"strong", run_cluster},    {"optimistic", run_cluster},  {"--help", run_cluster},
-        {"check", sim_check},       {"sync", sim_sync},           {"epidemic", sim_epidemic},
-        {"guests", sim_guests},     {"liveness", sim_liveness},   {"commands", run_cluster},
-        {"recovery", sim_recovery}, {"jobs", sim_jobs},           {"busy", sim_busy},
-        {"crashes", sim_crashes},   {"clocks", sim_clocks},       {"connections", sim_connections},
-        {"damage", sim_damage},     {"pipelines", sim_pipelines}, {"expiry", sim_expiry},
-        {"shards", sim_shards},     {"eviction", sim_eviction},   {"run", run_cluster}};
+    } commands[] = {{"strong", run_cluster}, {"optimistic", run_cluster},
+                    {"--help", run_cluster}, {"check", sim_check},
+                    {"sync", sim_sync},      {"epidemic", sim_epidemic},
+                    {"guests", sim_guests},  {"commands", run_cluster},
+                    {"shards", sim_shards},  {"run", run_cluster}};
+    if (count >= 2 && preset_named(arguments[1]) != NULL)
+        return run_cluster(count - 1, arguments + 1);
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

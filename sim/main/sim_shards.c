@@ -34,8 +34,8 @@ int sim_shards(int count, char **arguments)
         return sim_command_status(reading);
     struct shard_result result;
     shard_run(numbers[OPTION_SEED], (unsigned)numbers[OPTION_NODES], &result);
-    if (result.script.violation[0] != '\0') {
-        fprintf(stderr, "brusio-sim: %s\n", result.script.violation);
+    if (result.violation[0] != '\0') {
+        fprintf(stderr, "brusio-sim: %s\n", result.violation);
         return EXIT_FAILURE;
     }
     printf("{\"nodes\":%" PRIu64 ",\"shards\":%u,\"packets\":%.3f,\"fsyncs\":%.3f,\"maps\":%" PRIu64

@@ -1,5 +1,6 @@
-#include "sim/runs/busy_run.h"
+// One run in which nodes take long steps while clients increment a counter (rule 56).
 
+#include "sim/runs/scripted_run.h"
 #include "sim/runs/counter_load.h"
 
 #include <stdlib.h>
@@ -24,13 +25,13 @@ struct run {
 
 static bool is_up(const struct run *run, const struct sim_node *node)
 {
-    return cluster_map_node_of_store(cluster_sim_map(&run->script.cluster), node->store_id)
-               ->state == NODE_UP;
+    return cluster_map_node_of_store(cluster_sim_map(run->script.cluster), node->store_id)->state ==
+           NODE_UP;
 }
 
 static struct sim_node *other_than(struct run *run, const struct sim_node *node)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     uint64_t offset = 1 + rng_below(&run->script.rng, cluster->node_count - 1);
     return &cluster->nodes[(node->index + offset) % cluster->node_count];
 }
@@ -38,7 +39,7 @@ static struct sim_node *other_than(struct run *run, const struct sim_node *node)
 static void await_steps(struct run *run, const struct sim_node *node)
 {
     while ((node->long_steps.left > 0 || long_step_is_running(node)) &&
-           run->script.cluster.violation == NULL)
+           run->script.cluster->violation == NULL)
         scripted_run_wait(&run->script, POLL_MS, POLL_MS);
 }
 
@@ -47,7 +48,7 @@ static void await_down(struct run *run, const struct sim_node *node, unsigned wa
     for (unsigned ms = 0; ms < wait_ms_max && is_up(run, node); ms += POLL_MS)
         scripted_run_wait(&run->script, POLL_MS, POLL_MS);
     if (is_up(run, node))
-        cluster_sim_violation(&run->script.cluster, "node %u is still up after %u ms",
+        cluster_sim_violation(run->script.cluster, "node %u is still up after %u ms",
                               node->index + 1, wait_ms_max);
 }
 
@@ -55,7 +56,7 @@ static void await_down(struct run *run, const struct sim_node *node, unsigned wa
 static void run_calmly(struct run *run, struct sim_node *first, struct sim_node *second)
 {
     struct scripted_run *script = &run->script;
-    uint64_t epoch = cluster_sim_map(&script->cluster)->epoch;
+    uint64_t epoch = cluster_sim_map(script->cluster)->epoch;
     uint64_t most_us = rng_one_in(&script->rng, 2) ? STEP_US_MOST : 10 * STEP_US_LEAST;
     run->load.allows_errors = false;
     long_steps_plan(first, 1 + (unsigned)rng_below(&script->rng, 6), STEP_US_LEAST, most_us);
@@ -63,8 +64,8 @@ static void run_calmly(struct run *run, struct sim_node *first, struct sim_node 
     await_steps(run, first);
     await_steps(run, second);
     scripted_run_wait(script, 6000, 6000);
-    if (cluster_sim_map(&script->cluster)->epoch != epoch)
-        cluster_sim_violation(&script->cluster, "long steps have changed the cluster map");
+    if (cluster_sim_map(script->cluster)->epoch != epoch)
+        cluster_sim_violation(script->cluster, "long steps have changed the cluster map");
     run->load.allows_errors = true;
 }
 
@@ -110,7 +111,7 @@ static const char *run_repeated(struct run *run, struct sim_node *node)
 static const char *run_stalled(struct run *run, struct sim_node *node)
 {
     struct scripted_run *script = &run->script;
-    uint64_t epoch = cluster_sim_map(&script->cluster)->epoch;
+    uint64_t epoch = cluster_sim_map(script->cluster)->epoch;
     uint64_t stall_us = STALL_US_LEAST + rng_below(&script->rng, STALL_US_MOST - STALL_US_LEAST);
     run->load.allows_errors = false;
     store_sim_set_sync(node->data, &(struct delay){.us_min = stall_us, .us_max = stall_us});
@@ -121,29 +122,28 @@ static const char *run_stalled(struct run *run, struct sim_node *node)
             sim_node_report_stall(node);
         scripted_run_wait(script, POLL_MS, POLL_MS);
     }
-    if (cluster_sim_map(&script->cluster)->epoch != epoch)
-        cluster_sim_violation(&script->cluster, "a write stall has changed the cluster map");
+    if (cluster_sim_map(script->cluster)->epoch != epoch)
+        cluster_sim_violation(script->cluster, "a write stall has changed the cluster map");
     run->load.allows_errors = true;
     return "a write stall";
 }
 
-void busy_run(uint64_t seed, bool traces, struct scripted_result *out)
+static void play(void *state)
 {
-    static const char *(*const rounds[])(struct run *, struct sim_node *) = {
+    static const char *(*const rounds[ROUNDS])(struct run *, struct sim_node *) = {
         run_healthy, run_degraded, run_frozen, run_repeated, run_stalled};
-    struct run *run = memory_zeroed(1, sizeof *run);
-    struct cluster_sim *cluster = &run->script.cluster;
-    scripted_run_init(&run->script, seed, traces);
-    scripted_run_form(&run->script, 5);
-    counter_load_start(&run->load, &run->script);
-    out->fault = "no fault";
-    for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++) {
-        scripted_run_wait(&run->script, 6000, 7000);
-        out->fault = rounds[(seed + i) % (sizeof rounds / sizeof *rounds)](
-            run, scripted_run_choose_victim(&run->script));
-        scripted_run_repair(&run->script);
+    struct run *run = state;
+    struct scripted_run *script = &run->script;
+    counter_load_start(&run->load, script);
+    for (unsigned i = 0; i < ROUNDS && script->cluster->violation == NULL; i++) {
+        scripted_run_wait(script, 6000, 7000);
+        workloads_schedule(script->workloads, 20, 5000);
+        script->fault =
+            rounds[(script->variant + i) % ROUNDS](run, scripted_run_choose_victim(script));
+        scripted_run_repair(script);
     }
-    run->load.has_ended = true;
-    scripted_run_end(&run->script, out);
-    free(run);
+    counter_load_stop(&run->load);
 }
+
+const struct script busy_script = {CHOICE_BUSY, sizeof(struct run), scripted_run_use_one_primary,
+                                   play};

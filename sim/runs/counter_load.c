@@ -13,7 +13,7 @@ static void on_reply(void *context, const struct reply *reply)
 {
     struct counter_client *client = context;
     struct counter_load *load = client->load;
-    struct cluster_sim *cluster = &load->script->cluster;
+    struct cluster_sim *cluster = load->script->cluster;
     struct result result;
     enum err error = redis_call_result(reply, &result);
     if (load->has_ended)
@@ -49,11 +49,19 @@ static void send_request(void *context, void *argument)
                     client->is_write ? "incr" : "get");
 }
 
+void counter_load_stop(struct counter_load *load)
+{
+    load->has_ended = true;
+    scripted_run_wait(load->script, 2000, 2000);
+    scripted_run_delete(load->script, "n");
+}
+
 void counter_load_start(struct counter_load *load, struct scripted_run *script)
 {
     *load = (struct counter_load){.script = script, .allows_errors = true};
-    for (unsigned i = 0; i < script->cluster.node_count; i++) {
-        load->clients[i] = (struct counter_client){.load = load, .node = &script->cluster.nodes[i]};
+    for (unsigned i = 0; i < script->cluster->node_count; i++) {
+        load->clients[i] =
+            (struct counter_client){.load = load, .node = &script->cluster->nodes[i]};
         send_request(&load->clients[i], NULL);
     }
 }

@@ -18,10 +18,12 @@ struct counter_load {
     uint64_t highest;    // value of the counter in any reply
     uint64_t increments; // that were sent
     bool allows_errors;  // also for the clients of running nodes
-    bool has_ended;      // set it before the cluster is released
+    bool has_ended;
 };
 
 // Borrows `script`, whose cluster has formed. Errors are allowed at first.
 void counter_load_start(struct counter_load *load, struct scripted_run *script);
+// Stops the clients, and deletes the counter.
+void counter_load_stop(struct counter_load *load);
 
 #endif

@@ -1,5 +1,6 @@
-#include "sim/runs/crash_run.h"
+// Crashes processes whose exit notices are prompt, late, repeated or lost (rule 65).
 
+#include "sim/runs/scripted_run.h"
 #include "sim/cluster/notifier_sim.h"
 #include "sim/runs/counter_load.h"
 #include "sim/runs/redis_call.h"
@@ -16,12 +17,12 @@ struct run {
 
 static const struct replica_set *replicas(const struct run *run)
 {
-    return &cluster_sim_map(&run->script.cluster)->keyspaces[0].sets[0];
+    return &cluster_sim_map(run->script.cluster)->keyspaces[0].sets[0];
 }
 
 static struct sim_node *node_after(struct run *run, const struct sim_node *node)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     return &cluster->nodes[(node->index + 1) % cluster->node_count];
 }
 
@@ -41,7 +42,7 @@ static void expect_write(struct run *run, struct sim_node *gateway, unsigned wai
     for (unsigned ms = 0; ms < wait_ms_max && !run->has_written; ms++)
         scripted_run_wait(&run->script, 1, 1);
     if (!run->has_written)
-        cluster_sim_violation(&run->script.cluster, "writes have paused for more than %u ms",
+        cluster_sim_violation(run->script.cluster, "writes have paused for more than %u ms",
                               wait_ms_max);
 }
 
@@ -72,7 +73,7 @@ static const char *run_lost(struct run *run, struct sim_node *node)
 // The new process is cut off, so only its lease keeps it from serving stale reads.
 static const char *run_late(struct run *run, struct sim_node *node)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     run->load.clients[node->index].only_reads = true;
     crash_with_notice(node);
     scripted_run_repair(&run->script);
@@ -102,7 +103,7 @@ static void check_is_not_down(void *context, struct sim_node *node, bool is_even
 
 static const char *run_restarts(struct run *run, struct sim_node *node)
 {
-    run->script.cluster.watch = check_is_not_down;
+    run->script.cluster->watch = check_is_not_down;
     for (unsigned i = 0; i < RESTARTS; i++) {
         notifier_sim_crash(node);
         scripted_run_start(node);
@@ -110,14 +111,14 @@ static const char *run_restarts(struct run *run, struct sim_node *node)
         notifier_sim_send(node);
         scripted_run_wait(&run->script, 300, 600);
     }
-    run->script.cluster.watch = NULL;
+    run->script.cluster->watch = NULL;
     return "notices that race with restarts";
 }
 
 // Without writes, every replica must stay in sync, so that any of them can serve (rule 17).
 static const char *run_all(struct run *run, struct sim_node *node)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     for (unsigned i = 0; i < cluster->node_count; i++)
         run->load.clients[i].only_reads = true;
     scripted_run_wait(&run->script, 50, 100);
@@ -132,23 +133,27 @@ static const char *run_all(struct run *run, struct sim_node *node)
     return "crashes of all nodes";
 }
 
-void crash_run(uint64_t seed, bool traces, struct scripted_result *out)
+static void play(void *state)
 {
     static const char *(*const rounds[])(struct run *, struct sim_node *) = {
-        run_prompt, run_lost, run_late, run_restarts, run_all};
+        run_prompt, run_lost, run_late, run_restarts};
     const size_t round_count = sizeof rounds / sizeof *rounds;
-    struct run *run = memory_zeroed(1, sizeof *run);
-    scripted_run_init(&run->script, seed, traces);
-    scripted_run_form(&run->script, 5);
-    counter_load_start(&run->load, &run->script);
-    out->fault = "no fault";
-    for (size_t i = 0; i < round_count && run->script.cluster.violation == NULL; i++) {
-        scripted_run_wait(&run->script, 1000, 2000);
-        out->fault =
-            rounds[(seed + i) % round_count](run, scripted_run_choose_victim(&run->script));
-        scripted_run_repair(&run->script);
+    struct run *run = state;
+    struct scripted_run *script = &run->script;
+    counter_load_start(&run->load, script);
+    // This round comes first, because the workloads' keys cause writes in the background.
+    script->fault = run_all(run, scripted_run_choose_victim(script));
+    scripted_run_repair(script);
+    for (size_t i = 0; i < round_count && script->cluster->violation == NULL; i++) {
+        workloads_schedule(script->workloads, 30, 2500);
+        scripted_run_wait(script, 1000, 2000);
+        script->fault =
+            rounds[(script->variant + i) % round_count](run, scripted_run_choose_victim(script));
+        scripted_run_repair(script);
     }
-    run->load.has_ended = true;
-    scripted_run_end(&run->script, out);
-    free(run);
+    counter_load_stop(&run->load);
+    scripted_run_delete(script, "k");
 }
+
+const struct script crash_script = {CHOICE_CRASHES, sizeof(struct run),
+                                    scripted_run_use_one_primary, play};

@@ -69,7 +69,7 @@ static struct answer call(struct damage_load *load, struct sim_node *node, const
 static void write_surely(struct damage_load *load, const char *command, const char *key,
                          const char *rest)
 {
-    struct cluster_sim *cluster = &load->script->cluster;
+    struct cluster_sim *cluster = load->script->cluster;
     for (unsigned i = 0; i < ATTEMPTS_MAX && cluster->violation == NULL; i++) {
         if (call(load, scripted_run_any_node(load->script), command, key, rest).error == ERR_OK)
             return;
@@ -127,14 +127,14 @@ static void on_incremented(void *context, const struct reply *reply)
     if (answer.error != ERR_OK)
         counter->in_doubt += answer.error != ERR_NETWORK;
     else if (answer.number - counter->acknowledged - 1 > counter->in_doubt)
-        cluster_sim_violation(&script->cluster, "a counter goes from %llu to %llu",
+        cluster_sim_violation(script->cluster, "a counter goes from %llu to %llu",
                               (unsigned long long)counter->acknowledged,
                               (unsigned long long)answer.number);
     else
         counter->acknowledged = answer.number;
     uint64_t gap_us = rng_one_in(&script->rng, 3) ? rng_below(&script->rng, COUNTER_GAP_US_MAX) : 0;
     if (!counter->load->has_ended)
-        timeline_add(script->cluster.timeline, scripted_run_now_us(script) + 1 + gap_us, increment,
+        timeline_add(script->cluster->timeline, scripted_run_now_us(script) + 1 + gap_us, increment,
                      counter, NULL);
 }
 

@@ -1,5 +1,12 @@
-#include "sim/runs/damage_run.h"
+// Silently drops, reverts and corrupts stored records while clients write and nodes restart.
+//
+// The run fails in these cases (rules 60 to 64):
+//  1. A read returns a wrong value, although the record fails its checksum or the node has marked
+//     the slot as damaged.
+//  2. After a scrub, any node lacks an acknowledged write of which an intact copy existed.
+//  3. A key without an intact copy reads as anything but an error, or cannot be deleted.
 
+#include "sim/runs/scripted_run.h"
 #include "base/check.h"
 #include "core/strong/strong_state.h"
 #include "sim/runs/damage_load.h"
@@ -82,7 +89,7 @@ static void stop(struct run *run, struct sim_node *node)
 
 static void restart_some(struct run *run)
 {
-    for (unsigned left = draw(run, 3); left > 0 && run->script.cluster.violation == NULL; left--) {
+    for (unsigned left = draw(run, 3); left > 0 && run->script.cluster->violation == NULL; left--) {
         scripted_run_wait(&run->script, 0, 30);
         stop(run, scripted_run_any_node(&run->script));
         scripted_run_wait(&run->script, 0, 1500);
@@ -93,8 +100,8 @@ static void restart_some(struct run *run)
 // Restarts the running nodes, which empties their journals.
 static void restart_running(struct run *run)
 {
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
-        struct sim_node *node = &run->script.cluster.nodes[i];
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
+        struct sim_node *node = &run->script.cluster->nodes[i];
         if (node->state != SIM_NODE_DEAD) {
             sim_node_crash(node);
             scripted_run_start(node);
@@ -149,8 +156,8 @@ static void read_during_repair(struct run *run)
 
 static void damage_all_nodes(struct run *run)
 {
-    for (unsigned i = 0; i < 4 * run->script.cluster.node_count; i++)
-        harm_key(run, &run->script.cluster.nodes[i / 4], take_key(run, true),
+    for (unsigned i = 0; i < 4 * run->script.cluster->node_count; i++)
+        harm_key(run, &run->script.cluster->nodes[i / 4], take_key(run, true),
                  draw(run, HARM_COUNT));
     restart_some(run);
 }
@@ -169,9 +176,9 @@ static void overwrite_damage(struct run *run)
 static void harm_all_but(struct run *run, const struct sim_node *spared, unsigned key,
                          enum harm harm)
 {
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++)
-        if (&run->script.cluster.nodes[i] != spared)
-            harm_key(run, &run->script.cluster.nodes[i], key, harm);
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++)
+        if (&run->script.cluster->nodes[i] != spared)
+            harm_key(run, &run->script.cluster->nodes[i], key, harm);
 }
 
 static void spare_an_absent_node(struct run *run)
@@ -191,7 +198,7 @@ static void spare_an_absent_node(struct run *run)
 
 static struct sim_node *primary_of(struct run *run, unsigned key)
 {
-    struct sim_node *node = run->script.cluster.nodes;
+    struct sim_node *node = run->script.cluster->nodes;
     struct store_key name;
     damage_load_key_name(key, &name);
     while (!strong_is_primary(host_strong(node->host), 0, store_key_slot(store_key_slice(&name))))
@@ -204,7 +211,7 @@ static void spare_a_crashed_primary(struct run *run)
 {
     unsigned key = take_key(run, false);
     struct sim_node *primary = primary_of(run, key);
-    struct sim_node *follower = cluster_sim_other(&run->script.cluster, primary->index);
+    struct sim_node *follower = cluster_sim_other(run->script.cluster, primary->index);
     sim_node_stop(follower);
     damage_load_begin_write(&run->load, primary, key);
     scripted_run_wait(&run->script, 200, 200);
@@ -221,7 +228,7 @@ static void damage_what_was_missed(struct run *run)
     stop(run, absent);
     for (unsigned left = WRITES; left > 0; left--)
         damage_load_write(&run->load, take_key(run, false), draw(run, 6) == 0);
-    struct sim_node *node = cluster_sim_other(&run->script.cluster, absent->index);
+    struct sim_node *node = cluster_sim_other(run->script.cluster, absent->index);
     scripted_run_wait(&run->script, 1000, 1000);
     for (unsigned i = 0; i < WRITES / 2; i++)
         harm_key(run, node, (run->next_key + DAMAGE_KEYS - i) % DAMAGE_KEYS, draw(run, HARM_COUNT));
@@ -233,10 +240,10 @@ static void lose_a_key(struct run *run)
     unsigned key = take_key(run, true);
     harm_all_but(run, NULL, key, CORRUPT);
     restart_some(run);
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++)
-        if (damage_load_read(&run->load, &run->script.cluster.nodes[i], key) ||
-            !damage_load_read(&run->load, &run->script.cluster.nodes[i], (key + 4) % DAMAGE_KEYS))
-            cluster_sim_violation(&run->script.cluster, "not exactly the lost key %u fails", key);
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++)
+        if (damage_load_read(&run->load, &run->script.cluster->nodes[i], key) ||
+            !damage_load_read(&run->load, &run->script.cluster->nodes[i], (key + 4) % DAMAGE_KEYS))
+            cluster_sim_violation(run->script.cluster, "not exactly the lost key %u fails", key);
     damage_load_write(&run->load, key, draw(run, 2) == 0);
 }
 
@@ -274,7 +281,7 @@ static void check_node(struct run *run, struct sim_node *node)
 
 static const char *run_round(struct run *run)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     const struct round_kind *kind =
         &round_kinds[draw(run, sizeof round_kinds / sizeof *round_kinds)];
     pairs_copy(&run->former, store_sim_durable(cluster->nodes[0].data, STORE_RECORDS));
@@ -290,27 +297,26 @@ static const char *run_round(struct run *run)
     return kind->name;
 }
 
-void damage_run(uint64_t seed, bool traces, struct scripted_result *out)
+static void prepare(struct scripted_run *script)
 {
-    struct run *run = memory_zeroed(1, sizeof *run);
-    struct cluster_sim *cluster = &run->script.cluster;
-    scripted_run_init(&run->script, seed, traces);
-    cluster->primaries = draw(run, 3) == 0 ? PRIMARIES_SPREAD : PRIMARIES_ONE;
-    cluster->sync_range_items = 3 * draw(run, 3);
-    cluster->has_bit_rot = true;
-    cluster->page_entries_max = 4;
-    cluster->miss_one_in = 4 * draw(run, 2);
-    cluster->fetch = (struct delay){.us_min = 50, .us_max = 3000};
+    script->cluster->has_bit_rot = true;
+    script->cluster->page_entries_max = 4;
+    script->node_count = 3 + (unsigned)rng_below(&script->rng, 2);
+    script->ends_run = true;
+}
+
+static void play(void *state)
+{
+    struct run *run = state;
+    struct cluster_sim *cluster = run->script.cluster;
     pairs_init(&run->former);
-    scripted_run_form(&run->script, 4);
     damage_load_start(&run->load, &run->script);
-    out->fault = "no fault";
     for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++)
-        out->fault = run_round(run);
+        run->script.fault = run_round(run);
     run->load.has_ended = true;
     if (cluster->violation == NULL)
         replica_checks(cluster);
-    scripted_run_end(&run->script, out);
     pairs_release(&run->former);
-    free(run);
 }
+
+const struct script damage_script = {CHOICE_DAMAGE, sizeof(struct run), prepare, play};

@@ -1,5 +1,12 @@
-#include "sim/runs/eviction_run.h"
+// Checks size limits and eviction (rule 68). Clients write several times a keyspace's limit
+// while nodes crash, stop and pause. The seed chooses the policy, and one primary or several.
+//
+// A read returns the last acknowledged value, or nothing if the policy allows the key's eviction.
+// An evicted key never returns. A keyspace that can evict refuses no write, and ends every round
+// just below its limit. Keys that are read at any node survive, and so do all others if a deleted
+// collection frees enough space.
 
+#include "sim/runs/scripted_run.h"
 #include "base/check.h"
 #include "sim/ports/held_kinds.h"
 #include "sim/workloads/redis_client.h"
@@ -66,10 +73,10 @@ static void check_value(struct writer_client *writer, unsigned found)
 {
     struct run *run = writer->run;
     struct cached_key *key = &writer->keys[writer->key];
-    bool may_be_evicted = run->policy == EVICT_ANY_KEY ||
-                          (run->policy == EVICT_EXPIRING_KEYS && writer->key >= PERSISTENT_KEYS);
+    bool may_be_evicted = eviction_takes_any_key(run->policy) ||
+                          (run->policy != EVICT_NOTHING && writer->key >= PERSISTENT_KEYS);
     if (!key->is_in_doubt && found != key->version && (found != 0 || !may_be_evicted))
-        cluster_sim_violation(&run->script.cluster, "key %u:%u has version %u instead of %u",
+        cluster_sim_violation(run->script.cluster, "key %u:%u has version %u instead of %u",
                               writer->number, writer->key, found, key->version);
     key->version = writer->action == ACTION_GET   ? found
                    : writer->action == ACTION_SET ? writer->version
@@ -84,7 +91,7 @@ static void on_reply(void *context, struct cursor replies)
     enum err error = redis_reply_error(reply);
     if (error == ERR_INVALID ||
         (run->policy != EVICT_NOTHING && slice_begins(reply, slice_of_text("-OOM"))))
-        cluster_sim_violation(&run->script.cluster, "a command fails with %.*s", (int)reply.length,
+        cluster_sim_violation(run->script.cluster, "a command fails with %.*s", (int)reply.length,
                               reply.bytes);
     if (error == ERR_OK && writer->action != ACTION_PUSH)
         check_value(writer, (unsigned)redis_reply_number(reply));
@@ -92,7 +99,7 @@ static void on_reply(void *context, struct cursor replies)
     run->writes += writer->action == ACTION_SET;
     writer->is_running = run->is_loading;
     if (writer->is_running)
-        timeline_add(run->script.cluster.timeline,
+        timeline_add(run->script.cluster->timeline,
                      scripted_run_now_us(&run->script) + 1 + draw(run, THINK_US_MAX), send_next,
                      writer, NULL);
 }
@@ -150,7 +157,7 @@ static void await_flag(struct run *run, const bool *flag, bool value)
     for (unsigned ms = 0; ms < WAIT_MS_MAX && *flag != value; ms++)
         scripted_run_wait(&run->script, 1, 1);
     if (*flag != value)
-        cluster_sim_violation(&run->script.cluster, "a command gets no reply");
+        cluster_sim_violation(run->script.cluster, "a command gets no reply");
 }
 
 static void stop_load(struct run *run)
@@ -169,7 +176,7 @@ static void on_answer(void *context, struct cursor replies)
     do {
         struct slice reply = redis_reply_next(&replies);
         if (redis_reply_error(reply) != ERR_OK)
-            cluster_sim_violation(&run->script.cluster, "a healthy cluster replies with '%.*s'",
+            cluster_sim_violation(run->script.cluster, "a healthy cluster replies with '%.*s'",
                                   (int)reply.length, reply.bytes);
         else if (reply.bytes[0] != '+')
             run->answer = redis_reply_number(reply);
@@ -203,7 +210,7 @@ static void set_limit(struct run *run, unsigned bytes)
 // Without eviction, the last write of each client may exceed the limit.
 static void check_size(struct run *run, uint64_t limit)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     uint64_t most = run->policy == EVICT_NOTHING ? limit + limit / 8 : limit;
     uint64_t size = 0;
     scripted_run_wait(&run->script, 3000, 3000);
@@ -228,14 +235,14 @@ static void replace_collection(struct run *run)
     client = connect_to(run, running_node(run));
     redis_client_add(client, "del {a}small {a}new");
     if (ask(run, client) != 2)
-        cluster_sim_violation(&run->script.cluster, "a key was evicted although there was room");
+        cluster_sim_violation(run->script.cluster, "a key was evicted although there was room");
     scripted_run_wait(&run->script, 1000, 1000);
 }
 
-// Each hot key is read at only one node.
+// Each hot key is read at only one node. The LRU policies must keep it.
 static void read_hot_keys(struct run *run)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     struct redis_client *client = connect_to(run, running_node(run));
     for (unsigned key = 0; key < HOT_KEYS; key++)
         redis_client_add(client, "set hot:%u 1 ex " TTL, key);
@@ -245,7 +252,7 @@ static void read_hot_keys(struct run *run)
         unsigned key = i % HOT_KEYS;
         client = connect_to(run, &cluster->nodes[key % cluster->node_count]);
         redis_client_add(client, "%s hot:%u", key < HOT_KEYS / 2 ? "get" : "strlen", key);
-        if (ask(run, client) != 1)
+        if (ask(run, client) != 1 && run->policy <= EVICT_EXPIRING_KEYS)
             cluster_sim_violation(cluster, "hot key %u was evicted", key);
         scripted_run_wait(&run->script, 5, 15);
     }
@@ -265,9 +272,10 @@ static const char *run_round(struct run *run)
     unsigned fault = draw(run, FAULT_COUNT);
     start_load(run);
     scripted_run_wait(script, 100, 500);
-    cluster_sim_trace(&script->cluster, "%s of node %u", names[fault], victim->index + 1);
+    cluster_sim_trace(script->cluster, "%s of node %u", names[fault], victim->index + 1);
     if (draw(run, 2) == 0)
-        held_kinds_begin(&run->held, script->cluster.net, kind_bit(MESSAGE_KEYSPACE_SIZE), 0, 4, 0);
+        held_kinds_begin(&run->held, script->cluster->net, kind_bit(MESSAGE_KEYSPACE_SIZE), 0, 4,
+                         0);
     if (fault == CRASH)
         sim_node_crash(victim);
     else if (fault == SHUT_DOWN)
@@ -278,36 +286,36 @@ static const char *run_round(struct run *run)
     if (fault == PAUSE)
         sim_node_continue(victim);
     scripted_run_repair(script);
-    held_kinds_end(&run->held, script->cluster.net);
+    held_kinds_end(&run->held, script->cluster->net);
     stop_load(run);
     check_size(run, LIMIT_BYTES);
     return names[fault];
 }
 
-void eviction_run(uint64_t seed, bool traces, struct scripted_result *out)
+static void prepare(struct scripted_run *script)
 {
-    struct run *run = memory_zeroed(1, sizeof *run);
-    struct cluster_sim *cluster = &run->script.cluster;
-    scripted_run_init(&run->script, seed, traces);
-    run->policy = (enum eviction_policy)(seed % (EVICT_EXPIRING_KEYS + 1));
-    cluster->has_redis = true;
-    cluster->primaries = draw(run, 3) == 0 ? PRIMARIES_SPREAD : PRIMARIES_ONE;
-    cluster->page_entries_max = 4;
-    cluster->miss_one_in = 4 * draw(run, 2);
-    cluster->fetch = (struct delay){.us_min = 50, .us_max = 3000};
-    scripted_run_form(&run->script, 4);
-    out->fault = "no fault";
+    script->cluster->has_redis = true;
+    script->cluster->page_entries_max = 4;
+    script->node_count = 3 + (unsigned)rng_below(&script->rng, 2);
+    script->ends_run = true;
+}
+
+static void play(void *state)
+{
+    struct run *run = state;
+    struct cluster_sim *cluster = run->script.cluster;
+    run->policy = (enum eviction_policy)run->script.variant;
     set_limit(run, LIMIT_BYTES);
     replace_collection(run);
     read_hot_keys(run);
     for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++)
-        out->fault = run_round(run);
+        run->script.fault = run_round(run);
     if (cluster->violation == NULL && run->policy != EVICT_NOTHING) {
         set_limit(run, LIMIT_BYTES / 2);
         check_size(run, LIMIT_BYTES / 2);
     }
     if (cluster->violation == NULL)
         replica_checks(cluster);
-    scripted_run_end(&run->script, out);
-    free(run);
 }
+
+const struct script eviction_script = {CHOICE_EVICTION, sizeof(struct run), prepare, play};

@@ -1,6 +1,15 @@
-#include "sim/runs/liveness_run.h"
+// Checks that a cluster keeps serving during one lasting fault (rules 49 to 51, and 73).
+//
+// The seed selects the cluster and the fault: one broken link, several broken links, one slow disk,
+// slow links to one node, or the loss of a zone. A client writes through every node.
+// The run passes if
+//  1. writes pause only at the start of the fault, for a bounded time;
+//  2. from then on the set of live nodes does not change, every live node with a lease completes
+//     writes quickly, and every other running node completes or refuses them quickly;
+//  3. all nodes return after the fault, and the concurrent workloads pass their checks.
 
-#include "sim/runs/end_checks.h"
+#include "sim/runs/scripted_run.h"
+#include "sim/faults/faults.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +19,6 @@ enum {
     SECOND_US = 1000 * 1000,
     STEP_US = 100 * 1000,
     FAULT_US = 30 * SECOND_US,
-    RECOVERY_US_MAX = 60 * SECOND_US,
     WRITE_US_MAX = 300 * 1000,
     // Shorter than the fault, so that the cluster re-replicates the affected node's data.
     REPAIR_DELAY_MS = 20 * 1000,
@@ -18,8 +26,7 @@ enum {
     SLOW_LINK_US = 200 * 1000, // in each direction
     ZONES = 3,
     KEYS = 8,
-    CLIENTS = 2,
-    OPERATIONS = 200
+    OPERATIONS = 100
 };
 
 enum lasting_fault {
@@ -43,7 +50,7 @@ static const struct {
 struct run;
 
 // A client that writes through one node, one request at a time.
-struct writer {
+struct probe {
     struct run *run;
     struct sim_node *node;
     bool is_waiting;
@@ -51,10 +58,8 @@ struct writer {
 };
 
 struct run {
-    struct cluster_sim cluster;
-    struct workload_sim workload;
-    struct writer writers[CLUSTER_SIM_NODES_MAX];
-    struct rng rng;
+    struct scripted_run script;
+    struct probe writers[CLUSTER_SIM_NODES_MAX];
     enum lasting_fault fault;
     const struct sim_node *slow_node; // whose links are slow, or NULL
     uint64_t fault_us;                // when the fault began
@@ -64,59 +69,37 @@ struct run {
 
 static uint64_t now_us(const struct run *run)
 {
-    return timeline_now_us(run->cluster.timeline);
+    return timeline_now_us(run->script.cluster->timeline);
 }
 
 static void step(struct run *run)
 {
-    timeline_run_until(run->cluster.timeline, now_us(run) + STEP_US);
+    timeline_run_until(run->script.cluster->timeline, now_us(run) + STEP_US);
 }
 
-static void await_whole_cluster(struct run *run, const char *violation)
+static void prepare(struct scripted_run *script)
 {
-    struct cluster_sim *cluster = &run->cluster;
-    uint64_t end_us = now_us(run) + RECOVERY_US_MAX;
-    while (!end_checks_is_whole(cluster_sim_map(cluster), cluster->node_count) ||
-           !end_checks_at_rest(cluster) || !workload_ended(&run->workload)) {
-        if (now_us(run) >= end_us) {
-            cluster_sim_violation(cluster, "%s", violation);
-            return;
-        }
-        step(run);
-    }
-}
-
-static void form_cluster(struct run *run)
-{
-    struct cluster_sim *cluster = &run->cluster;
-    unsigned nodes = 3 + (unsigned)rng_below(&run->rng, 3);
+    struct cluster_sim *cluster = script->cluster;
+    script->fault = FAULTS[script->variant].name;
     cluster->repair_delay_ms = REPAIR_DELAY_MS;
     cluster->replication_factor = REPLICATION_FACTOR_DEFAULT;
-    cluster->primaries = rng_one_in(&run->rng, 2) ? PRIMARIES_ONE : PRIMARIES_SPREAD;
     // Several broken links could make all replicas of a key unreachable, so with that fault every
     // node stores every key.
-    bool is_full = run->fault == SEVERAL_LINKS || rng_one_in(&run->rng, 2);
-    cluster->strategy = is_full ? STRATEGY_FULL : STRATEGY_CONSISTENT;
-    if (run->fault == ZONE_LOSS) {
-        nodes = ZONES + (unsigned)rng_below(&run->rng, 2 * ZONES + 1);
+    if (script->variant != SEVERAL_LINKS && rng_one_in(&script->rng, 2))
+        cluster->strategy = STRATEGY_CONSISTENT;
+    if (script->variant == ZONE_LOSS) {
+        script->node_count = ZONES + (unsigned)rng_below(&script->rng, 2 * ZONES + 1);
         cluster->strategy = STRATEGY_CONSISTENT;
         cluster->zone_count = ZONES;
     }
-    while (cluster->node_count < nodes) {
-        struct sim_node *node = cluster_sim_add_node(cluster);
-        run->writers[node->index] = (struct writer){.run = run, .node = node};
-    }
-    await_whole_cluster(run, "the cluster did not form");
-    for (uint64_t end_us = now_us(run) + 3 * SECOND_US; now_us(run) < end_us;)
-        step(run); // give the new members time to become voters
 }
 
 // --- the fault
 
 static void break_link(struct run *run, unsigned from, unsigned to)
 {
-    struct cluster_sim *cluster = &run->cluster;
-    bool is_two_way = !rng_one_in(&run->rng, 3);
+    struct cluster_sim *cluster = run->script.cluster;
+    bool is_two_way = !rng_one_in(&run->script.rng, 3);
     cluster_sim_trace(cluster, "the link from node %u to node %u breaks%s", from + 1, to + 1,
                       is_two_way ? " in both directions" : "");
     net_sim_block(cluster->net, cluster->nodes[from].store_id, cluster->nodes[to].store_id, true);
@@ -129,7 +112,7 @@ static void break_link(struct run *run, unsigned from, unsigned to)
 // quorum, because only a voter can propose a cluster map.
 static void break_several_links(struct run *run, unsigned hub)
 {
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     node_set voters = cluster_sim_map(cluster)->voters;
     uint32_t quorum = 0; // one bit for each node index
     unsigned votes = 0;
@@ -142,7 +125,7 @@ static void break_several_links(struct run *run, unsigned hub)
     for (unsigned from = 0; from < cluster->node_count; from++) {
         for (unsigned to = 0; to < cluster->node_count; to++) {
             bool is_kept = (from == hub || to == hub) && (quorum >> from & quorum >> to & 1) != 0;
-            if (from != to && !is_kept && rng_one_in(&run->rng, 4))
+            if (from != to && !is_kept && rng_one_in(&run->script.rng, 4))
                 break_link(run, from, to);
         }
     }
@@ -154,31 +137,22 @@ static void set_sync(struct sim_node *node, const struct delay *sync)
     store_sim_set_sync(node->voter, sync);
 }
 
-static void delay_links(struct cluster_sim *cluster, const struct sim_node *node, uint64_t extra_us)
-{
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        if (i == node->index)
-            continue;
-        net_sim_delay(cluster->net, node->store_id, cluster->nodes[i].store_id, extra_us);
-        net_sim_delay(cluster->net, cluster->nodes[i].store_id, node->store_id, extra_us);
-    }
-}
-
 static void begin_fault(struct run *run)
 {
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     unsigned count = cluster->node_count;
-    unsigned victim = (unsigned)rng_below(&run->rng, count);
+    unsigned victim = (unsigned)rng_below(&run->script.rng, count);
     cluster_sim_trace(cluster, "the fault begins at node %u: %s", victim + 1,
                       FAULTS[run->fault].name);
     run->fault_us = run->disturbed_us = now_us(run);
     if (run->fault == ONE_LINK) {
-        break_link(run, victim, (victim + 1 + (unsigned)rng_below(&run->rng, count - 1)) % count);
+        break_link(run, victim,
+                   (victim + 1 + (unsigned)rng_below(&run->script.rng, count - 1)) % count);
     } else if (run->fault == SEVERAL_LINKS) {
         break_several_links(run, victim);
     } else if (run->fault == SLOW_LINKS) {
         run->slow_node = &cluster->nodes[victim];
-        delay_links(cluster, run->slow_node, SLOW_LINK_US);
+        faults_delay_links(run->slow_node, SLOW_LINK_US);
     } else if (run->fault == SLOW_DISK) {
         set_sync(&cluster->nodes[victim],
                  &(struct delay){.us_min = SLOW_SYNC_US, .us_max = SLOW_SYNC_US});
@@ -190,12 +164,12 @@ static void begin_fault(struct run *run)
 
 static void end_fault(struct run *run)
 {
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     cluster_sim_trace(cluster, "the fault ends");
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct sim_node *node = &cluster->nodes[i];
         set_sync(node, &cluster->sync);
-        delay_links(cluster, node, 0);
+        faults_delay_links(node, 0);
         for (unsigned to = 0; to < cluster->node_count; to++)
             net_sim_block(cluster->net, node->store_id, cluster->nodes[to].store_id, false);
         if (node->state == SIM_NODE_DEAD && !sim_node_start(node))
@@ -207,7 +181,7 @@ static void end_fault(struct run *run)
 
 static void on_reply(void *context, const struct reply *reply)
 {
-    struct writer *writer = context;
+    struct probe *writer = context;
     struct run *run = writer->run;
     writer->is_waiting = false;
     if (writer->node->state != SIM_NODE_RUNS || writer->node->host == NULL)
@@ -217,7 +191,7 @@ static void on_reply(void *context, const struct reply *reply)
     bool is_refusal = reply->error == ERR_CUT_OFF && !sim_node_status(writer->node).serving;
     if ((reply->error == ERR_OK || is_refusal) && now_us(run) <= writer->sent_us + WRITE_US_MAX)
         return;
-    cluster_sim_trace(&run->cluster, "a write at node %u took %" PRIu64 " ms: %s",
+    cluster_sim_trace(run->script.cluster, "a write at node %u took %" PRIu64 " ms: %s",
                       writer->node->index + 1, (now_us(run) - writer->sent_us) / 1000,
                       err_name(reply->error));
     // For a failed write, count the disruption only until the write was sent. A write to an
@@ -227,7 +201,7 @@ static void on_reply(void *context, const struct reply *reply)
     run->disturbed_us = us > run->disturbed_us ? us : run->disturbed_us;
 }
 
-static void send_write(struct writer *writer, enum request_kind kind, uint64_t number)
+static void send_write(struct probe *writer, enum request_kind kind, uint64_t number)
 {
     char key[32];
     snprintf(key, sizeof key, "probe-%" PRIu64, number);
@@ -240,11 +214,11 @@ static void send_write(struct writer *writer, enum request_kind kind, uint64_t n
 // A write through a node with slow links is slow whatever the cluster does.
 static void write_everywhere(struct run *run)
 {
-    for (unsigned i = 0; i < run->cluster.node_count; i++) {
-        struct writer *writer = &run->writers[i];
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
+        struct probe *writer = &run->writers[i];
         if (!writer->is_waiting && writer->node != run->slow_node &&
             writer->node->state == SIM_NODE_RUNS)
-            send_write(writer, REQUEST_PUT, rng_below(&run->rng, KEYS));
+            send_write(writer, REQUEST_PUT, rng_below(&run->script.rng, KEYS));
     }
 }
 
@@ -252,7 +226,7 @@ static void write_everywhere(struct run *run)
 // contain only the keys of the main workload.
 static void delete_written_keys(struct run *run)
 {
-    for (unsigned i = 0; i < run->cluster.node_count; i++)
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++)
         while (run->writers[i].is_waiting)
             step(run);
     for (unsigned number = 0; number < KEYS; number++) {
@@ -264,7 +238,7 @@ static void delete_written_keys(struct run *run)
 
 static void write_during_fault(struct run *run)
 {
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = run->script.cluster;
     uint64_t settled_us = run->fault_us + FAULTS[run->fault].pause_us_max;
     node_set live = 0;
     while (now_us(run) < run->fault_us + FAULT_US && cluster->violation == NULL) {
@@ -280,35 +254,21 @@ static void write_during_fault(struct run *run)
     }
 }
 
-void liveness_run(uint64_t seed, bool traces, struct liveness_result *out)
+static void play(void *state)
 {
-    static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
-    static const enum lasting_fault by_seed[] = {ONE_LINK, SEVERAL_LINKS, SLOW_LINKS, ZONE_LOSS,
-                                                 ONE_LINK, SEVERAL_LINKS, SLOW_DISK,  ZONE_LOSS};
-    struct run *run = memory_zeroed(1, sizeof *run);
-    struct cluster_sim *cluster = &run->cluster;
-    rng_init(&run->rng, seed);
-    run->fault = by_seed[seed % (sizeof by_seed / sizeof *by_seed)];
-    cluster_sim_init(cluster, rng_u64(&run->rng), &network);
-    cluster->tracing = traces;
-    workload_init(&run->workload, cluster, rng_u64(&run->rng), KEYS, CLIENTS, 0);
-    form_cluster(run);
-    run->workload.operations_left = OPERATIONS;
-    run->workload.think_us_max = 2 * CLIENTS * (uint64_t)FAULT_US / OPERATIONS;
-    workload_start(&run->workload);
+    struct run *run = state;
+    struct scripted_run *script = &run->script;
+    run->fault = (enum lasting_fault)script->variant;
+    for (unsigned i = 0; i < script->node_count; i++)
+        run->writers[i] = (struct probe){.run = run, .node = &script->cluster->nodes[i]};
+    workloads_schedule(script->workloads, OPERATIONS, FAULT_US / 1000);
     begin_fault(run);
     write_during_fault(run);
-    *out = (struct liveness_result){.fault = FAULTS[run->fault].name,
-                                    .pause_us = run->disturbed_us - run->fault_us};
+    snprintf(script->outcome, sizeof script->outcome, "with %s, writes paused for %" PRIu64 " ms",
+             script->fault, (run->disturbed_us - run->fault_us) / 1000);
     end_fault(run);
-    workload_stop(&run->workload);
-    await_whole_cluster(run, "the cluster did not recover after the fault");
+    scripted_run_repair(script);
     delete_written_keys(run);
-    end_checks(&run->workload);
-    workload_check(&run->workload, traces ? stdout : NULL);
-    if (cluster->violation != NULL)
-        snprintf(out->violation, sizeof out->violation, "%s", cluster->violation);
-    cluster_sim_release(cluster);
-    workload_release(&run->workload);
-    free(run);
 }
+
+const struct script liveness_script = {CHOICE_LIVENESS, sizeof(struct run), prepare, play};

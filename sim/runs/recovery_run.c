@@ -1,5 +1,17 @@
-#include "sim/runs/recovery_run.h"
+// Checks the faults after which a cluster may need an operator (rules 11, 27 and 53). Clients keep
+// writing new keys, and the seed selects one of three faults:
+//
+//  1. With `min_in_sync` 2, one replica falls behind, a second one crashes, and the disk of the
+//     last one is destroyed. The cluster must continue without an operator and lose no write.
+//  2. The same with `min_in_sync` 1, followed by `recover-voters`. The plan must report any loss,
+//     and the cluster must keep everything that the newest complete copy had.
+//  3. Some nodes are rolled back, and all nodes return in any order. The cluster must either lose
+//     no write, or halt. After a halt, it must keep all writes of the side that the operator
+//     chooses.
+//
+// In the end, all replicas must be equal.
 
+#include "sim/runs/scripted_run.h"
 #include "base/check.h"
 #include "core/map/recovery.h"
 #include "core/node/rollback_halt.h"
@@ -47,9 +59,9 @@ static void crash(struct sim_node *node)
 
 static void shuffle_nodes(struct run *run, struct sim_node **out)
 {
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
         uint64_t at = rng_below(&run->script.rng, i + 1);
-        out[i] = &run->script.cluster.nodes[i];
+        out[i] = &run->script.cluster->nodes[i];
         struct sim_node *other = out[at];
         out[at] = out[i];
         out[i] = other;
@@ -94,8 +106,8 @@ static void write_for(struct run *run, uint64_t least_ms, uint64_t most_ms)
 // Leaves writes in flight.
 static void crash_during_writes(struct run *run, struct sim_node *node)
 {
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++)
-        send_write(run, &run->script.cluster.nodes[i]);
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++)
+        send_write(run, &run->script.cluster->nodes[i]);
     scripted_run_wait(&run->script, 0, 3);
     crash(node);
 }
@@ -104,7 +116,7 @@ static void crash_during_writes(struct run *run, struct sim_node *node)
 
 static bool is_settled(const struct run *run)
 {
-    const struct cluster_sim *cluster = &run->script.cluster;
+    const struct cluster_sim *cluster = run->script.cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
     node_set running = 0;
     for (unsigned i = 0; i < cluster->node_count; i++) {
@@ -126,7 +138,7 @@ static void await_settled(struct run *run, const char *violation)
     for (uint64_t done_ms = 0; done_ms < RECOVERY_MS_MAX && !is_settled(run); done_ms += STEP_MS)
         scripted_run_wait(&run->script, STEP_MS, STEP_MS);
     if (!is_settled(run))
-        cluster_sim_violation(&run->script.cluster, "%s", violation);
+        cluster_sim_violation(run->script.cluster, "%s", violation);
 }
 
 static void on_read(void *context, const struct reply *reply)
@@ -140,14 +152,15 @@ static void read_everywhere(struct run *run, unsigned number)
     struct request request = {
         .kind = REQUEST_READ, .key = key_of(number, text), .consistency = CONSISTENCY_LOCAL};
     enum err first = ERR_COUNT;
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
         enum err error = ERR_COUNT;
-        if (run->script.cluster.nodes[i].state == SIM_NODE_DEAD)
+        if (run->script.cluster->nodes[i].state == SIM_NODE_DEAD)
             continue;
-        cluster_sim_request(&run->script.cluster.nodes[i], &request, on_read, &error);
+        store_sim_end_misses(run->script.cluster->nodes[i].data);
+        cluster_sim_request(&run->script.cluster->nodes[i], &request, on_read, &error);
         CHECK(error != ERR_COUNT);
         if (first != ERR_COUNT && error != first)
-            cluster_sim_violation(&run->script.cluster, "the replicas of %s differ", text);
+            cluster_sim_violation(run->script.cluster, "the replicas of %s differ", text);
         first = error;
     }
     run->writes[number].is_present = first == ERR_OK;
@@ -161,12 +174,12 @@ static void check_writes(struct run *run)
         uint64_t us = write->acknowledged_us;
         read_everywhere(run, i);
         if (write->is_present && write->sent_us > first_lost_us && run->keeps_prefix)
-            cluster_sim_violation(&run->script.cluster,
-                                  "key-%u remains, but an earlier key is lost", i);
+            cluster_sim_violation(run->script.cluster, "key-%u remains, but an earlier key is lost",
+                                  i);
         if (write->is_present || us == 0)
             continue;
         if (us < run->lost_from_us || us > run->lost_until_us)
-            cluster_sim_violation(&run->script.cluster, "the acknowledged write of key-%u is lost",
+            cluster_sim_violation(run->script.cluster, "the acknowledged write of key-%u is lost",
                                   i);
         first_lost_us = us < first_lost_us ? us : first_lost_us;
     }
@@ -184,7 +197,7 @@ static void fail_one_by_one(struct run *run, struct sim_node *nodes[3], uint64_t
     write_for(run, 0, 100);
     crash(nodes[0]);
     write_for(run, 2 * SECOND_MS, 3 * SECOND_MS);
-    held_kinds_begin(&run->held, run->script.cluster.net, kind_bit(MESSAGE_RANGE_RECORDS), 0,
+    held_kinds_begin(&run->held, run->script.cluster->net, kind_bit(MESSAGE_RANGE_RECORDS), 0,
                      3 + rng_below(&run->script.rng, 2), rng_u64(&run->script.rng));
     if (rng_one_in(&run->script.rng, 2)) {
         scripted_run_start(nodes[0]);
@@ -195,7 +208,7 @@ static void fail_one_by_one(struct run *run, struct sim_node *nodes[3], uint64_t
     scripted_run_start(nodes[0]);
     write_for(run, 0, rng_one_in(&run->script.rng, 4) ? 100 : 4 * SECOND_MS);
     crash_during_writes(run, nodes[2]);
-    held_kinds_end(&run->held, run->script.cluster.net);
+    held_kinds_end(&run->held, run->script.cluster->net);
 }
 
 static void lose_last_replica(struct run *run)
@@ -248,14 +261,14 @@ static void recover(struct run *run, struct sim_node *nodes[3], unsigned count, 
                                        .survivor_count = count,
                                        .accept_loss = true,
                                        .accept_incomplete = count == 1};
-    const struct cluster_map *map = cluster_sim_map(&run->script.cluster);
+    const struct cluster_map *map = cluster_sim_map(run->script.cluster);
     for (unsigned i = 0; i < count; i++)
         read_survivor(nodes[i], &copy_ages[i], &survivors[i]);
     for (unsigned i = count; i < 3; i++)
         request.destroyed |= node_bit(cluster_map_node_of_store(map, nodes[i]->store_id)->id);
     recovery_compute(&request, recovery);
     if (recovery->verdict != RECOVERY_OK)
-        cluster_sim_violation(&run->script.cluster, "the recovery fails with verdict %d",
+        cluster_sim_violation(run->script.cluster, "the recovery fails with verdict %d",
                               recovery->verdict);
     // Maps that a lone survivor never saw cannot appear in its plan.
     bool reports_loss = recovery->lost_total > 0 || recovery->taken.epoch < map->epoch;
@@ -300,10 +313,10 @@ static void recover_voters(struct run *run)
 
 static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cut_off)
 {
-    for (unsigned i = 0; i < run->script.cluster.node_count; i++) {
-        uint64_t other = run->script.cluster.nodes[i].store_id;
-        net_sim_block(run->script.cluster.net, node->store_id, other, is_cut_off);
-        net_sim_block(run->script.cluster.net, other, node->store_id, is_cut_off);
+    for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
+        uint64_t other = run->script.cluster->nodes[i].store_id;
+        net_sim_block(run->script.cluster->net, node->store_id, other, is_cut_off);
+        net_sim_block(run->script.cluster->net, other, node->store_id, is_cut_off);
     }
 }
 
@@ -311,7 +324,7 @@ static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cu
 // without a network, and all other nodes crash.
 static void roll_back(struct run *run, struct sim_node **nodes, unsigned count)
 {
-    unsigned total = run->script.cluster.node_count;
+    unsigned total = run->script.cluster->node_count;
     struct old_copy copies[CLUSTER_SIM_NODES_MAX] = {0};
     bool has_maintenance = count + 2 <= total && rng_one_in(&run->script.rng, 2);
     uint64_t maintenance_at = rng_below(&run->script.rng, count + 1);
@@ -353,7 +366,7 @@ static void resolve(struct run *run, uint64_t rollback_us)
     struct node_status status = sim_node_status(node);
     bool keeps_first = rng_one_in(&run->script.rng, 2);
     node_id kept = keeps_first ? status.witness : node_set_first(status.rolled_back);
-    cluster_sim_trace(&run->script.cluster, "the operator keeps the data of member %u", kept);
+    cluster_sim_trace(run->script.cluster, "the operator keeps the data of member %u", kept);
     CHECK(host_call(node->host, choose, &kept));
     run->lost_from_us = keeps_first ? rollback_us + 1 : 0;
     run->lost_until_us = keeps_first ? scripted_run_now_us(&run->script) : rollback_us;
@@ -364,10 +377,10 @@ static void resolve(struct run *run, uint64_t rollback_us)
 static void boot_after_rollback(struct run *run)
 {
     struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
-    unsigned total = run->script.cluster.node_count;
+    unsigned total = run->script.cluster->node_count;
     CHECK(total >= 3);
     shuffle_nodes(run, nodes);
-    run->script.cluster.allows_two_histories = true;
+    run->script.cluster->allows_two_histories = true;
     roll_back(run, nodes, 1 + (unsigned)rng_below(&run->script.rng, total - 1));
     uint64_t rollback_us = scripted_run_now_us(&run->script);
     struct sim_node *intact = nodes[total - 1];
@@ -381,10 +394,10 @@ static void boot_after_rollback(struct run *run)
     }
     scripted_run_wait(&run->script, SETTLING_MS, SETTLING_MS);
     run->outcome = "without an operator";
-    if (cluster_sim_halted_count(&run->script.cluster) == total)
+    if (cluster_sim_halted_count(run->script.cluster) == total)
         resolve(run, rollback_us);
-    else if (cluster_sim_halted_count(&run->script.cluster) > 0)
-        cluster_sim_violation(&run->script.cluster, "only some nodes have halted");
+    else if (cluster_sim_halted_count(run->script.cluster) > 0)
+        cluster_sim_violation(run->script.cluster, "only some nodes have halted");
 }
 
 // --- the run
@@ -398,23 +411,28 @@ static const struct {
               {"recover-voters", recover_voters, 1, 3},
               {"a rollback", boot_after_rollback, 1, 5}};
 
-void recovery_run(uint64_t seed, bool traces, struct recovery_result *out)
+static void prepare(struct scripted_run *script)
 {
-    struct run *run = memory_zeroed(1, sizeof *run);
-    struct cluster_sim *cluster = &run->script.cluster;
-    uint64_t fault = seed % (sizeof FAULTS / sizeof *FAULTS);
-    scripted_run_init(&run->script, seed, traces);
-    cluster->primaries = rng_one_in(&run->script.rng, 3) ? PRIMARIES_SPREAD : PRIMARIES_ONE;
-    cluster->min_in_sync = FAULTS[fault].min_in_sync;
-    scripted_run_form(&run->script, FAULTS[fault].nodes_most);
-    await_settled(run, "the cluster did not form");
-    write_for(run, SECOND_MS, 2 * SECOND_MS);
-    FAULTS[fault].inject(run);
-    scripted_run_wait(&run->script, SETTLING_MS, SETTLING_MS);
-    await_settled(run, "the cluster did not recover");
-    if (cluster->violation == NULL)
-        check_writes(run);
-    *out = (struct recovery_result){.script.fault = FAULTS[fault].name, .outcome = run->outcome};
-    scripted_run_end(&run->script, &out->script);
-    free(run);
+    script->cluster->min_in_sync = FAULTS[script->variant].min_in_sync;
+    script->node_count =
+        3 + (unsigned)rng_below(&script->rng, FAULTS[script->variant].nodes_most - 2);
+    script->fault = FAULTS[script->variant].name;
+    script->ends_run = true;
 }
+
+static void play(void *state)
+{
+    struct run *run = state;
+    struct scripted_run *script = &run->script;
+    write_for(run, SECOND_MS, 2 * SECOND_MS);
+    FAULTS[script->variant].inject(run);
+    scripted_run_wait(script, SETTLING_MS, SETTLING_MS);
+    await_settled(run, "the cluster did not recover");
+    if (script->cluster->violation != NULL)
+        return;
+    check_writes(run);
+    snprintf(script->outcome, sizeof script->outcome, "after %s, the cluster continued %s",
+             script->fault, run->outcome);
+}
+
+const struct script recovery_script = {CHOICE_RECOVERY, sizeof(struct run), prepare, play};

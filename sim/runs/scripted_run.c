@@ -1,28 +1,28 @@
 #include "sim/runs/scripted_run.h"
 
-#include <stdio.h>
+#include "base/check.h"
 
 enum { STEP_MS = 20, STEPS_MAX = 3000 };
 
 uint64_t scripted_run_now_us(const struct scripted_run *run)
 {
-    return timeline_now_us(run->cluster.timeline);
+    return timeline_now_us(run->cluster->timeline);
 }
 
 void scripted_run_wait(struct scripted_run *run, uint64_t least_ms, uint64_t most_ms)
 {
     uint64_t wait_us = least_ms * 1000 + rng_below(&run->rng, (most_ms - least_ms) * 1000 + 1);
-    timeline_run_until(run->cluster.timeline, scripted_run_now_us(run) + wait_us);
+    timeline_run_until(run->cluster->timeline, scripted_run_now_us(run) + wait_us);
 }
 
 struct sim_node *scripted_run_any_node(struct scripted_run *run)
 {
-    return &run->cluster.nodes[rng_below(&run->rng, run->cluster.node_count)];
+    return &run->cluster->nodes[rng_below(&run->rng, run->cluster->node_count)];
 }
 
 struct sim_node *scripted_run_choose_victim(struct scripted_run *run)
 {
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = run->cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
     const struct map_node *primary = cluster_map_node(map, map->keyspaces[0].sets[0].primary);
     struct sim_node *node = scripted_run_any_node(run);
@@ -49,11 +49,12 @@ void scripted_run_await_exit(struct scripted_run *run, const struct sim_node *no
     for (unsigned i = 0; i < STEPS_MAX && node->state != SIM_NODE_DEAD; i++)
         scripted_run_wait(run, STEP_MS, STEP_MS);
     if (node->state != SIM_NODE_DEAD)
-        cluster_sim_violation(&run->cluster, "node %u does not stop", node->index + 1);
+        cluster_sim_violation(run->cluster, "node %u does not stop", node->index + 1);
 }
 
-static bool is_in_sync(const struct cluster_sim *cluster)
+static bool is_in_sync(const struct scripted_run *run)
 {
+    const struct cluster_sim *cluster = run->cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
     if (map == NULL || node_set_count(map->voters) < 3)
         return false;
@@ -61,45 +62,76 @@ static bool is_in_sync(const struct cluster_sim *cluster)
         if (!sim_node_status(&cluster->nodes[i]).serving)
             return false;
     for (unsigned i = 0; i < map->keyspaces[0].set_count; i++)
-        if (node_set_count(map->keyspaces[0].sets[i].in_sync) < cluster->node_count)
+        if (map->keyspaces[0].sets[i].in_sync != map->keyspaces[0].sets[i].target)
             return false;
-    return true;
+    return workloads_are_idle(run->workloads);
 }
 
 void scripted_run_repair(struct scripted_run *run)
 {
-    struct cluster_sim *cluster = &run->cluster;
+    struct cluster_sim *cluster = run->cluster;
     for (unsigned i = 0; i < cluster->node_count; i++)
         scripted_run_start(&cluster->nodes[i]);
     scripted_run_wait(run, 1000, 2000);
-    for (unsigned i = 0; i < STEPS_MAX && !is_in_sync(cluster); i++)
+    for (unsigned i = 0; i < STEPS_MAX && !is_in_sync(run); i++)
         scripted_run_wait(run, STEP_MS, STEP_MS);
-    if (!is_in_sync(cluster))
-        cluster_sim_violation(cluster, "the nodes do not get in sync");
+    if (!is_in_sync(run))
+        cluster_sim_violation(cluster, "a client still waits, or the nodes do not get in sync");
 }
 
-void scripted_run_init(struct scripted_run *run, uint64_t seed, bool traces)
+static void on_deleted(void *context, const struct reply *reply)
 {
+    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND)
+        cluster_sim_violation(context, "a delete fails: %s", err_name(reply->error));
+}
+
+void scripted_run_delete(struct scripted_run *run, const char *key)
+{
+    const struct request request = {.kind = REQUEST_DELETE, .key = slice_of_text(key)};
+    cluster_sim_request(scripted_run_any_node(run), &request, on_deleted, run->cluster);
+    scripted_run_wait(run, 500, 500);
+}
+
+void scripted_run_use_one_primary(struct scripted_run *run)
+{
+    run->cluster->primaries = PRIMARIES_ONE;
+}
+
+struct scripted_run *scripted_run_open(struct cluster_sim *cluster, struct workloads *workloads,
+                                       const struct choices *choices, uint64_t seed)
+{
+    enum { REPAIR_DELAY_MS = 60 * 1000 };
     static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
-    struct cluster_sim *cluster = &run->cluster;
-    rng_init(&run->rng, seed);
-    cluster_sim_init(cluster, rng_u64(&run->rng), &network);
-    cluster->tracing = traces;
+    static const struct script *const kinds[] = {
+        &busy_script,     &crash_script,    &damage_script,       &eviction_script,
+        &liveness_script, &recovery_script, &single_fault_script, NULL};
+    const struct script *const *kind = kinds;
+    while (*kind != NULL && choices->of[(*kind)->choice] == 0)
+        kind++;
+    if (*kind == NULL)
+        return NULL;
+    struct scripted_run *run = memory_zeroed(1, (*kind)->state_bytes);
+    *run = (struct scripted_run){.kind = *kind,
+                                 .cluster = cluster,
+                                 .workloads = workloads,
+                                 .variant = choices->of[(*kind)->choice] - 1,
+                                 .fault = "no fault"};
+    rng_init(&run->rng, choice_seed(run->kind->choice, seed));
+    run->node_count = 3 + (unsigned)rng_below(&run->rng, 3);
+    net_sim_set_faults(cluster->net, &network);
     cluster->strategy = STRATEGY_FULL;
-    cluster->primaries = PRIMARIES_ONE;
+    cluster->repair_delay_ms = REPAIR_DELAY_MS;
+    cluster->fetch = (struct delay){.us_min = 50, .us_max = 3000};
+    run->kind->prepare(run);
+    return run;
 }
 
-void scripted_run_form(struct scripted_run *run, unsigned nodes_most)
+void scripted_run_play(struct scripted_run *run)
 {
-    for (uint64_t left = 3 + rng_below(&run->rng, nodes_most - 2); left > 0; left--)
-        cluster_sim_add_node(&run->cluster);
+    while (run->cluster->node_count < run->node_count)
+        cluster_sim_add_node(run->cluster);
     scripted_run_wait(run, 5000, 5000);
     scripted_run_repair(run);
-}
-
-void scripted_run_end(struct scripted_run *run, struct scripted_result *out)
-{
-    const char *violation = run->cluster.violation;
-    snprintf(out->violation, sizeof out->violation, "%s", violation != NULL ? violation : "");
-    cluster_sim_release(&run->cluster);
+    if (run->cluster->violation == NULL)
+        run->kind->play(run);
 }

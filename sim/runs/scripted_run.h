@@ -1,25 +1,49 @@
-// The common parts of runs that inject one fault at a time into a cluster on a sound network.
+// A script is an optional first phase of the common run. It injects one fault at a time into a
+// cluster on a sound network while the run's workloads act, and checks the bounds that hold only
+// for a single fault. The random faults follow it.
 #ifndef BRUSIO_SIM_RUNS_SCRIPTED_RUN_H
 #define BRUSIO_SIM_RUNS_SCRIPTED_RUN_H
 
 #include "sim/cluster/cluster_sim.h"
+#include "sim/workloads/workloads.h"
 
+// The first member of a script's state.
 struct scripted_run {
-    struct cluster_sim cluster;
+    const struct script *kind;
+    struct cluster_sim *cluster; // borrowed
+    struct workloads *workloads; // borrowed
     struct rng rng;
+    unsigned variant; // the value of the script's choice, minus 1
+    unsigned node_count;
+    bool ends_run;     // the script loses or damages data, and makes the final checks itself
+    const char *fault; // a static string that names the last fault
+    char outcome[128]; // for --verbose; may be empty
 };
 
-struct scripted_result {
-    const char *fault;   // a static string that names the last fault
-    char violation[256]; // empty if the run passed
+struct script {
+    enum choice choice;
+    size_t state_bytes;
+    void (*prepare)(struct scripted_run *run); // adjusts the settings before the first node starts
+    void (*play)(void *state);
 };
 
-// Prepares a cluster without nodes. The caller may then change its settings.
-void scripted_run_init(struct scripted_run *run, uint64_t seed, bool traces);
-// Starts three to `nodes_most` nodes, and returns when the cluster has formed.
-void scripted_run_form(struct scripted_run *run, unsigned nodes_most);
-// Releases the cluster, and copies its violation to `out`.
-void scripted_run_end(struct scripted_run *run, struct scripted_result *out);
+extern const struct script busy_script;
+extern const struct script crash_script;
+extern const struct script damage_script;
+extern const struct script eviction_script;
+extern const struct script liveness_script;
+extern const struct script recovery_script;
+extern const struct script single_fault_script;
+
+// Prepares a cluster without nodes for the chosen script. Returns NULL if there is none. The caller
+// frees the result after it has released the cluster.
+struct scripted_run *scripted_run_open(struct cluster_sim *cluster, struct workloads *workloads,
+                                       const struct choices *choices, uint64_t seed);
+// Forms the cluster, and runs the script.
+void scripted_run_play(struct scripted_run *run);
+
+void scripted_run_use_one_primary(struct scripted_run *run);
+void scripted_run_delete(struct scripted_run *run, const char *key);
 
 uint64_t scripted_run_now_us(const struct scripted_run *run);
 // Runs the cluster for a random time in the given range.
@@ -33,7 +57,7 @@ void scripted_run_start(struct sim_node *node);
 // Stops a node in an orderly way, and returns when its process has ended.
 void scripted_run_shut_down(struct scripted_run *run, struct sim_node *node);
 void scripted_run_await_exit(struct scripted_run *run, const struct sim_node *node);
-// Starts all dead nodes, and returns when every node is in sync.
+// Starts all dead nodes, and returns when every node is in sync and the workloads are idle.
 void scripted_run_repair(struct scripted_run *run);
 
 #endif

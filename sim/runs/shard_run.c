@@ -23,7 +23,7 @@ struct client {
 };
 
 struct run {
-    struct scripted_run script;
+    struct cluster_sim cluster;
     struct client clients[NODES_MAX][CLIENTS_PER_NODE];
     bool repeats; // a client sends its next write as soon as it has a reply
     uint64_t writes;
@@ -38,9 +38,9 @@ static void on_reply(void *context, const struct reply *reply)
     client->is_waiting = false;
     run->writes++;
     if (reply->error != ERR_OK)
-        cluster_sim_violation(&run->script.cluster, "a write failed: %s", err_name(reply->error));
+        cluster_sim_violation(&run->cluster, "a write failed: %s", err_name(reply->error));
     else if (run->repeats)
-        timeline_add(run->script.cluster.timeline, scripted_run_now_us(&run->script), send_write,
+        timeline_add(run->cluster.timeline, timeline_now_us(run->cluster.timeline), send_write,
                      client, NULL);
 }
 
@@ -56,12 +56,13 @@ static void send_write(void *context, void *argument)
 
 static void pass_time(struct run *run, uint64_t time_ms)
 {
-    scripted_run_wait(&run->script, time_ms, time_ms);
+    struct timeline *timeline = run->cluster.timeline;
+    timeline_run_until(timeline, timeline_now_us(timeline) + time_ms * 1000);
 }
 
 static bool form(struct run *run, unsigned nodes)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = &run->cluster;
     cluster->strategy = STRATEGY_CONSISTENT;
     cluster->replication_factor = REPLICATION_FACTOR_DEFAULT;
     while (cluster->node_count < nodes)
@@ -101,7 +102,7 @@ static uint64_t count_syncs(const struct cluster_sim *cluster)
 
 static void measure_writes(struct run *run, struct shard_result *out)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = &run->cluster;
     uint64_t packets = net_sim_packets_sent(cluster->net);
     uint64_t syncs = count_syncs(cluster);
     run->repeats = true;
@@ -119,7 +120,7 @@ static void measure_writes(struct run *run, struct shard_result *out)
 // The shards are written one after another, so that no two share a map for their shrinks.
 static void measure_failure(struct run *run, struct shard_result *out)
 {
-    struct cluster_sim *cluster = &run->script.cluster;
+    struct cluster_sim *cluster = &run->cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
     uint64_t epoch = map->epoch;
     sim_node_crash(&cluster->nodes[0]); // the coordinator
@@ -140,12 +141,14 @@ static void measure_failure(struct run *run, struct shard_result *out)
 void shard_run(uint64_t seed, unsigned nodes, struct shard_result *out)
 {
     struct run *run = memory_zeroed(1, sizeof *run);
-    *out = (struct shard_result){.script.fault = "a crash"};
-    scripted_run_init(&run->script, seed, false);
+    static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
+    *out = (struct shard_result){.shards = 0};
+    cluster_sim_init(&run->cluster, seed, &network);
     if (form(run, nodes)) {
         measure_writes(run, out);
         measure_failure(run, out);
     }
-    scripted_run_end(&run->script, &out->script);
+    snprintf(out->violation, sizeof out->violation, "%s", run->cluster.violation_text);
+    cluster_sim_release(&run->cluster);
     free(run);
 }

@@ -5,10 +5,10 @@
 #ifndef BRUSIO_SIM_RUNS_SHARD_RUN_H
 #define BRUSIO_SIM_RUNS_SHARD_RUN_H
 
-#include "sim/runs/scripted_run.h"
+#include "sim/cluster/cluster_sim.h"
 
 struct shard_result {
-    struct scripted_result script;
+    char violation[256]; // empty if the run passed
     // With all nodes up:
     unsigned shards;
     uint64_t writes;

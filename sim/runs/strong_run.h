@@ -31,6 +31,11 @@ struct strong_run_result {
     bool passed;
     bool excuses[EXCUSE_COUNT]; // that it needed to pass
     char violation[256];
+    const char *fault; // of a script, as in struct scripted_run; otherwise NULL
+    char outcome[128];
+    struct choices choices;
+    uint64_t faults[FAULT_ROUNDS_MAX]; // that took effect, as FAULT_KIND_BIT
+    bool reached[LIMIT_COUNT];
     uint64_t virtual_us;
     uint64_t operations;
     uint64_t epochs;

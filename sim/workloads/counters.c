@@ -11,7 +11,7 @@
 #define NAME "c%c{%u}"
 #define NAME_OF(key) (char)('a' + (key)), (key) % TAGS
 
-enum { KEYS = 24, TAGS = 16, CACHES = 3 };
+enum { KEYS = 24, TAGS = 16, CACHES = 6 };
 
 struct increment {
     unsigned key;
@@ -25,6 +25,7 @@ struct cache {
     struct redis_client client;
     bool is_tracking;
     bool is_waiting;
+    bool is_reading;
     unsigned key; // of the read in progress
     uint64_t sent_us;
     bool has[KEYS];
@@ -99,7 +100,7 @@ static void on_cached(void *context, struct cursor replies)
     cache->workload->pending--;
     if (redis_reply_error(reply) != ERR_OK)
         return;
-    if (cache->is_tracking) {
+    if (cache->is_tracking && cache->is_reading) {
         cache->has[cache->key] = true;
         cache->values[cache->key] = redis_reply_number(reply);
         cluster_sim_trace(cache->workload->cluster, "node %u caches " NAME ": %" PRIu64,
@@ -126,12 +127,16 @@ static void on_invalidation(void *context, struct slice message)
     }
 }
 
-static void read_through_cache(struct workload *workload)
+static void use_cache(struct workload *workload)
 {
+    static const char *const options[] = {"", " noloop", " bcast prefix c",
+                                          " bcast prefix c noloop"};
+    static const char *const reads[] = {"get", "eval_ro return(redis.call('get',KEYS[1])) 1",
+                                        "eval_ro return(redis.call('get',ARGV[1])) 0"};
     struct counters *counters = workload->state;
     struct cache *cache = &counters->caches[workload_draw(workload, CACHES)];
     unsigned key = workload_draw(workload, KEYS);
-    if (cache->is_waiting || cache->has[key])
+    if (cache->is_waiting || (cache->has[key] && workload_draw(workload, 4) != 0))
         return;
     if (cache->workload == NULL)
         *cache = (struct cache){.workload = workload,
@@ -143,10 +148,16 @@ static void read_through_cache(struct workload *workload)
     cache->key = key;
     cache->sent_us = workload_now_us(workload);
     workload->pending++;
+    cache->is_reading = !cache->has[key];
+    cache->has[key] = false;
+    counters->attempts[key] += !cache->is_reading;
     if (cache->is_tracking)
-        redis_client_add(&cache->client, "get " NAME, NAME_OF(key));
+        redis_client_add(&cache->client, "%s " NAME,
+                         cache->is_reading ? reads[workload_draw(workload, 3)] : "incr",
+                         NAME_OF(key));
     else
-        redis_client_add(&cache->client, "client tracking on");
+        redis_client_add(&cache->client, "client tracking on%s",
+                         options[workload_draw(workload, 4)]);
     redis_client_send(&cache->client);
 }
 
@@ -154,10 +165,11 @@ static void act(struct workload *workload)
 {
     if (workload_draw(workload, 2) == 0)
         increment(workload);
-    read_through_cache(workload);
+    use_cache(workload);
+    use_cache(workload);
 }
 
-static void check(struct workload *workload)
+static void review(struct workload *workload)
 {
     const struct counters *counters = workload->state;
     for (unsigned key = 0; key < KEYS; key++) {
@@ -172,9 +184,14 @@ static void check(struct workload *workload)
                 cluster_sim_loss(workload->cluster,
                                  "a cache at node %u missed an invalidation of " NAME,
                                  cache->client.node->index + 1, NAME_OF(key));
-        (void)workload_ask(workload, "del " NAME, NAME_OF(key));
     }
 }
 
-const struct workload_kind counter_workload = {CHOICE_COUNTERS, sizeof(struct counters), act,
-                                               check};
+static void check(struct workload *workload)
+{
+    for (unsigned key = 0; key < KEYS; key++)
+        (void)workload_ask(workload, "del " NAME, NAME_OF(key));
+}
+
+const struct workload_kind counter_workload = {CHOICE_COUNTERS, sizeof(struct counters), act, check,
+                                               review};

@@ -56,4 +56,4 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del {j}new {j}done");
 }
 
-const struct workload_kind job_workload = {CHOICE_JOBS, sizeof(struct jobs), act, check};
+const struct workload_kind job_workload = {CHOICE_JOBS, sizeof(struct jobs), act, check, NULL};

@@ -82,4 +82,4 @@ static void check(struct workload *workload)
 }
 
 const struct workload_kind rename_workload = {CHOICE_RENAMES, HASHES * sizeof(struct hash), act,
-                                              check};
+                                              check, NULL};

@@ -8,7 +8,7 @@
 #include "sim/workloads/redis_client.h"
 
 // The most calls of `act` in one run.
-#define WORKLOAD_ACTS_MAX 360u
+#define WORKLOAD_ACTS_MAX 1000u
 #define PIPELINE_ITEMS_MAX 8u
 
 struct workload {
@@ -17,7 +17,9 @@ struct workload {
     struct rng rng;
     void *state;      // owned; zeroed at first
     unsigned pending; // acts that are scheduled, and pipelines without a reply
+    unsigned acts;
     uint64_t operations;
+    struct list timers;
     struct buf reply; // of workload_ask
 };
 
@@ -27,6 +29,9 @@ struct workload_kind {
     void (*act)(struct workload *workload); // starts one operation
     // Runs after the cluster has healed. Afterwards, no key without a TTL remains. May be NULL.
     void (*check)(struct workload *workload);
+    // Runs whenever the cluster has healed and the workloads are idle, and so before `check`. May
+    // be NULL.
+    void (*review)(struct workload *workload);
 };
 
 // Commands that share a new connection to a random node.
@@ -35,9 +40,17 @@ struct pipeline {
     struct redis_client *client;
     void (*on_replies)(const struct pipeline *pipeline, struct cursor replies); // may be NULL
     uint64_t sent_us;
+    uint64_t hang_up;                   // a timeline event
     unsigned items[PIPELINE_ITEMS_MAX]; // for the workload's own use
 };
 
+typedef void workload_step(struct workload *workload, unsigned item);
+
+extern const struct workload_kind backup_workload;
+extern const struct workload_kind lifetime_workload;
+extern const struct workload_kind listing_workload;
+extern const struct workload_kind pipeline_workload;
+extern const struct workload_kind worker_workload;
 extern const struct workload_kind counter_workload;
 extern const struct workload_kind expiry_workload;
 extern const struct workload_kind job_workload;
@@ -54,6 +67,14 @@ static inline uint64_t workload_now_us(const struct workload *workload)
 }
 
 struct sim_node *workload_any_node(struct workload *workload);
+
+// Schedules a step. The workload is not idle before it has run.
+void workload_after(struct workload *workload, uint64_t after_us, workload_step *step,
+                    unsigned item);
+void workload_release_timers(struct workload *workload);
+
+// Runs the cluster. Only `check` and `review` may call it.
+void workload_wait(struct workload *workload, uint64_t duration_us);
 
 // The caller adds commands to the pipeline's client and sends them. The replies free the pipeline.
 struct pipeline *workload_open_pipeline(struct workload *workload,

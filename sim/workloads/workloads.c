@@ -5,10 +5,11 @@
 
 #include <stdlib.h>
 
-enum { REPLY_BYTES_MAX = 1 << 20 };
+enum { REPLY_BYTES_MAX = 1 << 20, ROUND_ACTS_MAX = 120 };
 
-static const struct workload_kind *const kinds[] = {&counter_workload, &job_workload,
-                                                    &rename_workload, &expiry_workload, NULL};
+static const struct workload_kind *const kinds[] = {
+    &counter_workload, &job_workload,      &rename_workload,  &expiry_workload, &pipeline_workload,
+    &worker_workload,  &lifetime_workload, &listing_workload, &backup_workload, NULL};
 
 void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
                     const struct choices *choices, uint64_t seed)
@@ -21,6 +22,7 @@ void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
         if (kinds[i]->state_bytes > 0)
             workload->state = memory_zeroed(1, kinds[i]->state_bytes);
         rng_init(&workload->rng, choice_seed(kinds[i]->choice, seed));
+        list_init(&workload->timers);
         buf_init(&workload->reply, REPLY_BYTES_MAX);
     }
 }
@@ -28,17 +30,24 @@ void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
 void workloads_release(struct workloads *workloads)
 {
     for (unsigned i = 0; i < workloads->count; i++) {
+        workload_release_timers(&workloads->all[i]);
         free(workloads->all[i].state);
         buf_release(&workloads->all[i].reply);
     }
 }
 
-static void act(void *context, void *argument)
+static void act(struct workload *workload, unsigned item)
 {
-    struct workload *workload = context;
-    (void)argument;
-    workload->pending--;
+    (void)item;
+    CHECK(workload->acts++ < WORKLOAD_ACTS_MAX);
     workload->kind->act(workload);
+}
+
+void workloads_schedule(struct workloads *workloads, unsigned steps, uint64_t span_ms)
+{
+    for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
+        for (unsigned step = 0; step < steps; step++)
+            workload_after(each, workload_draw(each, span_ms * 1000), act, 0);
 }
 
 // Half of the operations are spread over the round, and most others begin just before a fault.
@@ -47,13 +56,10 @@ void workloads_start(struct workloads *workloads, const struct fault_plan *plan,
 {
     for (unsigned i = 0; i < workloads->count; i++) {
         struct workload *workload = &workloads->all[i];
-        for (unsigned step = 0; step < steps && step < WORKLOAD_ACTS_MAX / FAULT_ROUNDS_MAX;
-             step++) {
+        for (unsigned step = 0; step < steps && step < ROUND_ACTS_MAX; step++) {
             uint64_t after_us = step % 2 == 0 ? rng_below(&workload->rng, plan->round_us[round] + 1)
                                               : bursts_draw_start_us(&workload->rng, plan, round);
-            (void)timeline_add(workload->cluster->timeline, workload_now_us(workload) + after_us,
-                               act, workload, NULL);
-            workload->pending++;
+            workload_after(workload, after_us, act, 0);
         }
     }
 }
@@ -66,11 +72,22 @@ bool workloads_are_idle(const struct workloads *workloads)
     return true;
 }
 
+void workloads_review(struct workloads *workloads)
+{
+    for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
+        if (each->kind->review != NULL && each->cluster->violation == NULL)
+            each->kind->review(each);
+}
+
 void workloads_check(struct workloads *workloads)
 {
+    workloads_review(workloads);
     for (unsigned i = 0; i < workloads->count; i++)
         if (workloads->all[i].kind->check != NULL)
             workloads->all[i].kind->check(&workloads->all[i]);
+    // Scripts are stored too.
+    if (workloads->count > 0)
+        (void)workload_ask(workloads->all, "script flush");
 }
 
 uint64_t workloads_operations(const struct workloads *workloads)

@@ -19,7 +19,11 @@ void workloads_release(struct workloads *workloads);
 void workloads_start(struct workloads *workloads, const struct fault_plan *plan, unsigned round,
                      unsigned steps);
 
+// Schedules `steps` operations of each workload at random times from now on.
+void workloads_schedule(struct workloads *workloads, unsigned steps, uint64_t span_ms);
+
 bool workloads_are_idle(const struct workloads *workloads);
+void workloads_review(struct workloads *workloads);
 void workloads_check(struct workloads *workloads);
 uint64_t workloads_operations(const struct workloads *workloads);
 

@@ -1,0 +1,178 @@
+// Transactions increment two counters and extend a list together, while a client reads snapshots
+// page by page, as `brusio backup` does. A snapshot has all three at one value, which includes the
+// transactions that were acknowledged before it began and none that was sent later. The collections
+// of all other workloads must be complete in it too.
+
+#include "base/check.h"
+#include "model/snapshot_entry.h"
+#include "sim/workloads/workload.h"
+#include <inttypes.h>
+
+enum { PAGE_GAP_US_MAX = 20 * 1000 };
+
+enum part { FIRST_COUNTER, LIST, LAST_COUNTER, PART_COUNT };
+
+struct backup {
+    struct sim_node *node; // NULL if no backup is running
+    uint64_t starts;       // of the node
+    uint64_t id;
+    uint64_t pages;
+    bool has_slot;
+    uint64_t least;
+    uint64_t most;
+    uint64_t values[PART_COUNT];
+    uint64_t position; // at which the next chunk must begin
+};
+
+struct backups {
+    uint64_t attempts;
+    uint64_t acknowledged;
+    unsigned completed;
+    struct backup current;
+};
+
+static void on_written(const struct pipeline *pipeline, struct cursor replies)
+{
+    struct backups *backups = pipeline->workload->state;
+    for (unsigned i = 0; i <= PART_COUNT; i++)
+        (void)redis_reply_next(&replies);
+    enum err error = redis_reply_error(redis_reply_next(&replies));
+    backups->acknowledged += error == ERR_OK;
+    backups->attempts -= error == ERR_RETRY;
+}
+
+// Returns the number of elements in a chunk, or the value of a counter.
+static uint64_t take_entry(struct backup *backup, const struct snapshot_entry *entry)
+{
+    struct cursor in = cursor_of(entry->value);
+    struct chunk_header header = {.is_last = true};
+    uint64_t value = 0;
+    if (value_type_has_chunks(entry->type))
+        header = chunk_read_header(&in);
+    else
+        while (cursor_left(&in) > 0)
+            value = 10 * value + cursor_u8(&in) - '0';
+    if (header.position != backup->position)
+        cluster_sim_violation(backup->node->cluster, "a snapshot lacks a part of a collection");
+    for (struct chunk_item item; chunk_next_item(&in, &item); backup->position++)
+        value += item.part != CHUNK_METADATA;
+    if (header.is_last)
+        backup->position = 0;
+    return value;
+}
+
+static void take_page(struct backup *backup, struct cursor in)
+{
+    for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);) {
+        uint64_t value = take_entry(backup, &entry);
+        if (slice_begins(entry.key, slice_of_text("{b}")))
+            backup->values[entry.key.bytes[3] - '0'] += value;
+    }
+    CHECK(!in.failed);
+    backup->pages++;
+}
+
+static void check_values(const struct backup *backup)
+{
+    const uint64_t *values = backup->values;
+    if (values[FIRST_COUNTER] != values[LIST] || values[LAST_COUNTER] != values[LIST] ||
+        (backup->has_slot && values[LIST] < backup->least) || values[LIST] > backup->most ||
+        backup->position != 0)
+        cluster_sim_loss(backup->node->cluster,
+                         "a snapshot has the values %" PRIu64 ", %" PRIu64 " and %" PRIu64
+                         " after %" PRIu64 " to %" PRIu64 " transactions",
+                         values[FIRST_COUNTER], values[LIST], values[LAST_COUNTER], backup->least,
+                         backup->most);
+}
+
+// Returns whether the backup continues.
+static bool read_page(struct backups *backups)
+{
+    struct backup *backup = &backups->current;
+    struct sim_node *node = backup->node;
+    struct buf page;
+    bool is_last = false;
+    buf_init(&page, SNAPSHOT_ANSWER_BYTES_MAX);
+    enum err error =
+        host_snapshot_read(node->host, backup->id, backup->pages + 1, true, &page, &is_last);
+    if (error == ERR_OK)
+        take_page(backup, cursor_of(buf_slice(&page)));
+    buf_release(&page);
+    bool continues = error == ERR_BUSY || (error == ERR_OK && !is_last);
+    if (!continues) {
+        cluster_sim_trace(node->cluster, "the backup ends: %s", err_name(error));
+        host_snapshot_end(node->host, backup->id);
+    }
+    if (!continues && error == ERR_OK) {
+        check_values(backup);
+        backups->completed++;
+    }
+    sim_node_after_call(node);
+    return continues;
+}
+
+static void continue_backup(struct workload *workload, unsigned item)
+{
+    struct backups *backups = workload->state;
+    const struct sim_node *node = backups->current.node;
+    if (node->state != SIM_NODE_DEAD && node->starts == backups->current.starts &&
+        (node->state == SIM_NODE_STOPPED || read_page(backups)))
+        workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, item);
+    else
+        backups->current.node = NULL;
+}
+
+static void begin_backup(struct workload *workload)
+{
+    struct backups *backups = workload->state;
+    struct sim_node *node = workload_any_node(workload);
+    const uint32_t keyspace = 0;
+    uint64_t id;
+    if (backups->current.node != NULL || node->state != SIM_NODE_RUNS ||
+        !host_is_serving(node->host))
+        return;
+    if (host_snapshot_begin(node->host, &keyspace, 1, 0, &id) == ERR_OK) {
+        cluster_sim_trace(node->cluster, "a backup begins at node %u", node->index + 1);
+        backups->current =
+            (struct backup){.node = node,
+                            .starts = node->starts,
+                            .id = id,
+                            .has_slot = snapshot_covers(host_snapshot(node->host, id), 0,
+                                                        slot_of_key(slice_of_text("b"))),
+                            .least = backups->acknowledged,
+                            .most = backups->attempts};
+        workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, 0);
+    }
+    sim_node_after_call(node);
+}
+
+static void act(struct workload *workload)
+{
+    struct backups *backups = workload->state;
+    if (workload_draw(workload, 8) == 0)
+        begin_backup(workload);
+    struct redis_client *client = workload_open_pipeline(workload, on_written)->client;
+    backups->attempts++;
+    redis_client_add(client, "multi;incr {b}0;rpush {b}1 x;incr {b}2;exec");
+    redis_client_send(client);
+}
+
+static void check(struct workload *workload)
+{
+    enum { POLLS_MAX = 1000, POLL_US = 100 * 1000 };
+    struct backups *backups = workload->state;
+    if (workload->cluster->violation != NULL ||
+        workload->cluster->ledger.was_used[EXCUSE_LAST_COPY])
+        return;
+    backups->completed = 0;
+    for (unsigned i = 0; i < POLLS_MAX && backups->completed == 0; i++) {
+        begin_backup(workload);
+        workload_wait(workload, POLL_US);
+    }
+    if (backups->completed == 0)
+        cluster_sim_violation(workload->cluster, "no backup of the healed cluster succeeds");
+    (void)workload_ask(workload, "del {b}0 {b}1 {b}2");
+}
+
+const struct workload_kind backup_workload = {CHOICE_BACKUPS, sizeof(struct backups), act, check,
+                                              NULL};

@@ -1,0 +1,219 @@
+// Long-lived connections send pipelines, each with counters of its own (rule 72).
+//
+//  1. Each command gets its own reply, and each write is applied at most once.
+//  2. The writes that take effect are a prefix of those that must keep their order.
+//  3. No write succeeds that arrived during a pause that outlasted the lease.
+//  4. A handover or a change of the placement alone fails no command.
+
+#include "sim/workloads/workload.h"
+#include <stdio.h>
+
+enum {
+    SENDERS = 6,
+    SERIES_MAX = 512,
+    KEYS = 4,
+    STEPS_MAX = 14,
+    THINK_US_MAX = 3000,
+    TRANSIT_US = 10 * 1000
+};
+
+// Each step increments or reads one of the pipeline's counters. A transaction has the counter's
+// value first.
+static const struct step_kind {
+    const char *before_key;
+    const char *after_key;
+    unsigned skipped_replies;
+    bool writes;
+} step_kinds[] = {
+    {"incr", "", 0, true},
+    {"get", "", 0, false},
+    {"eval return(redis.call('incr',KEYS[1])) 1", "", 0, true},
+    {"multi;incr", ";ping;exec", 3, true},
+    {"ping;incr", "", 1, true},
+    {"multi;incr", ";client id;exec", 3, true},
+    {"multi;get", ";exec", 2, false},
+    {"publish pipelines text;incr", "", 1, true},
+    // These stop their request: at a second slot, at an unknown script, and by blocking.
+    {"eval return(redis.call('get','b')) 1 a;incr", "", 1, true},
+    {"evalsha 0000000000000000000000000000000000000000 1 b;incr", "", 1, true},
+    {"blpop nothing 0.002;get", "", 1, false},
+};
+
+struct step {
+    const struct step_kind *kind;
+    unsigned key;
+    enum err outcome; // of redis_reply_error
+};
+
+struct series {
+    unsigned keys[KEYS];
+    struct step steps[STEPS_MAX];
+    unsigned step_count;
+    // The server cannot know that bytes in transit belong to the same pipeline.
+    bool is_one_segment;
+};
+
+struct sender {
+    struct workload *workload;
+    struct redis_client client;
+    struct series *series; // NULL while the connection is idle
+    uint64_t sent_us;
+};
+
+struct pipelines {
+    struct sender senders[SENDERS];
+    struct series all[SERIES_MAX]; // since the last review
+    unsigned count;
+    unsigned key_count;
+};
+
+// Most keys are in the shard of the previous key, so that their commands can share a request.
+static void choose_keys(struct workload *workload, struct series *series)
+{
+    enum { ATTEMPTS_MAX = 32 };
+    struct pipelines *pipelines = workload->state;
+    const struct map_keyspace *keyspace = &cluster_sim_map(workload->cluster)->keyspaces[0];
+    const struct replica_set *previous = NULL;
+    for (unsigned i = 0; i < KEYS; i++) {
+        const struct replica_set *set;
+        unsigned attempts = i == 0 || workload_draw(workload, 4) == 0 ? 1 : ATTEMPTS_MAX;
+        do {
+            char name[16];
+            series->keys[i] = pipelines->key_count++;
+            snprintf(name, sizeof name, "p%u", series->keys[i]);
+            set = map_keyspace_slot(keyspace, slot_of_key(slice_of_text(name)));
+        } while (--attempts > 0 && set != previous);
+        previous = set;
+    }
+}
+
+static uint64_t counter_of(struct slice reply)
+{
+    struct cursor elements = redis_reply_elements(reply);
+    return redis_reply_number(reply.bytes[0] == '*' ? redis_reply_next(&elements) : reply);
+}
+
+static void send_series(struct workload *workload, unsigned index);
+
+static void on_replies(void *context, struct cursor replies)
+{
+    struct sender *sender = context;
+    struct workload *workload = sender->workload;
+    struct cluster_sim *cluster = workload->cluster;
+    const struct sim_node *node = sender->client.node;
+    bool is_stale = sender->sent_us > node->lapsed_from_us &&
+                    sender->sent_us + TRANSIT_US < node->lapsed_until_us;
+    uint64_t least[KEYS] = {0};
+    uint64_t most[KEYS] = {0};
+    for (unsigned i = 0; i < sender->series->step_count; i++) {
+        struct step *step = &sender->series->steps[i];
+        unsigned name = sender->series->keys[step->key];
+        for (unsigned skipped = 0; skipped < step->kind->skipped_replies; skipped++)
+            (void)redis_reply_next(&replies);
+        struct slice reply = redis_reply_next(&replies);
+        step->outcome = redis_reply_error(reply);
+        cluster_sim_trace(cluster, "%s p%u at node %u: %.*s", step->kind->before_key, name,
+                          node->index + 1, REDIS_REPLY_TEXT(reply));
+        least[step->key] += step->kind->writes && step->outcome == ERR_OK;
+        most[step->key] += step->kind->writes && step->outcome != ERR_RETRY;
+        if (is_stale && least[step->key] > 0)
+            cluster_sim_violation(cluster, "the pipeline of p%u ran a stale write", name);
+        if (step->outcome == ERR_OK
+                ? counter_of(reply) < least[step->key] || counter_of(reply) > most[step->key]
+                : step->outcome == ERR_INVALID || cluster->disturbance == DISTURBANCE_NONE)
+            cluster_sim_loss(cluster, "%s p%u got %.*s", step->kind->before_key, name,
+                             REDIS_REPLY_TEXT(reply));
+    }
+    sender->series = NULL;
+    workload->pending--;
+    workload->operations++;
+    if (workload_draw(workload, 3) == 0)
+        workload_after(workload, workload_draw(workload, THINK_US_MAX), send_series,
+                       workload_draw(workload, SENDERS));
+}
+
+static void send_series(struct workload *workload, unsigned index)
+{
+    struct pipelines *pipelines = workload->state;
+    struct sender *sender = &pipelines->senders[index];
+    if (sender->series != NULL || pipelines->count == SERIES_MAX)
+        return;
+    if (sender->client.connection == NULL)
+        sender->client = (struct redis_client){
+            .node = workload_any_node(workload), .on_replies = on_replies, .context = sender};
+    struct series *series = sender->series = &pipelines->all[pipelines->count++];
+    sender->workload = workload;
+    sender->sent_us = workload_now_us(workload);
+    series->is_one_segment = sender->client.sends_one_segment = workload_draw(workload, 4) != 0;
+    series->step_count = 1 + workload_draw(workload, STEPS_MAX);
+    choose_keys(workload, series);
+    for (struct step *step = series->steps; step < series->steps + series->step_count; step++) {
+        unsigned kinds = 1 + workload_draw(workload, sizeof step_kinds / sizeof *step_kinds);
+        step->kind = &step_kinds[workload_draw(workload, kinds)];
+        step->key = workload_draw(workload, KEYS);
+        redis_client_add(&sender->client, "%s p%u%s", step->kind->before_key,
+                         series->keys[step->key], step->kind->after_key);
+    }
+    workload->pending++;
+    redis_client_send(&sender->client);
+}
+
+static void act(struct workload *workload)
+{
+    send_series(workload, workload_draw(workload, SENDERS));
+}
+
+// Returns why the final counters contradict the replies, or NULL. Consumes `counters`.
+static const char *find_violation(const struct series *series, bool has_slot_order,
+                                  uint64_t counters[KEYS])
+{
+    const struct step *end = series->steps + series->step_count;
+    bool has_gap[KEYS] = {false};
+    for (const struct step *step = series->steps; step < end; step++)
+        if (step->kind->writes && step->outcome == ERR_OK && counters[step->key]-- == 0)
+            return "lost a write";
+    for (const struct step *step = series->steps; step < end; step++) {
+        if (!step->kind->writes)
+            continue;
+        bool *gap = &has_gap[has_slot_order ? step->key : 0];
+        bool is_late = step->outcome == ERR_UNKNOWN && counters[step->key] > 0;
+        bool is_applied = is_late || step->outcome == ERR_OK;
+        if (is_applied && *gap && series->is_one_segment)
+            return "applied a write behind a failed one";
+        counters[step->key] -= is_late;
+        *gap |= !is_applied;
+    }
+    for (unsigned i = 0; i < KEYS; i++)
+        if (counters[i] > 0)
+            return "applied a write twice, or one that it refused";
+    return NULL;
+}
+
+static struct slice ask_keys(struct workload *workload, const char *command, const unsigned *keys)
+{
+    return workload_ask(workload, "%s p%u p%u p%u p%u", command, keys[0], keys[1], keys[2],
+                        keys[3]);
+}
+
+static void review(struct workload *workload)
+{
+    struct pipelines *pipelines = workload->state;
+    while (pipelines->count > 0) {
+        const struct series *series = &pipelines->all[--pipelines->count];
+        struct cursor values = redis_reply_elements(ask_keys(workload, "mget", series->keys));
+        uint64_t counters[KEYS];
+        if (cursor_left(&values) == 0)
+            continue;
+        for (unsigned key = 0; key < KEYS; key++)
+            counters[key] = redis_reply_number(redis_reply_next(&values));
+        const char *violation = find_violation(series, workload->cluster->has_slot_order, counters);
+        if (violation != NULL)
+            cluster_sim_loss(workload->cluster, "the pipeline of p%u p%u p%u p%u %s",
+                             series->keys[0], series->keys[1], series->keys[2], series->keys[3],
+                             violation);
+        (void)ask_keys(workload, "del", series->keys);
+    }
+}
+
+const struct workload_kind pipeline_workload = {CHOICE_PIPELINES, sizeof(struct pipelines), act,
+                                                NULL, review};
