@@ -168,7 +168,7 @@ build/mutants/training.log:
 	@tools/install-deps run
 	$(call configure,mutants,-DBRUSIO_PROFILE=generate)
 	$(call compile,build/mutants,brusio-sim)
-	@for kind in strong optimistic "epidemic run"; do \
+	@for kind in run strong optimistic "epidemic run"; do \
 		build/mutants/brusio-sim $$kind --seeds 11..14 --jobs 1 || true; \
 	done >$@
 
@@ -189,9 +189,8 @@ models: ## check the protocol models with Spin, including the wide bounds (docs/
 .PHONY: soak
 soak: ## run the simulator on random seeds for SOAK_SECONDS; a failure prints the command that reproduces it
 	@tools/install-deps run
-	$(call configure,release)
-	$(call compile,build,brusio-sim)
-	@$(PYTHON) tools/soak --simulator build/brusio-sim --seconds $(SOAK_SECONDS) --jobs $(JOBS)
+	@$(MAKE) --no-print-directory mutants
+	@$(PYTHON) tools/soak --simulator build/mutants/brusio-sim --seconds $(SOAK_SECONDS) --jobs $(JOBS)
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZ_SECONDS; the corpus and any failing inputs are saved in build/fuzz

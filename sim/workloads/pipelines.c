@@ -4,6 +4,7 @@
 //  2. The writes that take effect are a prefix of those that must keep their order.
 //  3. No write succeeds that arrived during a pause that outlasted the lease.
 //  4. A handover or a change of the placement alone fails no command.
+//  5. A crash alone makes no command wait for a timeout.
 
 #include "sim/workloads/workload.h"
 #include <stdio.h>
@@ -14,6 +15,7 @@ enum {
     KEYS = 4,
     STEPS_MAX = 14,
     THINK_US_MAX = 3000,
+    FAILOVER_US_MAX = 3 * 1000 * 1000,
     TRANSIT_US = 10 * 1000
 };
 
@@ -124,6 +126,9 @@ static void on_replies(void *context, struct cursor replies)
             cluster_sim_loss(cluster, "%s p%u got %.*s", step->kind->before_key, name,
                              REDIS_REPLY_TEXT(reply));
     }
+    if (cluster->disturbance == DISTURBANCE_CRASH &&
+        workload_now_us(workload) > sender->sent_us + FAILOVER_US_MAX)
+        cluster_sim_violation(cluster, "a pipeline has waited for longer than a failover");
     sender->series = NULL;
     workload->pending--;
     workload->operations++;

@@ -16,8 +16,18 @@ class Mixed(seeds.SeedsTest):
 class Seeds(Mixed):
     def test_many_seeds(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 100)
-        for fault in "settings", "scrub", "bit rot", "blackout":
+        for fault in "settings", "slow links", "scrub", "bit rot", "blackout":
             self.assertRegex(printed, rf" [1-9]\d* {fault}")
+        self.assertRegex(printed, r"healed quorums that served: [1-9]")
+        met, legal = map(int, re.findall(r"pairs: (\d+) of (\d+) legal", printed)[0])
+        self.assertGreater(met, legal // 2)
+
+    def test_pairs_that_have_not_met_are_named(self) -> None:
+        run = self.simulate(seeds.FAST, "--seeds", "1", "--with", "jobs,renames", "--without", "others", "--coverage")
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("not covered: pair: jobs, bit rot\n", run.stdout)
+        self.assertNotIn("pair: jobs, renames\n", run.stdout)
+        self.assertNotIn("pair: commands, jobs\n", run.stdout)
 
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
@@ -35,8 +45,8 @@ class Choices(Mixed):
 
     def test_a_pinned_choice_changes_no_other(self) -> None:
         for seed in range(1, 30):
-            self.assertEqual(self.choices(seed, "--with", "zones=3"),
-                             self.choices(seed, "--without", "zones") | {"zones=3"})
+            self.assertEqual(self.choices(seed, "--with", "miss-one-in=3"),
+                             self.choices(seed, "--without", "miss-one-in") | {"miss-one-in=3"})
 
     def test_a_pinned_choice_displaces_those_that_exclude_it(self) -> None:
         for seed in range(1, 30):

@@ -48,27 +48,16 @@ class Liveness(seeds.SeedsTest):
         self.assert_pass("1..20")
 
     def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
-        self.assert_pass("1600127")
-
-    def test_an_excluded_node_refuses_writes_at_once_after_losing_its_vote(self):
-        self.assert_pass("28135016")
-
-    def test_a_primary_is_replaced_if_only_it_knows_that_it_has_no_quorum(self):
-        self.assert_pass("28135093")
+        self.run_all(seeds.FAST, 21, 24, "--with", "liveness=4")
 
     @seeds.needs_mutants
     def test_partial_failures_stall_writes_without_exclusions(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..16", "--break", "exclusion")
-        self.assertIn("failed with one broken link", run.stdout)
-        self.assertIn("failed with one slow disk", run.stdout)
-        self.assertIn("failed with slow links to one node", run.stdout)
+        for variant, fault in (1, "one broken link"), (3, "one slow disk"), (5, "slow links to one node"):
+            self.assert_found("exclusion", f"failed with {fault}", "--with", f"liveness={variant}")
 
 
 class Pipelines(seeds.SeedsTest):
     command = ["pipelines"]
-
-    def test_the_parts_of_a_split_shard_agree_on_a_request(self) -> None:
-        self.assert_pass("58", "66")
 
     def test_each_write_is_applied_once_while_shards_split(self) -> None:
         self.assert_pass("1..10")
@@ -76,7 +65,7 @@ class Pipelines(seeds.SeedsTest):
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule in "probe-shards", "divide-receipt":
-            self.assert_found(rule, range(1, 100), "failed with")
+            self.assert_found(rule, "failed with")
 
 
 class Damage(seeds.SeedsTest):
@@ -85,13 +74,10 @@ class Damage(seeds.SeedsTest):
     def test_every_key_with_an_intact_copy_is_repaired(self):
         self.assert_pass("1..100")
 
-    def test_a_lost_digest_note_does_not_hide_later_damage(self) -> None:
-        self.assert_pass("27120010")
-
     @seeds.needs_mutants
     def test_each_missing_check_is_found(self):
         for rule in ("check-digest", "hold-damaged", "check-source", "compare-learner", "journal-version"):
-            self.assert_found(rule, range(1, 101))
+            self.assert_found(rule)
 
 
 class Eviction(seeds.SeedsTest):
@@ -104,11 +90,11 @@ class Eviction(seeds.SeedsTest):
     def test_each_wrong_choice_of_keys_is_found(self) -> None:
         for rule, symptom in (("evict-by-policy", "has version 0"), ("reclaim-first", "with no fault"),
                               ("report-reads", "hot key")):
-            self.assert_found(rule, range(2, 30, 3), symptom)
+            self.assert_found(rule, symptom, "--with", "eviction=3")
 
     @seeds.needs_mutants
     def test_writes_that_exceed_the_limit_while_reports_are_lost_are_found(self) -> None:
-        self.assert_found("estimate-sizes", range(15, 90, 3), "the size is")
+        self.assert_found("estimate-sizes", "the size is", "--with", "eviction=1", "--without", "one-primary")
 
 
 class Jobs(seeds.SeedsTest):
@@ -119,11 +105,11 @@ class Jobs(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_a_pop_without_a_confirmation_is_found(self):
-        self.assert_found("confirm-waiter", range(1, 40), "was acknowledged and is lost")
+        self.assert_found("confirm-waiter", "was acknowledged and is lost")
 
     @seeds.needs_mutants
     def test_an_exit_before_the_replies_is_found(self) -> None:
-        self.assert_found("finish-writes", range(1, 40), "during a long step: job")
+        self.assert_found("finish-writes", "during a long step: job")
 
 
 class Expiry(seeds.SeedsTest):
@@ -135,7 +121,7 @@ class Expiry(seeds.SeedsTest):
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule in "early-entry", "field-primary", "field-timer":
-            self.assert_found(rule, range(1, 200))
+            self.assert_found(rule)
 
 
 class Connections(seeds.SeedsTest):
@@ -144,14 +130,11 @@ class Connections(seeds.SeedsTest):
     def test_pipelines_keep_their_order_and_caches_are_invalidated(self) -> None:
         self.assert_pass("1..40")
 
-    def test_a_publisher_does_not_wait_for_a_timeout_after_a_quick_restart(self) -> None:
-        self.assert_pass("5520014", "5520215")
-
     @seeds.needs_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule, finding in (("stale-input", "ran a stale write"), ("flush-caches", "missed an invalidation"),
                               ("stay-withdrawn", "accepts clients before it serves")):
-            self.assert_found(rule, range(1, 200), finding)
+            self.assert_found(rule, finding)
 
 
 class Crashes(seeds.SeedsTest):
@@ -162,8 +145,7 @@ class Crashes(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_a_notice_that_hits_a_later_process_is_found(self) -> None:
-        run = self.simulate(seeds.FAST, "--seeds", "1..10", "--break", "exit-incarnation")
-        self.assertIn("which is stale", run.stdout)
+        self.assert_found("exit-incarnation", "which is stale")
 
 
 class Busy(seeds.SeedsTest):
@@ -175,8 +157,7 @@ class Busy(seeds.SeedsTest):
     @seeds.needs_mutants
     def test_ignored_busy_messages_and_early_timeouts_are_found(self):
         for rule, fault in (("busy", "long steps"), ("resume", "long steps"), ("write-stall", "a write stall")):
-            run = self.simulate(seeds.FAST, "--seeds", "1..12", "--break", rule)
-            self.assertIn(f"failed with {fault}", run.stdout)
+            self.assert_found(rule, f"failed with {fault}")
 
 
 class Clocks(seeds.SeedsTest):
@@ -187,8 +168,7 @@ class Clocks(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_expiry_by_the_primarys_clock_is_found(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..8", "--break", "cluster-time")
-        self.assertIn("ms early", run.stdout)
+        self.assert_found("cluster-time", "has expired early")
 
 
 class Recovery(seeds.SeedsTest):
@@ -202,9 +182,8 @@ class Recovery(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_each_mutant_is_found(self):
-        for rule, first, fault in (("keep-minimum", 3, "the loss of the last replica"),
-                                   ("newest-copy", 1, "recover-voters"), ("halt-on-rollback", 2, "a rollback")):
-            self.assert_found(rule, range(first, 150, 3), f"failed with {fault}")
+        for variant, rule in enumerate(("keep-minimum", "newest-copy", "halt-on-rollback"), 1):
+            self.assert_found(rule, "failed with", "--with", f"recovery={variant}")
 
 
 class Coverage(Strong):

@@ -2,7 +2,6 @@
 
 import secrets
 import unittest
-from concurrent.futures import ThreadPoolExecutor
 
 import seeds
 
@@ -43,10 +42,7 @@ class FreshSeeds(seeds.SeedsTest):
         self.check(seeds.FAST, PARALLEL_RUNS)
 
     def test_scenarios(self) -> None:
-        # The scenarios lack --jobs, so several of them run at once.
-        with ThreadPoolExecutor(int(seeds.JOBS)) as pool:
-            failures = "".join(pool.map(lambda run: self.failure(seeds.FAST, *run), SCENARIOS))
-        self.assertFalse(failures, failures)
+        self.check(seeds.FAST, SCENARIOS)
 
     def test_under_the_sanitizers(self) -> None:
         self.check(seeds.CHECKED, SANITIZED_RUNS)

@@ -14,6 +14,7 @@ FAST = os.path.join(MUTANTS or BUILD, "brusio-sim")
 CHECKED = os.path.join(BUILD, "brusio-sim")
 JOBS = str(min(os.cpu_count() or 1, 64))
 LINES_SHOWN = 3
+SEARCHED_SEEDS = 300
 
 needs_mutants = unittest.skipUnless(MUTANTS,
                                     "BRUSIO_MUTANTS_DIR is not set: there is no build whose rules can be broken")
@@ -38,15 +39,19 @@ class SeedsTest(unittest.TestCase):
         return run.stdout
 
     def assert_pass(self, *ranges: str) -> None:
-        """Runs each range of seeds in one process, for the commands that lack --jobs."""
         for seeds in ranges:
             run = self.simulate(FAST, "--seeds", seeds)
             self.assertEqual(run.returncode, 0, run.stdout)
 
-    def assert_found(self, rule: str, seeds: range, symptom: str = "failed with") -> None:
-        """Searches for a seed that reports the symptom if the rule is disabled."""
-        runs = (self.simulate(FAST, "--seeds", str(seed), "--break", rule) for seed in seeds)
-        self.assertTrue(any(run.returncode == 1 and symptom in run.stdout for run in runs), rule)
+    def assert_found(self, rule: str, symptom: str = "failed with", *plan: str) -> None:
+        """Searches for a seed that reports the symptom without the rule, and passes with it."""
+        for seed in range(1, SEARCHED_SEEDS + 1):
+            run = self.simulate(FAST, "--seeds", str(seed), "--break", rule, *plan)
+            if run.returncode == 1 and symptom in run.stdout:
+                intact = self.simulate(FAST, "--seeds", str(seed), *plan)
+                self.assertEqual(intact.returncode, 0, intact.stdout)
+                return
+        self.fail(f"no seed reports {symptom!r} without the rule {rule}")
 
     def caught(self, rule, *more, start=1):
         """Returns the first seed from `start` on that fails without the rule. `more` has further arguments of the runs.

@@ -20,6 +20,10 @@ class Mixed(seeds.SeedsTest):
     def test_some_seeds(self) -> None:
         self.run_all(seeds.CHECKED, 1, 2, "--with", "counters,jobs,renames,expiry,bit-rot", "--without", "idle-hours")
 
+    def test_backups_and_listings_on_the_real_engine(self) -> None:
+        self.run_all(seeds.CHECKED, 1, 2, "--with", "backups,listings,gossip,heal-quorum,real-engine",
+                     "--without", "others", "--only", "crash,power-loss", "--nodes", "3", "--rounds", "1")
+
 
 class Commands(seeds.SeedsTest):
     command = ["commands"]
@@ -36,14 +40,14 @@ class Optimistic(seeds.SeedsTest):
 
 
 class Liveness(unittest.TestCase):
-    def test_each_kind_of_lasting_fault(self) -> None:
+    def test_some_seeds(self) -> None:
         command = [seeds.CHECKED, "liveness", "--seeds", "5..8"]
         ran = subprocess.run(command, capture_output=True, text=True, check=False)
         self.assertEqual((ran.returncode, ran.stdout), (0, "4 seeds passed, 0 failed\n"), ran.stderr)
 
 
 class Recovery(unittest.TestCase):
-    def test_each_kind_of_fault(self) -> None:
+    def test_some_seeds(self) -> None:
         command = [seeds.CHECKED, "recovery", "--seeds", "9..11"]
         ran = subprocess.run(command, capture_output=True, text=True, check=False)
         self.assertEqual((ran.returncode, ran.stdout), (0, "3 seeds passed, 0 failed\n"), ran.stderr)
