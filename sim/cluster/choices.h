@@ -45,6 +45,9 @@
     X(LIFETIMES, "lifetimes", 30, 1, 1)                                                            \
     X(LISTINGS, "listings", 30, 1, 1)                                                              \
     X(BACKUPS, "backups", 30, 1, 1)                                                                \
+    X(CROWDS, "crowds", 12, 1, 1)                                                                  \
+    X(SENTINELS, "sentinels", 15, 1, 1)                                                            \
+    X(ACCOUNT_KIB, "account-kib", 25, 4, 256)                                                      \
     X(GOSSIP, "gossip", 12, 1, 1)                                                                  \
     X(HANG_UPS, "hang-ups", 30, 1, 1)                                                              \
     X(SLOW_LINKS, "slow-links", 20, 1, 1)                                                          \

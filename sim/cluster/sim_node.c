@@ -427,6 +427,7 @@ static enum err open_host(struct sim_node *node)
         .repair_delay_ms = cluster->repair_delay_ms,
         .claim = store_sim_is_suspect(node->data) ? CLAIM_SUSPECT : CLAIM_WHOLE,
         .seed = rng_u64(&cluster->rng),
+        .account_bytes = cluster->account_bytes,
         .fibers = &fiber_os_ops,
         .read_turn_units = READ_TURN_UNITS_PER_MISS * cluster->miss_one_in,
         .roams = node->roams};

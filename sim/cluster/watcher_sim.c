@@ -4,9 +4,8 @@
 #include "core/strong/replication/commits.h"
 #include "sim/cluster/cluster_sim.h"
 
-static struct watched_key *find(struct watcher_sim *watcher, struct slice key)
+static struct watched_key *find(struct watcher_sim *watcher, uint64_t hash)
 {
-    uint64_t hash = hash64(key, 0);
     for (unsigned i = 0; i < watcher->count; i++)
         if (watcher->keys[i].hash == hash)
             return &watcher->keys[i];
@@ -16,7 +15,8 @@ static struct watched_key *find(struct watcher_sim *watcher, struct slice key)
 static void take(struct sim_node *node, const struct commit *commit)
 {
     struct watcher_sim *watcher = &node->watcher;
-    struct watched_key *known = find(watcher, commit->key);
+    uint64_t hash = hash64(commit->key, commit->keyspace);
+    struct watched_key *known = find(watcher, hash);
     // A write over a silently reverted record reports the version that the disk returned.
     bool knows_former = !stamp_is_zero(commit->former) && !node->cluster->has_bit_rot;
     if (known != NULL && (stamp_compare(commit->stamp, known->stamp) < 0 ||
@@ -27,9 +27,8 @@ static void take(struct sim_node *node, const struct commit *commit)
     if (known == NULL && watcher->count < WATCHER_KEYS_MAX)
         known = &watcher->keys[watcher->count++];
     if (known != NULL)
-        *known = (struct watched_key){.hash = hash64(commit->key, 0),
-                                      .stamp = commit->stamp,
-                                      .is_gone = commit->kind != COMMIT_PUT};
+        *known = (struct watched_key){
+            .hash = hash, .stamp = commit->stamp, .is_gone = commit->kind != COMMIT_PUT};
 }
 
 void watcher_sim_look(struct sim_node *node)
@@ -52,7 +51,7 @@ void watcher_sim_look(struct sim_node *node)
 
 void watcher_sim_compare(struct sim_node *node, const char *key, struct stamp stamp, bool is_gone)
 {
-    const struct watched_key *known = find(&node->watcher, slice_of_text(key));
+    const struct watched_key *known = find(&node->watcher, hash64(slice_of_text(key), 0));
     if (known == NULL || !strong_has_all(host_strong(node->host), 0))
         return;
     if (known->is_gone != is_gone || (!is_gone && stamp_compare(known->stamp, stamp) != 0))
