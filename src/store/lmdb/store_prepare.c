@@ -5,7 +5,9 @@
 enum {
     // A leaf with more damaged keys than this counts as structural damage.
     MISNAMED_MAX = 8,
-    // A page that was merged with its sibling can be merged again in the same transaction.
+    // A page that was merged with its sibling can be merged again in the same transaction. More
+    // deletes do not lengthen that chain: a flush removes keys in order, so what a page takes from
+    // its left stays, and each delete to the right checks the siblings of its own leaf.
     SIBLINGS_CHECKED = 2
 };
 

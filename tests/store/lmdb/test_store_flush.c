@@ -194,6 +194,40 @@ TEST_WITH(test_store_flush__inserts_that_share_pages_share_a_transaction, prepar
     assert_in_range(count_transactions(), 1, KEYS / STORE_FLUSH_PAGES_MAX / 4);
 }
 
+// Returns the number of LMDB transactions so far.
+static size_t flush_every(uint32_t step, bool removes)
+{
+    static const uint8_t value[200];
+    uint8_t key[4];
+    hot_table_clear(&table);
+    hot_table_init(&table, 1);
+    for (uint32_t number = 0; number < 4 * KEYS; number += step) {
+        put_be(key, sizeof key, number);
+        struct store_op op = {.table = STORE_RECORDS,
+                              .removes = removes,
+                              .key = slice_of(key, sizeof key),
+                              .value = slice_of(value, removes ? 0 : sizeof value)};
+        hot_table_apply(&table, &op, hot_table_hash(&table, op.key));
+    }
+    open_store();
+    assert_int_equal(store_fixture_wait(&fixture, fill("")), ERR_OK);
+    store_fixture_close(&fixture);
+    assert_in_range(longest_free_list(), 1, STORE_FLUSH_PAGES_MAX * 3 / 2);
+    return count_transactions();
+}
+
+// The later rounds leave the leaves so empty that LMDB merges them.
+TEST_WITH(test_store_flush__deletes_that_share_pages_share_a_transaction, prepare, clean_up)
+{
+    static const uint32_t steps[] = {40, 2, 3, 5, 7, 1};
+    size_t before = flush_every(1, false);
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        size_t after = flush_every(steps[i], true);
+        assert_in_range(after - before, 1, 4 * KEYS / STORE_FLUSH_PAGES_MAX / 3);
+        before = after;
+    }
+}
+
 // Exits in the middle of a flush, after `states` transactions.
 static int fill_and_die(unsigned states)
 {
