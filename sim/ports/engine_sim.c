@@ -89,7 +89,12 @@ static void recover(struct engine_sim *engine)
 struct engine_sim *engine_sim_new(uint64_t seed, enum durability durability,
                                   const struct pairs contents[STORE_TABLE_COUNT])
 {
-    enum { TABLE_BYTES_MIN = 16 << 10, DOUBLINGS = 5, LOG_ROOM_BYTES = 4096 };
+    enum {
+        TABLE_BYTES_MIN = 16 << 10,
+        DOUBLINGS = 5,
+        FILTER_BYTES = 4 << 20,
+        LOG_ROOM_BYTES = 4096
+    };
     static const struct delay base_sync = {.us_min = 1, .us_max = 50};
     struct engine_sim *engine = memory_zeroed(1, sizeof *engine);
     rng_init(&engine->rng, seed);
@@ -105,6 +110,7 @@ struct engine_sim *engine_sim_new(uint64_t seed, enum durability durability,
                                                .log_bytes_max = table_bytes,
                                                .log_room_bytes = LOG_ROOM_BYTES,
                                                .cache_bytes_max = table_bytes,
+                                               .filter_bytes_max = FILTER_BYTES,
                                                .base_fill = flush_table,
                                                .wait = advance,
                                                .done = on_reported,

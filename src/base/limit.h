@@ -15,6 +15,7 @@
     X(DEFERRED_BYTES, "deferred-bytes", 1, 2000)                                                   \
     X(EXPIRY_STEP_BYTES, "expiry-step-bytes", 100, 1000)                                           \
     X(FETCH_BYTES, "fetch-bytes", 50, 1000)                                                        \
+    X(FILTER_STEP_PAIRS, "filter-step-pairs", 1, 4)                                                \
     X(FLUSH_VISITS, "flush-visits", 1, 8)                                                          \
     X(INTENT_CHUNK_BYTES, "intent-chunk-bytes", 8, 100)                                            \
     X(JOURNAL_KEYS, "journal-keys", 1, 30)                                                         \
