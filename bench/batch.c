@@ -163,6 +163,12 @@ static void zadd(struct batch *batch, struct buf *out)
     add_name(batch, out, "member-");
 }
 
+static void get_absent(struct batch *batch, struct buf *out)
+{
+    begin(out, 2, "GET");
+    add_name(batch, out, "absent-");
+}
+
 static void mget(struct batch *batch, struct buf *out)
 {
     begin(out, 1 + RANGE_ELEMENTS, "MGET");
@@ -256,6 +262,7 @@ static const struct batch_kind KINDS[] = {{"set", set, 1},
                                           {"zadd", zadd, 1},
                                           {"script", load_script, 1},
                                           {"limit", limit_rate, 1},
+                                          {"absent", get_absent, 1},
                                           {"mget", mget, 1},
                                           {"hget", hget, 1},
                                           {"sismember", sismember, 1},

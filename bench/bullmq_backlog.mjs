@@ -1,6 +1,6 @@
 // Measures how long BullMQ takes to remove a backlog of waiting jobs, which it does in one Lua script.
 //
-// usage: node bench/bullmq_backlog.mjs PORT JOBS [TOKEN]
+// usage: node bench/bullmq_backlog.mjs PORT JOBS [TOKEN [QUEUE]]
 
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,7 +13,8 @@ const JOBS_PER_CALL = 1000;
 const IDLE_MS = 10000;
 
 const [port, jobs] = process.argv.slice(2, 4).map(Number);
-const queue = new Queue("backlog", { connection: { host: "127.0.0.1", port, password: process.argv[4] } });
+const [password, name = "backlog"] = process.argv.slice(4);
+const queue = new Queue(name, { connection: { host: "127.0.0.1", port, password } });
 
 for (let added = 0; added < jobs; added += JOBS_PER_CALL) {
     const length = Math.min(JOBS_PER_CALL, jobs - added);
@@ -25,6 +26,6 @@ const started = performance.now();
 await queue.drain();
 const seconds = (performance.now() - started) / 1000;
 const left = await queue.count();
-console.log(`drain() removed ${jobs - left} of ${jobs} jobs in ${seconds.toFixed(1)} s`);
+console.log(`drain() removed ${jobs - left} of ${jobs} jobs in ${seconds.toFixed(2)} s`);
 await queue.close();
 process.exitCode = left === 0 ? 0 : 1;

@@ -4,7 +4,9 @@ The servers alternate in every round, so that a change in the machine's speed af
 """
 
 import dataclasses
+import os
 import statistics
+import subprocess
 
 import servers
 
@@ -28,7 +30,8 @@ MEMORY = f"{servers.redis_name()}, memory"
 SYNCED = f"{servers.redis_name()}, synced"
 ZIPF = 0
 # The kind that prepares the data of each kind.
-READS = {"get": "", "mget": "", "hget": "hset", "zrank": "zadd", "lrange": "list", "hgetall": "small"}
+READS = {"get": "", "mget": "", "hget": "hset", "zrank": "zadd", "lrange": "list", "hgetall": "small",
+         "absent": ""}
 FILLS = {"hset": "hset", "members": "members", "zadd": "zadd", "list": "list", "limit": "script", "small": "small",
          **READS}
 TRIALS = {"wide": 500, "huge": 16, "large": 10000}
@@ -49,6 +52,7 @@ def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsy
 CASES = [
     batch("GET", "get"),
     batch("GET, pipeline of 16", "get", 16),
+    batch("absent keys, pipeline of 16", "absent", 16),
     batch("MGET of 100", "mget"),
     batch("HGET, pipeline of 16", "hget", 16),
     batch("ZRANK, pipeline of 16", "zrank", 16),
@@ -117,6 +121,21 @@ def table(rows: list[tuple[Case, list[Result]]]) -> list[str]:
         to_memory = f"{ratio(results, 2):.2f}" if len(results) > 2 else ""
         lines.append(f"| {case.name} | {own} | {case.sides[1].servers} | {other} | **{ratio(results):.2f}** "
                      f"| {to_memory} |")
+    return lines
+
+
+def drain_seconds(bench: servers.Bench, name: str, queue: str, jobs: int) -> float:
+    group = bench.prepare(side(name, "redis-set"))
+    script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bullmq_backlog.mjs")
+    command = ["node", script, str(group.ports["redis"][0]), str(jobs), group.token or "", queue]
+    return float(subprocess.check_output(servers.on_processors(servers.LOADING, command)).split()[-2])
+
+
+def drain_table(bench: servers.Bench, jobs: int = 60000) -> list[str]:
+    lines = [f"| `drain()` of {jobs:,} jobs | Brusio (s) | {servers.redis_name()} (s) |", "| --- | ---: | ---: |"]
+    for label, queue in ("keys in all slots", "backlog"), ("keys with one hash tag", "{backlog}"):
+        own, other = (drain_seconds(bench, name, queue, jobs) for name in (INTERVAL, FILE))
+        lines.append(f"| {label} | {own:.2f} | {other:.2f} |")
     return lines
 
 

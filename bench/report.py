@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs the benchmarks of docs/performance.md, and prints the results as Markdown tables.
 
-usage: bench/report.py [--only compare bytes nodes shards sizes rate growth] [--rounds 5] [--seconds 3]
+usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth] [--rounds 5] [--seconds 3]
                        [--cases WORD ...]
                        [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE]
                        [--bench build/release]
@@ -31,7 +31,7 @@ import scale
 import servers
 import shard_scaling
 
-PARTS = ("compare", "bytes", "nodes", "shards", "sizes", "rate", "growth")
+PARTS = ("compare", "drain", "bytes", "nodes", "shards", "sizes", "rate", "growth")
 RECORDS = (1000, 10000, 100000, 1000000)
 BULLMQ_PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tools/npm/node_modules/bullmq")
 
@@ -50,8 +50,8 @@ def chosen_cases(arguments: argparse.Namespace) -> list[compare.Case]:
 
 def missing_programs(arguments: argparse.Namespace) -> list[str]:
     sides = [side for case in chosen_cases(arguments) for side in case.sides]
-    runs_bullmq = any(side.load.startswith(servers.BULLMQ) for side in sides)
-    wanted = {servers.redis_program(): bool(sides) or "bytes" in arguments.only,
+    runs_bullmq = "drain" in arguments.only or any(side.load.startswith(servers.BULLMQ) for side in sides)
+    wanted = {servers.redis_program(): bool(sides) or runs_bullmq or "bytes" in arguments.only,
               os.environ.get("ETCD", "etcd"): any(side.servers == "etcd" for side in sides),
               "node": runs_bullmq}
     missing = [name for name, is_wanted in wanted.items() if is_wanted and shutil.which(name) is None]
@@ -151,6 +151,9 @@ def main() -> None:
         if "compare" in arguments.only:
             report.compare(bench)
         report.scale(bench, os.path.abspath(arguments.growth or os.path.join(bench.directory, "growth")))
+    if "drain" in arguments.only:
+        with open_bench(arguments) as bench:
+            report.add("drain", compare.drain_table(bench))
     if "bytes" in arguments.only:
         with open_bench(arguments, counts_copies=True) as bench:
             report.add("bytes", compare.bytes_table(bench))
