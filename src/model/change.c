@@ -72,6 +72,8 @@ void change_encode(struct buf *out, const struct change *change)
         buf_append_varint(out, change->time_limit_ms);
     if (is_of_permit(change))
         permit_encode(out, &change->permit);
+    if (change->kind == CHANGE_RESUME)
+        buf_append_varint(out, change->epoch);
     if (change->kind == CHANGE_COUNTERS) {
         buf_append_varint(out, change->epoch);
         buf_append_varint(out, change->next_keyspace_id);
@@ -116,6 +118,8 @@ static void decode_fields(struct cursor *in, struct change *out)
         out->time_limit_ms = (uint32_t)cursor_varint_max(in, TIME_LIMIT_MS_MOST);
     if (is_of_permit(out))
         permit_decode(in, &out->permit);
+    if (out->kind == CHANGE_RESUME)
+        out->epoch = cursor_varint_max(in, RAISED_EPOCH_MAX);
     if (out->kind == CHANGE_COUNTERS) {
         out->epoch = cursor_varint_max(in, RAISED_EPOCH_MAX);
         out->next_keyspace_id = (uint32_t)cursor_varint_max(in, RAISED_KEYSPACE_ID_MAX);

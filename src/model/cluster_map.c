@@ -126,6 +126,16 @@ node_set cluster_map_in_state(const struct cluster_map *map, enum node_state sta
     return nodes;
 }
 
+struct store_set cluster_map_voter_stores(const struct cluster_map *map)
+{
+    _Static_assert(STORE_SET_MAX >= VOTERS_MAX, "a store set can hold all voters");
+    struct store_set voters = {0};
+    for (unsigned i = 0; i < map->node_count && voters.count < STORE_SET_MAX; i++)
+        if (node_set_has(map->voters, map->nodes[i].id))
+            voters.ids[voters.count++] = map->nodes[i].store_id;
+    return voters;
+}
+
 node_set cluster_map_live(const struct cluster_map *map)
 {
     return cluster_map_in_state(map, NODE_UP);

@@ -188,6 +188,7 @@ node_set cluster_map_members(const struct cluster_map *map);
 node_set cluster_map_settlers(const struct cluster_map *map);
 node_set cluster_map_in_state(const struct cluster_map *map, enum node_state state);
 node_set cluster_map_live(const struct cluster_map *map);
+struct store_set cluster_map_voter_stores(const struct cluster_map *map);
 
 // Whether members may say to each other what came with this level.
 static inline bool cluster_map_speaks(const struct cluster_map *map, enum level level)

@@ -1,6 +1,6 @@
 #include "model/optimistic_keyspace.h"
 
-enum { FLAG_FAMILY = 1, FLAG_SIGNED = 2, FLAG_OWNER = 4 };
+enum { FLAG_FAMILY = 1, FLAG_SIGNED = 2, FLAG_OWNER = 4, FLAG_FIRST_WINS = 8 };
 
 struct optimistic_keyspace optimistic_keyspace_default(void)
 {
@@ -28,6 +28,9 @@ static bool name_is_valid(const struct optimistic_keyspace *optimistic)
 
 bool optimistic_keyspace_is_valid(const struct optimistic_keyspace *optimistic)
 {
+    if (optimistic->is_first_wins ? optimistic->is_family || optimistic->is_signed
+                                  : optimistic->is_paused)
+        return false;
     return name_is_valid(optimistic) && optimistic->primary <= NODES_MAX &&
            optimistic->rumor_k >= 1 && optimistic->rumor_k <= OPTIMISTIC_RUMOR_K_MAX &&
            pace_is_valid(optimistic->rumor_ms) && pace_is_valid(optimistic->anti_entropy_ms) &&
@@ -41,7 +44,8 @@ void optimistic_keyspace_encode(struct buf *out, const struct optimistic_keyspac
     buf_append_counted(out, slice_of_text(optimistic->name));
     buf_append_u8(out, (uint8_t)((optimistic->is_family ? FLAG_FAMILY : 0) |
                                  (optimistic->is_signed ? FLAG_SIGNED : 0) |
-                                 (optimistic->has_owner ? FLAG_OWNER : 0)));
+                                 (optimistic->has_owner ? FLAG_OWNER : 0) |
+                                 (optimistic->is_first_wins ? FLAG_FIRST_WINS : 0)));
     buf_append_u64_be(out, optimistic->secret);
     buf_append_u8(out, optimistic->primary);
     buf_append_varint(out, optimistic->primary_epoch);
@@ -53,6 +57,11 @@ void optimistic_keyspace_encode(struct buf *out, const struct optimistic_keyspac
     buf_append_varint(out, optimistic->stability_ms);
     if (optimistic->has_owner)
         buf_append(out, optimistic->owner.bytes, SIGNING_KEY_BYTES);
+    if (optimistic->is_first_wins) {
+        buf_append_u8(out, optimistic->is_paused);
+        buf_append_varint(out, optimistic->log_epoch);
+        store_set_encode(out, &optimistic->first_voters);
+    }
 }
 
 void optimistic_keyspace_decode(struct cursor *in, struct optimistic_keyspace *out)
@@ -72,7 +81,13 @@ void optimistic_keyspace_decode(struct cursor *in, struct optimistic_keyspace *o
     out->has_owner = (flags & FLAG_OWNER) != 0;
     struct slice owner = cursor_bytes(in, out->has_owner ? SIGNING_KEY_BYTES : 0);
     in->failed |= !keyspace_name_is_valid(name) && !keyspace_name_is_reserved(name);
-    in->failed |= (flags & ~(FLAG_FAMILY | FLAG_SIGNED | FLAG_OWNER)) != 0;
+    in->failed |= (flags & ~(FLAG_FAMILY | FLAG_SIGNED | FLAG_OWNER | FLAG_FIRST_WINS)) != 0;
+    out->is_first_wins = (flags & FLAG_FIRST_WINS) != 0;
+    if (out->is_first_wins) {
+        out->is_paused = cursor_varint_max(in, 1) == 1;
+        out->log_epoch = cursor_varint(in);
+        store_set_decode(in, &out->first_voters);
+    }
     if (in->failed)
         return;
     if (out->has_owner)

@@ -8,6 +8,7 @@
 #include "base/signing.h"
 #include "model/keyspace.h"
 #include "model/node_set.h"
+#include "model/store_set.h"
 
 #define OPTIMISTIC_RUMOR_K_MAX 64u
 // Of every pace and period; at least OPTIMISTIC_MS_MIN.
@@ -31,6 +32,12 @@ struct optimistic_keyspace {
     // Set only for KEYSPACE_CONTROL, which accepts operations from the author `owner` alone.
     bool has_owner;
     struct signing_key owner;
+    // These need LEVEL_0_4 (rules R30 to R32). A first-wins keyspace is neither a family nor
+    // signed.
+    bool is_first_wins;
+    bool is_paused;                // the primary decides nothing until CHANGE_RESUME
+    uint64_t log_epoch;            // the map that started the decision log
+    struct store_set first_voters; // the voters of that map
 };
 
 // With the paces that a keyspace has when nobody chose others; without id, name and secret.

@@ -39,6 +39,7 @@ struct reply {
     bool is_stable;              // of a read of an optimistic keyspace: the value is
     struct slice versions;       // and versions in conflict with it: version_entry_append's bytes
     uint32_t conflicts;          // so many there are in all; never on the wire
+    uint32_t versions_hash;      // identifies all those versions, or is 0; never on the wire
     struct bundle_counts bundle; // of an import; of an export, `closed` marks the last piece
 };
 

@@ -125,6 +125,10 @@ struct item_request {
     struct operation_id operation; // the client's idempotency key, or zero
     uint64_t expiry_ms;            // UTC; 0 if the key never expires
     uint64_t ttl_ms; // in a strong keyspace, replaces `expiry_ms`; counts from the write
+    // These three are for optimistic keyspaces, and are never transmitted.
+    uint32_t versions_hash; // if not 0, a write also requires that a read would return this hash
+    bool keeps_conflicts;   // the writer has seen only `expected`, so other values stay (rule R6)
+    bool dismisses;         // a delete removes the rejected value `expected` instead (rule R30)
     // The key that signs a write in a signed keyspace; borrowed. NULL selects the node's own key.
     const struct signing_secret *author;
 };

@@ -6,11 +6,9 @@ enum { FORMAT = 1, DECODED_BYTES_MAX = SYNC_CURSOR_BYTES_MAX / 4 * 3 };
 
 void sync_cursor_release(struct sync_cursor *cursor)
 {
-    knowledge_release(&cursor->seen);
-    knowledge_release(&cursor->tentative);
+    change_cursor_release(&cursor->notes);
     knowledge_release(&cursor->control);
     knowledge_release(&cursor->held);
-    knowledge_release(&cursor->floor);
     knowledge_release(&cursor->awaited);
     *cursor = (struct sync_cursor){0};
 }
@@ -20,14 +18,14 @@ enum err sync_cursor_format(const struct sync_cursor *cursor, struct buf *out)
     struct buf bytes;
     buf_init(&bytes, DECODED_BYTES_MAX);
     buf_append_u8(&bytes, FORMAT);
-    buf_append_u64_be(&bytes, cursor->space);
+    buf_append_u64_be(&bytes, cursor->notes.space);
     buf_append_varint(&bytes, cursor->generation);
-    buf_append_u64_be(&bytes, cursor->digest);
-    knowledge_encode(&bytes, &cursor->seen);
-    knowledge_encode(&bytes, &cursor->tentative);
+    buf_append_u64_be(&bytes, cursor->notes.digest);
+    knowledge_encode(&bytes, &cursor->notes.seen);
+    knowledge_encode(&bytes, &cursor->notes.tentative);
     knowledge_encode(&bytes, &cursor->control);
     knowledge_encode(&bytes, &cursor->held);
-    knowledge_encode(&bytes, &cursor->floor);
+    knowledge_encode(&bytes, &cursor->notes.floor);
     if (!knowledge_is_empty(&cursor->awaited)) {
         knowledge_encode(&bytes, &cursor->awaited);
         buf_append_varint(&bytes, cursor->awaited_ms);
@@ -43,14 +41,14 @@ static bool decode(struct slice bytes, struct sync_cursor *out)
     struct cursor in = cursor_of(bytes);
     if (cursor_u8(&in) != FORMAT)
         return false;
-    out->space = cursor_u64_be(&in);
+    out->notes.space = cursor_u64_be(&in);
     out->generation = cursor_varint(&in);
-    out->digest = cursor_u64_be(&in);
-    knowledge_decode(&in, &out->seen);
-    knowledge_decode(&in, &out->tentative);
+    out->notes.digest = cursor_u64_be(&in);
+    knowledge_decode(&in, &out->notes.seen);
+    knowledge_decode(&in, &out->notes.tentative);
     knowledge_decode(&in, &out->control);
     knowledge_decode(&in, &out->held);
-    knowledge_decode(&in, &out->floor);
+    knowledge_decode(&in, &out->notes.floor);
     if (cursor_left(&in) > 0) {
         knowledge_decode(&in, &out->awaited);
         out->awaited_ms = cursor_varint(&in);

@@ -5,21 +5,16 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_SYNC_CURSOR_H
 #define BRUSIO_APP_ANNOTATIONS_SYNC_CURSOR_H
 
-#include "core/causal/knowledge.h"
+#include "core/causal/change_cursor.h"
 
 #define SYNC_CURSOR_BYTES_MAX (1u << 20)
 
 // A zeroed cursor belongs to a client that has nothing.
 struct sync_cursor {
-    uint64_t space;
-    uint64_t generation;        // how often the channel had been deleted
-    uint64_t digest;            // of the live versions, if the client had them all; otherwise 0
-    struct knowledge seen;      // the operations that were reported
-    struct knowledge tentative; // those of `seen` that were not stable yet
-    struct knowledge control;   // the access and moderation records that were applied
-    // These two are empty except during a pass over the whole channel.
-    struct knowledge held;  // the operations that the client has from before the pass
-    struct knowledge floor; // the horizon at the start of the pass
+    struct change_cursor notes;
+    uint64_t generation;      // how often the channel had been deleted
+    struct knowledge control; // the access and moderation records that were applied
+    struct knowledge held;    // during a pass, the operations that the client has from before it
     // What the client has seen and a node lacked, and since when (UTC). The text omits both fields
     // while the set is empty.
     struct knowledge awaited;

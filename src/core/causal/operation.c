@@ -8,7 +8,9 @@
 //     form       1 byte, enum operation_form
 //     header     flags, 1 byte; origin, 8; sequence; counter; context; key, counted;
 //                of a put: value hash, 32; the value's length; expiry;
-//                of what is signed: author, 32
+//                of what is signed: author, 32;
+//                of a tentative or final put: version;
+//                of a tentative one: whether it is a delete; base; parent; previous
 //     signature  64 bytes, of what is signed
 //     value      of OPERATION_PUT; its length is in the header
 //
@@ -18,11 +20,12 @@
 enum {
     FLAG_DEAD = 1,
     FLAG_SIGNED = 2,
-    FLAGS_ALL = FLAG_DEAD | FLAG_SIGNED,
+    ROLE_SHIFT = 2,
     DOMAIN_BYTES_MAX = 32,
     VARINT_BYTES_MAX = 10,
     HEADER_BYTES = 1 + 8 + 2 * VARINT_BYTES_MAX + CONTEXT_BYTES_MAX + 2 + KEY_BYTES_MAX +
-                   SHA256_BYTES + 2 * VARINT_BYTES_MAX + SIGNING_KEY_BYTES,
+                   SHA256_BYTES + 2 * VARINT_BYTES_MAX + SIGNING_KEY_BYTES + 1 +
+                   8 * VARINT_BYTES_MAX,
     // What is hashed or signed.
     MESSAGE_BYTES = DOMAIN_BYTES_MAX + 8 + HEADER_BYTES,
 };
@@ -46,7 +49,7 @@ static void append_header(struct buf *out, const struct operation *operation)
 {
     uint8_t flags =
         (uint8_t)((operation->dead ? FLAG_DEAD : 0) | (operation->is_signed ? FLAG_SIGNED : 0));
-    buf_append_u8(out, flags);
+    buf_append_u8(out, (uint8_t)(flags | (unsigned)operation->role << ROLE_SHIFT));
     buf_append_u64_be(out, operation->dot.origin);
     buf_append_varint(out, operation->dot.sequence);
     buf_append_varint(out, operation->counter);
@@ -59,6 +62,14 @@ static void append_header(struct buf *out, const struct operation *operation)
     }
     if (operation->is_signed)
         buf_append(out, operation->author.bytes, SIGNING_KEY_BYTES);
+    if (operation->role != OPERATION_PLAIN)
+        stamp_encode(out, operation->version);
+    if (operation->role == OPERATION_TENTATIVE) {
+        buf_append_u8(out, operation->is_delete);
+        stamp_encode(out, operation->base);
+        stamp_encode(out, operation->parent);
+        stamp_encode(out, operation->previous);
+    }
 }
 
 // The domain, the space and the header: what is hashed or signed.
@@ -143,6 +154,9 @@ enum err operation_check(const struct operation *operation)
         return ERR_INVALID;
     if (operation->counter == 0 || operation->counter > OPERATION_COUNTER_MAX)
         return ERR_INVALID;
+    if (operation->role != OPERATION_PLAIN &&
+        (operation->dead || operation->is_signed || stamp_is_zero(operation->version)))
+        return ERR_INVALID;
     if (operation_covers(operation, operation->dot))
         return ERR_INVALID;
     if (operation->key.length > KEY_BYTES_MAX)
@@ -198,8 +212,10 @@ static void read_exactly(struct cursor *in, uint8_t *bytes, size_t length)
 static void decode_header(struct cursor *in, struct operation *out)
 {
     uint8_t flags = cursor_u8(in);
-    if ((flags & ~FLAGS_ALL) != 0)
+    if (flags >> ROLE_SHIFT > OPERATION_FINAL)
         in->failed = true;
+    else
+        out->role = (enum operation_role)(flags >> ROLE_SHIFT);
     out->dead = (flags & FLAG_DEAD) != 0;
     out->is_signed = (flags & FLAG_SIGNED) != 0;
     out->dot.origin = cursor_u64_be(in);
@@ -214,6 +230,14 @@ static void decode_header(struct cursor *in, struct operation *out)
     }
     if (out->is_signed)
         read_exactly(in, out->author.bytes, SIGNING_KEY_BYTES);
+    if (out->role != OPERATION_PLAIN)
+        out->version = stamp_decode(in);
+    if (out->role == OPERATION_TENTATIVE) {
+        out->is_delete = cursor_varint_max(in, 1) == 1;
+        out->base = stamp_decode(in);
+        out->parent = stamp_decode(in);
+        out->previous = stamp_decode(in);
+    }
 }
 
 void operation_decode(struct cursor *in, uint64_t space, struct operation *out,

@@ -36,6 +36,13 @@ enum operation_form {
     OPERATION_FORM_COUNT
 };
 
+// The puts of a first-wins keyspace (rule R30). All other operations are plain.
+enum operation_role {
+    OPERATION_PLAIN,
+    OPERATION_TENTATIVE, // a client's put or delete, which waits for the primary's decision
+    OPERATION_FINAL      // the primary's copy of the put that has won
+};
+
 struct operation {
     uint64_t space; // the keyspace's id on disk and wire (space_id.h)
     struct dot dot;
@@ -50,10 +57,19 @@ struct operation {
     struct signature signature; // when signed; over operation_sign's bytes
     struct slice key;           // borrowed
     struct slice value;         // borrowed; empty unless the form is OPERATION_PUT
+    enum operation_role role;
+    // The fields of a tentative write. A final one has only the version. Zero stands for none.
+    bool is_delete;
+    struct stamp version;
+    struct stamp base;     // the value that the writer saw
+    struct stamp parent;   // the tentative write that it is built on
+    struct stamp previous; // its origin's preceding tentative write to the key
 };
 
 static inline struct stamp operation_stamp(const struct operation *operation)
 {
+    if (operation->role != OPERATION_PLAIN)
+        return operation->version;
     return (struct stamp){.counter = operation->counter, .id = operation->dot.origin};
 }
 

@@ -204,7 +204,8 @@ static void cover_others(struct versions *versions, const struct operation *by,
         bool has_value = version->state == VERSION_LIVE || version->state == VERSION_KEPT;
         if (version->is_gone || !has_value || !operation_covers(by, version->header.dot))
             continue;
-        bool keep = knowledge_has(stable, version->header.dot) && !knowledge_has(stable, by->dot);
+        bool keep = version->header.role == OPERATION_PLAIN &&
+                    knowledge_has(stable, version->header.dot) && !knowledge_has(stable, by->dot);
         version->state = keep ? VERSION_KEPT : VERSION_BARE;
     }
 }
@@ -457,6 +458,30 @@ static bool name_whole(const struct version *version, struct context *out)
             return false;
     *out = with;
     return true;
+}
+
+bool version_has_same_value(const struct version *a, const struct version *b)
+{
+    return a->header.value_bytes == b->header.value_bytes &&
+           a->header.expiry_ms == b->header.expiry_ms &&
+           sha256_compare(&a->header.value_hash, &b->header.value_hash) == 0;
+}
+
+void versions_context_of_value(const struct versions *versions, const struct version *seen,
+                               struct context *out)
+{
+    *out = (struct context){.count = 1, .entries = {seen->header.dot}};
+    for (uint32_t i = 0; i < versions->count; i++) {
+        const struct version *version = &versions->list[i];
+        if (version_is_live(version) && version_has_same_value(version, seen) &&
+            context_raise(out, version->header.dot) != ERR_OK)
+            break;
+    }
+    struct joint spent;
+    join_spent(versions, &spent);
+    inherit(versions, &spent, false, out);
+    inherit(versions, &spent, true, out);
+    joint_release(&spent);
 }
 
 void versions_context_least(const struct versions *versions, struct context *out)

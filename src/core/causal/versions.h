@@ -22,7 +22,7 @@
 // Beyond that own puts find room for so many headers, and own deletes for as many again.
 #define VERSIONS_OWN_MAX 64u
 #define VERSIONS_STORED_MAX (VERSIONS_MAX + 2u * VERSIONS_OWN_MAX)
-// Live ones, beyond which the primary joins them.
+// The live versions that one read returns.
 #define VERSIONS_LIVE_MAX 16u
 
 enum version_state {
@@ -139,6 +139,14 @@ const struct version *versions_winner(const struct versions *versions, uint64_t 
 const struct version *versions_stable_winner(const struct versions *versions,
                                              const struct knowledge *stable, uint64_t utc_ms);
 uint32_t versions_live_count(const struct versions *versions);
+// Returns a hash of the live versions that have not expired, which is never 0.
+uint32_t versions_hash(const struct versions *versions, uint64_t utc_ms);
+
+// Returns whether two puts have the same value and expiry time, and therefore do not conflict.
+bool version_has_same_value(const struct version *a, const struct version *b);
+// Computes the context of a write whose writer has seen only the value of `seen` (rule R6).
+void versions_context_of_value(const struct versions *versions, const struct version *seen,
+                               struct context *out);
 
 // NULL when it has none with this dot that is not gone. Borrowed.
 const struct version *versions_find(const struct versions *versions, struct dot dot,

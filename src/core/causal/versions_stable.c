@@ -30,6 +30,15 @@ uint32_t versions_live_count(const struct versions *versions)
     return count;
 }
 
+uint32_t versions_hash(const struct versions *versions, uint64_t utc_ms)
+{
+    uint32_t hash = 0;
+    for (uint32_t i = 0; i < versions->count; i++)
+        if (version_is_live(&versions->list[i]) && !version_is_expired(&versions->list[i], utc_ms))
+            hash ^= (uint32_t)sha256_head(&versions->list[i].id);
+    return hash != 0 ? hash : 1;
+}
+
 static bool is_greater(const struct version *version, const struct version *than)
 {
     if (than == NULL)

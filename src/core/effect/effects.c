@@ -182,8 +182,11 @@ void effects_reply(struct effects *effects, uint64_t handle, const struct reply 
     reply_encode(&effects->arena.own, reply);
     effects->replies = grow(effects->replies, effects->reply_count, &effects->reply_capacity,
                             sizeof *effects->replies);
-    effects->replies[effects->reply_count++] = (struct effect_reply){
-        .handle = handle, .reply = span_since(effects, start), .conflicts = reply->conflicts};
+    effects->replies[effects->reply_count++] =
+        (struct effect_reply){.handle = handle,
+                              .reply = span_since(effects, start),
+                              .conflicts = reply->conflicts,
+                              .versions_hash = reply->versions_hash};
 }
 
 void effects_route(struct effects *effects, uint64_t peer, const char *address)

@@ -74,6 +74,8 @@ void answers_read(struct gossip *gossip, struct effects *effects, struct replica
     if (reply.error == ERR_OK) {
         reply.value = buf_slice(&gossip->scratch);
         reply.versions = buf_slice(&versions);
+        if (!request->only_stable && !replica->space.setting.is_first_wins)
+            reply.versions_hash = versions_hash(&replica->space.versions, replica->space.utc_ms);
     }
     effects_reply(effects, handle, &reply);
     buf_release(&versions);
@@ -115,8 +117,13 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
                                 .expiry_ms = expiry_of(gossip, request),
                                 .condition = request->item.condition,
                                 .expected = request->item.expected,
+                                .keeps_conflicts = request->item.keeps_conflicts,
+                                .versions_hash = request->item.versions_hash,
                                 .author = replica->space.setting.is_signed ? author : NULL};
-    enum err error = space_write(&replica->space, effects, &write, &written);
+    enum err error =
+        request->item.dismisses
+            ? space_dismiss(&replica->space, effects, write.key, write.expected, &written)
+            : space_write(&replica->space, effects, &write, &written);
     struct reply reply = {.error = error, .existed = written.existed, .stamp = written.stamp};
     if (error != ERR_OK) {
         effects_reply(effects, handle, &reply);

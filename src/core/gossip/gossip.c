@@ -5,6 +5,8 @@
 #include "core/gossip/bundles.h"
 #include "core/gossip/control_record.h"
 #include "core/gossip/hello.h"
+#include "core/gossip/decision_acceptor.h"
+#include "core/gossip/decisions.h"
 #include "core/gossip/deferred.h"
 #include "core/gossip/pace.h"
 #include "core/gossip/publishing.h"
@@ -72,7 +74,6 @@ enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t keyspace, stru
     gossip->now_us = now_us;
     replica->space.on_change = on_change;
     replica->space.change_context = gossip;
-    replica->space.on_crowded = upkeep_on_crowded;
     replica->space.on_expiring = upkeep_on_expiring;
     replica->space.room_low = gossip->room_low_told;
     struct rumor_setting rumor = {.k = setting->rumor_k, .items_max = RUMOR_ITEMS_MAX};
@@ -83,11 +84,11 @@ enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t keyspace, stru
         gossip->control_family = keyspace;
     if (channel.length > 0)
         memcpy(replica->channel, channel.bytes, channel.length);
-    buf_init(&replica->crowded, REPLICA_CROWDED_BYTES_MAX);
     buf_init(&replica->expiring, REPLICA_EXPIRING_BYTES_MAX);
     set_clocks(gossip, replica);
     replica_add(gossip, replica);
     publishing_load(gossip, replica);
+    decisions_open(replica);
     replica_wake_for(gossip, replica);
     hello_tell_anew(gossip);
     return ERR_OK;
@@ -98,7 +99,7 @@ static void free_replica(struct gossip *gossip, struct replica *replica)
     sessions_leave(gossip, &replica->space);
     publishing_release(replica);
     replica_friends_release(replica);
-    buf_release(&replica->crowded);
+    decisions_close(replica);
     buf_release(&replica->expiring);
     rumor_release(&replica->rumor);
     space_release(&replica->space);
@@ -114,6 +115,7 @@ void gossip_leave_on(struct gossip *gossip, uint64_t id)
     if (replica == NULL)
         return;
     replica->leaving = true;
+    decisions_close(replica);
     hello_tell_anew(gossip);
     replica->next_sweep_us = gossip->now_us;
     sessions_leave(gossip, &replica->space);
@@ -152,6 +154,7 @@ static void forget_some(struct gossip *gossip, struct effects *effects, struct r
     if (replica->is_deleted)
         space_end(&replica->space, effects);
     publishing_forget(gossip, effects, replica);
+    decision_acceptor_forget(gossip, effects, replica);
     if (gossip->on_left != NULL)
         gossip->on_left(gossip->context, replica->keyspace, slice_of_text(replica->channel));
     free_replica(gossip, replica);
@@ -251,6 +254,7 @@ static void tick_replica(struct gossip *gossip, struct effects *effects, struct 
         forget_some(gossip, effects, replica);
         return;
     }
+    decisions_tick(gossip, effects, replica);
     rumors_tick(gossip, effects, replica);
     sessions_tick(gossip, effects, replica);
     publishing_tick(gossip, effects, replica);
@@ -301,8 +305,10 @@ void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t 
     deferred_on_durable(gossip, effects, token);
     for (struct list *at = gossip->sessions.next; at != &gossip->sessions; at = at->next)
         session_on_durable(LIST_ITEM(at, struct session, link), effects, token);
-    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next)
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
         publishing_on_durable(gossip, effects, LIST_ITEM(at, struct replica, link), token);
+        decisions_on_durable(gossip, effects, LIST_ITEM(at, struct replica, link));
+    }
     sessions_pump(gossip, effects);
     end_step(gossip, effects);
 }
@@ -336,6 +342,8 @@ static uint64_t space_of(const struct message *message)
         OF_SPACE(AUDIT_LIST, audit_list)
         OF_SPACE(AUDIT_VERDICT, audit_verdict)
         OF_SPACE(STABILITY, stability)
+        OF_SPACE(DECISION_REQUEST, decision_request)
+        OF_SPACE(DECISION_VOTE, decision_vote)
 #undef OF_SPACE
     default:
         return 0;
@@ -346,6 +354,8 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
                                struct replica *replica, uint64_t peer,
                                const struct message *message)
 {
+    if (message->kind == MESSAGE_SESSION_OPEN || message->kind == MESSAGE_SESSION_END)
+        publishing_countersign(gossip, effects, replica, peer, message->epoch);
     switch (message->kind) {
     case MESSAGE_RUMOR:
         rumors_on_offer(gossip, effects, replica, peer, &message->rumor);
@@ -363,6 +373,10 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
         break;
     case MESSAGE_SESSION_OPEN:
         sessions_on_open(gossip, effects, replica, peer, &message->session_open);
+        break;
+    case MESSAGE_DECISION_REQUEST:
+    case MESSAGE_DECISION_VOTE:
+        decisions_on_message(gossip, effects, replica, peer, message);
         break;
     case MESSAGE_STABILITY:
         publishing_on_record(gossip, effects, replica, &message->stability);

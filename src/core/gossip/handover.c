@@ -1,5 +1,6 @@
 #include "core/gossip/handover.h"
 
+#include "core/gossip/decisions.h"
 #include "core/gossip/sessions.h"
 
 enum {
@@ -7,6 +8,8 @@ enum {
     // Interval between attempts to hand over data before shutdown; each attempt prefers another
     // peer.
     AGAIN_US = 150 * 1000,
+    // A removed node waits this much longer for the decision logs to release it (rule R31).
+    VOTE_US = 20 * 1000 * 1000,
 };
 
 void handover_begin(struct gossip *gossip, bool for_good)
@@ -85,6 +88,9 @@ bool handover_is_over(const struct gossip *gossip)
         return true;
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
         const struct replica *replica = LIST_ITEM(at, struct replica, link);
+        if (decisions_need_former_voter(gossip, replica) &&
+            gossip->now_us < gossip->handover_until_us + VOTE_US)
+            return false;
         if (has_to_give(gossip, replica) &&
             (gossip->parts_for_good || find_near(gossip, replica->space.id) != NULL))
             return false;

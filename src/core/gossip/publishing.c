@@ -108,6 +108,11 @@ void publishing_set_primary(struct gossip *gossip, uint64_t id,
     if (replica == NULL)
         return;
     replica->primary = *primary;
+    // The decision log follows a change of the voters at once.
+    if (replica->decisions != NULL && replica->decisions->map_epoch != primary->map->epoch) {
+        replica->decisions->map_epoch = primary->map->epoch;
+        replica->decisions->wake_us = gossip->now_us;
+    }
     if (replica->maker != NULL && !goes_on_making(replica))
         stop_making(replica);
     if (primary->is_self && replica->maker == NULL)
@@ -129,6 +134,28 @@ void publishing_help(struct gossip *gossip, struct effects *effects, struct repl
 {
     if (replica->stability.length > 0 && stamp_compare(number, replica->stability_number) < 0)
         send_record(gossip, effects, replica, peer);
+}
+
+void publishing_countersign(struct gossip *gossip, struct effects *effects,
+                            const struct replica *replica, uint64_t peer, uint64_t epoch)
+{
+    struct stability_record record = {0};
+    if (epoch == 0 || epoch >= replica->stability_number.counter ||
+        replica->primary.self == NODE_NONE ||
+        stability_decode(buf_slice(&replica->stability), &record) != ERR_OK)
+        return;
+    // No keyspace had a primary in the first epoch, so any member may sign for it (rule R15).
+    record.number = (struct stamp){.counter = 1, .id = 1};
+    record.node = replica->primary.self;
+    if (stability_sign(&record, replica->primary.secret) == ERR_OK) {
+        buf_clear(&gossip->scratch);
+        stability_encode(&gossip->scratch, &record);
+        struct message message = {
+            .kind = MESSAGE_STABILITY,
+            .stability = {.space = replica->space.id, .record = buf_slice(&gossip->scratch)}};
+        pace_send(gossip, effects, peer, &message);
+    }
+    stability_release(&record);
 }
 
 static void stabilise(struct effects *effects, struct replica *replica,
@@ -197,7 +224,9 @@ void publishing_tick(struct gossip *gossip, struct effects *effects, struct repl
     if (!replica_stability_is_due(replica))
         return;
     replica->next_stability_us = pace_jittered_us(gossip, replica->setting.stability_ms);
-    knowledge_copy(&replica->durable, &replica->space.known);
+    knowledge_copy(&replica->durable, replica->decisions != NULL
+                                          ? &replica->decisions->proposer.settled
+                                          : &replica->space.known);
     replica->durable_token = overlay_token(&gossip->overlay, effects);
     replica->durable_awaited = true;
     publishing_on_durable(gossip, effects, replica, gossip->overlay.durable);

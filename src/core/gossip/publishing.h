@@ -27,6 +27,11 @@ void publishing_on_record(struct gossip *gossip, struct effects *effects, struct
 void publishing_help(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, struct stamp number);
 
+// On a member, sends a copy of the stability record that `peer` can check although its cluster map,
+// which has `epoch`, is older than the record. A peer of an older release cannot read newer maps.
+void publishing_countersign(struct gossip *gossip, struct effects *effects,
+                            const struct replica *replica, uint64_t peer, uint64_t epoch);
+
 // Tries again to adopt the garbage collection horizon that the primary announced. A peer can adopt
 // a horizon only when it has every operation in it.
 void publishing_retry(struct effects *effects, struct replica *replica);

@@ -110,12 +110,17 @@ uint64_t replica_wake_us(const struct replica *replica)
         return at_us;
     if (replica->next_session_us < at_us)
         at_us = replica->next_session_us;
+    if (replica->next_collect_us != 0 && replica->next_collect_us < at_us)
+        at_us = replica->next_collect_us;
     if (replica->next_check_us < at_us)
         at_us = replica->next_check_us;
     if (replica->next_label_us < at_us)
         at_us = replica->next_label_us;
     if (replica_stability_is_due(replica) && replica->next_stability_us < at_us)
         at_us = replica->next_stability_us;
+    if (replica->decisions != NULL && replica->primary.is_self &&
+        replica->decisions->wake_us < at_us)
+        at_us = replica->decisions->wake_us;
     if (rumor_count(&replica->rumor) > 0 && replica->next_rumor_us < at_us)
         at_us = replica->next_rumor_us;
     return at_us;

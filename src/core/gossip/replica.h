@@ -3,6 +3,7 @@
 #ifndef BRUSIO_CORE_GOSSIP_REPLICA_H
 #define BRUSIO_CORE_GOSSIP_REPLICA_H
 
+#include "core/gossip/decision_state.h"
 #include "core/gossip/rumor.h"
 #include "core/gossip/session.h"
 #include "core/gossip/stability.h"
@@ -43,7 +44,6 @@ struct replica_friend {
     struct knowledge known;
 };
 
-#define REPLICA_CROWDED_BYTES_MAX (64u << 10)
 #define REPLICA_EXPIRING_BYTES_MAX (128u << 10)
 
 // Who makes operations stable, by the newest map known here: borrowed until it is told anew.
@@ -94,13 +94,14 @@ struct replica {
     uint64_t next_audit_us;
     uint64_t intact_us; // when the replica was opened, or was last seen undamaged
     uint64_t next_stability_us;
-    uint64_t next_sweep_us; // or, while leaving, of a bit of removing
-    uint64_t next_check_us; // of some slots' digests
-    uint64_t next_label_us; // of a bit of the index of labels; UINT64_MAX once it is whole
-    uint16_t next_checked;  // the slot
-    struct buf crowded;     // keys with too many live versions: counted, each
-    struct buf expiring;    // keys that a sweep has met with versions that expire: counted, each
+    uint64_t next_sweep_us;   // or, while leaving, of a bit of removing
+    uint64_t next_collect_us; // 0 unless space_collect has a backlog
+    uint64_t next_check_us;   // of some slots' digests
+    uint64_t next_label_us;   // of a bit of the index of labels; UINT64_MAX once it is whole
+    uint16_t next_checked;    // the slot
+    struct buf expiring;      // keys that a sweep has met with versions that expire: counted, each
     struct replica_primary primary;
+    struct decision_state *decisions; // owned; NULL unless the keyspace is first-wins
     // the newest record that was taken, as it came; empty without one
     struct buf stability;
     struct stamp stability_number; // its number

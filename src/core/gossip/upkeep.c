@@ -8,19 +8,12 @@ enum {
     SWEEP_KEYS = 64,
     SWEPT_MS = 60 * 1000, // between two sweeps of everything
     LABEL_MS = 20,        // between steps that make the index of labels
+    COLLECT_MS = 20,
     LABEL_KEYS = 64,
     CHECK_SLOTS = 16,
     CHECK_MS_MIN = 100,
     BUSY_MS = 100 // before another look, while too much waits for the store
 };
-
-void upkeep_on_crowded(void *context, struct space *space, struct slice key)
-{
-    struct gossip *gossip = context;
-    struct replica *replica = replica_find(gossip, space->id);
-    if (replica != NULL)
-        buf_append_counted(&replica->crowded, key);
-}
 
 // Who writes for the keyspace: its primary, or, where only authors can, each for what is its own.
 static bool acts(const struct gossip *gossip, const struct replica *replica)
@@ -51,48 +44,6 @@ static void remove_expired(struct gossip *gossip, struct effects *effects, struc
     buf_clear(&replica->expiring);
 }
 
-// Takes what is written again, value and expiry, of the first version.
-struct kept_version {
-    struct buf *value;
-    uint64_t expiry_ms;
-};
-
-static bool keep_first(void *context, const struct space_version *version)
-{
-    struct kept_version *kept = context;
-    buf_append_slice(kept->value, version->value);
-    kept->expiry_ms = version->expiry_ms;
-    return false;
-}
-
-// Writes the winner again, which covers all others. In a signed keyspace only the author can.
-static void join_versions(struct gossip *gossip, struct effects *effects, struct replica *replica,
-                          struct slice key)
-{
-    struct space_written written;
-    bool is_signed = replica->space.setting.is_signed;
-    struct space_write write = {.key = key, .author = is_signed ? gossip->author : NULL};
-    struct kept_version kept = {.value = &gossip->scratch};
-    buf_clear(&gossip->scratch);
-    enum err error = space_read(&replica->space, key, SPACE_LATEST, keep_first, &kept);
-    write.value = buf_slice(&gossip->scratch);
-    write.expiry_ms = kept.expiry_ms;
-    if (error == ERR_OK)
-        error = space_write(&replica->space, effects, &write, &written);
-    if (error == ERR_OK)
-        deferred_written(gossip, effects, replica, &written);
-}
-
-static void join_crowded(struct gossip *gossip, struct effects *effects, struct replica *replica)
-{
-    bool is_signed = replica->space.setting.is_signed;
-    bool joins = is_signed ? gossip->author != NULL : replica->maker != NULL;
-    struct cursor in = cursor_of(buf_slice(&replica->crowded));
-    while (joins && cursor_left(&in) > 0)
-        join_versions(gossip, effects, replica, cursor_counted(&in));
-    buf_clear(&replica->crowded);
-}
-
 static void sweep(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
     if (gossip->now_us < replica->next_sweep_us)
@@ -102,8 +53,15 @@ static void sweep(struct gossip *gossip, struct effects *effects, struct replica
         clocks_passed_ms(&gossip->clocks, gossip->now_us, replica->setting.clock_steady_ms);
     bool ended = space_sweep(&replica->space, effects, SWEEP_KEYS);
     remove_expired(gossip, effects, replica);
-    join_crowded(gossip, effects, replica);
     replica->next_sweep_us = pace_jittered_us(gossip, ended ? SWEPT_MS : SWEEP_MS);
+}
+
+// Runs at every tick of the replica, unless it has a backlog and must pause.
+static void collect(struct gossip *gossip, struct effects *effects, struct replica *replica)
+{
+    if (gossip->now_us >= replica->next_collect_us)
+        replica->next_collect_us =
+            space_collect(&replica->space, effects) ? 0 : pace_jittered_us(gossip, COLLECT_MS);
 }
 
 static void label(struct gossip *gossip, struct effects *effects, struct replica *replica)
@@ -154,11 +112,13 @@ void upkeep_tick(struct gossip *gossip, struct effects *effects, struct replica 
             later_us > replica->next_sweep_us ? later_us : replica->next_sweep_us;
         replica->next_check_us =
             later_us > replica->next_check_us ? later_us : replica->next_check_us;
+        replica->next_collect_us = later_us;
         if (replica->next_label_us < later_us)
             replica->next_label_us = later_us;
         return;
     }
     sweep(gossip, effects, replica);
+    collect(gossip, effects, replica);
     label(gossip, effects, replica);
     check_slots(gossip, effects, replica);
 }

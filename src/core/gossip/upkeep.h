@@ -1,5 +1,5 @@
 // Background maintenance of a replica: garbage collection (rule R10), deletion of expired versions
-// (R16), digest verification (R17), and merging of keys with too many concurrent versions (R18).
+// (R16), and digest verification (R17).
 #ifndef BRUSIO_CORE_GOSSIP_UPKEEP_H
 #define BRUSIO_CORE_GOSSIP_UPKEEP_H
 
@@ -7,8 +7,6 @@
 
 // Runs a small amount of each task that is due.
 void upkeep_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);
-
-void upkeep_on_crowded(void *context, struct space *space, struct slice key);
 
 void upkeep_on_expiring(void *context, struct space *space, struct slice key);
 

@@ -124,6 +124,7 @@ static bool optimistic_follow(const struct cluster_map *base, const struct clust
         bool is_new = before == NULL && after->id >= base->next_keyspace_id;
         bool same = before != NULL && before->secret == after->secret &&
                     before->is_signed == after->is_signed &&
+                    before->is_first_wins == after->is_first_wins &&
                     before->is_family == after->is_family && strcmp(before->name, after->name) == 0;
         bool handed_on = before != NULL && before->primary != after->primary;
         uint64_t since = is_new || handed_on ? next->epoch

@@ -47,6 +47,26 @@ static void create_keyspace(struct cluster_map *map, const struct change *change
     keyspace_options_set(&created->keyspace.options, &change->options, change->sets_options);
 }
 
+static void start_decision_log(const struct cluster_map *map, struct optimistic_keyspace *keyspace)
+{
+    keyspace->log_epoch = map->epoch;
+    keyspace->first_voters = cluster_map_voter_stores(map);
+}
+
+// Rule R32.
+static void resume_decisions(struct cluster_map *map, const struct change *change,
+                             struct progress *progress)
+{
+    for (unsigned i = 0; i < map->optimistic_count; i++) {
+        struct optimistic_keyspace *keyspace = &map->optimistic[i];
+        if (keyspace->id != change->keyspace || keyspace->log_epoch != change->epoch)
+            continue;
+        keyspace->is_paused = false;
+        start_decision_log(map, keyspace);
+        progress->changed = true;
+    }
+}
+
 // Its primary comes with choose_primaries.
 static void create_optimistic(struct cluster_map *map, const struct change *change)
 {
@@ -55,6 +75,8 @@ static void create_optimistic(struct cluster_map *map, const struct change *chan
     created->id = map->next_keyspace_id++;
     created->primary = NODE_NONE;
     created->primary_epoch = 0;
+    if (created->is_first_wins)
+        start_decision_log(map, created);
 }
 
 // The primary stays while it is up; else the first node that may take its place does. Two at once
@@ -297,6 +319,8 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
         change_permits(map, change, progress);
     } else if (change->kind == CHANGE_HANDOVER) {
         hand_over(map, change, spared, progress);
+    } else if (change->kind == CHANGE_RESUME) {
+        resume_decisions(map, change, progress);
     } else if (change->kind == CHANGE_REGROUP) {
         regroup(map, change->keyspace, progress);
     } else {
@@ -501,7 +525,13 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
         return check_removal(map, node_of(map, change));
     if (change->kind == CHANGE_FAIL || change->kind == CHANGE_RECOVER)
         return node_of(map, change) != NULL ? ERR_OK : ERR_NOT_FOUND;
+    if (change->kind == CHANGE_RESUME) {
+        const struct optimistic_keyspace *keyspace = cluster_map_optimistic(map, change->keyspace);
+        return keyspace != NULL && keyspace->is_first_wins ? ERR_OK : ERR_NOT_FOUND;
+    }
     if (change->kind == CHANGE_OPTIMISTIC_CREATE) {
+        if (change->optimistic.is_first_wins && !cluster_map_speaks(map, LEVEL_0_4))
+            return ERR_NOT_YET;
         if (!optimistic_keyspace_is_valid(&change->optimistic))
             return ERR_INVALID;
         if (is_named(map, change->optimistic.name))
@@ -560,6 +590,10 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
         return keyspace != NULL && has_options(&keyspace->keyspace, change);
     case CHANGE_HANDOVER:
         return keyspace != NULL && primary_handover_is_done(keyspace, change->node);
+    case CHANGE_RESUME: {
+        const struct optimistic_keyspace *resumed = cluster_map_optimistic(map, change->keyspace);
+        return resumed != NULL && resumed->log_epoch != change->epoch;
+    }
     case CHANGE_REGROUP:
         return keyspace != NULL && !cluster_map_is_scattered(map, keyspace);
     case CHANGE_NONE:

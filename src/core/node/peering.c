@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/gossip/control.h"
 #include "core/node/guest_requests.h"
+#include "core/space/outcome.h"
 
 enum {
     NOTE_LOOK_US = 1000 * 1000,      // between looks at whom to remember
@@ -75,6 +76,8 @@ static enum err keep(struct peering *peering, const struct optimistic_keyspace *
                      struct slice channel, uint64_t id)
 {
     struct replica_setting setting = setting_of(peering, optimistic);
+    if (optimistic->is_first_wins)
+        outcome_configure(&setting.space);
     enum err error =
         gossip_join(&peering->gossip, id, optimistic->id, channel, &setting, peering->now_us);
     if (error == ERR_OK)

@@ -31,6 +31,7 @@ static void init_memory(struct space *space)
     knowledge_init(&space->stable);
     knowledge_init(&space->horizon);
     knowledge_init(&space->strays);
+    knowledge_init(&space->collected);
     space_digests_init(&space->digests);
     versions_init(&space->versions);
     buf_init(&space->entries, STORE_VALUE_BYTES_MAX);
@@ -46,6 +47,7 @@ static void release_memory(struct space *space)
     knowledge_release(&space->stable);
     knowledge_release(&space->horizon);
     knowledge_release(&space->strays);
+    knowledge_release(&space->collected);
     space_digests_release(&space->digests);
     versions_release(&space->versions);
     buf_release(&space->entries);
@@ -64,6 +66,7 @@ enum err space_open(struct space *space, uint64_t id, const struct space_setting
     enum err error = space_records_load(space);
     if (error == ERR_OK)
         error = space_labels_load(space);
+    knowledge_copy(&space->collected, &space->horizon);
     if (error == ERR_OK && space->forgetting)
         space_reset(space);
     if (error != ERR_OK)

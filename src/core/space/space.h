@@ -56,6 +56,7 @@ struct space_labels {
 struct space_labelling {
     uint64_t rules;
     void (*find)(struct slice key, struct slice value, struct space_labels *out);
+    uint64_t tentative; // the only label of a tentative write (rule R30)
 };
 
 struct space_setting {
@@ -66,7 +67,8 @@ struct space_setting {
     // If set, a signed space treats the operations of every author except `owner` as forged.
     bool has_owner;
     struct signing_key owner;
-    uint32_t person; // on a guest, the number of the person whose origins it uses (rule R23)
+    bool is_first_wins; // set by outcome_configure
+    uint32_t person;    // on a guest, the number of the person whose origins it uses (rule R23)
 };
 
 // How far the index of labels is. Until it is whole nothing is looked up in it.
@@ -104,10 +106,11 @@ struct space {
     uint64_t id;
     struct overlay *store; // borrowed
     struct space_setting setting;
-    struct knowledge known;   // K
-    struct knowledge stable;  // S
-    struct knowledge horizon; // H
-    struct knowledge strays;  // dots of stored headers that are not known: bare ones
+    struct knowledge known;     // K
+    struct knowledge stable;    // S
+    struct knowledge horizon;   // H
+    struct knowledge strays;    // dots of stored headers that are not known: bare ones
+    struct knowledge collected; // the part of H that space_collect need not visit
     uint64_t clock;
     uint64_t origin;      // of this run; 0 before its first write
     uint64_t next;        // the next number of `origin`
@@ -138,10 +141,8 @@ struct space {
     // Told of each key of which other versions are live than before; NULL: nobody is.
     void (*on_change)(void *context, struct space *space, struct slice key);
     void *change_context;
-    // Told by a sweep of each key with more than VERSIONS_LIVE_MAX live versions; nothing of the
-    // space may be called from inside.
-    void (*on_crowded)(void *context, struct space *space, struct slice key);
-    // Told by a sweep of each key with a live version that expires, or has; as above.
+    // Told by a sweep of each key with a live version that expires, or has; nothing of the space
+    // may be called from inside.
     void (*on_expiring)(void *context, struct space *space, struct slice key);
     struct versions versions; // of the key in hand; nothing between calls
     struct buf entries;       // what the store has of that key
@@ -226,6 +227,8 @@ struct space_write {
     uint64_t expiry_ms;  // of a put: UTC, 0 for never
     enum condition condition;
     struct stamp expected;
+    bool keeps_conflicts; // as in struct item_request
+    uint32_t versions_hash;
     const struct signing_secret *author; // in a signed space; borrowed
 };
 
@@ -244,6 +247,10 @@ struct space_written {
 // acknowledged and spread once what was written until now is durable.
 WARN_UNUSED enum err space_write(struct space *space, struct effects *effects,
                                  const struct space_write *write, struct space_written *out);
+
+// Deletes the value of a rejected write (rule R30). Returns ERR_NOT_FOUND if there is none.
+WARN_UNUSED enum err space_dismiss(struct space *space, struct effects *effects, struct slice key,
+                                   struct stamp version, struct space_written *out);
 
 // Writes a delete of the live versions of a key that had expired by `until_ms`, and of nothing else
 // (rule R16): what lives on beside them, here or elsewhere, is not covered. ERR_NOT_FOUND: none
@@ -325,6 +332,10 @@ WARN_UNUSED enum err space_walk_slot(struct space *space, uint16_t slot, space_v
 // makes bare what need not be kept; goes on with what space_hear or space_forget have begun. True
 // when the end was reached, and the next call begins anew.
 bool space_sweep(struct space *space, struct effects *effects, uint32_t keys);
+
+// Removes the garbage among some of the operations that have entered the horizon since the space
+// was opened, without visiting other keys. Returns true if none of them are left.
+bool space_collect(struct space *space, struct effects *effects);
 
 // Goes on making the index of labels, if it is not whole, with at most `most` keys. True when it is
 // whole, or there is none.

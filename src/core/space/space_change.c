@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/causal/origin_range.h"
+#include "core/space/forecast.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
 #include "core/space/space_signers.h"
@@ -250,7 +251,8 @@ static void spare_stable(struct space *space)
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived)
 {
-    spare_stable(space);
+    if (!space->setting.is_first_wins)
+        spare_stable(space);
     space_hand_store_as_is(space, effects, key, arrived);
 }
 
@@ -337,6 +339,8 @@ static void take_dot(struct space *space, struct operation *operation)
     operation->dot = (struct dot){.origin = space->origin, .sequence = space->next};
     operation->counter =
         space->clock < OPERATION_COUNTER_MAX ? space->clock + 1 : OPERATION_COUNTER_MAX;
+    if (operation->role == OPERATION_TENTATIVE && stamp_is_zero(operation->version))
+        operation->version = forecast_new_version(operation);
 }
 
 // - issuing new operations
@@ -439,10 +443,12 @@ static enum err check_write(const struct space *space, const struct space_write 
 
 // Checks the write's condition against the key's loaded versions.
 static enum err check_versions(const struct space *space, const struct space_write *write,
-                               struct space_written *out)
+                               const struct version *winner, struct space_written *out)
 {
-    const struct version *winner = versions_winner(&space->versions, space->utc_ms);
     enum err error = check_condition(write, winner);
+    if (write->versions_hash != 0 && !space->setting.is_first_wins &&
+        write->versions_hash != versions_hash(&space->versions, space->utc_ms))
+        error = ERR_MISMATCH;
     out->existed = winner != NULL;
     if (error == ERR_MISMATCH && winner != NULL)
         out->stamp = operation_stamp(&winner->header);
@@ -481,27 +487,68 @@ static enum err replace_versions(struct space *space, struct effects *effects,
     return ERR_OK;
 }
 
-enum err space_write(struct space *space, struct effects *effects, const struct space_write *write,
-                     struct space_written *out)
+// Whatever supersedes a write also supersedes its origin's earlier versions (rule R16). A write
+// that leaves one of them live therefore needs a new origin.
+static void spare_own_versions(struct space *space, const struct context *context)
+{
+    for (uint32_t i = 0; i < space->versions.count; i++) {
+        const struct version *version = &space->versions.list[i];
+        if (version_is_live(version) && version->header.dot.origin == space->origin &&
+            !context_covers(context, version->header.dot))
+            leave_origin(space);
+    }
+}
+
+// A write to a first-wins keyspace supersedes nothing, and even a delete is a put (rule R30).
+static enum err make_tentative(struct space *space, const struct space_write *write,
+                               struct operation *operation, const struct version **winner)
+{
+    if (write->value.length > FIRST_WINS_VALUE_BYTES_MAX)
+        return ERR_TOO_LARGE;
+    if (!outcome_key_is_writable(write->key))
+        return ERR_INVALID;
+    // The writes of an origin must be in the order in which they can be decided.
+    if (space->lost_count > 0)
+        return ERR_BUSY;
+    operation->is_delete = write->dead;
+    operation->dead = false;
+    return forecast_link_write(space, operation, winner);
+}
+
+static enum err write_key(struct space *space, struct effects *effects,
+                          const struct space_write *write, bool is_tentative,
+                          struct space_written *out)
 {
     struct operation operation = {.dead = write->dead, .key = write->key};
     *out = (struct space_written){0};
     enum err error = space->forgetting ? ERR_BUSY : check_write(space, write);
     if (error == ERR_OK)
         error = space_hand_load_tidy(space, write->key);
+    if (error != ERR_OK)
+        return error;
+    const struct version *winner = versions_winner(&space->versions, space->utc_ms);
+    if (is_tentative)
+        error = make_tentative(space, write, &operation, &winner);
     if (error == ERR_OK)
-        error = check_versions(space, write, out);
+        error = check_versions(space, write, winner, out);
     if (error == ERR_OK)
         error = check_room(space, write);
     if (error != ERR_OK)
         return error;
-    if (!write->dead) {
+    if (!operation.dead) {
         operation_set_value(&operation, write->value);
         operation.expiry_ms = write->expiry_ms;
     }
     if (!is_fit(space, &operation))
         return ERR_INVALID;
-    error = replace_versions(space, effects, write, &operation.context, &out->count);
+    bool keeps_conflicts =
+        write->keeps_conflicts && winner != NULL && versions_live_count(&space->versions) > 1;
+    if (!is_tentative && keeps_conflicts) {
+        versions_context_of_value(&space->versions, winner, &operation.context);
+        spare_own_versions(space, &operation.context);
+    } else if (!is_tentative) {
+        error = replace_versions(space, effects, write, &operation.context, &out->count);
+    }
     if (error == ERR_OK)
         error = issue(space, effects, &operation, write->author);
     if (error != ERR_OK)
@@ -511,6 +558,23 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
     out->count++;
     out->stamp = operation_stamp(&operation);
     return ERR_OK;
+}
+
+enum err space_write(struct space *space, struct effects *effects, const struct space_write *write,
+                     struct space_written *out)
+{
+    return write_key(space, effects, write, space->setting.is_first_wins, out);
+}
+
+enum err space_dismiss(struct space *space, struct effects *effects, struct slice key,
+                       struct stamp version, struct space_written *out)
+{
+    uint8_t room[KEY_BYTES_MAX];
+    if (!space->setting.is_first_wins || !outcome_key_is_writable(key))
+        return ERR_NOT_FOUND;
+    struct space_write write = {
+        .key = outcome_key(RECORD_REJECTED, (struct write_id){key, version}, room), .dead = true};
+    return write_key(space, effects, &write, false, out);
 }
 
 enum err space_write_exact(struct space *space, struct effects *effects,
@@ -527,13 +591,7 @@ enum err space_write_exact(struct space *space, struct effects *effects,
         return error;
     if (!write->dead)
         operation_set_value(&operation, write->value);
-    // Whatever supersedes this write also supersedes its origin's earlier versions (rule R16).
-    for (uint32_t i = 0; i < space->versions.count; i++) {
-        const struct version *version = &space->versions.list[i];
-        if (version_is_live(version) && version->header.dot.origin == space->origin &&
-            !context_covers(context, version->header.dot))
-            leave_origin(space);
-    }
+    spare_own_versions(space, context);
     error = issue(space, effects, &operation, write->author);
     if (error == ERR_OK)
         space_signers_add(space, write->key, write->author);
@@ -674,6 +732,7 @@ static bool is_well_formed(const struct space *space, const struct operation *op
                            enum operation_form form)
 {
     return operation->space == space->id && operation_check(operation) == ERR_OK &&
+           (operation->role == OPERATION_PLAIN || space->setting.is_first_wins) &&
            form_suits(operation, form);
 }
 
@@ -854,13 +913,19 @@ void space_drop(struct space *space, struct effects *effects, struct dot dot, ui
 // tombstone that deletes only the expired versions thus needs an origin that wrote none of the
 // unexpired ones.
 
+// A tentative write stays until it is decided (rule R30).
+static bool is_removable(const struct version *version, uint64_t until_ms)
+{
+    return version_is_expired(version, until_ms) && !version_is_tentative(version);
+}
+
 // Returns whether a tombstone for the operation `dot` would also delete an unexpired version. A
 // tombstone for `dot` also covers all earlier versions by the same writer.
 static bool names_the_living(const struct versions *versions, struct dot dot, uint64_t until_ms)
 {
     for (uint32_t i = 0; i < versions->count; i++) {
         const struct version *version = &versions->list[i];
-        if (version_is_live(version) && !version_is_expired(version, until_ms) &&
+        if (version_is_live(version) && !is_removable(version, until_ms) &&
             version->header.dot.origin == dot.origin &&
             version->header.dot.sequence <= dot.sequence)
             return true;
@@ -871,7 +936,7 @@ static bool names_the_living(const struct versions *versions, struct dot dot, ui
 static bool is_to_go(const struct versions *versions, const struct version *version,
                      uint64_t until_ms)
 {
-    return version_is_live(version) && version_is_expired(version, until_ms) &&
+    return version_is_live(version) && is_removable(version, until_ms) &&
            !names_the_living(versions, version->header.dot, until_ms);
 }
 

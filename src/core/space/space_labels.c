@@ -34,7 +34,10 @@ static void append_labels(struct space *space, const struct version *version,
     } else if (arrived != NULL && dot_equal(arrived->dot, version->header.dot)) {
         value = arrived->value;
     }
-    space->setting.labelling->find(key, value, &labels);
+    if (version->header.role == OPERATION_TENTATIVE)
+        labels.items[labels.count++] = space->setting.labelling->tentative;
+    else
+        space->setting.labelling->find(key, value, &labels);
     CHECK(labels.count <= SPACE_LABELS_MAX);
     if (labels.count == 0)
         return;

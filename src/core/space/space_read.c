@@ -1,5 +1,6 @@
 // What readers see of a key, and of all keys.
 
+#include "core/space/forecast.h"
 #include "core/space/space_change.h"
 
 #include "base/check.h"
@@ -22,10 +23,44 @@ static bool is_seen(const struct space *space, const struct version *version)
     return version->state == VERSION_LIVE && !version_is_expired(version, space->utc_ms);
 }
 
-static bool says_the_same(const struct operation *a, const struct operation *b)
+// Finds the version that a read of a first-wins keyspace returns (rule R30), and hides the others
+// of the loaded key, except for final values that conflict with it (rule R32).
+static enum err choose_first(struct space *space, enum space_view view,
+                             const struct version **winner)
 {
-    return a->value_bytes == b->value_bytes && a->expiry_ms == b->expiry_ms &&
-           sha256_compare(&a->value_hash, &b->value_hash) == 0;
+    struct forecast forecast;
+    enum err error = forecast_make(space, FORECAST_TO_READ, &forecast);
+    *winner = forecast_visible(space, view == SPACE_STABLE ? forecast.final : forecast.latest);
+    for (uint32_t i = 0; i < space->versions.count; i++) {
+        struct version *version = &space->versions.list[i];
+        bool is_final = version->header.role == OPERATION_FINAL;
+        // The header of a final value has arrived without the value.
+        if (view == SPACE_STABLE && is_final && forecast.final == NULL &&
+            version->state == VERSION_BARE &&
+            !knowledge_has(&space->horizon, version->header.dot) &&
+            !versions_cover(&space->versions, version->header.dot))
+            error = ERR_UNAVAILABLE;
+        if (version_is_live(version) && version != *winner &&
+            (!is_final || version == forecast.final))
+            version->state = VERSION_BARE;
+    }
+    forecast_release(&forecast);
+    return error;
+}
+
+// Loads the key for reading. `winner` becomes NULL if the key has no value.
+static enum err load_winner(struct space *space, struct slice key, enum space_view view,
+                            const struct version **winner)
+{
+    *winner = NULL;
+    enum err error = space->forgetting ? ERR_BUSY : space_hand_load(space, key);
+    if (error == ERR_OK && space->setting.is_first_wins)
+        return choose_first(space, view, winner);
+    if (error == ERR_OK)
+        *winner = view == SPACE_STABLE
+                      ? versions_stable_winner(&space->versions, &space->stable, space->utc_ms)
+                      : versions_winner(&space->versions, space->utc_ms);
+    return error;
 }
 
 // Whether a greater one that readers see has the same value and expiry.
@@ -33,7 +68,7 @@ static bool is_repeated(const struct space *space, const struct version *version
 {
     for (uint32_t i = 0; i < space->versions.count; i++) {
         const struct version *other = &space->versions.list[i];
-        if (is_seen(space, other) && says_the_same(&other->header, &version->header) &&
+        if (is_seen(space, other) && version_has_same_value(other, version) &&
             is_above(other, version))
             return true;
     }
@@ -68,7 +103,9 @@ static enum err give(struct space *space, const struct version *version, uint32_
                                   .id = version->id,
                                   .stamp = operation_stamp(header),
                                   .expiry_ms = header->expiry_ms,
-                                  .is_stable = knowledge_has(&space->stable, header->dot),
+                                  .is_stable = space->setting.is_first_wins
+                                                   ? header->role == OPERATION_FINAL
+                                                   : knowledge_has(&space->stable, header->dot),
                                   .is_signed = header->is_signed,
                                   .author = header->author,
                                   .value = stored.operation.value,
@@ -78,30 +115,29 @@ static enum err give(struct space *space, const struct version *version, uint32_
     return ERR_OK;
 }
 
-// The greatest live one below `above`, NULL at the end.
+// The greatest live one below `above` (NULL: of all), NULL at the end.
 static const struct version *next_live(const struct space *space, const struct version *above)
 {
     const struct versions *versions = &space->versions;
     const struct version *next = NULL;
     for (uint32_t i = 0; i < versions->count; i++) {
         const struct version *version = &versions->list[i];
-        if (is_seen(space, version) && is_above(above, version) &&
+        if (is_seen(space, version) && (above == NULL || is_above(above, version)) &&
             (next == NULL || is_above(version, next)))
             next = version;
     }
     return next;
 }
 
-static enum err read_latest(struct space *space, space_visit *visit, void *context)
+static enum err give_conflicts(struct space *space, const struct version *winner,
+                               const struct version *above, space_visit *visit, void *context)
 {
-    const struct version *version = versions_winner(&space->versions, space->utc_ms);
-    enum err error = version != NULL ? ERR_OK : ERR_NOT_FOUND;
-    uint32_t others = version != NULL ? count_others(space, version) : 0;
-    for (bool more = true; error == ERR_OK && more && version != NULL;) {
-        error = give(space, version, others, visit, context, &more);
-        version = next_live(space, version);
-        others = 0;
-    }
+    enum err error = ERR_OK;
+    const struct version *version = next_live(space, above);
+    for (bool more = true; error == ERR_OK && more && version != NULL;
+         version = next_live(space, version))
+        if (version != winner)
+            error = give(space, version, 0, visit, context, &more);
     return error;
 }
 
@@ -109,14 +145,9 @@ enum err space_read_below(struct space *space, struct slice key, struct stamp be
                           space_visit *visit, void *context)
 {
     const struct version above = {.header = {.dot.origin = below.id, .counter = below.counter}};
-    enum err error = space->forgetting ? ERR_BUSY : space_hand_load(space, key);
-    const struct version *winner = versions_winner(&space->versions, space->utc_ms);
-    const struct version *version = error == ERR_OK ? next_live(space, &above) : NULL;
-    for (bool more = true; error == ERR_OK && more && version != NULL;
-         version = next_live(space, version))
-        if (version != winner)
-            error = give(space, version, 0, visit, context, &more);
-    return error;
+    const struct version *winner;
+    enum err error = load_winner(space, key, SPACE_LATEST, &winner);
+    return error == ERR_OK ? give_conflicts(space, winner, &above, visit, context) : error;
 }
 
 static bool is_stable(const struct space *space, struct dot dot)
@@ -179,16 +210,6 @@ static bool is_elsewhere(const struct space *space, const struct version *winner
     return found;
 }
 
-static enum err read_stable(struct space *space, space_visit *visit, void *context)
-{
-    bool more;
-    const struct version *winner =
-        versions_stable_winner(&space->versions, &space->stable, space->utc_ms);
-    if (is_elsewhere(space, winner))
-        return ERR_UNAVAILABLE;
-    return winner != NULL ? give(space, winner, 0, visit, context, &more) : ERR_NOT_FOUND;
-}
-
 enum err space_read(struct space *space, struct slice key, enum space_view view, space_visit *visit,
                     void *context)
 {
@@ -196,11 +217,19 @@ enum err space_read(struct space *space, struct slice key, enum space_view view,
         return ERR_BUSY;
     if (!key_is_valid(key))
         return ERR_NOT_FOUND;
-    enum err error = space_hand_load(space, key);
+    const struct version *winner;
+    bool more = false;
+    enum err error = load_winner(space, key, view, &winner);
     if (error != ERR_OK)
         return error;
-    return view == SPACE_STABLE ? read_stable(space, visit, context)
-                                : read_latest(space, visit, context);
+    if (view == SPACE_STABLE && !space->setting.is_first_wins && is_elsewhere(space, winner))
+        return ERR_UNAVAILABLE;
+    if (winner == NULL)
+        return ERR_NOT_FOUND;
+    if (view == SPACE_STABLE)
+        return give(space, winner, 0, visit, context, &more);
+    error = give(space, winner, count_others(space, winner), visit, context, &more);
+    return more ? give_conflicts(space, winner, NULL, visit, context) : error;
 }
 
 // --- listing
@@ -213,6 +242,7 @@ struct page {
     uint32_t visits;
     bool is_full;
     bool is_labelled; // of rows of the index, which name keys with a live version
+    bool shows_first; // a client's listing of a first-wins keyspace
     uint16_t last_slot;
     struct space_key last; // the store key that was visited last
     enum err error;
@@ -233,7 +263,8 @@ static bool visit_key(void *context, struct slice name, struct slice value)
         page->error = ERR_CORRUPT;
         return false;
     }
-    if (is_live && slice_begins(key, page->prefix)) {
+    if (is_live && slice_begins(key, page->prefix) &&
+        !(page->shows_first && outcome_key_is_reserved(key))) {
         buf_append_counted(page->keys, key);
         page->count++;
     }
@@ -252,9 +283,13 @@ static enum err list_keys(struct space *space, const struct page *page, struct b
         enum err error = space_hand_load(space, key);
         if (error != ERR_OK)
             return error;
-        const struct version *winner = versions_winner(&space->versions, space->utc_ms);
+        // A tentative write must be found for its decision even if it has expired.
+        const struct version *winner =
+            versions_winner(&space->versions, space->setting.is_first_wins ? 0 : space->utc_ms);
         if (winner == NULL && versions_live_count(&space->versions) == 0 && !page->is_labelled)
             return ERR_CORRUPT;
+        if (page->shows_first && (error = choose_first(space, SPACE_LATEST, &winner)) != ERR_OK)
+            return error;
         if (winner == NULL) // all that lives has expired
             continue;
         struct list_entry entry = {.key = key,
@@ -286,8 +321,13 @@ static enum err list(struct space *space, const uint64_t *label, struct slice pr
 {
     struct space_key first;
     struct space_key end;
-    struct page page = {
-        .keys = &space->scratch, .prefix = prefix, .limit = limit, .is_labelled = label != NULL};
+    struct page page = {.keys = &space->scratch,
+                        .prefix = prefix,
+                        .limit = limit,
+                        .shows_first = space->setting.is_first_wins && label == NULL};
+    if (space->setting.labelling == NULL || space->labels_state != LABELS_WHOLE)
+        label = NULL;
+    page.is_labelled = label != NULL;
     CHECK(limit >= 1 && limit <= LIST_LIMIT_MAX);
     if (space->forgetting)
         return ERR_BUSY;
@@ -324,6 +364,5 @@ enum err space_list(struct space *space, struct slice prefix, struct list_cursor
 enum err space_list_labelled(struct space *space, uint64_t label, struct slice prefix,
                              struct list_cursor *cursor, uint32_t limit, struct buf *out)
 {
-    bool is_whole = space->setting.labelling != NULL && space->labels_state == LABELS_WHOLE;
-    return list(space, is_whole ? &label : NULL, prefix, cursor, limit, out);
+    return list(space, &label, prefix, cursor, limit, out);
 }

@@ -1,5 +1,6 @@
 // What is done now and then: garbage, recounts, and forgetting everything.
 
+#include "core/space/changes.h"
 #include "core/space/space_change.h"
 
 #include "base/check.h"
@@ -7,6 +8,8 @@
 
 // Keys that one sweep looks at, whatever it is asked for.
 #define SWEEP_KEYS_MAX 1024u
+// Operations that one call of space_collect visits.
+#define COLLECTED_OPERATIONS_MAX 256u
 // Records that one call of space_forget removes, whatever it is asked for.
 #define FORGET_PAIRS_MAX 4096u
 
@@ -28,7 +31,6 @@ static bool visit_swept(void *context, struct slice name, struct slice value)
     uint16_t slot;
     bool is_spent = false;
     bool expires = false;
-    uint32_t live = 0;
     if (sweep->left == 0) {
         sweep->is_ended = true;
         return false;
@@ -39,15 +41,12 @@ static bool visit_swept(void *context, struct slice name, struct slice value)
     struct cursor in = cursor_of(value);
     while (space_entry_next(&in, &entry)) {
         is_spent |= entry.state != VERSION_LIVE;
-        live += entry.state == VERSION_LIVE;
         expires |= entry.state == VERSION_LIVE && entry.expires;
     }
     if (!space_key_read_versions(name, &slot, &key))
         return true;
     if (is_spent)
         buf_append_counted(&sweep->keys, key);
-    if (live > VERSIONS_LIVE_MAX && sweep->space->on_crowded != NULL)
-        sweep->space->on_crowded(sweep->space->change_context, sweep->space, key);
     if (expires && sweep->space->on_expiring != NULL)
         sweep->space->on_expiring(sweep->space->change_context, sweep->space, key);
     return true;
@@ -99,6 +98,33 @@ bool space_sweep(struct space *space, struct effects *effects, uint32_t keys)
     if (!sweep.is_ended || failed)
         buf_clear(&space->swept_after);
     return is_done && !sweep.is_ended;
+}
+
+static bool gather_garbage(void *context, const struct operation *operation,
+                           enum operation_form form, uint64_t id_head)
+{
+    struct sweep *sweep = context;
+    (void)id_head;
+    // A put may have left a retained version behind.
+    if (form != OPERATION_PUT || (operation->context.count > 0 && sweep->space->covered > 0))
+        buf_append_counted(&sweep->keys, operation->key);
+    return --sweep->left > 0;
+}
+
+// What fails here is left to the sweep.
+bool space_collect(struct space *space, struct effects *effects)
+{
+    struct sweep sweep = {.space = space, .left = COLLECTED_OPERATIONS_MAX};
+    if (knowledge_contains(&space->collected, &space->horizon))
+        return true;
+    buf_init(&sweep.keys, COLLECTED_OPERATIONS_MAX * (KEY_BYTES_MAX + 2));
+    if (space->certificates + space->covered == 0 ||
+        changes_walk(space, &space->horizon, &space->collected, gather_garbage, &sweep) != ERR_OK)
+        knowledge_copy(&space->collected, &space->horizon);
+    for (struct cursor in = cursor_of(buf_slice(&sweep.keys)); cursor_left(&in) > 0;)
+        (void)sweep_key(space, effects, cursor_counted(&in));
+    buf_release(&sweep.keys);
+    return sweep.left > 0;
 }
 
 // --- recount

@@ -225,8 +225,7 @@ TEST(test_gossip_expiry__leaves_a_concurrent_version)
     gossip_bench_free(bench);
 }
 
-// Joined, they are one version that expires when the winner did.
-TEST(test_gossip_expiry__outlives_the_joining_of_a_crowded_key)
+TEST(test_gossip_expiry__keeps_every_version_of_a_crowded_key)
 {
     enum { COUNT = VERSIONS_LIVE_MAX + 2 };
     const struct request read = {.kind = REQUEST_READ, .key = slice_of_text("k")};
@@ -239,7 +238,7 @@ TEST(test_gossip_expiry__outlives_the_joining_of_a_crowded_key)
         gossip_bench_isolate(bench, peer, false);
     gossip_bench_primary(bench, A);
     gossip_bench_run(bench, SWEEPS_US);
-    assert_int_equal(live_at(bench, A), 1);
+    assert_int_equal(live_at(bench, A), COUNT);
     const struct gossip_bench_reply *reply = &bench->replies[gossip_bench_ask(bench, A, &read)];
     assert_int_equal(reply->expiry_ms, UTC_MS + TTL_MS);
     gossip_bench_free(bench);

@@ -173,6 +173,7 @@ void annotation_find_write(struct exchange *exchange, const struct annotation *a
         .key = buf_slice(&key),
         .value = slice_of(find->value.bytes + head, find->value.length - head),
         .item.condition = stamp_is_zero(base) ? CONDITION_ABSENT : CONDITION_STAMP,
+        .item.keeps_conflicts = exchange->method == METHOD_PATCH && exchange->has_conditions,
         .item.expected = base};
     exchange_ask(exchange, &request, respond_write);
     buf_release(&key);

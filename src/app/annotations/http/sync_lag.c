@@ -11,7 +11,7 @@ static void await_missing(struct sync_cursor *cursor, struct knowledge *seen,
     knowledge_missing(seen, &missing, seen);
     if (!knowledge_is_empty(&missing) && knowledge_merge(&cursor->awaited, &missing) == ERR_OK) {
         cursor->awaited_ms = now_ms;
-        cursor->digest = 0;
+        cursor->notes.digest = 0;
     }
     knowledge_release(&missing);
 }
@@ -62,14 +62,14 @@ enum sync_lag sync_lag_check(struct host *host, const struct replica *notes,
     uint64_t now_ms = clocks_own_ms(&gossip->clocks, gossip->now_us);
     knowledge_missing(&cursor->awaited, &notes->space.known, &cursor->awaited);
     knowledge_missing(&cursor->awaited, records, &cursor->awaited);
-    await_missing(cursor, &cursor->seen, &notes->space.known, now_ms);
+    await_missing(cursor, &cursor->notes.seen, &notes->space.known, now_ms);
     await_missing(cursor, &cursor->held, &notes->space.known, now_ms);
     await_missing(cursor, &cursor->control, records, now_ms);
     if (knowledge_is_empty(&cursor->awaited))
         return SYNC_CURRENT;
     if (cursor->awaited_ms > now_ms)
         cursor->awaited_ms = now_ms;
-    if (cursor->space == notes->space.id &&
+    if (cursor->notes.space == notes->space.id &&
         !is_lost(host, notes, control, now_ms - cursor->awaited_ms))
         return SYNC_LAGGING;
     knowledge_clear(&cursor->awaited);

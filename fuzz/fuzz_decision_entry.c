@@ -1,0 +1,26 @@
+// Any bytes are refused or are an entry of a decision log, and an entry has one encoding. The same
+// holds for the key of an outcome record.
+#include "base/check.h"
+#include "core/gossip/decision_entry.h"
+#include "core/space/outcome.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
+{
+    struct slice input = slice_of(bytes, length);
+    struct decision_entry entry;
+    struct buf again;
+    uint8_t room[KEY_BYTES_MAX];
+    enum outcome_record kind;
+    struct write_id write;
+    decision_entry_init(&entry);
+    buf_init(&again, DECISION_ENTRY_BYTES_MAX);
+    if (decision_entry_decode(input, &entry) == ERR_OK) {
+        decision_entry_encode(&again, &entry);
+        CHECK(slice_equal(buf_slice(&again), input));
+    }
+    if (outcome_key_parse(input, &kind, &write))
+        CHECK(slice_equal(outcome_key(kind, write, room), input));
+    buf_release(&again);
+    decision_entry_release(&entry);
+    return 0;
+}

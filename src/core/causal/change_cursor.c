@@ -1,0 +1,53 @@
+#include "core/causal/change_cursor.h"
+
+#include "base/base64.h"
+#include "base/check.h"
+
+#include <stdlib.h>
+
+enum { FORMAT = 1 };
+
+void change_cursor_release(struct change_cursor *cursor)
+{
+    knowledge_release(&cursor->seen);
+    knowledge_release(&cursor->tentative);
+    knowledge_release(&cursor->floor);
+    *cursor = (struct change_cursor){0};
+}
+
+void change_cursor_format(const struct change_cursor *cursor, struct buf *out)
+{
+    struct buf bytes;
+    buf_init(&bytes, CHANGE_CURSOR_BYTES_MAX);
+    buf_append_u8(&bytes, FORMAT);
+    buf_append_u64_be(&bytes, cursor->space);
+    buf_append_u64_be(&bytes, cursor->digest);
+    knowledge_encode(&bytes, &cursor->seen);
+    knowledge_encode(&bytes, &cursor->tentative);
+    knowledge_encode(&bytes, &cursor->floor);
+    base64url_append(out, buf_slice(&bytes));
+    out->overflown |= bytes.overflown;
+    buf_release(&bytes);
+}
+
+enum err change_cursor_parse(struct slice text, struct change_cursor *out)
+{
+    size_t capacity = text.length < CHANGE_CURSOR_BYTES_MAX ? text.length : CHANGE_CURSOR_BYTES_MAX;
+    uint8_t *bytes = memory_new(capacity + 1);
+    size_t length = 0;
+    bool is_text = base64url_decode(text, bytes, capacity, &length) == ERR_OK;
+    struct cursor in = cursor_of(slice_of(bytes, is_text ? length : 0));
+    *out = (struct change_cursor){0};
+    if (cursor_u8(&in) != FORMAT)
+        in.failed = true;
+    out->space = cursor_u64_be(&in);
+    out->digest = cursor_u64_be(&in);
+    knowledge_decode(&in, &out->seen);
+    knowledge_decode(&in, &out->tentative);
+    knowledge_decode(&in, &out->floor);
+    enum err error = cursor_finish(&in);
+    free(bytes);
+    if (error != ERR_OK)
+        change_cursor_release(out);
+    return error;
+}

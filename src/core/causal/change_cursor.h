@@ -1,0 +1,25 @@
+// What a client has received of an optimistic keyspace (rule R33). core/space/changes.h advances
+// it.
+#ifndef BRUSIO_CORE_CAUSAL_CHANGE_CURSOR_H
+#define BRUSIO_CORE_CAUSAL_CHANGE_CURSOR_H
+
+#include "core/causal/knowledge.h"
+
+#define CHANGE_CURSOR_BYTES_MAX (768u << 10)
+
+// A zeroed cursor belongs to a client that has nothing.
+struct change_cursor {
+    uint64_t space;
+    uint64_t digest;            // of the live versions, if the client had them all; otherwise 0
+    struct knowledge seen;      // the operations that were reported
+    struct knowledge tentative; // those of `seen` that were not stable yet
+    struct knowledge floor;     // during a pass over all keys, the horizon at its start
+};
+
+void change_cursor_release(struct change_cursor *cursor);
+// The text is Base64 for URLs.
+void change_cursor_format(const struct change_cursor *cursor, struct buf *out);
+// Accepts any bytes. On ERR_INVALID, `out` is zeroed.
+WARN_UNUSED enum err change_cursor_parse(struct slice text, struct change_cursor *out);
+
+#endif

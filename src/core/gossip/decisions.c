@@ -1,0 +1,115 @@
+#include "core/gossip/decisions.h"
+
+#include "base/check.h"
+#include "core/gossip/decision_acceptor.h"
+#include "core/gossip/decision_proposer.h"
+#include "core/gossip/pace.h"
+
+#include <stdlib.h>
+
+enum { STALLED_TICKS = 6 };
+
+static void reset_state(struct decision_state *state)
+{
+    decision_proposer_reset(&state->proposer);
+    decision_entry_release(&state->acceptor.entry);
+    state->acceptor = (struct decision_acceptor){.entry = state->acceptor.entry};
+}
+
+void decisions_open(struct replica *replica)
+{
+    if (!replica->setting.space.is_first_wins)
+        return;
+    replica->decisions = memory_zeroed(1, sizeof *replica->decisions);
+    reset_state(replica->decisions);
+}
+
+void decisions_close(struct replica *replica)
+{
+    if (replica->decisions != NULL)
+        reset_state(replica->decisions);
+    free(replica->decisions);
+    replica->decisions = NULL;
+}
+
+// Switches to the log that the cluster map names. Returns false if there is none to take part in.
+static bool follow_log(struct gossip *gossip, struct replica *replica)
+{
+    const struct optimistic_keyspace *keyspace = replica->primary.keyspace;
+    struct decision_state *state = replica->decisions;
+    if (state == NULL || keyspace == NULL || keyspace->is_paused)
+        return false;
+    if (state->log_epoch < keyspace->log_epoch) {
+        bool is_replaced = state->log_epoch != 0 && state->acceptor.is_unreadable;
+        reset_state(state);
+        state->log_epoch = keyspace->log_epoch;
+        if (!is_replaced)
+            decision_acceptor_load(gossip, replica);
+    }
+    return state->log_epoch == keyspace->log_epoch;
+}
+
+void decisions_on_durable(struct gossip *gossip, struct effects *effects, struct replica *replica)
+{
+    if (replica->decisions == NULL)
+        return;
+    struct message message = {.kind = MESSAGE_DECISION_VOTE};
+    struct buf room;
+    buf_init(&room, DECISION_ENTRY_BYTES_MAX);
+    uint64_t primary = decision_acceptor_take_vote(gossip, replica, &room, &message.decision_vote);
+    if (primary == gossip->config.self)
+        decision_proposer_on_vote(gossip, replica, primary, &message.decision_vote);
+    else if (primary != 0)
+        pace_send(gossip, effects, primary, &message);
+    buf_release(&room);
+    replica_wake_for(gossip, replica);
+}
+
+void decisions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica)
+{
+    struct decision_state *state = replica->decisions;
+    if (state == NULL || !replica->primary.is_self || gossip->now_us < state->wake_us)
+        return;
+    state->wake_us = UINT64_MAX;
+    if (!follow_log(gossip, replica))
+        return;
+    // Another node has been the primary in the meantime.
+    if (stamp_compare(state->acceptor.promised, state->proposer.ballot) > 0)
+        decision_proposer_reset(&state->proposer);
+    uint64_t index = state->proposer.entry.index;
+    decision_proposer_tick(gossip, effects, replica);
+    bool has_advanced =
+        state->proposer.phase == DECISION_READY || state->proposer.entry.index > index;
+    state->ticks_without_progress = has_advanced ? 0 : state->ticks_without_progress + 1;
+    decisions_on_durable(gossip, effects, replica);
+}
+
+void decisions_on_message(struct gossip *gossip, struct effects *effects, struct replica *replica,
+                          uint64_t peer, const struct message *message)
+{
+    bool is_vote = message->kind == MESSAGE_DECISION_VOTE;
+    uint64_t log_epoch =
+        is_vote ? message->decision_vote.log_epoch : message->decision_request.log_epoch;
+    if (!follow_log(gossip, replica) || log_epoch != replica->decisions->log_epoch)
+        return;
+    if (is_vote)
+        decision_proposer_on_vote(gossip, replica, peer, &message->decision_vote);
+    else
+        decision_acceptor_on_request(gossip, effects, replica, peer, &message->decision_request);
+    decisions_on_durable(gossip, effects, replica);
+}
+
+bool decisions_need_former_voter(const struct gossip *gossip, const struct replica *replica)
+{
+    if (replica->decisions == NULL || replica->primary.map == NULL)
+        return false;
+    struct store_set voters = cluster_map_voter_stores(replica->primary.map);
+    return !store_set_has(&voters, gossip->config.self) &&
+           decision_entry_has_voter(&replica->decisions->acceptor.entry, gossip->config.self);
+}
+
+bool decisions_are_stalled(const struct replica *replica)
+{
+    return replica->decisions != NULL && replica->primary.is_self &&
+           replica->decisions->ticks_without_progress >= STALLED_TICKS;
+}

@@ -1,0 +1,120 @@
+#include "core/space/changes.h"
+
+#include "core/space/space_store.h"
+
+struct walk {
+    space_walk *visit;
+    void *context;
+    uint64_t stopped_at; // a sequence number, or 0
+};
+
+static bool visit_operation(void *context, const struct operation *operation,
+                            enum operation_form form, uint64_t id_head)
+{
+    struct walk *walk = context;
+    if (!walk->visit(walk->context, operation, form, id_head))
+        walk->stopped_at = operation->dot.sequence;
+    return walk->stopped_at == 0;
+}
+
+enum err changes_walk(struct space *space, const struct knowledge *all, struct knowledge *seen,
+                      space_walk *visit, void *context)
+{
+    struct walk walk = {.visit = visit, .context = context};
+    struct knowledge unseen = {0};
+    enum err error = ERR_OK;
+    knowledge_missing(all, seen, &unseen);
+    for (uint32_t i = 0; i < unseen.count; i++) {
+        const struct intervals *origin = &unseen.origins[i];
+        for (uint32_t j = 0; j < origin->count && error == ERR_OK && walk.stopped_at == 0; j++) {
+            struct interval interval = origin->list[j];
+            error = space_walk_origin(space, origin->origin, interval, visit_operation, &walk);
+            if (walk.stopped_at != 0)
+                interval.last = walk.stopped_at;
+            if (error == ERR_OK)
+                error = knowledge_add_interval(seen, origin->origin, interval);
+        }
+    }
+    knowledge_release(&unseen);
+    return error;
+}
+
+bool changes_examine(struct space *space, const struct knowledge *dots, space_walk *visit,
+                     void *context)
+{
+    struct knowledge seen = {0};
+    bool is_complete = knowledge_dots(dots) <= CHANGES_EXAMINED_MAX &&
+                       changes_walk(space, dots, &seen, visit, context) == ERR_OK;
+    knowledge_release(&seen);
+    return is_complete;
+}
+
+static bool count_operation(void *count, const struct operation *operation,
+                            enum operation_form form, uint64_t id_head)
+{
+    (void)operation;
+    (void)form;
+    (void)id_head;
+    ++*(uint64_t *)count;
+    return true;
+}
+
+bool changes_may_miss_deletion(struct space *space, const struct change_cursor *cursor)
+{
+    struct knowledge old = {0};
+    uint64_t stored = 0;
+    knowledge_missing(&space->horizon, &cursor->seen, &old);
+    knowledge_missing(&old, &cursor->floor, &old);
+    bool may_miss =
+        !changes_examine(space, &old, count_operation, &stored) || stored < knowledge_dots(&old);
+    knowledge_release(&old);
+    return may_miss;
+}
+
+bool changes_miss_repair(const struct space *space, const struct change_cursor *cursor)
+{
+    return cursor->digest != 0 && cursor->digest != digest_fold(&space->digests.total, 0) &&
+           knowledge_equal(&space->known, &cursor->seen);
+}
+
+void changes_restart(const struct space *space, struct change_cursor *cursor)
+{
+    knowledge_clear(&cursor->seen);
+    knowledge_copy(&cursor->floor, &space->horizon);
+    cursor->space = space->id;
+}
+
+void changes_forget_confirmed(const struct space *space, struct change_cursor *cursor)
+{
+    struct knowledge dots = {0};
+    knowledge_missing(&cursor->tentative, &space->stable, &dots);
+    knowledge_missing(&cursor->tentative, &dots, &dots);
+    knowledge_missing(&cursor->seen, &dots, &cursor->seen);
+    knowledge_release(&dots);
+}
+
+bool changes_finish(const struct space *space, struct change_cursor *cursor)
+{
+    bool has_more = !knowledge_contains(&cursor->seen, &space->known);
+    // In a first-wins keyspace, a decision is an operation of its own.
+    if (!space->setting.is_first_wins)
+        knowledge_missing(&cursor->seen, &space->stable, &cursor->tentative);
+    cursor->digest = has_more ? 0 : digest_fold(&space->digests.total, 0);
+    if (!has_more)
+        knowledge_clear(&cursor->floor);
+    return has_more;
+}
+
+bool changes_will_reach(struct space *space, const struct change_cursor *cursor, struct slice key)
+{
+    struct space_key name;
+    struct space_entry entry;
+    struct slice entries;
+    space_key_versions(&name, space->id, slot_of_key(key), key);
+    if (overlay_get(space->store, STORE_VERSIONS, space_key_slice(&name), &entries) != ERR_OK)
+        return false;
+    for (struct cursor in = cursor_of(entries); space_entry_next(&in, &entry);)
+        if (entry.state == VERSION_LIVE && !knowledge_has(&cursor->seen, entry.dot))
+            return true;
+    return false;
+}

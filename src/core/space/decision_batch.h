@@ -1,0 +1,28 @@
+// Turns the tentative writes of a first-wins keyspace into the operations that decide them
+// (rule R30). A *round* visits every key that has tentative writes, in one or more batches.
+//
+// This module applies nothing. The caller applies each batch before it asks for the next, or else
+// releases the state and starts with a zeroed one.
+#ifndef BRUSIO_CORE_SPACE_DECISION_BATCH_H
+#define BRUSIO_CORE_SPACE_DECISION_BATCH_H
+
+#include "core/space/space.h"
+
+struct decision_batches {
+    struct dot last; // of the last operation; the origin is used for nothing else
+    bool is_in_round;
+    uint16_t slot; // the round continues after this key
+    uint16_t key_bytes;
+    uint8_t key[KEY_BYTES_MAX];
+    struct knowledge known;   // at the start of the round
+    struct knowledge waiting; // the tentative writes that the round could not decide
+};
+
+void decision_batches_release(struct decision_batches *batches);
+
+// Appends the encoded operations of the next batch, which may be empty. At the end of a round, it
+// clears `is_in_round`, and adds the operations that need no further decision to `settled`.
+WARN_UNUSED enum err decision_batch_make(struct decision_batches *batches, struct space *space,
+                                         struct knowledge *settled, struct buf *out);
+
+#endif

@@ -1,0 +1,74 @@
+// The records in which a first-wins keyspace stores its decisions (rule R30).
+//
+// They are ordinary operations under reserved keys, so sessions, bundles and backups carry them.
+// Such a key consists of two bytes 0xff, the record's kind, the written key and the write's
+// version.
+//
+// This module does not use the loaded key (space_change.h), and writes nothing.
+#ifndef BRUSIO_CORE_SPACE_OUTCOME_H
+#define BRUSIO_CORE_SPACE_OUTCOME_H
+
+#include "core/space/space.h"
+
+#define FIRST_WINS_KEY_BYTES_MAX 460u
+// One entry of the decision log must have room for a final and a rejected value.
+#define FIRST_WINS_VALUE_BYTES_MAX (1u << 20)
+// A peer refuses a write to a key that has this many tentative writes.
+#define FIRST_WINS_TENTATIVE_MAX 256u
+
+// The labels of a first-wins keyspace.
+enum { LABEL_TENTATIVE = 1, LABEL_REJECTED };
+
+// The numbers are stored.
+enum outcome {
+    OUTCOME_TENTATIVE,
+    OUTCOME_FINAL,
+    OUTCOME_CONFLICT,  // rejected, because the writer had not seen the key's final value
+    OUTCOME_DEPENDENT, // rejected, because it was built on a rejected write
+    OUTCOME_COUNT
+};
+
+static inline bool outcome_is_rejection(enum outcome outcome)
+{
+    return outcome == OUTCOME_CONFLICT || outcome == OUTCOME_DEPENDENT;
+}
+
+enum outcome_record {
+    RECORD_OUTCOME = 'o', // the outcome, and whether the write is a delete, in one byte each
+    RECORD_REJECTED = 'r' // the rejected value, until it is dismissed
+};
+
+struct write_id {
+    struct slice key; // borrowed
+    struct stamp version;
+};
+
+struct write_outcome {
+    enum outcome outcome;
+    bool is_delete;
+};
+
+bool outcome_key_is_reserved(struct slice key);
+// Returns whether a client may write the key in a first-wins keyspace.
+bool outcome_key_is_writable(struct slice key);
+
+// These two return a key, or the start of the keys for a prefix, in `room`. The given key or prefix
+// has at most FIRST_WINS_KEY_BYTES_MAX bytes.
+struct slice outcome_key(enum outcome_record kind, struct write_id write,
+                         uint8_t room[KEY_BYTES_MAX]);
+struct slice outcome_key_prefix(enum outcome_record kind, struct slice prefix,
+                                uint8_t room[KEY_BYTES_MAX]);
+// Returns false if `key` is not that of a record. `write->key` points into `key`.
+bool outcome_key_parse(struct slice key, enum outcome_record *kind, struct write_id *write);
+
+// The outcome is OUTCOME_TENTATIVE if this peer has no record of the write.
+WARN_UNUSED enum err outcome_find(struct space *space, struct write_id write,
+                                  struct write_outcome *out);
+// Returns ERR_NOT_FOUND if the value was dismissed. `value` is borrowed until the next store read.
+WARN_UNUSED enum err outcome_find_rejected(struct space *space, struct write_id write,
+                                           struct slice *value);
+
+// Makes `setting` that of a first-wins keyspace.
+void outcome_configure(struct space_setting *setting);
+
+#endif

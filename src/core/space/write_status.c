@@ -1,0 +1,48 @@
+#include "core/space/write_status.h"
+
+#include "core/space/forecast.h"
+#include "core/space/space_change.h"
+
+// The operation that supersedes a decided write can arrive before the write's outcome.
+static bool may_have_superseded(const struct operation *header, struct stamp version)
+{
+    for (uint32_t i = 0; i < header->context.count; i++)
+        if (forecast_version_is_of(version, header->context.entries[i].origin))
+            return version.counter <= header->counter;
+    return false;
+}
+
+static enum err find_undecided(struct space *space, struct write_id write, struct write_status *out)
+{
+    bool is_known = false;
+    enum err error = space_hand_load(space, write.key);
+    for (uint32_t i = 0; error == ERR_OK && i < space->versions.count; i++) {
+        const struct version *version = &space->versions.list[i];
+        struct operation stored = {0};
+        enum operation_form form;
+        is_known |= may_have_superseded(&version->header, write.version);
+        if (!version_is_live(version) || stamp_compare(version->header.version, write.version) != 0)
+            continue;
+        error = space_find(space, version->header.dot, sha256_head(&version->id), &stored, &form);
+        out->result.is_delete = version->header.is_delete;
+        out->has_value = true;
+        out->value = stored.value;
+        return error;
+    }
+    return error == ERR_OK && !is_known ? ERR_NOT_FOUND : error;
+}
+
+enum err write_status_find(struct space *space, struct write_id write, struct write_status *out)
+{
+    *out = (struct write_status){.has_value = false};
+    if (space->forgetting || !outcome_key_is_writable(write.key))
+        return ERR_NOT_FOUND;
+    enum err error = outcome_find(space, write, &out->result);
+    if (error != ERR_OK || out->result.outcome == OUTCOME_FINAL)
+        return error;
+    if (out->result.outcome == OUTCOME_TENTATIVE)
+        return find_undecided(space, write, out);
+    error = outcome_find_rejected(space, write, &out->value);
+    out->has_value = error == ERR_OK;
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
