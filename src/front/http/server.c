@@ -364,6 +364,7 @@ static void set_limits(struct front *front, const struct http_server_config *con
     uint64_t change_ms = or_default(config->change_timeout_ms, CHANGE_TIMEOUT_MS);
     front->limit_us[PATIENCE_RECORD] = request_ms * 1000;
     front->limit_us[PATIENCE_CHANGE] = change_ms * 1000;
+    front->limit_us[PATIENCE_WAIT] = (FRONT_WAIT_S_MAX * UINT64_C(1000) + request_ms) * 1000;
     front->limit_us[PATIENCE_ROOM] = request_ms * 1000 / ROOM_TIMEOUT_PARTS;
     front->value_bytes_max =
         config->value_bytes_max > 0 ? config->value_bytes_max : VALUE_BYTES_MAX;

@@ -1,5 +1,6 @@
 // Keyspaces: listing, making, changing and deleting them.
 #include "base/log.h"
+#include "core/gossip/decisions.h"
 #include "core/gossip/gossip.h"
 #include "front/http/admin/replica_counts.h"
 #include "front/http/server/handlers.h"
@@ -385,6 +386,45 @@ void handle_keyspace_regroup(struct exchange *exchange)
     snprintf(exchange->change.name, sizeof exchange->change.name, "%s", keyspace->name);
     exchange->change_next = (struct change){.kind = CHANGE_NONE};
     ask_change(exchange);
+}
+
+static void respond_resume(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    log_line(LOG_INFO, "the decisions of keyspace \"%s\" were resumed by \"%s\"",
+             exchange->change.name, access_name(&exchange->access));
+    succeed(exchange, 200, "keyspace resumed");
+}
+
+void handle_keyspace_resume(struct exchange *exchange)
+{
+    struct named named;
+    if (!target_named(exchange, exchange->rest, &named))
+        return;
+    const struct optimistic_keyspace *keyspace = named.optimistic;
+    if (keyspace == NULL || !keyspace->is_first_wins) {
+        exchange_fail(exchange, 409, "illegal",
+                      "cannot resume keyspace \"%s\": it is not a first-wins keyspace",
+                      exchange->keyspace_path);
+        return;
+    }
+    // Replacing a log that works could lose a decision that is in flight.
+    const struct replica *replica = named_replica(exchange, &named);
+    if (!keyspace->is_paused && (replica == NULL || !decisions_are_stalled(replica))) {
+        exchange_fail(exchange, 409, "illegal",
+                      "cannot resume keyspace \"%s\": it is not paused; if its decisions are "
+                      "stalled, send this request to its primary, node %u",
+                      keyspace->name, (unsigned)keyspace->primary);
+        return;
+    }
+    exchange->change = (struct change){
+        .kind = CHANGE_RESUME, .keyspace = keyspace->id, .epoch = keyspace->log_epoch};
+    snprintf(exchange->change.name, sizeof exchange->change.name, "%s", keyspace->name);
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
+    exchange_ask(exchange, &request, respond_resume);
 }
 
 // --- deleting

@@ -17,6 +17,8 @@ struct pace_field {
 
 static const struct flag_field FLAGS[] = {
     {"family", offsetof(struct optimistic_keyspace, is_family)},
+    {"first_wins", offsetof(struct optimistic_keyspace, is_first_wins)},
+    {"paused", offsetof(struct optimistic_keyspace, is_paused)},
     {"signed", offsetof(struct optimistic_keyspace, is_signed)}};
 
 static const struct pace_field PACES[] = {
@@ -119,7 +121,12 @@ bool optimistic_take_settings(struct exchange *exchange, const json_t *fields,
         good = take_flag(exchange, fields, &FLAGS[i], out);
     for (size_t i = 0; good && i < PACE_COUNT; i++)
         good = take_pace(exchange, fields, &PACES[i], out);
-    if (!good)
+    if (good && out->is_first_wins && (out->is_family || out->is_signed))
+        exchange_fail(exchange, 400, "invalid",
+                      "a first-wins keyspace can be neither a family nor signed");
+    else if (good && out->is_paused && !out->is_first_wins)
+        exchange_fail(exchange, 400, "invalid", "only a first-wins keyspace can be paused");
+    if (exchange_is_answered(exchange))
         return false;
     if (getrandom(&out->secret, sizeof out->secret, 0) == (ssize_t)sizeof out->secret)
         return true;

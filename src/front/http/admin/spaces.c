@@ -1,5 +1,6 @@
 // An optimistic keyspace, or channel, as this node keeps it: how far it is known to be stable,
 // whether it is kept at all, and exchanges of it.
+#include "core/gossip/decisions.h"
 #include "core/gossip/gossip.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
@@ -77,6 +78,10 @@ void handle_stability(struct exchange *exchange)
     members_put(answer, "versions", versions_json(space));
     members_put_number(answer, "hot", rumor_count(&replica->rumor));
     members_put(answer, "damaged", json_boolean(space->damaged));
+    if (named.optimistic->is_first_wins) {
+        members_put(answer, "paused", json_boolean(named.optimistic->is_paused));
+        members_put(answer, "stalled", json_boolean(decisions_are_stalled(replica)));
+    }
     members_put_number(answer, "bad", space->bad);
     members_put_number(answer, "unfit", space->unfit);
     members_put_number(answer, "twins", space->twins);

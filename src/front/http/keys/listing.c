@@ -161,7 +161,8 @@ void handle_kv_list(struct exchange *exchange)
     else if (listing.named.strong == NULL)
         exchange_fail(exchange, 400, "invalid",
                       "an optimistic keyspace cannot be listed in sorted order; omit the "
-                      "parameters start, end, delimiter and values");
+                      "parameters start, end, delimiter and values, or get keys with their values "
+                      "from /v1/changes");
     else
         exchange_fail(exchange, 400, "invalid",
                       "the cursor belongs to a listing that is not sorted; start again without it");

@@ -1,6 +1,8 @@
 // Keys and values of optimistic keyspaces: read and written at this node, at once, with the
 // versions that are in conflict.
 #include "base/hash.h"
+#include "core/space/outcome.h"
+#include "front/http/server/entity_tag.h"
 #include "front/http/server/offload.h"
 #include "front/http/server/conditions.h"
 #include "front/http/server/handlers.h"
@@ -111,7 +113,7 @@ static void render_versions(struct buf *out, struct slice key, const struct repl
 static uint64_t form_of(const struct reply *reply)
 {
     uint64_t form = hash64(reply->versions, reply->expiry_ms << 1 | reply->is_stable);
-    form ^= (uint64_t)reply->conflicts << 32;
+    form = (uint64_t)reply->versions_hash << ENTITY_TAG_HASH_SHIFT | (uint32_t)form;
     return form == 0 ? 1 : form;
 }
 
@@ -168,9 +170,36 @@ void ask_optimistic_get(struct exchange *exchange, struct request *request)
 
 // --- writing
 
+static bool is_first_wins(const struct exchange *exchange)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    const struct optimistic_keyspace *keyspace =
+        map != NULL ? cluster_map_optimistic(map, exchange->asked_keyspace) : NULL;
+    return keyspace != NULL && keyspace->is_first_wins;
+}
+
+// The client needs the version to ask for the write's outcome.
+static void mark_if_tentative(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK || !is_first_wins(exchange))
+        return;
+    exchange->answer.tag = reply->stamp;
+    exchange->answer.state = state_name(false);
+}
+
 static void fail_write(struct exchange *exchange, const struct reply *reply)
 {
-    if (reply->error == ERR_DENIED)
+    if (reply->error == ERR_INVALID && is_first_wins(exchange))
+        exchange_fail(exchange, 400, "invalid",
+                      "a key of a first-wins keyspace must have at most %u bytes, and must not "
+                      "start with two bytes 0xff",
+                      FIRST_WINS_KEY_BYTES_MAX);
+    else if (reply->error == ERR_TOO_LARGE && is_first_wins(exchange))
+        exchange_fail(exchange, 413, "too_large",
+                      "a first-wins keyspace allows %u MiB per value and %u tentative writes per "
+                      "key; shorten the value, or synchronize this node with the primary",
+                      FIRST_WINS_VALUE_BYTES_MAX >> 20, FIRST_WINS_TENTATIVE_MAX);
+    else if (reply->error == ERR_DENIED)
         exchange_fail(exchange, 403, "denied",
                       "writes to this keyspace are signed, so this node can write only keys that "
                       "start with the fingerprint of its own signing key");
@@ -193,6 +222,7 @@ static void respond_put(struct exchange *exchange, const struct reply *reply)
     }
     exchange_empty(exchange, reply->existed ? 204 : 201);
     exchange->answer.tag = reply->stamp;
+    mark_if_tentative(exchange, reply);
 }
 
 static void respond_delete(struct exchange *exchange, const struct reply *reply)
@@ -203,6 +233,7 @@ static void respond_delete(struct exchange *exchange, const struct reply *reply)
         fail_write(exchange, reply);
     else
         exchange_empty(exchange, 204);
+    mark_if_tentative(exchange, reply);
 }
 
 void ask_optimistic_write(struct exchange *exchange, struct request *request)
@@ -212,6 +243,12 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request)
         exchange_fail(exchange, 400, "invalid",
                       "optimistic keyspaces do not support Idempotency-Key; use If-Match or "
                       "If-None-Match instead");
+        return;
+    }
+    if (exchange_argument(exchange, "wait").bytes != NULL) {
+        exchange_fail(exchange, 400, "invalid",
+                      "a write does not wait for its outcome; omit the parameter wait, and pass "
+                      "it to /v1/writes with the write's ETag");
         return;
     }
     // When it expires is reckoned here, once, from the time at which it was asked.

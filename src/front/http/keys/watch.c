@@ -21,7 +21,6 @@
 // A node that may miss a commit closes its watches and rejects new ones with 503, so that silence
 // always means "no changes".
 #include "base/check.h"
-#include "base/percent.h"
 #include "core/strong/listing/feed_page.h"
 #include "front/http/keys/watch_sources.h"
 #include "front/http/server/event_id.h"
@@ -416,51 +415,23 @@ static void respond_position(struct exchange *exchange, const struct reply *repl
 
 // --- the request
 
-// Restricts the watched key prefix to the token's scope. Commits are read directly from the change
-// feed, so the usual permission check on requests does not apply to them.
-static bool narrow(struct exchange *exchange, struct watch *watch)
+// Commits are read directly from the change feed, so the usual permission check on requests does
+// not apply to them.
+static bool take_prefix(struct exchange *exchange, struct watch *watch)
 {
-    struct request request = {
-        .kind = REQUEST_LIST, .keyspace = watch->keyspace, .list.prefix = prefix_of(watch)};
-    struct request room;
-    const struct request *allowed = access_narrow(&exchange->access, &request, &room);
-    if (allowed == NULL) {
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
+    if (!target_prefix(exchange, watch->keyspace))
         return false;
-    }
-    watch->prefix_bytes = allowed->list.prefix.length;
-    memmove(watch->prefix, allowed->list.prefix.bytes, allowed->list.prefix.length);
+    watch->prefix_bytes = exchange->key.length;
+    memcpy(watch->prefix, exchange->key.bytes, exchange->key.length);
     return true;
 }
 
-static bool take_prefix(struct exchange *exchange, struct watch *watch)
+static bool take_keyspace(struct exchange *exchange, const struct keyspace *keyspace,
+                          struct watch *watch)
 {
-    struct slice prefix = exchange_argument(exchange, "prefix");
-    if (prefix.length > 0 && percent_decode(prefix, watch->prefix, sizeof watch->prefix,
-                                            &watch->prefix_bytes) != ERR_OK) {
-        exchange_fail(exchange, 400, "invalid",
-                      "the prefix must be percent-encoded and at most %d bytes long",
-                      KEY_BYTES_MAX);
-        return false;
-    }
-    return narrow(exchange, watch);
-}
-
-static bool take_keyspace(struct exchange *exchange, struct watch *watch)
-{
-    struct named named;
-    if (!target_named(exchange, exchange->rest, &named))
-        return false;
-    if (named.strong == NULL) {
-        exchange_fail(
-            exchange, 400, "invalid",
-            "cannot watch the optimistic keyspace \"%s\": only strong keyspaces support watches",
-            exchange->keyspace_path);
-        return false;
-    }
-    watch->keyspace = named.strong->keyspace.id;
+    watch->keyspace = keyspace->id;
     struct node_status status = host_status(exchange->front->host);
-    watch->polls = named.strong->keyspace.strategy != STRATEGY_FULL;
+    watch->polls = keyspace->strategy != STRATEGY_FULL;
     if (status.roams)
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_ROAMING});
     else if (status.cut_off_us > 0)
@@ -483,16 +454,22 @@ static void free_watch(void *work)
 void handle_watch(struct exchange *exchange)
 {
     struct host *host = exchange->front->host;
-    struct watch *watch = memory_zeroed(1, sizeof *watch);
     struct slice from = exchange_header(exchange, "Last-Event-ID");
+    struct named named;
+    if (from.length == 0)
+        from = exchange_argument(exchange, "from");
+    if (!target_named(exchange, exchange->rest, &named))
+        return;
+    if (named.strong == NULL) {
+        begin_optimistic_watch(exchange, from);
+        return;
+    }
+    struct watch *watch = memory_zeroed(1, sizeof *watch);
     exchange->work = watch;
     exchange->end_work = free_watch;
     host_follow_strong(host);
-    if (target_map(exchange) == NULL || !take_keyspace(exchange, watch) ||
-        !take_prefix(exchange, watch))
+    if (!take_keyspace(exchange, &named.strong->keyspace, watch) || !take_prefix(exchange, watch))
         return;
-    if (from.length == 0)
-        from = exchange_argument(exchange, "from");
     if (!watch->polls) {
         watch->run = event_run_of(host);
         watch->must_reset =

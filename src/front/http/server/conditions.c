@@ -21,6 +21,7 @@ struct condition_header {
     bool weakly; // weak tags can match too
     bool any_form;
     bool found;
+    uint64_t found_form; // the greatest of the matching tags
 };
 
 static bool names(const struct condition_header *condition_header, const struct entity_tag *tag)
@@ -47,6 +48,8 @@ static bool read_line(void *context, struct slice name, struct slice line)
         if (condition_header->count++ == 0)
             condition_header->first = tag;
         condition_header->found |= names(condition_header, &tag);
+        if (names(condition_header, &tag) && tag.form > condition_header->found_form)
+            condition_header->found_form = tag.form;
     }
     condition_header->malformed |= line.length > 0 || condition_header->count == 0;
     return true;
@@ -96,6 +99,13 @@ bool conditions_check_read(struct exchange *exchange, struct stamp stamp, uint64
     exchange->answer.form = form;
     exchange->answer.is_unchanged = find(exchange, IF_NONE_MATCH, &present, false).found;
     return true;
+}
+
+// In an optimistic keyspace, a write replaces only the versions that its tag stands for (rule R6).
+static void limit_to_seen(struct item_request *item, uint64_t form)
+{
+    item->versions_hash = (uint32_t)(form >> ENTITY_TAG_HASH_SHIFT);
+    item->keeps_conflicts = item->versions_hash == 0;
 }
 
 // --- writes that must read the key first
@@ -156,7 +166,13 @@ static void on_read(struct exchange *exchange, const struct reply *reply)
     }
     checked_write->request.item.condition = present == NULL ? CONDITION_ABSENT : CONDITION_STAMP;
     checked_write->request.item.expected = present == NULL ? (struct stamp){0} : version.stamp;
-    exchange_ask(exchange, &checked_write->request, on_written);
+    if (match.count > 0)
+        limit_to_seen(&checked_write->request.item, match.found_form);
+    uint32_t hash = checked_write->request.item.versions_hash;
+    if (hash != 0 && reply->versions_hash != 0 && hash != reply->versions_hash)
+        refuse(exchange, version.stamp);
+    else
+        exchange_ask(exchange, &checked_write->request, on_written);
 }
 
 static void read_key(struct exchange *exchange)
@@ -186,6 +202,7 @@ bool conditions_ask(struct exchange *exchange, const struct request *request,
     } else if (!none.is_there && one_tag) {
         simple.item.condition = CONDITION_STAMP;
         simple.item.expected = match.first.stamp;
+        limit_to_seen(&simple.item, match.first.form);
     } else if (match.is_there || none.is_there) {
         struct checked_write *checked_write =
             memory_zeroed(1, sizeof *checked_write + request->key.length);

@@ -11,6 +11,9 @@
 // With a form's 16 hexadecimal digits, and a closing NUL.
 #define ENTITY_TAG_BYTES (STAMP_TEXT_BYTES + 2 + 17)
 
+// The form's upper half is the `versions_hash` of the read (model/reply.h).
+#define ENTITY_TAG_HASH_SHIFT 32
+
 // A tag that somebody sent.
 struct entity_tag {
     bool is_weak;

@@ -43,8 +43,10 @@ typedef void front_measure(void *context, struct buf *out);
 // How many bytes users may still add, as the program measures it.
 typedef uint64_t front_room(void *context);
 
-// Who waits how long: for a record, for a change of the map, or for room for a large body.
-enum patience { PATIENCE_RECORD, PATIENCE_CHANGE, PATIENCE_ROOM, PATIENCE_COUNT };
+// Who waits how long: for a record, for a change of the map, for room for a large body, or for as
+// long as the parameter `wait` says.
+enum patience { PATIENCE_RECORD, PATIENCE_CHANGE, PATIENCE_ROOM, PATIENCE_WAIT, PATIENCE_COUNT };
+#define FRONT_WAIT_S_MAX 60u
 
 // Where large bodies wait: for memory, and for their turn to be worked on.
 enum intake_stage { INTAKE_MEMORY, INTAKE_WORK, INTAKE_STAGES };

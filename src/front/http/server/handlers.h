@@ -46,8 +46,19 @@ void handle_cluster_plan(struct exchange *exchange);
 // events.c: all that a page follows.
 void handle_events(struct exchange *exchange);
 
-// watch.c: what changes in a strong keyspace.
+// watch.c: what changes in a keyspace.
 void handle_watch(struct exchange *exchange);
+
+// optimistic_watch.c: continues handle_watch after the event ID `from`, which may be empty.
+void begin_optimistic_watch(struct exchange *exchange, struct slice from);
+
+// changes.c: the changes of an optimistic keyspace since a cursor.
+void handle_changes(struct exchange *exchange);
+
+// writes.c: the outcomes of writes in a first-wins keyspace.
+void handle_write_get(struct exchange *exchange);
+void handle_write_dismiss(struct exchange *exchange);
+void handle_rejected(struct exchange *exchange);
 
 // handover.c: a planned change of a keyspace's primary.
 void handle_keyspace_handover(struct exchange *exchange);
@@ -111,6 +122,7 @@ void handle_keyspace(struct exchange *exchange);
 void handle_keyspace_create(struct exchange *exchange);
 void handle_keyspace_change(struct exchange *exchange);
 void handle_keyspace_regroup(struct exchange *exchange);
+void handle_keyspace_resume(struct exchange *exchange);
 void handle_keyspace_delete(struct exchange *exchange);
 
 // peers.c: whom this node exchanges optimistic keyspaces with.

@@ -153,6 +153,29 @@ bool target_peer(struct exchange *exchange, const char *what, struct slice text,
     return false;
 }
 
+bool target_prefix(struct exchange *exchange, uint32_t keyspace)
+{
+    struct slice text = exchange_argument(exchange, "prefix");
+    struct request request = {
+        .kind = REQUEST_LIST, .keyspace = keyspace, .list.prefix.bytes = exchange->key_bytes};
+    struct request narrowed;
+    if (text.length > 0 && percent_decode(text, exchange->key_bytes, KEY_BYTES_MAX,
+                                          &request.list.prefix.length) != ERR_OK) {
+        exchange_fail(exchange, 400, "invalid",
+                      "the prefix must be percent-encoded and at most %d bytes long",
+                      KEY_BYTES_MAX);
+        return false;
+    }
+    const struct request *allowed = access_narrow(&exchange->access, &request, &narrowed);
+    if (allowed == NULL) {
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
+        return false;
+    }
+    memmove(exchange->key_bytes, allowed->list.prefix.bytes, allowed->list.prefix.length);
+    exchange->key = slice_of(exchange->key_bytes, allowed->list.prefix.length);
+    return true;
+}
+
 bool target_limit(struct exchange *exchange, uint32_t *out)
 {
     struct slice text = exchange_argument(exchange, "limit");

@@ -44,6 +44,9 @@ const struct map_node *target_node(struct exchange *exchange, struct slice text)
 // A store id, 16 hexadecimal digits. `what` names the argument or field for the message.
 bool target_peer(struct exchange *exchange, const char *what, struct slice text, uint64_t *out);
 
+// Decodes the parameter `prefix` into `exchange->key`, narrowed to the token's scope.
+bool target_prefix(struct exchange *exchange, uint32_t keyspace);
+
 // The argument `limit`, 1 to LIST_LIMIT_MAX; 100 without one.
 bool target_limit(struct exchange *exchange, uint32_t *out);
 

@@ -34,12 +34,14 @@ TEST_WITH(test_keyspaces__are_listed_with_optimistic_ones, testbed_setup, testbe
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces", "", NULL), 200);
     snprintf(wanted, sizeof wanted,
              "},{\"name\":\"diary\",\"id\":3,\"mode\":\"optimistic\",\"primary\":2,"
-             "\"primary_epoch\":7,\"family\":false,\"signed\":false,%s},{\"name\":\"team\"",
+             "\"primary_epoch\":7,\"family\":false,\"first_wins\":false,\"paused\":false,"
+             "\"signed\":false,%s},{\"name\":\"team\"",
              settings);
     assert_non_null(strstr(t->body, wanted));
     snprintf(wanted, sizeof wanted,
              "\"name\":\"secrets\",\"id\":5,\"mode\":\"optimistic\",\"primary\":null,"
-             "\"primary_epoch\":7,\"family\":false,\"signed\":true,%s}]}",
+             "\"primary_epoch\":7,\"family\":false,\"first_wins\":false,\"paused\":false,"
+             "\"signed\":true,%s}]}",
              settings);
     assert_non_null(strstr(t->body, wanted));
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces/diary", "", NULL), 200);

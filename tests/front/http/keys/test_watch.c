@@ -130,7 +130,7 @@ static void check_refused(struct testbed *t)
 {
     testbed_ask(t, "GET /v1/watch/none", "", NULL);
     testbed_expect_error(t, 404, "not_found");
-    testbed_ask(t, "GET /v1/watch/diary", "", NULL);
+    testbed_ask(t, "GET /v1/watch/team", "", NULL);
     testbed_expect_error(t, 400, "invalid");
     t->host.map.keyspaces[0].keyspace.strategy = STRATEGY_CONSISTENT;
     t->host.error = ERR_NOT_YET;

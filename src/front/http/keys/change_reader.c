@@ -1,0 +1,188 @@
+#include "front/http/keys/change_reader.h"
+
+#include "core/gossip/replica.h"
+#include "front/http/server/json_text.h"
+#include "front/http/server/lifetime.h"
+
+#include <inttypes.h>
+
+enum {
+    STEP_KEYS = 64,
+    STEP_OPERATIONS = 1024,
+    STEP_VALUE_BYTES = 1 << 20,
+    CATCH_UP_US = 5 * 1000 * 1000
+};
+
+struct step {
+    struct change_reader *reader;
+    struct space *space;
+    struct buf *out;
+    struct buf keys; // each with its length
+    uint32_t key_count;
+    uint32_t operation_count;
+    size_t value_bytes;
+    struct slice key; // that is being rendered
+};
+
+bool change_reader_open(struct exchange *exchange, const struct named *named,
+                        struct change_reader *reader)
+{
+    const struct replica *replica =
+        target_prefix(exchange, named->optimistic->id) ? target_replica(exchange, named) : NULL;
+    if (replica == NULL)
+        return false;
+    reader->space = replica->space.id;
+    reader->prefix = exchange->key;
+    reader->has_more = true;
+    reader->catch_up_until_us = front_now_us(exchange->front) + CATCH_UP_US;
+    return true;
+}
+
+bool change_reader_is_idle(const struct change_reader *reader, const struct space *space)
+{
+    return !reader->has_more && reader->revision == space->revision;
+}
+
+bool change_reader_is_ahead(const struct exchange *exchange, const struct change_reader *reader,
+                            const struct space *space)
+{
+    return front_now_us(exchange->front) < reader->catch_up_until_us &&
+           reader->cursor.space == space->id &&
+           !knowledge_contains(&space->known, &reader->cursor.seen);
+}
+
+bool change_reader_reset_if_needed(struct change_reader *reader, struct space *space)
+{
+    struct change_cursor *cursor = &reader->cursor;
+    bool resets = cursor->space != space->id || !knowledge_contains(&space->known, &cursor->seen) ||
+                  changes_miss_repair(space, cursor) || changes_may_miss_deletion(space, cursor);
+    if (resets)
+        changes_restart(space, cursor);
+    return resets;
+}
+
+// --- events
+
+static void begin_event(struct step *step, const char *name)
+{
+    if (step->reader->is_stream)
+        buf_append_format(step->out, "event: %s\ndata: {", name);
+    else
+        buf_append_format(step->out, "%s{\"event\":\"%s\",", step->reader->count > 0 ? "," : "",
+                          name);
+    step->reader->count++;
+}
+
+static void end_event(struct step *step)
+{
+    buf_append_slice(step->out, slice_of_text(step->reader->is_stream ? "}\n\n" : "}"));
+}
+
+static bool append_put(void *context, const struct space_version *winner)
+{
+    struct step *step = context;
+    char version[STAMP_TEXT_BYTES];
+    if (step->reader->only_conflicts && winner->others == 0)
+        return false;
+    stamp_format(winner->stamp, version);
+    begin_event(step, "put");
+    json_append_bytes(step->out, "key", step->key);
+    buf_append_format(step->out, ",\"version\":\"%s\",\"state\":\"%s\",\"conflicts\":%" PRIu32,
+                      version, winner->is_stable ? "stable" : "tentative", winner->others);
+    lifetime_append_member(step->out, winner->expiry_ms);
+    if (step->reader->with_values) {
+        json_append_raw(step->out, ",");
+        json_append_bytes(step->out, "value", winner->value);
+    }
+    end_event(step);
+    return false;
+}
+
+static enum err append_key(struct step *step)
+{
+    if (changes_will_reach(step->space, &step->reader->cursor, step->key))
+        return ERR_OK;
+    enum err error = space_read(step->space, step->key, SPACE_LATEST, append_put, step);
+    if (error == ERR_NOT_FOUND && !step->reader->only_conflicts) {
+        begin_event(step, "delete");
+        json_append_bytes(step->out, "key", step->key);
+        end_event(step);
+    }
+    return error;
+}
+
+// A rejection consists of two records, and is reported with the one that the walk reaches last.
+static enum err append_outcome(struct step *step, struct write_id write)
+{
+    const struct change_cursor *cursor = &step->reader->cursor;
+    uint8_t room[KEY_BYTES_MAX];
+    struct write_status status;
+    if (changes_will_reach(step->space, cursor, step->key) ||
+        changes_will_reach(step->space, cursor, outcome_key(RECORD_REJECTED, write, room)))
+        return ERR_OK;
+    enum err error = write_status_find(step->space, write, &status);
+    if (error != ERR_OK || status.result.outcome == OUTCOME_TENTATIVE ||
+        (step->reader->only_conflicts && !status.has_value))
+        return error;
+    begin_event(step, status.result.outcome == OUTCOME_FINAL ? "final" : "rejected");
+    local_replica_append_write(step->out, write, &status, step->reader->with_values);
+    end_event(step);
+    return ERR_OK;
+}
+
+// --- steps
+
+static bool is_record(const struct space *space, struct slice key, struct write_id *write)
+{
+    enum outcome_record kind;
+    return space->setting.is_first_wins && outcome_key_parse(key, &kind, write);
+}
+
+static bool has_key(const struct step *step, struct slice key)
+{
+    for (struct cursor in = cursor_of(buf_slice(&step->keys)); cursor_left(&in) > 0;)
+        if (slice_equal(cursor_counted(&in), key))
+            return true;
+    return false;
+}
+
+static bool gather_key(void *context, const struct operation *operation, enum operation_form form,
+                       uint64_t id_head)
+{
+    struct step *step = context;
+    uint8_t room[KEY_BYTES_MAX];
+    struct slice key = operation->key;
+    struct write_id write = {.key = key};
+    (void)form;
+    (void)id_head;
+    if (is_record(step->space, key, &write))
+        key = outcome_key(RECORD_OUTCOME, write, room);
+    if (slice_begins(write.key, step->reader->prefix) && !has_key(step, key)) {
+        buf_append_counted(&step->keys, key);
+        step->key_count++;
+    }
+    step->value_bytes += operation->value_bytes;
+    return ++step->operation_count < STEP_OPERATIONS && step->value_bytes < STEP_VALUE_BYTES &&
+           step->key_count < STEP_KEYS &&
+           step->reader->count + step->key_count < step->reader->limit;
+}
+
+enum err change_reader_step(struct change_reader *reader, struct space *space, struct buf *out)
+{
+    struct step step = {.reader = reader, .space = space, .out = out};
+    buf_init(&step.keys, (size_t)STEP_KEYS * (KEY_BYTES_MAX + 2));
+    if (!reader->only_conflicts)
+        changes_forget_confirmed(space, &reader->cursor);
+    enum err error = changes_walk(space, &space->known, &reader->cursor.seen, gather_key, &step);
+    struct cursor in = cursor_of(buf_slice(&step.keys));
+    while (cursor_left(&in) > 0 && (error == ERR_OK || error == ERR_NOT_FOUND)) {
+        struct write_id write;
+        step.key = cursor_counted(&in);
+        error =
+            is_record(space, step.key, &write) ? append_outcome(&step, write) : append_key(&step);
+    }
+    buf_release(&step.keys);
+    reader->has_more = changes_finish(space, &reader->cursor);
+    reader->revision = space->revision;
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
