@@ -156,3 +156,10 @@ class Daemons(cluster.Cluster):
             raise
         finally:
             super().end()
+
+
+class MemberAndPeers(Daemons):
+    """Node 1 is the only member, and the others are roaming peers."""
+
+    def role(self, node):
+        return super().role(node) if node == 1 else ["--peer", *super().role(node)]

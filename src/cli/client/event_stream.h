@@ -10,7 +10,7 @@
 enum {
     EVENT_LINE_BYTES_MAX = 4 * 1024 * 1024,
     EVENT_NAME_BYTES_MAX = 64,
-    EVENT_ID_BYTES_MAX = 1536
+    EVENT_ID_BYTES_MAX = 16 * 1024
 };
 
 // One event: its name ("message" when it has none), and its data. Borrowed for the call.

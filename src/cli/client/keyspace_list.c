@@ -65,19 +65,21 @@ static void decode_entry(struct keyspace_entry *entry, const json_t *object)
     const char *name = json_string_value(json_object_get(object, "name"));
     const char *strategy = json_string_value(json_object_get(object, "strategy"));
     const char *mode = json_string_value(json_object_get(object, "mode"));
-    *entry =
-        (struct keyspace_entry){.id = members_number(object, "id"),
-                                .replication_factor = members_number(object, "replication_factor"),
-                                .min_in_sync = members_number(object, "min_in_sync"),
-                                .copies = copies_of(object),
-                                .has_size = json_is_integer(json_object_get(object, "size_bytes")),
-                                .size_bytes = members_number(object, "size_bytes"),
-                                .size_limit_bytes = members_number(object, "size_limit_bytes"),
-                                .is_family = json_is_true(json_object_get(object, "family")),
-                                .is_scattered = json_is_true(json_object_get(object, "scattered")),
-                                .is_signed = json_is_true(json_object_get(object, "signed")),
-                                .primary = members_number(object, "primary"),
-                                .retention_ms = members_number(object, "retention_ms")};
+    *entry = (struct keyspace_entry){
+        .id = members_number(object, "id"),
+        .replication_factor = members_number(object, "replication_factor"),
+        .min_in_sync = members_number(object, "min_in_sync"),
+        .copies = copies_of(object),
+        .has_size = json_is_integer(json_object_get(object, "size_bytes")),
+        .size_bytes = members_number(object, "size_bytes"),
+        .size_limit_bytes = members_number(object, "size_limit_bytes"),
+        .is_family = json_is_true(json_object_get(object, "family")),
+        .is_scattered = json_is_true(json_object_get(object, "scattered")),
+        .is_signed = json_is_true(json_object_get(object, "signed")),
+        .is_first_wins = json_is_true(json_object_get(object, "first_wins")),
+        .is_paused = json_is_true(json_object_get(object, "paused")),
+        .primary = members_number(object, "primary"),
+        .retention_ms = members_number(object, "retention_ms")};
     snprintf(entry->name, sizeof entry->name, "%s", name != NULL ? name : "");
     snprintf(entry->strategy, sizeof entry->strategy, "%s", strategy != NULL ? strategy : "");
     members_copy(entry->eviction, sizeof entry->eviction, object, "eviction");
@@ -141,6 +143,8 @@ static json_t *encode_settings(const struct keyspace_settings *settings)
         json_object_update(body, settings->options);
     if (settings->is_family)
         json_object_set_new(body, "family", json_true());
+    if (settings->is_first_wins)
+        json_object_set_new(body, "first_wins", json_true());
     if (settings->is_signed)
         json_object_set_new(body, "signed", json_true());
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
@@ -238,6 +242,16 @@ enum err keyspace_regroup(struct client *client, const char *name, struct copies
     enum err e = make_path(&path, "/v1/keyspaces/", name, "/regroup", detail);
     if (e == ERR_OK)
         e = ask_for_copies(client, METHOD_POST, (const char *)path.bytes, NULL, copies, detail);
+    buf_release(&path);
+    return e;
+}
+
+enum err keyspace_resume(struct client *client, const char *name, struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "/resume", detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, METHOD_POST, (const char *)path.bytes, NULL, NULL, detail);
     buf_release(&path);
     return e;
 }

@@ -37,6 +37,8 @@ struct keyspace_entry {
     // Of an optimistic one:
     bool is_family;
     bool is_signed;
+    bool is_first_wins;
+    bool is_paused;
     uint64_t primary; // 0: none
     uint64_t retention_ms;
 };
@@ -79,6 +81,7 @@ struct keyspace_settings {
     const char *mode;
     bool is_family;
     bool is_signed;
+    bool is_first_wins;
     uint64_t rumor_k;
     uint64_t rumor_ms;
     uint64_t anti_entropy_ms;
@@ -110,5 +113,9 @@ WARN_UNUSED enum err keyspace_channels(struct client *client, const char *name, 
 // `answer`.
 WARN_UNUSED enum err keyspace_hand_over(struct client *client, const char *name, uint64_t node,
                                         json_t **answer, struct errmsg *detail);
+
+// Lets the primary of a paused or stalled first-wins keyspace decide writes again.
+WARN_UNUSED enum err keyspace_resume(struct client *client, const char *name,
+                                     struct errmsg *detail);
 
 #endif

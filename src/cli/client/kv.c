@@ -100,9 +100,11 @@ static enum err set_condition(struct request *request, char quoted[ETAG_BYTES_MA
 // Sends a change of one key. `ttl_s` is 0 for none.
 static enum err change(struct client *client, const char *keyspace, struct slice key,
                        uint64_t ttl_s, struct request *request,
-                       const struct kv_condition *condition, struct answer *answer,
+                       const struct kv_condition *condition, struct kv_outcome *outcome,
                        struct errmsg *detail)
 {
+    struct answer answer;
+    answer_init(&answer);
     struct buf path;
     char quoted[ETAG_BYTES_MAX + 2];
     enum err e = key_path(&path, "/v1/kv/", keyspace, key, detail);
@@ -114,8 +116,12 @@ static enum err change(struct client *client, const char *keyspace, struct slice
         e = set_condition(request, quoted, condition, detail);
     if (e == ERR_OK) {
         request->path = (const char *)path.bytes;
-        e = client_ask(client, request, answer, detail);
+        e = client_ask(client, request, &answer, detail);
     }
+    *outcome = (struct kv_outcome){.created = answer.status == 201,
+                                   .is_tentative = answer.state[0] != '\0'};
+    memcpy(outcome->etag, answer.etag, sizeof outcome->etag);
+    answer_release(&answer);
     buf_release(&path);
     return e;
 }
@@ -131,15 +137,9 @@ enum err kv_put_for(struct client *client, const char *keyspace, struct slice ke
                     struct slice value, uint64_t ttl_s, const struct kv_condition *condition,
                     struct kv_outcome *outcome, struct errmsg *detail)
 {
-    struct answer answer;
-    answer_init(&answer);
     struct request request = {
         .method = METHOD_PUT, .body = value, .content_type = "application/octet-stream"};
-    enum err e = change(client, keyspace, key, ttl_s, &request, condition, &answer, detail);
-    *outcome = (struct kv_outcome){.created = answer.status == 201};
-    memcpy(outcome->etag, answer.etag, sizeof outcome->etag);
-    answer_release(&answer);
-    return e;
+    return change(client, keyspace, key, ttl_s, &request, condition, outcome, detail);
 }
 
 enum err kv_put_many(struct client *client, const char *keyspace, struct slice entries,
@@ -169,12 +169,16 @@ enum err kv_put_many(struct client *client, const char *keyspace, struct slice e
 enum err kv_delete(struct client *client, const char *keyspace, struct slice key,
                    const struct kv_condition *condition, struct errmsg *detail)
 {
-    struct answer answer;
-    answer_init(&answer);
+    struct kv_outcome outcome;
+    return kv_delete_with_outcome(client, keyspace, key, condition, &outcome, detail);
+}
+
+enum err kv_delete_with_outcome(struct client *client, const char *keyspace, struct slice key,
+                                const struct kv_condition *condition, struct kv_outcome *outcome,
+                                struct errmsg *detail)
+{
     struct request request = {.method = METHOD_DELETE};
-    enum err e = change(client, keyspace, key, 0, &request, condition, &answer, detail);
-    answer_release(&answer);
-    return e;
+    return change(client, keyspace, key, 0, &request, condition, outcome, detail);
 }
 
 static void append_parameter(struct buf *path, const char *name, const char *value)
@@ -183,6 +187,62 @@ static void append_parameter(struct buf *path, const char *name, const char *val
         return;
     buf_append_format(path, "&%s=", name);
     percent_append(path, slice_of_text(value));
+}
+
+static enum err ask_about_write(struct client *client, enum method method, const char *keyspace,
+                                struct slice key, const char *version, uint64_t wait_s,
+                                json_t **write, struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = key_path(&path, "/v1/writes/", keyspace, key, detail);
+    buf_append_format(&path, "?wait=%" PRIu64, wait_s);
+    append_parameter(&path, "version", version);
+    if (e == ERR_OK)
+        e = end_path(&path, detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, method, (const char *)path.bytes, NULL, write, detail);
+    buf_release(&path);
+    return e;
+}
+
+enum err kv_write_outcome(struct client *client, const char *keyspace, struct slice key,
+                          const char *version, uint64_t wait_s, json_t **write,
+                          struct errmsg *detail)
+{
+    return ask_about_write(client, METHOD_GET, keyspace, key, version, wait_s, write, detail);
+}
+
+enum err kv_dismiss(struct client *client, const char *keyspace, struct slice key,
+                    const char *version, struct errmsg *detail)
+{
+    return ask_about_write(client, METHOD_DELETE, keyspace, key, version, 0, NULL, detail);
+}
+
+enum err kv_conflicts(struct client *client, const char *keyspace, const char *prefix,
+                      struct slice cursor, json_t **page, struct errmsg *detail)
+{
+    struct buf path;
+    struct answer answer;
+    answer_init(&answer);
+    begin_path(&path, "/v1/changes/", keyspace);
+    buf_append_format(&path, "?conflicts=true&values=false&limit=1000");
+    append_parameter(&path, "prefix", prefix);
+    enum err e = end_path(&path, detail);
+    struct request request = {.method = METHOD_POST,
+                              .path = (const char *)path.bytes,
+                              .body = cursor,
+                              .content_type = "text/plain",
+                              .is_idempotent = true};
+    if (e == ERR_OK)
+        e = client_ask(client, &request, &answer, detail);
+    *page = e == ERR_OK ? json_loadb((const char *)answer.body.bytes, answer.body.length,
+                                     JSON_ALLOW_NUL, NULL)
+                        : NULL;
+    if (e == ERR_OK && *page == NULL)
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of conflicts");
+    answer_release(&answer);
+    buf_release(&path);
+    return e;
 }
 
 static enum err check_page(const struct kv_range *range, const json_t *page, struct errmsg *detail)

@@ -29,6 +29,7 @@ struct kv_condition {
 
 struct kv_outcome {
     bool created;
+    bool is_tentative;         // the primary of a first-wins keyspace has yet to decide the write
     char etag[ETAG_BYTES_MAX]; // "" when the server gave none
 };
 
@@ -47,6 +48,22 @@ WARN_UNUSED enum err kv_put_many(struct client *client, const char *keyspace, st
                                  uint64_t *written, struct errmsg *detail);
 WARN_UNUSED enum err kv_delete(struct client *client, const char *keyspace, struct slice key,
                                const struct kv_condition *condition, struct errmsg *detail);
+
+WARN_UNUSED enum err kv_delete_with_outcome(struct client *client, const char *keyspace,
+                                            struct slice key, const struct kv_condition *condition,
+                                            struct kv_outcome *outcome, struct errmsg *detail);
+
+// Fetches the state of a write in a first-wins keyspace, after waiting up to `wait_s` for its
+// outcome. The caller owns `write`.
+WARN_UNUSED enum err kv_write_outcome(struct client *client, const char *keyspace, struct slice key,
+                                      const char *version, uint64_t wait_s, json_t **write,
+                                      struct errmsg *detail);
+WARN_UNUSED enum err kv_dismiss(struct client *client, const char *keyspace, struct slice key,
+                                const char *version, struct errmsg *detail);
+// Fetches one page of conflicts and rejected writes. `prefix` may be NULL, and `cursor` is empty
+// for the first page. The caller owns `page`, which is NULL after an error.
+WARN_UNUSED enum err kv_conflicts(struct client *client, const char *keyspace, const char *prefix,
+                                  struct slice cursor, json_t **page, struct errmsg *detail);
 
 // Selects the keys of a listing. Each string is borrowed and may be NULL.
 struct kv_range {

@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "base/check.h"
+#include "cli/client/event_stream.h"
 #include "cli/util/interrupt.h"
 
 #include <curl/curl.h>
@@ -12,7 +13,7 @@
 
 enum {
     CONNECT_TIMEOUT_MS = 3000,
-    HEADER_BYTES_MAX = SECRET_BYTES_MAX + 64,
+    HEADER_BYTES_MAX = SECRET_BYTES_MAX + EVENT_ID_BYTES_MAX,
     SILENCE_MS = 500,
     SILENCE_MS_MAX = 16000,
     STREAM_SILENCE_MS_MAX = 45000, // nodes send a heartbeat every 15 s

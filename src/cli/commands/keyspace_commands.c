@@ -72,8 +72,9 @@ static void print_list(const struct session *session, const struct keyspace_list
         bool optimistic = strcmp(entry->mode, "optimistic") == 0;
         grid_add_bytes(&grid, slice_of_text(entry->name));
         grid_add(&grid, COLOR_NONE, "%llu", (unsigned long long)entry->id);
-        grid_add(&grid, COLOR_NONE, "%s%s%s", entry->mode, entry->is_family ? ",family" : "",
-                 entry->is_signed ? ",signed" : "");
+        grid_add(&grid, COLOR_NONE, "%s%s%s%s%s", entry->mode, entry->is_family ? ",family" : "",
+                 entry->is_signed ? ",signed" : "", entry->is_first_wins ? ",first-wins" : "",
+                 entry->is_paused ? ",paused" : "");
         if (optimistic)
             add_optimistic(&grid, entry);
         else
@@ -158,6 +159,7 @@ static struct keyspace_settings settings_of(const struct session *session)
         .mode = options->text[OPTION_MODE],
         .is_family = options_have(options, OPTION_FAMILY),
         .is_signed = options_have(options, OPTION_SIGNED),
+        .is_first_wins = options_have(options, OPTION_FIRST_WINS),
         .rumor_k = options->number[OPTION_RUMOR_K],
         .rumor_ms = options->number[OPTION_RUMOR],
         .anti_entropy_ms = options->number[OPTION_ANTI_ENTROPY],
@@ -235,6 +237,24 @@ enum exit_code keyspaces_regroup_command(struct session *session)
         return EXIT_CODE_FAILED;
     e = keyspace_regroup(&session->client, name, &copies, &detail);
     return finish(session, e, "regrouped", &copies, &detail);
+}
+
+enum exit_code keyspaces_resume_command(struct session *session)
+{
+    const char *name = session->words[0];
+    struct errmsg detail = {0};
+    if (!session_confirm(session,
+                         "a decision that only an absent peer has may be contradicted; resume "
+                         "keyspace %s?",
+                         name))
+        return EXIT_CODE_FAILED;
+    enum err e = keyspace_resume(&session->client, name, &detail);
+    // Only the primary knows that it is stalled.
+    for (size_t tried = 1; e == ERR_ILLEGAL && tried < session->client.target.endpoint_count &&
+                           client_pass_on(&session->client);
+         tried++)
+        e = keyspace_resume(&session->client, name, &detail);
+    return finish(session, e, "resumed", &(struct copies){.wanted = 0}, &detail);
 }
 
 enum exit_code keyspaces_handover_command(struct session *session)

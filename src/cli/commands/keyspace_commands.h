@@ -5,6 +5,7 @@
 #include "cli/session/session.h"
 
 command_run keyspaces_command, keyspaces_create_command, keyspaces_change_command,
-    keyspaces_regroup_command, keyspaces_handover_command, keyspaces_delete_command;
+    keyspaces_regroup_command, keyspaces_resume_command, keyspaces_handover_command,
+    keyspaces_delete_command;
 
 #endif

@@ -4,6 +4,7 @@
 #include "cli/client/kv.h"
 #include "cli/client/version_list.h"
 #include "cli/commands/get_collection.h"
+#include "cli/commands/outcome_commands.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -41,12 +42,16 @@ static void print_put(const struct session *session, const struct kv_outcome *ou
         json_object_set_new(object, "created", json_boolean(outcome->created));
         json_object_set_new(object, "etag",
                             outcome->etag[0] != '\0' ? json_string(outcome->etag) : json_null());
+        if (outcome->is_tentative)
+            json_object_set_new(object, "outcome", json_string("tentative"));
         output_json(object);
         return;
     }
     printf("%s ", outcome->created ? "created" : "updated");
     output_printable(stdout, key_of(session));
-    printf(outcome->etag[0] != '\0' ? "  (etag %s)\n" : "\n", outcome->etag);
+    if (outcome->etag[0] != '\0')
+        printf("  (%setag %s)", outcome->is_tentative ? "tentative, " : "", outcome->etag);
+    putchar('\n');
 }
 
 static enum exit_code fail_put(const struct session *session, enum err e, struct errmsg *detail)
@@ -73,12 +78,16 @@ enum exit_code put_command(struct session *session)
     buf_init(&value, ANSWER_BYTES_MAX);
     enum err e = read_value(session, &value, &detail);
     if (e == ERR_OK)
+        e = outcome_check_wait(session, &detail);
+    if (e == ERR_OK)
         e = kv_put_for(&session->client, session_keyspace(session), key_of(session),
                        buf_slice(&value), session->options.number[OPTION_TTL], &condition, &outcome,
                        &detail);
     buf_release(&value);
     if (e != ERR_OK)
         return fail_put(session, e, &detail);
+    if (options_have(&session->options, OPTION_WAIT))
+        return outcome_report(session, outcome.etag);
     print_put(session, &outcome);
     return session_finish(session);
 }
@@ -193,6 +202,9 @@ static enum err show_versions(struct session *session, const struct answer *answ
         return errmsg_set(detail, ERR_INVALID, "a strong keyspace has no conflicts");
     version_list_init(&list);
     enum err e = gather_versions(session, answer, &list, detail);
+    // With this ETag, a conditional write replaces all the versions that are shown.
+    if (e == ERR_OK && list.count > 1 && answer->etag[0] != '\0')
+        memcpy(list.entries[0].etag, answer->etag, sizeof answer->etag);
     if (e == ERR_OK && session->output.json)
         print_versions_json(session, &list);
     else if (e == ERR_OK)
@@ -238,22 +250,34 @@ enum exit_code delete_command(struct session *session)
         return session_usage(session, "give either a KEY or --prefix");
     if (session->word_count == 0 && options_have(&session->options, OPTION_IF_MATCH))
         return session_usage(session, "--if-match cannot be combined with --prefix");
+    if (session->word_count == 0 && options_have(&session->options, OPTION_WAIT))
+        return session_usage(session, "--wait cannot be combined with --prefix");
     if (session->word_count == 0)
         return delete_many(session);
     struct errmsg detail = {0};
     struct kv_condition condition = condition_of(session);
-    enum err e = kv_delete(&session->client, session_keyspace(session), key_of(session), &condition,
-                           &detail);
+    struct kv_outcome outcome;
+    enum err e = outcome_check_wait(session, &detail);
+    if (e == ERR_OK)
+        e = kv_delete_with_outcome(&session->client, session_keyspace(session), key_of(session),
+                                   &condition, &outcome, &detail);
     if (e != ERR_OK)
         return fail_for_key(session, e, &detail);
+    if (options_have(&session->options, OPTION_WAIT))
+        return outcome_report(session, outcome.etag);
     if (session->output.json) {
         json_t *object = json_object();
         json_object_set_new(object, "status", json_string("success"));
         output_json_bytes(object, "key", key_of(session));
+        if (outcome.is_tentative)
+            json_object_update_new(
+                object, json_pack("{ss,ss}", "etag", outcome.etag, "outcome", "tentative"));
         output_json(object);
     } else {
         printf("deleted ");
         output_printable(stdout, key_of(session));
+        if (outcome.is_tentative)
+            printf("  (tentative, etag %s)", outcome.etag);
         putchar('\n');
     }
     return session_finish(session);

@@ -127,6 +127,11 @@ static void print_stability(const json_t *answer)
     printf("versions     %llu live, %llu tombstones, %llu superseded\n",
            number_at(answer, "versions", "live"), number_at(answer, "versions", "certificates"),
            number_at(answer, "versions", "covered"));
+    if (json_is_true(json_object_get(answer, "paused")))
+        printf("decisions are paused: synchronize all peers, then run 'brusio keyspaces resume'\n");
+    if (json_is_true(json_object_get(answer, "stalled")))
+        printf("decisions are stalled: start the members that are down, and check their disk "
+               "space; if they are lost, see 'brusio keyspaces resume --help'\n");
     if (json_is_true(json_object_get(answer, "damaged")))
         printf("this node's copy is damaged: the next audit (a full comparison with a peer) will "
                "repair it\n");

@@ -11,7 +11,16 @@ static void print_change(const char *name, const json_t *data)
     output_read_bytes(&key, data, "key");
     printf("%s ", name);
     output_printable(stdout, buf_slice(&key));
-    printf(" %s\n", version != NULL ? version : "");
+    const char *state = json_string_value(json_object_get(data, "state"));
+    if (version != NULL)
+        printf(" %s", version);
+    if (state != NULL)
+        printf(" %s", state);
+    if (json_integer_value(json_object_get(data, "conflicts")) > 0)
+        printf(" conflict");
+    if (json_is_true(json_object_get(data, "dismissed")))
+        printf(" dismissed");
+    putchar('\n');
     buf_release(&key);
 }
 
@@ -23,7 +32,7 @@ static void on_event(void *context, const char *name, struct slice text)
         return;
     if (session->output.json)
         output_json(json_pack("{ss,sO}", "event", name, "data", data));
-    else if (json_object_get(data, "version") != NULL)
+    else if (json_object_size(data) > 0)
         print_change(name, data);
     else
         printf("%s\n", name);

@@ -10,6 +10,7 @@ enum exit_code {
     EXIT_CODE_NOT_FOUND = 3,
     EXIT_CODE_CONDITION = 4,
     EXIT_CODE_UNAVAILABLE = 5,
+    EXIT_CODE_TENTATIVE = 6,
 };
 
 #endif

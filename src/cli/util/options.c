@@ -129,6 +129,11 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                           "(channels) that are named FAMILY/CHANNEL"),
     [OPTION_SIGNED] = SPEC_FLAG("signed", "accept a write only if the author who owns\n"
                                           "the key has signed it"),
+    [OPTION_FIRST_WINS] = SPEC_FLAG("first-wins", "let the primary make each write final or\n"
+                                                  "reject it, as bookings require"),
+    [OPTION_WAIT] = SPEC_SECONDS("wait", 1, TTL_S_MAX,
+                                 "in a first-wins keyspace, wait this long\n"
+                                 "for the write to be final or rejected"),
     [OPTION_RUMOR_K] = SPEC_NUMBER("rumor-k", "COUNT", 1, 64,
                                    "stop gossiping a write after COUNT rounds\n"
                                    "in which it was new to no peer (default 4)"),

@@ -15,6 +15,7 @@
 #include "cli/commands/membership_commands.h"
 #include "cli/commands/menu.h"
 #include "cli/commands/node_commands.h"
+#include "cli/commands/outcome_commands.h"
 #include "cli/commands/space_commands.h"
 #include "cli/commands/token_commands.h"
 #include "cli/commands/txn_command.h"
@@ -34,8 +35,9 @@
      OPTION_BIT(OPTION_EVICTION))
 #define BITS_OPTIMISTIC                                                                            \
     (OPTION_BIT(OPTION_MODE) | OPTION_BIT(OPTION_FAMILY) | OPTION_BIT(OPTION_SIGNED) |             \
-     OPTION_BIT(OPTION_RUMOR_K) | OPTION_BIT(OPTION_RUMOR) | OPTION_BIT(OPTION_ANTI_ENTROPY) |     \
-     OPTION_BIT(OPTION_AUDIT) | OPTION_BIT(OPTION_RETENTION) | OPTION_BIT(OPTION_STABILITY))
+     OPTION_BIT(OPTION_FIRST_WINS) | OPTION_BIT(OPTION_RUMOR_K) | OPTION_BIT(OPTION_RUMOR) |       \
+     OPTION_BIT(OPTION_ANTI_ENTROPY) | OPTION_BIT(OPTION_AUDIT) | OPTION_BIT(OPTION_RETENTION) |   \
+     OPTION_BIT(OPTION_STABILITY))
 
 static enum exit_code menu_command(struct session *session)
 {
@@ -68,7 +70,8 @@ static const struct command keys[] = {
      .examples = "brusio put greeting hello\n"
                  "brusio put session:42 alice --ttl 1h --if-absent",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_FILE) |
-                OPTION_BIT(OPTION_IF_MATCH) | OPTION_BIT(OPTION_IF_ABSENT) | OPTION_BIT(OPTION_TTL),
+                OPTION_BIT(OPTION_IF_MATCH) | OPTION_BIT(OPTION_IF_ABSENT) |
+                OPTION_BIT(OPTION_TTL) | OPTION_BIT(OPTION_WAIT),
      .words_min = 1,
      .words_max = 2,
      .connects = true,
@@ -99,7 +102,7 @@ static const struct command keys[] = {
      .examples = "brusio delete greeting\n"
                  "brusio delete --prefix session: --yes",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_MATCH) |
-                OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_YES),
+                OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_WAIT),
      .words_max = 1,
      .connects = true,
      .run = delete_command},
@@ -155,7 +158,9 @@ static const struct command keys[] = {
                "its version. The line 'reset' means that changes may have been missed. The\n"
                "watch then prints every existing key as a 'put' event, followed by the line\n"
                "'current'. If the node fails or loses its quorum, the watch continues at\n"
-               "another endpoint.",
+               "another endpoint.\n"
+               "In an optimistic keyspace, a 'put' line also has the value's state and marks a\n"
+               "conflict. A first-wins keyspace adds the events 'final' and 'rejected'.",
      .examples = "brusio watch --prefix config/",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX),
      .connects = true,
@@ -321,6 +326,18 @@ static const struct command keyspaces[] = {
      .words_max = 1,
      .connects = true,
      .run = keyspaces_regroup_command},
+    {.name = "keyspaces resume",
+     .operands = "NAME",
+     .summary = "let a first-wins keyspace decide writes again",
+     .detail = "A first-wins keyspace decides nothing after a restore, or after most voters were\n"
+               "lost, because a roaming peer may hold the only copy of a decision. Synchronize\n"
+               "every peer with the cluster first, over the network or with a bundle.",
+     .examples = "brusio keyspaces resume seats",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = keyspaces_resume_command},
     {.name = "keyspaces handover",
      .operands = "NAME [NODE]",
      .summary = "move a keyspace's primary",
@@ -579,6 +596,39 @@ static const struct command optimistic[] = {
      .words_max = 1,
      .connects = true,
      .run = stability_command},
+    {.name = "conflicts",
+     .operands = "",
+     .summary = "list conflicts and rejected writes",
+     .detail = "Lists the keys of an optimistic keyspace that have conflicting versions, and the\n"
+               "rejected writes that were not dismissed. 'brusio get --conflicts' and\n"
+               "'brusio outcome' show their values.",
+     .examples = "brusio conflicts --keyspace carts",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX),
+     .connects = true,
+     .run = conflicts_command},
+    {.name = "outcome",
+     .operands = "KEY ETAG",
+     .summary = "show whether a write is final or rejected",
+     .detail = "ETAG is the one that a put or delete in a first-wins keyspace has printed. The\n"
+               "exit status is 0 if the write is final, 4 if it is rejected, and 6 if it is\n"
+               "still tentative. The value of a rejected write is printed too.",
+     .examples = "brusio outcome --keyspace seats 12A 5-9c41d07be2a6f318 --wait 1m",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_WAIT),
+     .words_min = 2,
+     .words_max = 2,
+     .connects = true,
+     .run = outcome_command},
+    {.name = "dismiss",
+     .operands = "KEY ETAG",
+     .summary = "delete the value of a rejected write",
+     .detail = "The write leaves the list of 'brusio conflicts' on every peer. Its outcome\n"
+               "remains 'rejected'.",
+     .examples = "brusio dismiss --keyspace seats 12A 5-9c41d07be2a6f318",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY,
+     .words_min = 2,
+     .words_max = 2,
+     .connects = true,
+     .run = dismiss_command},
     {.name = "subscribe",
      .operands = "NAME",
      .summary = "replicate a keyspace or channel to a node",

@@ -30,9 +30,11 @@ static const char exit_code_help[] =
     "  1  the operation failed; the reason is on standard error\n"
     "  2  invalid command line\n"
     "  3  key or annotation not found (get, delete; annotate show, edit, rm)\n"
-    "  4  a condition failed (--if-match, --if-absent, txn), or the lock is taken\n"
+    "  4  a condition failed (--if-match, --if-absent, txn), the lock is taken, or\n"
+    "     the write was rejected (outcome, --wait)\n"
     "  5  unavailable: connection failure, timeout, no replica, no quorum, or an\n"
-    "     unknown outcome (the write may or may not have taken effect)\n";
+    "     unknown outcome (the write may or may not have taken effect)\n"
+    "  6  the write is still tentative (outcome, --wait)\n";
 
 static void print_options(const struct options *options, option_set wanted)
 {
