@@ -5,8 +5,8 @@ import { button, nodes, request, token, treeItem, until, withSession } from "./b
 
 const [here, other] = nodes;
 
-async function put(path, body) {
-    const response = await fetch(`${other}/v1/kv/${path}`, {
+async function put(path, body, node = other) {
+    const response = await fetch(`${node}/v1/kv/${path}`, {
         method: "PUT",
         body,
         headers: { Authorization: `Bearer ${token}` },
@@ -178,3 +178,25 @@ test("the editor opens on screen at the end of a long list", () =>
         const { y } = await treeItem(page, "z-158").boundingBox();
         assert.ok(y >= 0 && y < 720, `the key is at ${y} after the editor has closed`);
     }));
+
+test("a first-wins keyspace shows tentative, final and rejected writes", async () => {
+    // After its first rumor, a node keeps its writes to itself until the keyspace is resumed.
+    const options = { mode: "optimistic", first_wins: true, paused: true, rumor_ms: 1e9, anti_entropy_ms: 1e9 };
+    await request(here, "POST", "/v1/keyspaces", { name: "seats", ...options });
+    await put("seats/here", "Carla", here);
+    await put("seats/other", "Dario");
+    await withSession(here, async (page) => {
+        await put("seats/1A", "Anna", here);
+        await put("seats/1A", "Bruno");
+        await page.getByRole("link", { name: "Keys" }).click();
+        await page.getByLabel("Keyspace").selectOption("seats");
+        await open(page, "here");
+        await page.getByText("tentative", { exact: true }).waitFor();
+        await request(here, "POST", "/v1/keyspaces/seats/resume");
+        await page.getByText("final", { exact: true }).waitFor();
+        const rejected = page.getByRole("region", { name: "Rejected writes" });
+        await rejected.getByText(/Anna|Bruno/).waitFor();
+        await button(rejected, "Dismiss").click();
+        await rejected.waitFor({ state: "detached" });
+    });
+});

@@ -137,6 +137,8 @@ interface Keyspace {
     mode: "strong" | "optimistic";
     family?: boolean;
     signed?: boolean;
+    first_wins?: boolean;
+    paused?: boolean;
 }
 
 interface ListedKey {

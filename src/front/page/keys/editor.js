@@ -10,6 +10,7 @@ import { fromText, fullName, percentDecode, percentEncode, shortName } from "./b
 import { Collection } from "./collection.js";
 import { display, FORMATS } from "./formats.js";
 import { isAddressable, pathOf, readAnyType, readIfExists, remove, write } from "./record.js";
+import { WriteState } from "./state.js";
 
 /**
  * `name` is the percent-encoded key.
@@ -189,11 +190,14 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
         navigate("keys", keyspace.name);
     };
     const status = isSaved ? "Saved." : draftEtag !== undefined && "Your unsaved changes were restored.";
+    const state = keyspace.first_wins
+        ? html`<${WriteState} key=${record.etag} ...${{ keyspace, name, record }} />`
+        : record.state;
     const buttons = html`<button class="primary">Save</button>
         <button type="button" onClick=${revert}>Revert</button>
         <button type="button" onClick=${() => setDeleting(true)}>Delete</button>`;
     return html`
-        <p class="quiet">${size(record.bytes.length)}${record.state && ` · ${record.state}`}
+        <p class="quiet">${size(record.bytes.length)}${record.state && html` · ${state}`}
             ${record.expires && html` · <${Expiry} time=${record.expires} />`}</p>
         <${Conflicts} record=${record} keep=${keep} />
         <${Form} key=${`${record.etag} ${reverts}`} draftId=${draftId} submit=${submit} onInput=${() => setSaved(false)}>

@@ -9,6 +9,7 @@ import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from ".
 import { Editor, NewKey, UnsavedKeys } from "./editor.js";
 import { TYPES } from "./items.js";
 import { isSearch } from "./listing.js";
+import { RejectedWrites } from "./rejected.js";
 import { Tree } from "./tree.js";
 
 const TYPE_OPTIONS = {
@@ -94,9 +95,11 @@ export function Keys({ route: [keyspaceName, name, action] }) {
             ${access.canWrite && html`<a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>`}
         </div>
         <${UnsavedKeys} keyspace=${keyspace} openName=${name} />
+        ${keyspace.paused && html`<p>Writes stay tentative until an administrator runs <code>brusio keyspaces resume ${keyspace.name}</code>.</p>`}
         <div class="columns even">
             <${Tree} key=${JSON.stringify([keyspace.name, hasFolders, prefix, pattern, type])} ...${{ range, selected, revision, onSelect }} />
             ${selected !== undefined && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
             ${isNew && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
-        </div>`;
+        </div>
+        ${keyspace.first_wins && html`<${RejectedWrites} keyspace=${keyspace} prefix=${prefix} />`}`;
 }

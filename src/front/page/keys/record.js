@@ -9,6 +9,7 @@ const EDITABLE_BYTES_MAX = 1 << 20;
 const WRONG_TYPE = 409;
 // A node limits the size of a request line.
 const ENCODED_KEY_LENGTH_MAX = 24 << 10;
+export const OUTCOME_POLL_MS = 2000;
 
 /**
  * Returns whether a URL can name the key. A browser removes the path segments "." and "..", even if they are encoded.
@@ -35,6 +36,15 @@ const collectionPathOf = (keyspace, key) => `/v1/collections/${encodeURIComponen
  */
 export const readSummary = (keyspace, key) => getJson(`${collectionPathOf(keyspace, key)}?limit=1`);
 
+/**
+ * Returns the path of one write in a first-wins keyspace.
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @param {string} version
+ */
+export const writePathOf = (keyspace, key, version) =>
+    `/v1/writes/${encodeURIComponent(keyspace.name)}/${key}?version=${encodeURIComponent(version)}`;
+
 /** @param {VersionJson} json */
 function versionOf(json) {
     const bytes = "value_base64" in json ? fromBase64(json.value_base64) : fromText(json.value);
@@ -44,8 +54,15 @@ function versionOf(json) {
 /** @param {string} path */
 async function readOptimistic(path) {
     const response = await request("GET", `${path}?format=json`);
-    /** @type {VersionJson & {conflicts: VersionJson[]}} */
+    /** @type {VersionJson & {conflicts: (VersionJson & {version: string})[], conflicts_total: number}} */
     const json = await response.json();
+    // The ETag stands for all versions, so the user must see them all before replacing them.
+    for (let page = json.conflicts; page.length > 0 && json.conflicts.length < json.conflicts_total; ) {
+        /** @type {typeof json} */
+        const next = await getJson(`${path}?format=json&after=${page.at(-1)?.version}`);
+        page = next.conflicts;
+        json.conflicts.push(...page);
+    }
     return { ...versionOf(json), conflicts: json.conflicts.map(versionOf), etag: response.headers.get("ETag") };
 }
 
