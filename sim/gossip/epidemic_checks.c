@@ -1,6 +1,7 @@
 #include "sim/gossip/epidemic_checks.h"
 
 #include "base/check.h"
+#include "sim/gossip/epidemic_bookings.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -93,7 +94,9 @@ void epidemic_checks_after_step(struct epidemic_world *world, struct epidemic_pe
         return;
     if (rng_one_in(&world->look_rng, one_in))
         gossip_invariants(peer->core);
-    if (replica != NULL)
+    if (replica != NULL && epidemic_world_is_first_wins(world))
+        epidemic_bookings_check_step(world, peer);
+    else if (replica != NULL)
         epidemic_witness_after_step(&world->court, &peer->witness, peer->index, &replica->space);
 }
 
@@ -107,7 +110,8 @@ void epidemic_checks_on_durable(struct epidemic_peer *peer)
 void epidemic_checks_on_start(struct epidemic_world *world, struct epidemic_peer *peer)
 {
     const struct replica *replica = epidemic_peer_replica(peer);
-    if (replica != NULL)
+    finality_view_reset(&peer->finality);
+    if (replica != NULL && !epidemic_world_is_first_wins(world))
         epidemic_witness_on_start(&world->court, &peer->witness, peer->index, &replica->space);
 }
 

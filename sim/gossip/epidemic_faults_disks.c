@@ -12,13 +12,17 @@ static bool change_disk(struct epidemic_faults *faults, struct epidemic_peer *pe
                         struct store_sim *disk, bool own)
 {
     struct epidemic_world *world = faults->world;
+    if (!epidemic_world_may_change_disk(world, peer->index, own)) {
+        store_sim_free(disk);
+        return false;
+    }
     epidemic_peer_crash(peer);
     epidemic_peer_change_disk(peer, disk, own);
     epidemic_world_trace(world, "peer %" PRIu32 " has %s disk", peer->index,
                          disk == NULL ? "an empty"
                          : own        ? "an older copy of its"
                                       : "another peer's");
-    if (peer == epidemic_world_primary_of(world))
+    if (peer == epidemic_world_primary_of(world) || epidemic_world_may_vote(world, peer->index))
         epidemic_fault_move_primary_from(faults, peer);
     bool at_once = faults->scene->meets;
     epidemic_world_restart_later(world, peer, at_once ? 0 : epidemic_fault_draw_short_us(faults));

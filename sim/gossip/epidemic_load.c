@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "sim/gossip/epidemic_bookings.h"
 #include "sim/gossip/epidemic_world.h"
 
 #include <inttypes.h>
@@ -217,6 +218,7 @@ static void draw_condition(struct epidemic_load *load, const struct epidemic_sig
     if (request->item.condition != CONDITION_STAMP)
         return;
     request->item.expected = sight->count > 0 ? sight->list[0].stamp : (struct stamp){1, 1};
+    request->item.keeps_conflicts = load->handle % 2 == 0;
     if (rng_one_in(&load->rng, STALE_STAMPS_IN))
         request->item.expected.counter++;
 }
@@ -267,7 +269,7 @@ static void write_key(struct epidemic_world *world, struct epidemic_peer *peer, 
     uint64_t life_ms = dead ? 0 : draw_life_ms(load);
     load->key = key;
     CHECK(size <= EPIDEMIC_LOAD_VALUE_BYTES_MAX);
-    if (!look(world, peer, request.key, key)) {
+    if (!epidemic_world_is_first_wins(world) && !look(world, peer, request.key, key)) {
         free(value);
         return;
     }
@@ -275,6 +277,11 @@ static void write_key(struct epidemic_world *world, struct epidemic_peer *peer, 
     if (!dead) {
         request.value = slice_of(value, size);
         request.item.expiry_ms = life_ms > 0 ? epidemic_peer_utc_ms(peer) + life_ms : 0;
+    }
+    if (epidemic_world_is_first_wins(world)) {
+        epidemic_bookings_write(world, peer, key, &request);
+        free(value);
+        return;
     }
     if (conditional)
         draw_condition(load, &world->sight, &request);
@@ -319,7 +326,9 @@ static void act(struct epidemic_world *world)
     size_t size = 1 + rng_below(&load->rng, load->value_bytes_max);
     if (epidemic_peer_replica(peer) == NULL || world->violation != NULL)
         return;
-    if (reads)
+    if (reads && epidemic_world_is_first_wins(world))
+        epidemic_bookings_dismiss(world, peer);
+    else if (reads)
         read_key(world, peer, key);
     else
         write_key(world, peer, key, dead, true, size);

@@ -290,6 +290,7 @@ void epidemic_peer_release(struct epidemic_peer *peer)
     effects_release(&peer->effects);
     free(peer->batches);
     epidemic_witness_release(&peer->witness);
+    finality_view_reset(&peer->finality);
 }
 
 // --- its life
@@ -338,6 +339,7 @@ void epidemic_peer_start(struct epidemic_peer *peer)
     effects_clear(&peer->effects);
     parcels_init(&peer->parcels, peer->store_id);
     peer->effects.parcels = &peer->parcels;
+    peer->effects.level = LEVEL_KNOWN;
     peer->effects.incarnation = ++peer->starts;
     peer->wake_us = UINT64_MAX;
     if ((!peer->away || peer->leaving) && !take_part(peer)) {
@@ -384,7 +386,8 @@ void epidemic_peer_join(struct epidemic_peer *peer)
 bool epidemic_peer_leave(struct epidemic_peer *peer)
 {
     struct epidemic_world *world = peer->world;
-    if (epidemic_peer_replica(peer) == NULL)
+    // A cluster member cannot unsubscribe.
+    if (epidemic_peer_replica(peer) == NULL || epidemic_world_may_vote(world, peer->index))
         return false;
     bool left = gossip_leave(peer->core, world->space) == ERR_OK;
     if (left) {

@@ -15,6 +15,7 @@
 #define BRUSIO_SIM_GOSSIP_EPIDEMIC_PEER_H
 
 #include "core/gossip/gossip.h"
+#include "sim/check/epidemic_finality.h"
 #include "sim/ports/clock_sim.h"
 #include "sim/check/epidemic_witness.h"
 #include "sim/ports/net_sim.h"
@@ -70,6 +71,7 @@ struct epidemic_peer {
     uint64_t restart; // the event that will start it again
 
     struct epidemic_witness witness; // of what it has shown so far, for epidemic_checks
+    struct finality_view finality;   // likewise, in a first-wins keyspace
 };
 
 // Of the peer's so-many-th disk, from 1 on; its low half is the index, plus one.

@@ -1,6 +1,7 @@
 #include "sim/gossip/epidemic_run.h"
 
 #include "base/check.h"
+#include "sim/gossip/epidemic_bookings.h"
 #include "sim/gossip/epidemic_checks.h"
 
 enum {
@@ -9,7 +10,8 @@ enum {
     BURST_GAP_US_MAX = 600000,
     SETTLING_US = 200 * SECOND_US,
     SESSIONS_TO_SETTLE = 60,
-    EXPIRE_IN_TEN = 7
+    EXPIRE_IN_TEN = 7,
+    FAILOVER_WEIGHT = 3
 };
 
 struct run {
@@ -47,8 +49,13 @@ static void run_phases(struct run *run, struct epidemic_run_result *out)
     epidemic_load_stop(world);
     epidemic_faults_stop(&run->faults);
     uint64_t quiet_us = epidemic_world_now_us(world);
-    if (settle(world, epidemic_checks_converged))
+    bool is_first_wins = epidemic_world_is_first_wins(world);
+    if (settle(world, is_first_wins ? epidemic_bookings_are_settled : epidemic_checks_converged))
         out->settling_us = epidemic_world_now_us(world) - quiet_us;
+    if (is_first_wins) {
+        epidemic_bookings_check_end(world);
+        return;
+    }
     epidemic_checks_end(world);
     if (!settle(world, epidemic_checks_stable))
         epidemic_world_violation(world, "the operations did not become stable at every peer");
@@ -58,6 +65,12 @@ static void set_up(const struct epidemic_run_setting *setting, struct run *run)
 {
     epidemic_scene_draw(&run->scene, setting->seed, setting->peers);
     run->scene.world.tracing = setting->trace;
+    if (setting->is_first_wins) {
+        outcome_configure(&run->scene.world.replica.space);
+        run->scene.weights[EPIDEMIC_FAULT_PRIMARY] += FAILOVER_WEIGHT;
+        // Rule R31 relies on the store to report a record that it has lost.
+        run->scene.weights[EPIDEMIC_FAULT_DAMAGE] = 0;
+    }
     epidemic_world_init(&run->world, &run->scene.world);
     epidemic_faults_init(&run->faults, &run->world, &run->scene);
     struct epidemic_load *load = &run->world.load;
@@ -82,7 +95,7 @@ static void report(const struct run *run, struct epidemic_run_result *out)
     out->scene = run->scene.kind;
     out->peers = world->peer_count;
     out->virtual_us = epidemic_world_now_us(world);
-    out->operations = world->oracle.count;
+    out->operations = world->oracle.count + world->finality.decided;
     out->reads = world->load.reads_done;
     out->looks = world->court.looks;
     out->removals = world->removals;

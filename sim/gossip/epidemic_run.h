@@ -11,6 +11,7 @@ struct epidemic_run_setting {
     uint64_t seed;
     uint32_t peers; // 0: drawn
     bool trace;     // print every event
+    bool is_first_wins;
 };
 
 struct epidemic_run_result {

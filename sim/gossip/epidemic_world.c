@@ -1,6 +1,7 @@
 #include "sim/gossip/epidemic_world.h"
 
 #include "base/check.h"
+#include "sim/gossip/epidemic_bookings.h"
 #include "sim/gossip/epidemic_checks.h"
 
 #include <inttypes.h>
@@ -81,6 +82,34 @@ static void add_member(struct epidemic_world *world, struct cluster_map *map, ui
     memcpy(node->key, key.bytes, sizeof node->key);
 }
 
+bool epidemic_world_may_change_disk(const struct epidemic_world *world, uint32_t peer, bool own)
+{
+    return !epidemic_world_may_vote(world, peer) ||
+           (!own && peer == world->member_count - 1 && world->map_count < EPIDEMIC_WORLD_MAPS_MAX);
+}
+
+// The last member, which may lose its disk, is always a minority.
+static void draw_voters(struct epidemic_world *world, struct cluster_map *map)
+{
+    do {
+        map->voters = 0;
+        for (uint32_t i = 0; i < world->member_count; i++) {
+            map->nodes[i].store_id = world->peers[i].store_id;
+            map->voters |= rng_one_in(&world->rng, 3) ? 0 : node_bit(map->nodes[i].id);
+        }
+    } while (node_set_count(map->voters) <
+             (node_set_has(map->voters, (node_id)world->member_count) ? 3u : 1u));
+}
+
+// A member learns the addresses of the others from the map.
+static void meet_voters(struct epidemic_world *world, struct epidemic_peer *peer)
+{
+    for (uint32_t i = 0; epidemic_world_may_vote(world, peer->index) && i < world->member_count;
+         i++)
+        if (i != peer->index)
+            epidemic_peer_meet(peer, &world->peers[i], true);
+}
+
 static void make_first_map(struct epidemic_world *world)
 {
     world->maps = memory_zeroed(EPIDEMIC_WORLD_MAPS_MAX, sizeof *world->maps);
@@ -96,6 +125,12 @@ static void make_first_map(struct epidemic_world *world)
     map->optimistic[0].primary = map->nodes[0].id;
     map->optimistic[0].primary_epoch = 1;
     world->map_count = 1;
+    if (!epidemic_world_is_first_wins(world))
+        return;
+    draw_voters(world, map);
+    map->optimistic[0].is_first_wins = true;
+    map->optimistic[0].log_epoch = 1;
+    map->optimistic[0].first_voters = cluster_map_voter_stores(map);
 }
 
 void epidemic_world_move_primary(struct epidemic_world *world, uint32_t member)
@@ -109,6 +144,8 @@ void epidemic_world_move_primary(struct epidemic_world *world, uint32_t member)
     map->optimistic[0].primary = member < world->member_count ? (node_id)(member + 1) : NODE_NONE;
     map->optimistic[0].primary_epoch = map->epoch;
     world->map_count++;
+    if (epidemic_world_is_first_wins(world))
+        draw_voters(world, map);
     epidemic_world_trace(world, "epoch %" PRIu64 ": the primary is peer %" PRIu32, map->epoch,
                          member);
     struct epidemic_peer *primary = epidemic_world_primary_of(world);
@@ -128,6 +165,7 @@ void epidemic_world_tell_map(struct epidemic_world *world, struct epidemic_peer 
     epidemic_peer_tell_primary(peer);
     if (peer->core == NULL)
         return;
+    meet_voters(world, peer);
     effects_wake(&peer->effects, 0);
     epidemic_peer_after_step(peer);
 }
@@ -173,6 +211,7 @@ void epidemic_world_introduce(struct epidemic_world *world, struct epidemic_peer
 {
     if (world->peer_count < 2)
         return;
+    meet_voters(world, peer);
     uint32_t next = (peer->index + 1) % world->peer_count;
     while (world->peers[next].unreachable)
         next = (next + 1) % world->peer_count;
@@ -198,7 +237,9 @@ void epidemic_world_start_all(struct epidemic_world *world)
 void epidemic_world_on_reply(struct epidemic_world *world, struct epidemic_peer *peer,
                              uint64_t handle, const struct reply *reply)
 {
-    if (handle != EPIDEMIC_WORLD_BUNDLE_HANDLE)
+    if (handle != EPIDEMIC_WORLD_BUNDLE_HANDLE && epidemic_world_is_first_wins(world))
+        epidemic_bookings_on_reply(world, handle, reply);
+    else if (handle != EPIDEMIC_WORLD_BUNDLE_HANDLE)
         epidemic_load_on_reply(world, peer, handle, reply);
     else if (world->on_bundle != NULL)
         world->on_bundle(world->bundle_context, peer, reply);
@@ -261,7 +302,8 @@ static void draw_secrets(struct epidemic_world *world)
 static void draw_unreachable(struct epidemic_world *world, uint32_t in_ten)
 {
     for (uint32_t i = 1; i < world->peer_count && in_ten > 0; i++) {
-        world->peers[i].unreachable = rng_below(&world->rng, 10) < in_ten;
+        world->peers[i].unreachable =
+            rng_below(&world->rng, 10) < in_ten && !epidemic_world_may_vote(world, i);
         world->peers[i].is_nameless = world->peers[i].unreachable && rng_one_in(&world->rng, 2);
     }
 }
@@ -295,9 +337,9 @@ void epidemic_world_init(struct epidemic_world *world, const struct epidemic_wor
     world->peers = memory_zeroed(setting->peers, sizeof *world->peers);
     for (uint32_t i = 0; i < setting->peers; i++)
         epidemic_peer_init(&world->peers[i], world, i);
-    draw_unreachable(world, setting->unreachable_in_ten);
     world->member_count =
         setting->peers < EPIDEMIC_WORLD_MEMBERS_MAX ? setting->peers : EPIDEMIC_WORLD_MEMBERS_MAX;
+    draw_unreachable(world, setting->unreachable_in_ten);
     draw_secrets(world);
     make_first_map(world);
 }
@@ -313,6 +355,7 @@ void epidemic_world_release(struct epidemic_world *world)
     free(world->maps);
     free(world->peers);
     epidemic_oracle_release(&world->oracle);
+    epidemic_finality_release(&world->finality);
     net_sim_free(world->net);
     timeline_free(world->timeline);
 }

@@ -62,6 +62,7 @@ struct epidemic_world {
     struct signing_secret secrets[EPIDEMIC_WORLD_MEMBERS_MAX];
     uint32_t member_count; // the first peers are the map's members
     struct epidemic_oracle oracle;
+    struct epidemic_finality finality; // replaces `oracle` in a first-wins keyspace
     struct epidemic_load load;
     struct epidemic_sight sight; // of the check under way
     struct epidemic_court court;
@@ -81,6 +82,22 @@ struct epidemic_world {
 void epidemic_world_init(struct epidemic_world *world,
                          const struct epidemic_world_setting *setting);
 void epidemic_world_release(struct epidemic_world *world);
+
+static inline bool epidemic_world_is_first_wins(const struct epidemic_world *world)
+{
+    return world->replica.space.is_first_wins;
+}
+
+// In a first-wins keyspace, each map draws its voters from the members.
+static inline bool epidemic_world_may_vote(const struct epidemic_world *world, uint32_t peer)
+{
+    return epidemic_world_is_first_wins(world) && peer < world->member_count;
+}
+
+// Returns whether the peer may get another disk, or with `own` an older copy of its own. The
+// decision log survives the loss of a minority of its voters, but no voter that forgets its votes
+// (rule R31).
+bool epidemic_world_may_change_disk(const struct epidemic_world *world, uint32_t peer, bool own);
 
 uint64_t epidemic_world_now_us(const struct epidemic_world *world);
 // The time of day that no clock which is right has passed yet.

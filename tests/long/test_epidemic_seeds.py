@@ -34,6 +34,21 @@ class Seeds(Epidemic):
         self.run_all(seeds.FAST, 29, 29, "--peers", "1000")
 
 
+class FirstWins(Epidemic):
+    command = ["epidemic", "run", "--first-wins"]
+
+    def test_no_peer_sees_a_decision_change(self) -> None:
+        self.run_all(seeds.FAST, 1, 40)
+
+    @seeds.needs_mutants
+    def test_a_write_that_has_not_seen_the_final_value(self) -> None:
+        self.caught("final-base")
+
+    @seeds.needs_mutants
+    def test_decisions_that_no_majority_has_stored(self) -> None:
+        self.caught("final-quorum")
+
+
 class QuietNetwork(Epidemic):
     """One write among peers with the settings that keyspaces have by default: soon everywhere, and sent about once."""
 

@@ -1,0 +1,53 @@
+// The oracle for a first-wins keyspace (rules R30 and R31). It knows what each writer has seen, and
+// compares every decision that reaches any peer with all earlier ones.
+//
+// The checks return a description of the violation, or NULL.
+#ifndef BRUSIO_SIM_CHECK_EPIDEMIC_FINALITY_H
+#define BRUSIO_SIM_CHECK_EPIDEMIC_FINALITY_H
+
+#include "core/space/outcome.h"
+
+#define FINALITY_KEYS_MAX 64u
+
+struct finality_write {
+    uint32_t key;
+    struct stamp version;
+    struct stamp seen; // what a read returned just before the write; zero if the key was absent
+    uint64_t value_hash;
+    bool is_delete;
+    bool expires;
+    uint64_t handle; // of the request
+    bool is_acknowledged;
+    bool is_dismissed;
+    enum outcome outcome;
+    uint32_t rank; // from 1, in the order in which the outcomes appeared
+};
+
+// A zeroed struct knows no writes.
+struct epidemic_finality {
+    struct finality_write *writes; // owned
+    uint32_t count;
+    uint32_t decided;
+};
+
+// What one process has shown so far. A zeroed struct has shown nothing.
+struct finality_view {
+    uint64_t revision;
+    struct knowledge examined;
+    uint32_t ranks[FINALITY_KEYS_MAX]; // of each key's stable value
+};
+
+void epidemic_finality_release(struct epidemic_finality *oracle);
+void finality_view_reset(struct finality_view *view);
+
+void epidemic_finality_add(struct epidemic_finality *oracle, const struct finality_write *write);
+
+// Checks the operations that are new on a peer, and the stable view of their keys.
+const char *epidemic_finality_check_step(struct epidemic_finality *oracle,
+                                         struct finality_view *view, struct space *space);
+// Checks a peer after convergence. Without `may_have_lost`, every acknowledged write must be
+// decided.
+const char *epidemic_finality_check_end(const struct epidemic_finality *oracle, struct space *space,
+                                        bool may_have_lost);
+
+#endif
