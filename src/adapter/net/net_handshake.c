@@ -221,6 +221,11 @@ static enum err take_more(struct net_handshake *handshake, struct slice input, s
                           struct errmsg *detail)
 {
     decode_more(input, &handshake->other);
+    // A roaming peer of the previous release keeps synchronizing with the cluster map that it has.
+    // The map's own version keeps that release from becoming a member.
+    if (handshake->role == NET_ACCEPTOR && handshake->other.level_known == LEVEL_OLDEST &&
+        handshake->other.level_spoken == LEVEL_OLDEST)
+        handshake->own.level_spoken = LEVEL_OLDEST;
     // Before the checks: the initiator can then say for itself why the connection was refused.
     if (handshake->role == NET_ACCEPTOR)
         net_hello_encode(out, &handshake->own);

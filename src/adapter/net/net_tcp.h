@@ -114,7 +114,8 @@ void net_tcp_close(struct net_tcp *net, net_tcp_closed *closed, void *context);
 // Borrows `net`.
 struct net net_tcp_port_ops(struct net_tcp *net);
 
-// From now on whoever does not know this level is refused in the handshake (base/level.h).
+// From now on whoever does not know this level is refused in the handshake (base/level.h), except
+// for incoming connections from a node of the previous release that has a cluster map.
 void net_tcp_speak(struct net_tcp *net, uint32_t level);
 
 // Whether the last attempt to connect to the peer was refused, so that its machine is reachable but

@@ -256,6 +256,8 @@ TEST(test_net_handshake__says_where_to_install_the_newer_release)
     assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_OK);
     assert_int_equal(answer_to(&behind, LEVEL_OLDEST + 1, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "upgrade the peer"));
+    behind.level_spoken = LEVEL_OLDEST; // it has a cluster map
+    assert_int_equal(answer_to(&behind, LEVEL_OLDEST + 1, &detail), ERR_OK);
     behind.level_spoken = LEVEL_OLDEST - 1;
     assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "too old for a rolling upgrade"));
