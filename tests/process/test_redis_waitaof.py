@@ -1,5 +1,6 @@
 """WAITAOF counts a copy only after its disk has synced."""
 
+import signal
 import time
 import unittest
 
@@ -36,6 +37,8 @@ class WaitAofTest(cluster.ClusterTest):
         self.assertEqual(transaction.execute(), [5, [1, 2], [1, 2]])
         for words in "2 0 0", "x 0 0", "0 -1 0", "0 0 -1":
             self.assertRaises(redis.ResponseError, client.execute_command, "WAITAOF", *words.split())
+        nodes.send(3, signal.SIGSTOP)
+        self.assertEqual(client.execute_command("WAITAOF", 1, 1, 2900), [1, 1])
         nodes.kill(3)
         self.assertEqual(client.execute_command("WAITAOF", 1, 2, 0), [1, 1])
 

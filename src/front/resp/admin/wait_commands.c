@@ -9,7 +9,9 @@
 enum {
     ITEM_BYTES_MAX = 16,
     // Further queries wait for the retry timer.
-    IMMEDIATE_QUERIES = 2
+    IMMEDIATE_QUERIES = 2,
+    // Each query waits this much longer than the one before, so that distant nodes get counted.
+    QUERY_TIMEOUT_STEP_US = 20 * 1000
 };
 
 // The copies that every slot of a database has.
@@ -80,6 +82,7 @@ struct sync_wait {
     int64_t timeout_ms; // 0 for none
     uint64_t began_us;
     uint64_t query_count;
+    uint64_t query_deadline_us;
     // The remaining fields hold for this epoch only, because a node may restart or catch up.
     uint64_t epoch;
     node_set started;
@@ -118,13 +121,17 @@ static void read_answers(struct sync_wait *wait, struct slice answers)
     }
 }
 
+static bool has_timed_out(const struct client *client, const struct sync_wait *wait)
+{
+    uint64_t waited_ms = (resp_now_us(client->resp) - wait->began_us) / 1000;
+    return wait->timeout_ms > 0 && waited_ms >= (uint64_t)wait->timeout_ms;
+}
+
 // Like WAIT, the command does not wait for more replicas than are in sync.
 static bool is_over(const struct client *client, const struct sync_wait *wait, struct copies copies)
 {
-    uint64_t waited_ms = (resp_now_us(client->resp) - wait->began_us) / 1000;
     return (copies.has_primary >= wait->wanted_local && copies.replicas >= wait->wanted_replicas) ||
-           wait->synced == nodes_with_writes(client) ||
-           (wait->timeout_ms > 0 && waited_ms >= (uint64_t)wait->timeout_ms);
+           wait->synced == nodes_with_writes(client) || has_timed_out(client, wait);
 }
 
 static void continue_wait(struct client *client);
@@ -139,9 +146,27 @@ static void finish_query(struct client *client, const struct query *query)
         client_delay(client);
 }
 
+// Ends the query early if a node is silent, because the answers of the others may be enough.
+static void await_answers(struct client *client)
+{
+    const struct sync_wait *wait = client->task.work;
+    if (resp_now_us(client->resp) >= wait->query_deadline_us || has_timed_out(client, wait)) {
+        finish_query(client, client->query);
+        query_end(client);
+    } else {
+        query_continue(client);
+    }
+    if (client->query != NULL)
+        client_then(client, await_answers);
+}
+
 static void ask_nodes(struct client *client, node_set starting)
 {
+    struct sync_wait *wait = client->task.work;
     struct buf item;
+    wait->query_deadline_us =
+        resp_now_us(client->resp) + (wait->query_count + 1) * QUERY_TIMEOUT_STEP_US;
+    client_then(client, await_answers);
     buf_init(&item, ITEM_BYTES_MAX);
     buf_append_varint(&item, starting);
     query_begin(client, QUERY_SYNC, finish_query);
