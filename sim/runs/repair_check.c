@@ -2,12 +2,7 @@
 
 #include "sim/runs/replica_checks.h"
 
-enum {
-    WRITE_GAP_US = 25 * 1000,
-    ANSWER_US = 3 * WRITE_GAP_US,
-    POLL_US = 1000 * 1000,
-    POLLS_MAX = 30
-};
+enum { WRITE_GAP_US = 25 * 1000, LINK_US = WRITE_GAP_US, POLL_US = 1000 * 1000, POLLS_MAX = 30 };
 
 struct background_writer {
     struct cluster_sim *cluster;
@@ -31,13 +26,10 @@ static void write_again(void *context, void *argument)
                                  writer, argument);
 }
 
-static uint64_t delay_records(void *context, struct slice bytes)
+static void delay_all_links(const struct cluster_sim *cluster, uint64_t extra_us)
 {
-    struct message message;
-    (void)context;
-    return message_decode(bytes, &message) == ERR_OK && message.kind == MESSAGE_RANGE_RECORDS
-               ? ANSWER_US
-               : 0;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        faults_delay_links(&cluster->nodes[i], extra_us);
 }
 
 void repair_check_run(const struct faults *faults)
@@ -46,7 +38,7 @@ void repair_check_run(const struct faults *faults)
     struct background_writer writer = {.cluster = cluster};
     unsigned slot;
     write_again(&writer, NULL);
-    net_sim_set_hold(cluster->net, delay_records, NULL);
+    delay_all_links(cluster, LINK_US);
     replica_checks_scrub(cluster);
     for (unsigned i = 0; i < POLLS_MAX && faults_find_unrepaired(faults, &slot) != NULL; i++)
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + POLL_US);
@@ -55,6 +47,6 @@ void repair_check_run(const struct faults *faults)
         cluster_sim_loss(cluster,
                          "a record that had an intact copy is unreadable: node %u, slot %u",
                          node->index + 1, slot);
-    net_sim_set_hold(cluster->net, NULL, NULL);
+    delay_all_links(cluster, 0);
     timeline_cancel(cluster->timeline, writer.event);
 }

@@ -1,6 +1,6 @@
 // Scrubs a healed cluster, and checks that every record with an intact copy is repaired. Meanwhile,
-// a client keeps writing and the answers with records are slow, as large ones are. A repair that
-// fetches its records again after each write would therefore never end.
+// a client writes more often than once per round trip. A repair that fetches its records again
+// after each write would therefore never end.
 #ifndef BRUSIO_SIM_RUNS_REPAIR_CHECK_H
 #define BRUSIO_SIM_RUNS_REPAIR_CHECK_H
 
