@@ -145,11 +145,18 @@ test-threads: ## run the Redis process tests with I/O threads under ThreadSaniti
 		$(PYTHON) tools/run-tests --threads --build build/threads --jobs 1 || status=$$?; \
 		! grep -sh '' build/threads/report.* && exit $$status
 
+.PHONY: test-clients
+test-clients: programs ## run current Java, Go and Python client libraries through kills, pauses and restarts
+	@tools/install-deps test-clients
+	@PYTHON=$(PYTHON) tools/install-clients
+	@build/clients/venv/bin/python tools/run-tests --clients --build build --jobs 1
+
 .PHONY: test-release
 test-release: ## before a release: run all tests, thousands of fresh seeds, and more fuzzing and static analysis
 	@CI=true $(MAKE) --no-print-directory test
 	@CI=true $(MAKE) --no-print-directory test-long DEEP=yes
 	@CI=true $(MAKE) --no-print-directory test-threads
+	@CI=true $(MAKE) --no-print-directory test-clients
 	@tools/smoke
 
 .PHONY: test-fresh

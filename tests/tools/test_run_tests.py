@@ -103,7 +103,9 @@ class Selection(unittest.TestCase):
         files = {os.path.relpath(path, ROOT) for path in glob.glob(f"{ROOT}/tests/**/test_*.py", recursive=True)}
         files |= {f"tests/process/test_{name}.py{run_tests.THREADED}" for name in run_tests.THREADED_PROCESS_TESTS}
         release = {name for name in files if name.startswith("tests/release/")}
-        self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release)
+        clients = {name for name in files if name.startswith("tests/clients/")}
+        self.assertCountEqual(self.checked("--clients"), clients)
+        self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release - clients)
         self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files)
 
     def test_the_listed_process_tests_exist(self):

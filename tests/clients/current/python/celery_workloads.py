@@ -1,0 +1,51 @@
+"""Runs a Celery producer or worker in one mode. applications.py describes the output.
+
+usage: celery_workloads.py producer|worker MODE=HOST:PORT,...
+"""
+
+import os
+import signal
+import socket
+import sys
+
+import celery
+from redis.backoff import NoBackoff
+from redis.retry import Retry
+
+from workload import Workload, read_setup, report
+
+token = os.environ["TOKEN"]
+mode, addresses = read_setup(sys.argv[2])
+app = celery.Celery("tasks")
+app.conf.task_default_queue = mode
+if mode == "sentinel":
+    app.conf.broker_url = ";".join(f"sentinel://:{token}@{host}:{port}" for host, port in addresses)
+    keepalive = {
+        "socket_keepalive": True,
+        "socket_keepalive_options": {socket.TCP_KEEPIDLE: 1, socket.TCP_KEEPINTVL: 1, socket.TCP_USER_TIMEOUT: 1000},
+    }
+    app.conf.broker_transport_options = {
+        "master_name": "mymaster",
+        "sentinel_kwargs": {"password": token, "socket_connect_timeout": 0.1, "socket_timeout": 0.5,
+                            "retry": Retry(NoBackoff(), 0), **keepalive},
+        "socket_timeout": 5,
+        "socket_connect_timeout": 0.25,
+        **keepalive,
+    }
+else:
+    app.conf.broker_url = "redis://:{}@{}:{}".format(token, *addresses[0])
+
+jobs = Workload("Celery", mode, "jobs")
+
+
+@app.task(name="job")
+def job(number):
+    jobs.succeed(number)
+
+
+report("ready")
+if sys.argv[1] == "worker":
+    app.worker_main(["--quiet", "worker", "--concurrency=1", f"--hostname={mode}@test"])
+else:
+    jobs.drive(job.delay)
+    signal.pause()
