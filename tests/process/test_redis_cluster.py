@@ -160,11 +160,14 @@ class RedisClusterTest(RedisClusterCase):
         keys, slot = [f"{number}{{slot}}" for number in range(1500)], redis.crc.key_slot(b"slot")
         owner.mset(dict.fromkeys(keys + KEYS, 1))
         self.addCleanup(owner.delete, *keys, *KEYS)
-        self.assertEqual([owner.execute_command("CLUSTER", "COUNTKEYSINSLOT", at) for at in (slot - 1, slot)], [0, 1500])
+        self.assertEqual([owner.execute_command("CLUSTER", "COUNTKEYSINSLOT", at) for at in (slot - 1, slot)],
+                         [0, 1500])
         for at, count, expected in (slot, 9999, 1500), (slot, 1200, 1200), (slot, 0, 0), (slot - 1, 5, 0):
             self.assertEqual(owner.execute_command("CLUSTER", "GETKEYSINSLOT", at, count), sorted(keys)[:expected])
-        self.assertRaisesRegex(redis.ResponseError, "Invalid slot", owner.execute_command, "CLUSTER", "COUNTKEYSINSLOT", SLOTS)
-        token = self.cluster.succeed("tokens", "create", "slot", "--role", "read", "--prefix", "999", "--json").json()["token"]
+        self.assertRaisesRegex(redis.ResponseError, "Invalid slot",
+                               owner.execute_command, "CLUSTER", "COUNTKEYSINSLOT", SLOTS)
+        token = self.cluster.succeed(
+            "tokens", "create", "slot", "--role", "read", "--prefix", "999", "--json").json()["token"]
         scoped = self.connect(route.owner, token)
         self.assertEqual(scoped.require(b"CLUSTER", b"COUNTKEYSINSLOT", b"%d" % slot), b":1")
         self.assertEqual(scoped.require(b"CLUSTER", b"GETKEYSINSLOT", b"%d" % slot, b"9"), [b"*", b"$999{slot}"])

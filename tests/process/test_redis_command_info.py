@@ -17,8 +17,8 @@ CLIENT_FLAGS = {b"+write", b"+readonly", b"+blocking", b"+pubsub", b"+movablekey
 NOT_IN_VALKEY = {"delex", "import", "sentinel", "xackdel", "xdelex"}
 # These administer Valkey's own users, modules, cluster and allocator.
 PARTLY_SUPPORTED = {"acl", "cluster", "latency", "memory", "module"}
-MISSING_SUBCOMMANDS = {"client|capa", "client|import-source", "client|pause", "client|unpause", "command|getkeysandflags",
-                       "config|rewrite", "script|debug"}
+MISSING_SUBCOMMANDS = {"client|capa", "client|import-source", "client|pause", "client|unpause",
+                       "command|getkeysandflags", "config|rewrite", "script|debug"}
 
 
 def text(reply):
@@ -76,8 +76,10 @@ class CommandInfo(cluster.ClusterTest):
     def test_subcommands_are_found_by_name(self):
         self.assertEqual(describe(self.connection.require(b"COMMAND", b"INFO", b"XGROUP|create")),
                          {"xgroup|create": self.valkey["xgroup|create"]})
-        self.assertEqual(self.connection.require(b"COMMAND", b"INFO", b"get|x", b"xgroup|", b"|", b""), [b"*"] + [b"_"] * 4)
-        self.assertCountEqual([name[1:].decode() for name in self.connection.require(b"COMMAND", b"LIST")[1:]], self.own)
+        self.assertEqual(self.connection.require(b"COMMAND", b"INFO", b"get|x", b"xgroup|", b"|", b""),
+                         [b"*"] + [b"_"] * 4)
+        self.assertCountEqual([name[1:].decode() for name in self.connection.require(b"COMMAND", b"LIST")[1:]],
+                              self.own)
         self.assertIn(b"$xgroup|create", self.connection.require(b"COMMAND", b"DOCS", b"xgroup")[2][-1])
 
     def test_the_list_is_filtered(self):

@@ -16,7 +16,8 @@ SLOW_SYNC_SECONDS = 0.5
 
 class WaitAofTest(cluster.ClusterTest):
     def test_it_waits_for_the_disks_that_it_counts(self) -> None:
-        nodes = daemons.Daemons(3, "--durability", "interval", redis_ports=ports.free(3), redis_cluster_ports=ports.free(3))
+        nodes = daemons.Daemons(3, "--durability", "interval", redis_ports=ports.free(3),
+                                redis_cluster_ports=ports.free(3))
         self.own_clusters = [nodes]
         self.addCleanup(nodes.end)
         disks = slow_disks.SlowDisks(nodes)
@@ -33,7 +34,8 @@ class WaitAofTest(cluster.ClusterTest):
                 else:
                     self.assertNotEqual(timeout_ms, 0)
             disks.set_fast(slow_node)
-        transaction = client.pipeline().incr("counter").execute_command("WAITAOF", 1, 2, 0).execute_command("WAITAOF", 1, 9, 0)
+        transaction = client.pipeline().incr("counter").execute_command("WAITAOF", 1, 2, 0)
+        transaction.execute_command("WAITAOF", 1, 9, 0)
         self.assertEqual(transaction.execute(), [5, [1, 2], [1, 2]])
         for words in "2 0 0", "x 0 0", "0 -1 0", "0 0 -1":
             self.assertRaises(redis.ResponseError, client.execute_command, "WAITAOF", *words.split())
