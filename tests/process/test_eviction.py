@@ -95,7 +95,7 @@ class Eviction(cluster.ClusterTest):
         self.assertEqual((fields["maxmemory"], fields["maxmemory_policy"]), (str(LIMIT), "allkeys-lru"))
         self.assertEqual(int(fields["used_memory"]), self.describe()["size_bytes"])
         self.assertGreaterEqual(int(fields["evicted_keys"]), 800)
-        self.assertTrue(int(fields["used_memory"]) <= int(fields["used_memory_peak"]) < int(fields["total_system_memory"]))
+        self.assertIn(int(fields["used_memory_peak"]), range(LIMIT, int(fields["total_system_memory"])))
         self.assertRegex(fields["used_memory_peak_human"], r"^[1-9]\d*\.\d\dM$")
         self.assertRegex(self.cluster.succeed("keyspaces").output, rf"{self.name} .* KiB +195.3 KiB +allkeys-lru")
         metrics = b"".join(client.ask("GET", "/metrics").body for client in self.cluster.all_clients()).decode()

@@ -75,7 +75,7 @@ static unsigned find_replaceable(const struct recency *recency, const struct rec
     uint64_t lowest = UINT64_MAX;
     for (unsigned index = 0; index < RECENCY_BUCKET_KEYS && lowest != 0; index++) {
         uint64_t frequency = recency->keeps_frequent ? frequency_of(recency, bucket, index) : 0;
-        uint64_t rank = (frequency << RECENCY_TIME_BITS) + time_of(recency, bucket, index);
+        uint64_t rank = frequency * RECENCY_TIME_END + time_of(recency, bucket, index);
         chosen = rank < lowest ? index : chosen;
         lowest = rank < lowest ? rank : lowest;
     }

@@ -18,8 +18,8 @@
 
 // Only these low bytes of a key's hash are used.
 #define RECENCY_HASH_BYTES 5
-// No time needs more bits than these.
-#define RECENCY_TIME_BITS 55
+// No time reaches this value.
+#define RECENCY_TIME_END (UINT64_C(1) << 55)
 #define RECENCY_BUCKET_BYTES 64u
 #define RECENCY_BUCKET_KEYS 9u
 
