@@ -84,6 +84,64 @@ enum err charset_read(struct slice bytes, struct buf *room, struct slice *out,
                       at + 1 + (size_t)(out->bytes - bytes.bytes), out->bytes[at]);
 }
 
+// The code page differs from Latin-1 only from 0x80 to 0x9f.
+static uint32_t windows_1252_point(uint8_t byte)
+{
+    static const uint16_t points[] = {
+        0x20ac, 0xfffd, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
+        0x2039, 0x0152, 0xfffd, 0x017d, 0xfffd, 0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
+        0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
+    return byte >= 0x80 && byte < 0xa0 ? points[byte - 0x80] : byte;
+}
+
+static bool may_be_windows_1252(struct slice text)
+{
+    enum { RUN_MAX = 4 };
+    size_t run = 0; // a repeated symbol, as in a ruler, counts once
+    for (size_t i = 0; i < text.length; i++) {
+        run = text.bytes[i] < 0x80 ? 0 : run + (i == 0 || text.bytes[i] != text.bytes[i - 1]);
+        if (run > RUN_MAX || windows_1252_point(text.bytes[i]) == CHARSET_REPLACEMENT)
+            return false;
+    }
+    return true;
+}
+
+enum charset_guess charset_guess(struct slice text)
+{
+    enum { CUT_CHARACTER_BYTES_MAX = 3 };
+    size_t characters = 0; // of several bytes
+    size_t invalid = 0;
+    for (size_t at = 0; at < text.length;) {
+        uint32_t point;
+        size_t length = text.bytes[at] < 0x80 ? 1 : utf8_read(without(text, at), &point);
+        characters += length > 1;
+        invalid += length == 0;
+        at += length > 0 ? length : 1;
+    }
+    if (invalid == 0)
+        return characters > 0 ? GUESS_UTF8 : GUESS_ASCII;
+    // Text in a code page has some valid sequences by chance.
+    if (invalid > CUT_CHARACTER_BYTES_MAX * characters && may_be_windows_1252(text))
+        return GUESS_WINDOWS_1252;
+    return invalid <= characters + CUT_CHARACTER_BYTES_MAX ? GUESS_DAMAGED_UTF8 : GUESS_UNKNOWN;
+}
+
+void charset_convert_windows_1252(struct slice text, struct buf *out)
+{
+    for (size_t i = 0; i < text.length; i++)
+        utf8_append(out, windows_1252_point(text.bytes[i]));
+}
+
+void charset_repair_utf8(struct slice text, struct buf *out)
+{
+    while (text.length > 0) {
+        uint32_t point = 0;
+        size_t length = utf8_read(text, &point);
+        utf8_append(out, length > 0 ? point : CHARSET_REPLACEMENT);
+        text = without(text, length > 0 ? length : 1);
+    }
+}
+
 struct slice charset_trim(struct slice text)
 {
     static const char blanks[] = " \t\r\n";

@@ -475,6 +475,7 @@ enum err import_plan_take(struct import_plan *plan, const struct note_format *fo
     plan->unit = format->unit;
     importer_init(&importer, take_note, plan);
     importer.date_order = plan->date_order;
+    importer.charset = file->charset;
     format->read(file, &importer);
     enum err e = importer.error;
     if (e != ERR_OK)

@@ -71,9 +71,37 @@ void importer_begin(struct importer *importer, size_t place)
     note->has_ambiguous_date = false;
 }
 
+static bool has_replacement(const struct buf *text)
+{
+    static const char replacement[] = "\xef\xbf\xbd";
+    return text->length > 0 &&
+           memmem(text->bytes, text->length, replacement, strlen(replacement)) != NULL;
+}
+
+static void warn_of_charset(struct importer *importer)
+{
+    struct source_note *note = &importer->note;
+    const struct buf *const texts[] = {&note->link, &note->title, &note->quote, &note->text,
+                                       &note->via,  &note->tags,  NULL};
+    bool is_ascii = true;
+    bool is_repaired = false;
+    for (size_t i = 0; texts[i] != NULL; i++) {
+        is_ascii &= charset_guess(buf_slice(texts[i])) == GUESS_ASCII;
+        is_repaired |= has_replacement(texts[i]);
+    }
+    if (has_replacement(&note->link))
+        note->fault = "has an invalid byte in its link";
+    else if (is_repaired)
+        importer_warn(importer, "has invalid bytes, which are replaced");
+    else if (!is_ascii && importer->charset == GUESS_WINDOWS_1252)
+        importer_warn(importer, "is not UTF-8, and was read as Windows-1252");
+}
+
 void importer_end(struct importer *importer)
 {
     importer_store_choices(importer);
+    if (importer->charset == GUESS_DAMAGED_UTF8 || importer->charset == GUESS_WINDOWS_1252)
+        warn_of_charset(importer);
     if (importer->error == ERR_OK)
         importer->error = importer->take(importer->context, &importer->note, &importer->problem);
 }

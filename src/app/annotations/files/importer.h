@@ -15,7 +15,7 @@
 #define BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 
 #include "app/annotations/files/loose_time.h"
-#include "base/buf.h"
+#include "base/charset.h"
 
 #include <jansson.h>
 
@@ -72,6 +72,7 @@ struct importer {
     importer_take *take;
     void *context;
     enum date_order date_order; // day first or month first, for all dates in the file
+    enum charset_guess charset; // how the file was decoded, if that needs a warning
     json_t *unused_fields;      // maps a field name to the number of values that were not stored
     struct buf elsewhere;       // the URL of further notes that the file refers to but omits
     enum err error;             // once set, no more notes are delivered and the import must fail

@@ -443,16 +443,20 @@ enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *probl
                           charset);
     char *in = (char *)bytes.bytes; // casting away const is safe: iconv only reads its input
     size_t in_left = bytes.length;
-    size_t result;
-    do {
+    enum { INVALID_BYTES_MAX = 16 }; // more mean that the declaration is wrong
+    for (unsigned invalid = 0; in_left > 0 && invalid < INVALID_BYTES_MAX;) {
         char chunk[4096];
         char *next = chunk;
         size_t room = sizeof chunk;
-        result = iconv(converter, &in, &in_left, &next, &room);
-        int cause = errno;
+        bool is_invalid =
+            iconv(converter, &in, &in_left, &next, &room) == (size_t)-1 && errno != E2BIG;
         buf_append(out, chunk, sizeof chunk - room);
-        errno = cause;
-    } while (result == (size_t)-1 && errno == E2BIG);
+        if (is_invalid && in_left > 0 && ++invalid < INVALID_BYTES_MAX) {
+            utf8_append(out, CHARSET_REPLACEMENT);
+            in++;
+            in_left--;
+        }
+    }
     iconv_close(converter);
     if (in_left > 0 || out->overflown)
         return errmsg_set(

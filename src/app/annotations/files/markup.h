@@ -41,7 +41,7 @@ void markup_append_escaped(struct buf *out, struct slice text);
 // Returns true if `bytes` is HTML with a <meta> element that names a charset other than Unicode.
 bool markup_declares_charset(struct slice bytes);
 // Converts HTML from the charset in its <meta> element to UTF-8. Returns ERR_INVALID if the charset
-// is unknown or the bytes are not valid in it.
+// is unknown or many bytes are not valid in it. A few such bytes become U+FFFD.
 WARN_UNUSED enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *problem);
 
 #endif

@@ -85,6 +85,22 @@ static enum err parse_json(struct source_file *file, struct errmsg *problem)
     return e == ERR_OK ? source_check_memory(text.length, problem) : e;
 }
 
+// Returns false unless the file is Windows-1252, or UTF-8 with a few invalid bytes.
+static bool decode_by_guess(struct source_file *file)
+{
+    size_t mark_bytes = 0;
+    if (charset_detect(file->bytes, &mark_bytes) != CHARSET_UTF8)
+        return false;
+    struct slice text = slice_of(file->bytes.bytes + mark_bytes, file->bytes.length - mark_bytes);
+    file->charset = charset_guess(file->bytes);
+    if (file->charset == GUESS_WINDOWS_1252)
+        charset_convert_windows_1252(text, &file->room);
+    else if (file->charset == GUESS_DAMAGED_UTF8)
+        charset_repair_utf8(text, &file->room);
+    file->text = buf_slice(&file->room);
+    return file->text.length > 0;
+}
+
 static enum err decode_text(struct source_file *file, struct errmsg *problem)
 {
     bool is_utf8 = utf8_is_valid(file->bytes) && memchr(file->bytes.bytes, 0, 2) == NULL;
@@ -94,8 +110,11 @@ static enum err decode_text(struct source_file *file, struct errmsg *problem)
     if (e == ERR_OK && !is_utf8 && markup_declares_charset(file->bytes)) {
         e = markup_decode(file->bytes, &file->room, problem);
         file->text = buf_slice(&file->room);
+        file->charset = GUESS_DAMAGED_UTF8; // the notes with a replaced byte get a warning
         return e;
     }
+    if (e == ERR_OK && !is_utf8 && decode_by_guess(file))
+        return ERR_OK;
     return e == ERR_OK ? charset_read(file->bytes, &file->room, &file->text, problem) : e;
 }
 

@@ -8,10 +8,11 @@
 
 // A file to import, as raw bytes, as decoded text and as parsed JSON.
 struct source_file {
-    struct slice bytes; // the raw content; not owned
-    struct slice text;  // in UTF-8, without a byte-order mark; empty for a binary format
-    json_t *json;       // owned; NULL unless the text is JSON. JSON Lines become an array
-    struct buf room;    // holds `text` if it had to be converted
+    struct slice bytes;         // the raw content; not owned
+    struct slice text;          // in UTF-8, without a byte-order mark; empty for a binary format
+    json_t *json;               // owned; NULL unless the text is JSON. JSON Lines become an array
+    struct buf room;            // holds `text` if it had to be converted
+    enum charset_guess charset; // for the importer's warnings
 };
 
 // Decodes `bytes` to UTF-8 text, and parses the text if it is JSON. `path` is used only in error

@@ -71,6 +71,7 @@ void expect_notes_in_bytes(const struct note_format *format, struct slice file,
         fail_msg("%s", problem.text);
     assert_ptr_equal(note_format_of(&seen), format);
     importer_init(&importer, describe, &description);
+    importer.charset = seen.charset;
     format->read(&seen, &importer);
     assert_int_equal(importer.error, ERR_OK);
     if (importer.elsewhere.length > 0)
