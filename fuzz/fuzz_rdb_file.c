@@ -1,6 +1,7 @@
 // Reads any bytes as an RDB file. Every entry must be one that a server can decode, and every error
 // must have a message.
 #include "base/check.h"
+#include "cli/keyfile/libraries.h"
 #include "cli/keyfile/rdb_file.h"
 #include "model/value_type.h"
 
@@ -28,8 +29,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     struct key_reader reader;
     key_reader_init(&reader, NULL, 1, check_entry, NULL);
     input_init_slice(&reader.input, slice_of(bytes, length));
-    if (rdb_file_is_next(&reader.input))
+    reader.libraries = json_object();
+    if (!libraries_add_dump(reader.libraries, slice_of(bytes, length)) &&
+        rdb_file_is_next(&reader.input))
         CHECK(rdb_file_read(&reader, 1 + length % 2) == ERR_OK || reader.problem.text[0] != '\0');
+    json_decref(reader.libraries);
     key_reader_release(&reader);
     return 0;
 }

@@ -38,6 +38,20 @@ enum rdb_type {
     RDB_FUNCTION_LIBRARY = 245, // not a key's value, but the code of a library of Lua functions
 };
 
+// The records of a snapshot that are not keys.
+enum rdb_opcode {
+    RDB_OPCODE_SLOT_INFO = 244,
+    RDB_OPCODE_MODULE_DATA = 247,
+    RDB_OPCODE_IDLE_TIME = 248,
+    RDB_OPCODE_FREQUENCY = 249,
+    RDB_OPCODE_PROPERTY = 250,
+    RDB_OPCODE_DATABASE_SIZE = 251,
+    RDB_OPCODE_EXPIRY_MS = 252,
+    RDB_OPCODE_EXPIRY_S = 253,
+    RDB_OPCODE_DATABASE = 254,
+    RDB_OPCODE_END = 255,
+};
+
 enum {
     RDB_VERSION_REDIS_5 = 9,
     RDB_VERSION_REDIS_7 = 10,
@@ -84,6 +98,7 @@ void rdb_append_length(struct buf *out, uint64_t length);
 void rdb_append_string(struct buf *out, struct slice string);
 
 // A DUMP payload is a type, a value, the RDB version and a checksum.
+#define RDB_PAYLOAD_TRAILER_BYTES 10u
 
 // Appends the version and the checksum to a buffer that holds only a type and a value.
 void rdb_payload_finish(struct buf *out, uint64_t version);

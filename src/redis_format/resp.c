@@ -89,6 +89,13 @@ enum resp_state resp_read_value(struct slice *in, struct slice *out)
     return RESP_COMPLETE;
 }
 
+struct resp_item resp_next(struct slice *in)
+{
+    struct resp_item item;
+    return resp_read_item(in, &item) == RESP_COMPLETE ? item
+                                                      : (struct resp_item){.type = RESP_NULL};
+}
+
 void resp_append_array(struct buf *out, size_t count)
 {
     buf_append_format(out, "*%zu\r\n", count);
@@ -99,6 +106,13 @@ void resp_append_string(struct buf *out, struct slice text)
     buf_append_format(out, "$%zu\r\n", text.length);
     buf_append_slice(out, text);
     buf_append(out, "\r\n", LINE_END_BYTES);
+}
+
+void resp_append_words(struct buf *out, const struct slice *words, size_t count)
+{
+    resp_append_array(out, count);
+    for (size_t i = 0; i < count; i++)
+        resp_append_string(out, words[i]);
 }
 
 void resp_append_command(struct buf *out, const char *const *words, size_t count)

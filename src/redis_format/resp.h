@@ -33,8 +33,12 @@ enum resp_state { RESP_COMPLETE, RESP_PARTIAL, RESP_MALFORMED };
 enum resp_state resp_read_item(struct slice *in, struct resp_item *out);
 enum resp_state resp_read_value(struct slice *in, struct slice *out);
 
+// Like resp_read_item, for a complete value. Returns RESP_NULL if there is no item.
+struct resp_item resp_next(struct slice *in);
+
 void resp_append_array(struct buf *out, size_t count);
 void resp_append_string(struct buf *out, struct slice text);
+void resp_append_words(struct buf *out, const struct slice *words, size_t count);
 void resp_append_command(struct buf *out, const char *const *words, size_t count);
 
 #endif

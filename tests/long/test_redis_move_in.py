@@ -1,4 +1,6 @@
-"""Moves a Redis with running BullMQ workers to Brusio, whose primary is killed twice during the copy.
+"""Moves a Redis with running BullMQ workers to Brusio and back, with the commands of docs/migration.md.
+
+Brusio's primary is killed twice during the copy.
 
 BRUSIO_MOVE_IN_KEYS sets the number of further keys. The test prints how long the application was stopped.
 """
@@ -13,9 +15,9 @@ import unittest
 import redis  # type: ignore[import]
 
 import cluster
-import following
 import ports
 import redis_servers
+import task_pages
 
 KEYS = int(os.environ.get("BRUSIO_MOVE_IN_KEYS", "10000"))
 COPY_SECONDS = 1800
@@ -71,13 +73,17 @@ class MoveIn(cluster.ClusterTest):
         nodes = self.new_cluster(3, "--redis-port", ports.redis_block())
         old_url = f"redis://127.0.0.1:{source_port}"
         new_url = f"redis://:{nodes.token}@127.0.0.1:{nodes.described[0]['redis_port']}"
-        old, new = Application(self, scratch / "old", old_url), Application(self, scratch / "new", new_url, "drain")
+        old, new = Application(self, scratch / "old", old_url), Application(self, scratch / "new", new_url)
+        back = Application(self, scratch / "back", old_url, "drain")
+        page = task_pages.Page(self, "docs/migration.md", nodes, old_url)
         old.start()
 
-        follower = following.Follower(self, nodes, old_url)
-        cluster.wait_for("the copy begins", lambda: nodes.client(1).page(limit=1).json().get("keys"), COPY_SECONDS)
+        page.start("Rehearsing").succeed(COPY_SECONDS)
+        nodes.succeed("put", "rehearsal", "1")
+        follower = page.start("Following")
+        cluster.wait_for("the copy begins", lambda: nodes.client(1).get("rehearsal").status == 404, COPY_SECONDS)
         kill_primary(nodes)
-        follower.await_report(COPY_SECONDS, status="following")
+        follower.await_output("following", COPY_SECONDS)
         nodes.settle()
         source.client_kill_filter(_type="slave")
         kill_primary(nodes)
@@ -87,17 +93,26 @@ class MoveIn(cluster.ClusterTest):
 
         stopped = time.monotonic()
         old.stop()
-        follower.finish()
+        follower.finish_following()
+        finished = time.monotonic()
+        page.start("Switching").succeed(COPY_SECONDS)
+        comparison = time.monotonic() - finished
         new.start()
-        print(f"With {KEYS} keys, the application was stopped for {time.monotonic() - stopped:.2f} s.", flush=True)
+        print(f"With {KEYS} keys, the application was stopped for {time.monotonic() - stopped - comparison:.2f} s, "
+              f"and for {comparison:.2f} s more during the comparison.", flush=True)
+        cluster.wait_for("Brusio runs the delayed jobs of Redis",
+                         lambda: set(old.jobs("added")) <= {*old.jobs("ran"), *new.jobs("ran")})
         new.stop()
 
-        added = sorted(old.jobs("added") + new.jobs("added"))
+        page.start("Moving back to Redis").succeed(COPY_SECONDS)
+        back.start()
+        back.stop()
+
+        added, ran = (sorted(old.jobs(event) + new.jobs(event) + back.jobs(event)) for event in ("added", "ran"))
         self.assertEqual(added, list(range(1, len(added) + 1)))
-        self.assertEqual(sorted(old.jobs("ran") + new.jobs("ran")), added)
-        target = self.enterContext(redis.Redis.from_url(new_url))
-        self.assertEqual(target.zcard("bull:orders:completed"), len(added))
-        self.assertEqual(target.dbsize() - len(target.keys("bull:*")), KEYS)
+        self.assertEqual(ran, added)
+        self.assertEqual(source.zcard("bull:orders:completed"), len(added))
+        self.assertEqual(source.dbsize() - len(source.keys("bull:*")), KEYS)
 
 
 if __name__ == "__main__":

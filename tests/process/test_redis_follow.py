@@ -13,7 +13,7 @@ import cluster
 import following
 import redis_servers
 import test_redis
-from test_redis_migration import contents, fill
+from test_redis_migration import contents, fill, library
 
 # Redis replicates most of these as other commands.
 REWRITTEN = ["SPOP set 3", "INCRBYFLOAT float 0.1", "HINCRBYFLOAT hash float 1.5", "SETEX session 9000 ada",
@@ -31,10 +31,12 @@ class SourceTest(test_redis.RedisTest):
 
     def setUp(self) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-redis-"))
-        self.source_port = redis_servers.start(self, scratch, "--enable-debug-command", "yes").port
+        self.server = redis_servers.start(self, scratch, "--enable-debug-command", "yes")
+        self.source_port = self.server.port
         self.url = f"redis://127.0.0.1:{self.source_port}"
         self.source, self.target = self.clients(0)
         self.target.flushall()
+        self.target.execute_command("FUNCTION", "FLUSH")
 
     def clients(self, database: int) -> tuple[redis.Redis, redis.Redis]:
         return (self.enterContext(redis.Redis(port=self.source_port, db=database)),
@@ -48,7 +50,8 @@ class SourceTest(test_redis.RedisTest):
     def warnings(self, *options: str, status: int = 0) -> list[tuple[str, str]]:
         ran = self.cluster.command("import", self.url, "--json", *options)
         self.assertEqual(ran.status, status, ran)
-        return sorted((each["code"], each.get("key", each.get("keyspace"))) for each in ran.json()["warnings"])
+        return sorted((each["code"], "".join(each.get(noun, "") for noun in ("key", "keyspace", "library", "command")))
+                      for each in ran.json()["warnings"])
 
 
 class Snapshots(SourceTest):
@@ -83,6 +86,68 @@ class Snapshots(SourceTest):
         self.assertEqual(self.warnings("--compare", status=4),
                          [*different, ("extra", "new"), ("missing", "compressed")])
 
+    def test_each_kind_of_difference_is_found_on_either_side(self) -> None:
+        stream = "XADD @ 1-1 a 1;XGROUP CREATE @ g 0;XGROUP CREATE @ h $;XREADGROUP GROUP g c STREAMS @ >"
+        changes = {
+            "value": ("SET @ 1", "SET @ 2"), "type": ("SADD @ 1", "DEL @;RPUSH @ 1"),
+            "order": ("RPUSH @ 1 2", "RPOPLPUSH @ @"), "score": ("ZADD @ 1 a", "ZADD @ 2 a"),
+            "ttl": ("HSET @ a 1", "EXPIRE @ 9000"), "time": ("SET @ 1 PXAT 4000000000000", "PEXPIREAT @ 4000000000001"),
+            "group": (stream, "XGROUP DESTROY @ h"), "position": (stream, "XGROUP SETID @ h 0"),
+            "pending": (stream, "XACK @ g 1-1"), "owner": (stream, "XCLAIM @ g other 0 1-1"),
+            "regrouped": (stream, "XACK @ g 1-1;XCLAIM @ h c 0 1-1 FORCE"), "last": (stream, "XSETID @ 9-9")}
+
+        def run(client: redis.Redis, step: int) -> None:
+            for key, steps in changes.items():
+                for command in steps[step].replace("@", key).split(";"):
+                    client.execute_command(*command.split())
+            client.execute_command("FUNCTION", "LOAD", "REPLACE", library("changed", step))
+
+        for side, added in enumerate(([("missing", "new"), ("missing", "other"), ("function", "added")],
+                                      [("extra", "new"), ("unused_keyspace", "db9"), ("extra_function", "added")])):
+            self.source.flushall()
+            self.source.execute_command("FUNCTION", "FLUSH")
+            run(self.source, 0)
+            self.assertEqual(self.warnings("--replace") + self.warnings("--compare"), [])
+            client = self.clients(0)[side]
+            run(client, 1)
+            client.set("new", 1)
+            client.execute_command("FUNCTION", "LOAD", library("added"))
+            self.clients(9)[side].set("other", 1)
+            expected = sorted([*added, ("function", "changed"), *(("different", key) for key in changes)])
+            self.assertEqual(self.warnings("--compare", status=4), expected)
+            self.assertEqual(self.cluster.command("import", self.url, "--compare", "--json").json()["differences"],
+                             len(expected))
+
+    def test_a_skipped_key_is_a_difference_unless_it_is_accepted(self) -> None:
+        self.source.rpush("jobs", "small", "x" * (9 << 20))
+        self.target.set("rehearsal", 1)
+        self.assertEqual(self.warnings("--follow", "--replace", status=4),
+                         [("too_large", "jobs"), ("unused_keyspace", "default")])
+        self.source.set("kept", 1)
+        self.assertEqual(self.warnings("--follow", "--replace", status=4), [("too_large", "jobs")])
+        self.assertEqual(self.target.keys(), [b"rehearsal"])
+        self.follow(self.url, "--replace", "--ignore", "array,too_large").finish()
+        self.assertEqual(self.warnings("--compare", status=4), self.warnings("--compare", "--ignore", "too_large"))
+        self.follow(f"{self.url}/4").finish()
+        self.assertEqual(self.cluster.command("import", self.url, "--compare", "--ignore", "large").status, 2)
+
+    def test_a_rehearsal_names_the_commands_that_are_missing(self) -> None:
+        for command in ("SET a 1", "MEMORY USAGE a", "SWAPDB 1 2", "MEMORY PURGE"):
+            self.source.execute_command(*command.split())
+        self.assertEqual(self.warnings("--dry-run"),
+                         [("unsupported_command", "memory|purge"), ("unsupported_command", "swapdb")])
+
+    def test_a_scoped_token_copies_no_functions(self) -> None:
+        source, target = self.clients(8)
+        target.set("created", 1)
+        source.set("a", 1)
+        token = self.cluster.succeed("--json", "tokens", "create", "app", "--role", "write", "--keyspace", "db8")
+        options = ("--token", token.json()["token"], "--keyspace", "db8")
+        self.assertEqual(self.warnings(*options, "--replace") + self.warnings(*options, "--compare"), [])
+        source.execute_command("FUNCTION", "LOAD", library("app"))
+        for mode in (["--follow", "--replace"], ["--compare"]):
+            self.assertEqual(self.warnings(*options, *mode, status=4), [("function", "app")])
+
 
 class Following(SourceTest):
     @contextlib.contextmanager
@@ -98,7 +163,7 @@ class Following(SourceTest):
         self.target.set("rehearsal", 1)
         unrelated = self.clients(6)[1]
         unrelated.set("unrelated", 1)
-        follower = self.follow(self.url, "--replace")
+        follower = self.follow(self.url, "--replace", "--ignore", "unused_keyspace")
         self.assertEqual(self.target.keys(), [b"flushed"])
         self.source.flushall()
         fill(self.source, 400)
@@ -111,7 +176,67 @@ class Following(SourceTest):
         follower.finish()
         self.assertEqual(contents(self.target), contents(self.source))
         self.assertEqual((other_target.get("counter"), unrelated.dbsize()), (b"2", 1))
-        self.assertEqual(self.warnings("--compare"), [("unused_keyspace", "db6")])
+        self.assertEqual(self.warnings("--compare", status=4), [("unused_keyspace", "db6")])
+
+    def test_changes_of_functions_arrive_and_spare_other_libraries(self) -> None:
+        self.target.execute_command("FUNCTION", "LOAD", library("unrelated"))
+        self.source.execute_command("FUNCTION", "LOAD", library("restored"))
+        dump = self.source.execute_command("FUNCTION", "DUMP")
+        follower = self.follow(self.url, "--ignore", "extra_function")
+        for words in (("LOAD", library("flushed")), ("FLUSH",), ("RESTORE", dump), ("LOAD", library("deleted")),
+                      ("DELETE", "deleted"), ("LOAD", library("changed")), ("LOAD", "REPLACE", library("changed", 2))):
+            self.source.execute_command("FUNCTION", *words)
+        follower.finish()
+        self.assertEqual([self.target.execute_command("FCALL", name, 0) for name in ("restored", "changed")], [1, 2])
+        self.assertEqual(self.warnings("--compare", status=4), [("extra_function", "unrelated")])
+
+    def start_replica(self) -> tuple[redis.Redis, int]:
+        # A PING that only the import has received would count as a write that the failover has lost.
+        self.source.config_set("repl-ping-replica-period", 3600)
+        scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-redis-"))
+        port = redis_servers.start(self, scratch, "--replicaof", "127.0.0.1", str(self.source_port)).port
+        self.source.incr("counter")
+        replica = self.enterContext(redis.Redis(port=port))
+        cluster.wait_for("the replica has its snapshot", lambda: replica.info()["master_link_status"] == "up")
+        self.source.set("streamed", 1)
+        cluster.wait_for("the replica is in sync", lambda: replica.exists("streamed"))
+        return replica, port
+
+    def test_it_continues_after_a_handover_of_the_source(self) -> None:
+        successor, port = self.start_replica()
+        follower = self.follow()
+        self.source.execute_command("FAILOVER", "TO", "127.0.0.1", port)
+        cluster.wait_for("the replica takes over", lambda: successor.info()["role"] == "master")
+        successor.incr("counter")
+        follower.finish()
+        self.assertEqual(self.target.get("counter"), b"2")
+
+    def test_it_continues_after_a_crash_of_the_source(self) -> None:
+        successor, _ = self.start_replica()
+        follower = self.follow()
+        self.server.process.kill()
+        successor.execute_command("REPLICAOF", "NO", "ONE")
+        successor.incr("counter")
+        follower.finish()
+        self.assertEqual(self.target.get("counter"), b"2")
+
+    def test_it_keeps_the_writes_that_a_failover_of_the_source_has_lost(self) -> None:
+        successor, _ = self.start_replica()
+        follower = self.follow()
+        successor.execute_command("REPLICAOF", "NO", "ONE")
+        self.source.incr("counter")
+        cluster.wait_for("the write is copied", lambda: self.target.get("counter") == b"2")
+        self.server.process.kill()
+        self.assertIn("may have lost writes", follower.await_exit(succeeds=False)["message"])
+        self.assertEqual(self.target.get("counter"), b"2")
+
+    def test_it_stops_if_the_new_primary_refuses_it(self) -> None:
+        scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-redis-"))
+        port = redis_servers.start(self, scratch, "--requirepass", "other").port
+        follower = self.follow()
+        self.source.execute_command("REPLICAOF", "127.0.0.1", port)
+        follower.process.send_signal(signal.SIGUSR1)
+        self.assertRegex(follower.await_exit(succeeds=False)["message"], f"become a replica.*:{port}.*password")
 
     def test_only_the_source_expires_keys_until_the_end(self) -> None:
         self.source.execute_command("DEBUG", "SET-ACTIVE-EXPIRE", 0)

@@ -53,6 +53,10 @@ def fill(client: redis.Redis, size: int) -> None:
         client.pexpireat(key, EXPIRY_MS)
 
 
+def library(name: str, result: int = 1) -> str:
+    return f"#!lua name={name}\nredis.register_function('{name}', function() return {result} end)"
+
+
 def read_stream(client: redis.Redis, key: bytes) -> typing.Any:
     groups = [(group["name"], group["last-delivered-id"], group["consumers"],
                [(pending["message_id"], pending["consumer"], pending["times_delivered"])
@@ -147,7 +151,7 @@ class MigrationTest(test_redis.RedisTest):
     def test_an_import_names_what_it_skips(self) -> None:
         self.source.mset({"kept": 1, "k" * 70000: 1})
         self.source.rpush("huge element", *range(LARGE), b"x" * (9 << 20))
-        self.source.execute_command("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)")
+        self.source.execute_command("FUNCTION", "LOAD", library("long") + " " * (2 << 20))
         self.clients(2)[0].set("elsewhere", 1)
         report = self.cluster.succeed("--json", "import", "-", "--keyspace", "default",
                                       standard_input=pathlib.Path(self.save()).read_bytes()).json()
@@ -207,25 +211,43 @@ class MigrationTest(test_redis.RedisTest):
                        env={**os.environ, "REDISCLI_AUTH": PASSWORD}, check=True, capture_output=True)
         self.assertEqual(contents(self.source), contents(self.target))
 
-    def test_the_manual_moves_all_databases_back(self) -> None:
-        fill(self.target, 20)
+    def test_an_export_replaces_the_contents_of_a_server(self) -> None:
+        fill(self.target, LARGE)
+        self.target.xdel("stream", "4-1")  # a pending entry
+        self.target.pexpireat("stream", EXPIRY_MS)
+        self.target.setbit("bitmap", 70_000_000, 1)
+        self.target.set("far", 1, pxat=10**15)
         source, target = self.clients(3)
         target.hset("third", "a", 1)
-        manual = pathlib.Path(cluster.ROOT, "docs", "import-export.md").read_text(encoding="utf-8")
-        script = manual.split("## Moving back to Redis")[1].split("```sh")[1].split("```")[0]
-        subprocess.run(["sh", "-c", script], cwd=self.scratch, check=True, capture_output=True, env={
-            **os.environ, "PATH": os.path.dirname(cluster.BRUSIO) + ":" + os.environ["PATH"],
-            "BRUSIO_ENDPOINT": f"http://127.0.0.1:{self.cluster.http_port(1)}", "BRUSIO_TOKEN": self.cluster.token,
-            "BRUSIO_URL": f"redis://default:{self.cluster.token}@127.0.0.1:{self.port(1)}",
-            "REDIS_URL": self.url.replace("//:", "//default:")})
-        self.assertEqual((contents(self.source), contents(source)), (contents(self.target), contents(target)))
+        source.set("finished", 1)
+        token = self.cluster.succeed("--json", "tokens", "create", "part", "--role", "read", "--keyspace", "default")
+        self.assertIn("not empty", self.cluster.command("export", self.url).errors)
+        self.assertIn("scoped token",
+                      self.cluster.command("export", self.url, "--replace", "--token", token.json()["token"]).errors)
+        self.cluster.succeed("export", f"{self.url}/0", "--replace")
+        self.assertEqual((self.source.dbsize(), source.keys()), (self.target.dbsize(), [b"finished"]))
+        self.cluster.succeed("export", self.url, "--replace")
+        self.assertTrue((contents(self.source), contents(source)) == (contents(self.target), contents(target)))
+        self.cluster.succeed("import", self.url, "--compare")
+
+    def test_an_export_to_a_server_names_what_is_missing(self) -> None:
+        self.clients(3)[1].set("third", 1)
+        self.cluster.succeed("keyspaces", "create", "unnumbered")
+        self.addCleanup(self.cluster.succeed, "keyspaces", "delete", "unnumbered", "--yes")
+        self.cluster.succeed("put", "a", "1", "--keyspace", "unnumbered")
+        ran = self.cluster.command("export", self.url)
+        self.assertEqual((ran.status, "'unnumbered'" in ran.errors), (4, True), ran)
+        self.cluster.succeed("export", f"{self.url}/9", "--keyspace", "unnumbered")
+        self.assertEqual(self.clients(9)[0].get("a"), b"1")
+        self.source.config_set("maxmemory", 1)
+        self.assertRegex(self.cluster.command("export", self.url, "--replace").errors, "SET third.*OOM.*\n.*incomplete")
 
     def test_an_export_refuses_what_redis_could_not_load(self) -> None:
-        for target in (os.path.join(self.scratch, "dump.rdb"), os.path.join(self.scratch, "all.AOF"), self.url):
-            ran = self.cluster.command("export", target)
-            self.assertEqual((ran.status != 0, "redis-cli --pipe" in ran.errors, "p%40ss" in ran.errors),
-                             (True, True, False), ran)
+        for name in ("dump.rdb", "all.AOF"):
+            self.assertIn("export to its URL", self.cluster.command("export", os.path.join(self.scratch, name)).errors)
         self.assertEqual(os.listdir(self.scratch), [])
+        itself = f"redis://:{self.cluster.token}@127.0.0.1:{self.port(1)}"
+        self.assertIn("is a Brusio node", self.cluster.command("export", itself, "--replace").errors)
 
     def test_small_collections_are_exported_many_at_a_time(self) -> None:
         self.target.hset("hash", "a", 1)

@@ -45,7 +45,7 @@ class SourceTest(test_redis.RedisTest):
         self.target.flushall()
         report = self.cluster.succeed("--json", "import", source, **how).json()
         self.assertEqual((report["keys"], sorted(self.target.keys())), (len(KEYS), sorted(KEYS)))
-        return [warning["code"] for warning in report["warnings"]]
+        return [warning["code"] for warning in report["warnings"] if warning["code"] != "unsupported_command"]
 
     def assert_refused(self, source: str, message: str, **how: typing.Any) -> None:
         self.target.flushall()
@@ -76,6 +76,7 @@ class SourceTest(test_redis.RedisTest):
         self.assertEqual(self.imported(url), ["missing_slots"])
         clients[1].execute_command("CLUSTER", "ADDSLOTS", 16383)
         self.assertEqual(self.imported(url), [])
+        self.assertIn("compared 100 keys", self.cluster.succeed("import", url, "--compare").output)
         clients[0].execute_command("CLUSTER", "SETSLOT", 0, "MIGRATING", clients[1].execute_command("CLUSTER", "MYID"))
         self.assert_refused(url, "resharding")
         servers[0].process.kill()
@@ -110,6 +111,20 @@ class SourceTest(test_redis.RedisTest):
         self.assertEqual(self.imported(url), ["unknown_shards"])
         client.execute_command("ACL", "SETUSER", "replica", "+cluster|nodes")
         self.assertEqual(self.imported(url), [])
+        client.execute_command("ACL", "SETUSER", "replica", "+info", "+scan")
+        self.assertIn("compared 100 keys", self.cluster.succeed("import", url, "--compare").output)
+
+    def test_a_server_that_forbids_replication_is_scanned(self) -> None:
+        """Redis 6 lacks PEXPIRETIME."""
+        hidden = ("SYNC", "PSYNC", "REPLCONF", "CLUSTER", "CONFIG", "PEXPIRETIME", "FUNCTION")
+        server = self.start_filled(*(word for name in hidden for word in ("--rename-command", name, "")))
+        url = f"redis://127.0.0.1:{server.port}"
+        self.connect(server).expire(KEYS[0], 9000)
+        self.assertEqual(self.imported(url), ["unknown_functions", "scanned"])
+        self.assertIn(self.target.ttl(KEYS[0]), range(8000, 9001))
+        self.assertEqual(self.cluster.command("import", url, "--compare").status, 4)
+        self.cluster.succeed("import", url, "--compare", "--ignore", "unknown_functions")
+        self.assertIn("without --follow", self.cluster.command("import", url, "--follow").errors)
 
     def test_a_wrong_url_is_not_printed(self) -> None:
         for url in ("redis+sentinel://:secret@127.0.0.1", "redis://secret:1#2@127.0.0.1", "redis://:secret/1@127.0.0.1",

@@ -6,6 +6,7 @@
 #include "base/utf8.h"
 #include "cli/backup/convergence.h"
 #include "cli/backup/cut.h"
+#include "cli/backup/export_server.h"
 #include "cli/client/kv.h"
 #include "cli/client/redis_url.h"
 #include "cli/client/space.h"
@@ -27,12 +28,14 @@ enum { CONVERGENCE_WAIT_MS = 10000, SHOWN_KEY_BYTES = 60 };
 
 struct dump {
     struct session *session;
+    const char *keyspace;
     struct worker_pool *pool;
     size_t keys_per_job;
     struct buf keys; // the keys for the next job, each with a length prefix
     size_t key_count;
 
     const struct key_format *format;
+    bool is_for_server;
     bool may_be_stale;
     pthread_mutex_t mutex; // guards the fields below
     FILE *file;
@@ -88,8 +91,8 @@ static enum err work_on_keys(struct dump *dump, worker_task *work, struct errmsg
     if (error != ERR_OK)
         return error;
     buf_init(&dump->keys, SIZE_MAX);
-    error = key_pages_walk(&session->client, session_keyspace(session),
-                           session->options.text[OPTION_PREFIX], add_key, dump, detail);
+    error = key_pages_walk(&session->client, dump->keyspace, session->options.text[OPTION_PREFIX],
+                           add_key, dump, detail);
     submit_keys(dump); // worker_pool_finish reports a failure
     enum err work_error = worker_pool_finish(dump->pool, &number, &work_detail);
     if (error == ERR_OK && work_error != ERR_OK) {
@@ -137,7 +140,7 @@ static enum err write_entry(struct dump *dump, struct snapshot_entry entry, stru
 {
     // Cap the expiry time. Redis clients can set times that are too far ahead for the export
     // formats.
-    if (entry.expiry_ms > UTC_TIME_MS_MAX)
+    if (entry.expiry_ms > UTC_TIME_MS_MAX && !dump->is_for_server)
         entry.expiry_ms = UTC_TIME_MS_MAX;
     buf_clear(&dump->text);
     if (entry.type == VALUE_STRING) {
@@ -151,7 +154,8 @@ static enum err write_entry(struct dump *dump, struct snapshot_entry entry, stru
     dump->done += snapshot_entry_chunk(&entry).is_last;
     if (fwrite(dump->text.bytes, 1, dump->text.length, dump->file) == dump->text.length)
         return ERR_OK;
-    return errmsg_set(detail, ERR_IO, "cannot write %.300s: %s", dump->session->words[0],
+    return errmsg_set(detail, ERR_IO, "cannot write %.300s: %s",
+                      dump->is_for_server ? "a temporary file in $TMPDIR" : dump->session->words[0],
                       strerror(errno));
 }
 
@@ -184,8 +188,7 @@ static enum err export_pages(struct dump *dump, struct client *client, struct sl
     buf_init(&entries, ANSWER_BYTES_MAX);
     do {
         buf_clear(&entries);
-        error = values_read_page(client, session_keyspace(dump->session), key, &cursor, &entries,
-                                 detail);
+        error = values_read_page(client, dump->keyspace, key, &cursor, &entries, detail);
         if (error == ERR_OK && (is_alone || cursor.length == 0))
             error = write_entries(dump, buf_slice(&entries), detail);
     } while (error == ERR_OK && is_alone && cursor.length > 0);
@@ -247,8 +250,7 @@ static enum err export_keys(void *context, struct client *client, const struct w
     buf_init(&entries, SIZE_MAX);
     for (unread = keys; error == ERR_OK && cursor_left(&unread) > 0; buf_release(&entries)) {
         keys = unread;
-        error = values_read(client, session_keyspace(dump->session), &unread, &has_route, &entries,
-                            detail);
+        error = values_read(client, dump->keyspace, &unread, &has_route, &entries, detail);
         if (error == ERR_OK)
             error = export_values(dump, client, buf_slice(&entries), &keys, detail);
     }
@@ -290,7 +292,7 @@ static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
 // lacks permission, it reads them page by page.
 static enum err export_large(struct dump *dump, struct errmsg *detail)
 {
-    const char *keyspace = session_keyspace(dump->session);
+    const char *keyspace = dump->keyspace;
     struct cut *cut = NULL;
     if (cut_begin(dump->session, &keyspace, 1, &cut, detail) != ERR_OK)
         return export_large_by_pages(dump, detail);
@@ -316,20 +318,39 @@ static enum err export_all(struct dump *dump, struct errmsg *detail)
 // Waits for recent writes to reach every cluster member, because an optimistic (eventually
 // consistent) keyspace is exported from one node. Returns false if some writes may be missing. A
 // strong keyspace needs no wait; its space_stability request fails.
-static bool await_convergence(struct session *session)
+static bool await_convergence(struct session *session, const char *keyspace)
 {
     struct convergence convergence;
     struct errmsg ignored;
     const struct client *holder;
     json_t *stability = NULL;
-    if (space_stability(&session->client, session_keyspace(session), &stability, &ignored) !=
-        ERR_OK)
+    if (space_stability(&session->client, keyspace, &stability, &ignored) != ERR_OK)
         return true;
     json_decref(stability);
     convergence_init(&convergence, session, CONVERGENCE_WAIT_MS);
-    bool converged = convergence_await(&convergence, session_keyspace(session), &holder);
+    bool converged = convergence_await(&convergence, keyspace, &holder);
     convergence_release(&convergence);
     return converged;
+}
+
+static enum err write_commands(struct session *session, const char *keyspace, FILE *file,
+                               uint64_t *keys, struct errmsg *detail)
+{
+    struct dump dump = {.session = session,
+                        .keyspace = keyspace,
+                        .keys_per_job = VALUES_KEYS_MAX,
+                        .format = &key_format_resp,
+                        .is_for_server = true,
+                        .mutex = PTHREAD_MUTEX_INITIALIZER,
+                        .file = file};
+    if (!await_convergence(session, keyspace))
+        return errmsg_set(detail, ERR_UNAVAILABLE,
+                          "the keyspace '%.64s' is not in sync on all members; stop its writers, "
+                          "and start the nodes that are down",
+                          keyspace);
+    enum err error = export_all(&dump, detail);
+    *keys += dump.done;
+    return error;
 }
 
 enum exit_code export_command(struct session *session)
@@ -338,20 +359,27 @@ enum exit_code export_command(struct session *session)
     struct errmsg detail = {0};
     struct part_file file;
     struct dump dump = {.session = session,
+                        .keyspace = session_keyspace(session),
                         .keys_per_job = VALUES_KEYS_MAX,
                         .format = key_file_format(path),
                         .mutex = PTHREAD_MUTEX_INITIALIZER};
     if (part_file_is_stdout(path) && session->output.json)
         return session_usage(session, "an export to standard output is JSON already; omit --json");
-    if (redis_url_is_url(path) || key_file_is_redis_storage(path))
+    if (options_have(&session->options, OPTION_REPLACE) &&
+        (!redis_url_is_url(path) || options_have(&session->options, OPTION_PREFIX)))
+        return session_usage(
+            session,
+            "--replace needs a URL such as redis://localhost:6379, and does not take --prefix");
+    if (redis_url_is_url(path))
+        return export_server(session, write_commands);
+    if (key_file_is_redis_storage(path))
         return session_usage(session,
-                             "cannot export to a server, an RDB file or an append-only file; to "
-                             "move keys to Redis, export them to keys.resp and run "
-                             "'redis-cli --pipe <keys.resp'");
+                             "cannot export to an RDB file or an append-only file; to move keys to "
+                             "Redis, export to its URL, such as redis://localhost:6379");
     interrupt_init();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {
-        dump.may_be_stale = !await_convergence(session);
+        dump.may_be_stale = !await_convergence(session, dump.keyspace);
         dump.file = file.stream;
         fputs(dump.format->header, dump.file); // part_file_end reports a failure
         error = part_file_end(&file, export_all(&dump, &detail), &detail);
@@ -366,8 +394,7 @@ static enum err delete_key(void *context, struct client *client, const struct wo
 {
     struct dump *dump = context;
     struct cursor keys = remaining_keys(job);
-    enum err error =
-        batch_delete(client, session_keyspace(dump->session), cursor_counted(&keys), detail);
+    enum err error = batch_delete(client, dump->keyspace, cursor_counted(&keys), detail);
     pthread_mutex_lock(&dump->mutex);
     dump->done += error == ERR_OK;
     pthread_mutex_unlock(&dump->mutex);
@@ -377,7 +404,10 @@ static enum err delete_key(void *context, struct client *client, const struct wo
 enum exit_code delete_many(struct session *session)
 {
     struct errmsg detail = {0};
-    struct dump dump = {.session = session, .keys_per_job = 1, .mutex = PTHREAD_MUTEX_INITIALIZER};
+    struct dump dump = {.session = session,
+                        .keyspace = session_keyspace(session),
+                        .keys_per_job = 1,
+                        .mutex = PTHREAD_MUTEX_INITIALIZER};
     const char *prefix = session->options.text[OPTION_PREFIX];
     if (!session_confirm(session, "Delete every key of '%s' that starts with '%s'?",
                          session_keyspace(session), prefix)) {

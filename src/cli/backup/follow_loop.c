@@ -11,6 +11,10 @@
 
 enum { IDLE_MS = 10, QUIET_MS = 250, STATUS_MS = 1000, STATUS_BYTES = 2 * ERRMSG_BYTES_MAX };
 
+// How often a source that has become a replica is asked again, because its failover may be under
+// way.
+enum { SUCCESSOR_ATTEMPTS_MAX = 5 };
+
 #define END_UNKNOWN UINT64_MAX
 
 static atomic_bool is_finishing;
@@ -23,6 +27,7 @@ struct loop {
 
     uint64_t end;    // of the source's stream, when it was last asked
     uint64_t ask_ms; // when to ask again
+    unsigned successor_attempts;
     bool has_caught_up;
     uint64_t writes;        // the follower's count when it last reached `end`
     struct errmsg obstacle; // why the import cannot finish yet
@@ -80,13 +85,20 @@ static void print_status(struct loop *loop)
     fflush(stdout);
 }
 
+static void ask_for_end(struct loop *loop)
+{
+    enum err error = redis_replica_find_end(loop->follower->replica, &loop->end, &loop->obstacle);
+    loop->successor_attempts = error == ERR_FOREIGN ? loop->successor_attempts + 1 : 0;
+    if (error != ERR_OK)
+        loop->ask_ms = interrupt_now_ms() + STATUS_MS;
+}
+
 // Returns true if the follower has reached the end of the stream twice, without a write in between.
 static bool has_everything(struct loop *loop)
 {
     const struct follower *follower = loop->follower;
-    if (loop->end == END_UNKNOWN && interrupt_now_ms() >= loop->ask_ms &&
-        redis_replica_find_end(follower->replica, &loop->end, &loop->obstacle) != ERR_OK)
-        loop->ask_ms = interrupt_now_ms() + STATUS_MS;
+    if (loop->end == END_UNKNOWN && interrupt_now_ms() >= loop->ask_ms)
+        ask_for_end(loop);
     if (follower->position < loop->end)
         return false;
     if (loop->has_caught_up && follower->writes == loop->writes)
@@ -118,6 +130,8 @@ enum err follow_loop_run(struct follower *follower, struct errmsg *detail)
         await_request(&loop, is_idle ? IDLE_MS : 0);
         error = interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted")
                                  : follower_step(follower, detail);
+        if (error == ERR_OK && loop.successor_attempts >= SUCCESSOR_ATTEMPTS_MAX)
+            error = errmsg_set(detail, ERR_FOREIGN, "%s", loop.obstacle.text);
         if (error == ERR_OK && interrupt_now_ms() >= loop.status_ms)
             print_status(&loop);
     }

@@ -166,6 +166,24 @@ static void flush_all(struct follower *follower)
             follow_target_queue_flush(follower->targets[number]);
 }
 
+static enum err take_function(struct follower *follower, const struct stream_command *command,
+                              struct errmsg *detail)
+{
+    struct client *client = &follower->session->client;
+    uint64_t since_ms = interrupt_now_ms();
+    if (!import_functions_replay(follower->functions, command->encoded))
+        return refuse(follower, command, "it is unknown or malformed", detail);
+    follower->commands++;
+    follower->writes++;
+    for (;;) {
+        enum err error =
+            import_functions_copy(follower->functions, client, follower->report, detail);
+        if (!follow_retries(error, since_ms))
+            return error;
+        (void)client_pass_on(client);
+    }
+}
+
 static enum err take_command(struct follower *follower, const struct stream_command *command,
                              struct errmsg *detail)
 {
@@ -179,10 +197,10 @@ static enum err take_command(struct follower *follower, const struct stream_comm
                    : refuse(follower, command, "it is malformed", detail);
     if (spans_databases(follower, command))
         return refuse(follower, command, "commands cannot span databases", detail);
+    if (word_is(command, 0, "function"))
+        return take_function(follower, command, detail);
     if (word_is(command, 0, "flushall"))
         flush_all(follower);
-    else if (word_is(command, 0, "function"))
-        key_report_add(follower->report, KEY_WARNING_FUNCTION, 0, 1);
     else if (!import_databases_include(follower->databases, follower->selected) ||
              word_is(command, 0, "swapdb"))
         key_report_add(follower->report, KEY_WARNING_OTHER_DATABASE, 0, 1);

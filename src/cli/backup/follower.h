@@ -7,12 +7,14 @@
 
 #include "cli/backup/follow_target.h"
 #include "cli/backup/import_databases.h"
+#include "cli/backup/import_functions.h"
 #include "cli/client/redis_replica.h"
 
-// The caller sets the first four members, which are borrowed, and zeroes the rest.
+// The caller sets the first five members, which are borrowed, and zeroes the rest.
 struct follower {
     struct session *session;
     struct import_databases *databases;
+    struct import_functions *functions;
     struct key_report *report;
     struct redis_replica *replica;
 

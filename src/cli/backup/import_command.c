@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "cli/backup/follow_loop.h"
 #include "cli/backup/import_compare.h"
+#include "cli/backup/import_survey.h"
 #include "cli/backup/sorted_batch.h"
 #include "cli/client/redis_url.h"
 #include "cli/keyfile/append_only.h"
@@ -17,6 +18,7 @@
 #include "cli/util/interrupt.h"
 #include "cli/util/progress.h"
 #include "json/members.h"
+#include "model/keyspace.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -27,6 +29,13 @@
 #include <unistd.h>
 
 enum { MESSAGE_BYTES_MAX = 512 };
+
+// What an import keeps when it starts over.
+struct lasting_state {
+    struct import_databases databases;
+    struct import_functions functions;
+    uint64_t ignored; // the kinds of warnings that --ignore names
+};
 
 struct import {
     struct session *session;
@@ -44,13 +53,14 @@ struct import {
     bool is_snapshot;                   // the input is an RDB file
     struct redis_snapshot source;       // describes a download, and has the defaults for a file
     struct import_databases *databases; // borrowed
+    struct import_functions *functions; // borrowed
     struct follower follower;
     // An already expired entry for the file's first collection, empty key or long key. Writing it
     // tests whether the keyspace supports such keys, without storing anything (check_keyspace).
     struct buf probe;
 
-    struct key_report keyspace_warnings;
-    struct key_reader reader; // reinitialized for each pass
+    struct key_report early_warnings; // are printed before the second pass, and begin its report
+    struct key_reader reader;         // reinitialized for each pass
     struct progress progress;
     struct worker_pool *pool;
     struct batch batch;
@@ -59,7 +69,8 @@ struct import {
     _Atomic uint64_t written;
     _Atomic uint64_t existing; // existing keys that --if-absent left unchanged
     struct import_compare *compare;
-    uint64_t differences;
+    uint64_t ignored;
+    bool is_refused; // --follow has not begun, because it would have left differences
 };
 
 static uint64_t wall_clock_ms(void)
@@ -154,6 +165,8 @@ static enum err note_key(void *context, struct key_reader *reader,
     struct import *import = context;
     if (import->is_snapshot) { // an RDB file has no repeated keys
         import->databases->is_wanted[entry->keyspace] = true;
+        if (options_have(&import->session->options, OPTION_KEYSPACE))
+            reader->database = import->source.database = entry->keyspace;
         return ERR_OK;
     }
     bool is_special = entry->type != VALUE_STRING || !key_is_valid(entry->key);
@@ -171,7 +184,12 @@ static enum err check_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
     key_reader_init(reader, import->file, reading_time_ms(import), note_key, import);
+    if (import->databases->takes_one)
+        import->source.database = import->databases->only;
+    CHECK(json_object_clear(import->functions->wanted) == 0);
     reader->input.copy = import->copy;
+    reader->database = import->source.database;
+    reader->libraries = import->functions->wanted;
     enum err error = read_input(import);
     import->bytes = reader->input.bytes_read;
     key_reader_release(reader);
@@ -245,10 +263,6 @@ static enum err check_absent(void *context, struct client *client, const struct 
 static bool submit(struct import *import, const struct snapshot_entry *entry)
 {
     bool ends_key = snapshot_entry_chunk(entry).is_last;
-    if (import->is_snapshot && import->databases->keyspaces[entry->keyspace] == NULL) {
-        key_report_add(&import->reader.report, KEY_WARNING_OTHER_DATABASE, 0, ends_key);
-        return true;
-    }
     import->submitted += ends_key;
     // Only a dry run checks a key's expiry here. In a real import, the server checks it with its
     // own clock.
@@ -276,11 +290,19 @@ static void show_progress(struct import *import)
     progress_step(&import->progress, import->bytes > read ? import->bytes - read : 0);
 }
 
+static enum err fail_changed(struct key_reader *reader)
+{
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "the file has changed while it was being read");
+}
+
 static enum err import_entry(void *context, struct key_reader *reader,
                              const struct snapshot_entry *entry)
 {
     struct import *import = context;
     show_progress(import);
+    if (import->is_snapshot && import->databases->keyspaces[entry->keyspace] == NULL)
+        return fail_changed(reader);
     if (!import->is_snapshot &&
         repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
         key_report_add(&reader->report, KEY_WARNING_REPEATED, reader->line,
@@ -300,7 +322,8 @@ static enum err read_again(struct import *import, key_visit *visit)
         return errmsg_set(&reader->problem, ERR_IO, "cannot read %.300s a second time: %s",
                           import->path, strerror(errno));
     key_reader_init(reader, file, reading_time_ms(import), visit, import);
-    reader->report = import->keyspace_warnings;
+    reader->report = import->early_warnings;
+    reader->database = import->source.database;
     enum err error = read_input(import);
     key_reader_release(reader);
     return error;
@@ -350,7 +373,7 @@ static enum err compare_entry(void *context, struct key_reader *reader,
     const char *keyspace = import->databases->keyspaces[entry->keyspace];
     show_progress(import);
     if (keyspace == NULL)
-        return ERR_OK;
+        return fail_changed(reader);
     import->written = import->submitted += snapshot_entry_chunk(entry).is_last;
     return import_compare_add(import->compare, keyspace, entry, &reader->problem);
 }
@@ -358,14 +381,14 @@ static enum err compare_entry(void *context, struct key_reader *reader,
 static enum err compare_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
-    import->compare = import_compare_new(&import->session->client, &reader->report);
+    import->compare = import_compare_new(&import->session->client, &reader->report,
+                                         import->source.has_inexact_times);
     enum err error = read_again(import, compare_entry);
     for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
         if (import->databases->keyspaces[number] != NULL)
             error = import_compare_finish(import->compare, import->databases->keyspaces[number],
                                           &reader->problem);
     progress_end(&import->progress);
-    import->differences = import_compare_differences(import->compare);
     import_compare_free(import->compare);
     return error == ERR_OK
                ? ERR_OK
@@ -374,14 +397,13 @@ static enum err compare_file(struct import *import, struct errmsg *detail)
 
 // --- the report
 
-static json_t *databases_json(const struct import_databases *databases)
+// Only --follow and --compare promise that both sides are equal.
+static uint64_t count_differences(const struct import *import, const struct key_report *report)
 {
-    json_t *array = json_array();
-    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
-        if (databases->keyspaces[number] != NULL)
-            members_append(array, json_pack("{si,ss}", "database", (int)number, "keyspace",
-                                            databases->keyspaces[number]));
-    return array;
+    uint64_t count = 0;
+    for (size_t i = 0; i < report->count && (import->follows || import->compares); i++)
+        count += key_warning_differences(&report->warnings[i], import->ignored);
+    return count;
 }
 
 static void print_json(const struct import *import, const char *status, struct buf *message)
@@ -411,25 +433,44 @@ static void print_json(const struct import *import, const char *status, struct b
     members_put(object, "dry_run", json_boolean(import->dry_run));
     members_put(object, "warnings", warnings);
     if (import->is_snapshot)
-        members_put(object, "databases", databases_json(import->databases));
+        members_put(object, "databases", import_databases_json(import->databases));
     if (import->follows)
         members_put_number(object, "commands", import->follower.commands);
-    if (import->compares)
-        members_put_number(object, "differences", import->differences);
+    if (import->compares || import->follows)
+        members_put_number(object, "differences", count_differences(import, report));
     output_json(object);
 }
 
-static void print_text(const struct import *import, struct buf *message)
+// A difference is shown with the code that --ignore takes.
+static void print_warnings(const struct import *import, const struct key_report *report,
+                           size_t first)
 {
-    const struct key_report *report = &import->reader.report;
+    struct buf message;
+    buf_init(&message, MESSAGE_BYTES_MAX);
+    for (size_t i = first; i < report->count && !import->session->output.json; i++) {
+        const struct key_warning *warning = &report->warnings[i];
+        buf_clear(&message);
+        key_warning_append(&message, report, warning);
+        if ((import->follows || import->compares) && key_warning_differences(warning, 0) > 0)
+            buf_append_format(&message, " [%s]", key_warning_code(warning));
+        fputs("brusio: warning: ", stderr);
+        output_printable(stderr, buf_slice(&message));
+        fputc('\n', stderr);
+    }
+    buf_release(&message);
+}
+
+static void print_text(const struct import *import)
+{
     uint64_t written = import->written;
     uint64_t existing = import->existing;
-    for (size_t i = 0; i < report->count; i++) {
-        buf_clear(message);
-        key_warning_append(message, report, &report->warnings[i]);
-        fputs("brusio: warning: ", stderr);
-        output_printable(stderr, buf_slice(message));
-        fputc('\n', stderr);
+    uint64_t differences = count_differences(import, &import->reader.report);
+    print_warnings(import, &import->reader.report, import->early_warnings.count);
+    if (import->is_refused) {
+        fputs("brusio: no keys were imported, because the copy would differ from Redis; remove "
+              "the causes, or accept them with --ignore and the codes in brackets\n",
+              stderr);
+        return;
     }
     if (existing > 0)
         fprintf(stderr, "brusio: skipped %" PRIu64 " existing key%s\n", existing,
@@ -442,9 +483,8 @@ static void print_text(const struct import *import, struct buf *message)
            : import->dry_run ? "would import"
                              : "imported",
            written, written == 1 ? "" : "s");
-    if (import->compares)
-        printf(", and found %" PRIu64 " difference%s", import->differences,
-               import->differences == 1 ? "" : "s");
+    if (import->compares || differences > 0)
+        printf(", and found %" PRIu64 " difference%s", differences, differences == 1 ? "" : "s");
     if (import->follower.commands > 0)
         printf(", and applied %" PRIu64 " command%s", import->follower.commands,
                import->follower.commands == 1 ? "" : "s");
@@ -456,15 +496,11 @@ static void print_report(struct import *import, const char *status)
     struct buf message;
     key_report_add(&import->reader.report, KEY_WARNING_EXPIRED, 0,
                    import->submitted - import->written - import->existing);
-    key_report_add(&import->reader.report, KEY_WARNING_MISSING_SLOTS, 0,
-                   import->source.missing_slots);
-    key_report_add(&import->reader.report, KEY_WARNING_UNKNOWN_SHARDS, 0,
-                   import->source.may_be_shard);
     buf_init(&message, MESSAGE_BYTES_MAX);
     if (import->session->output.json)
         print_json(import, status, &message);
     else
-        print_text(import, &message);
+        print_text(import);
     buf_release(&message);
 }
 
@@ -478,14 +514,65 @@ static enum err check_keyspace(struct session *session, struct slice entries, st
     return kv_put_many(&session->client, session_keyspace(session), entries, &written, detail);
 }
 
+static enum err warn_of_source(struct import *import, struct errmsg *detail)
+{
+    const struct redis_snapshot *source = &import->source;
+    struct client *client = &import->session->client;
+    struct key_report *report = &import->early_warnings;
+    key_report_add(report, KEY_WARNING_MISSING_SLOTS, 0, source->missing_slots);
+    key_report_add(report, KEY_WARNING_UNKNOWN_SHARDS, 0, source->may_be_shard);
+    key_report_add(report, KEY_WARNING_UNKNOWN_FUNCTIONS, 0, source->hides_functions);
+    if (import->compares)
+        return ERR_OK;
+    key_report_add(report, KEY_WARNING_SCANNED, 0, source->is_scanned);
+    enum err error =
+        import_survey(client, KEYSPACE_DEFAULT, buf_slice(&source->info), report, detail);
+    // A scoped token must ask in one of its own keyspaces.
+    for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_FORBIDDEN; number++)
+        if (import->databases->keyspaces[number] != NULL)
+            error = import_survey(client, import->databases->keyspaces[number],
+                                  buf_slice(&source->info), report, detail);
+    return error == ERR_FORBIDDEN || error == ERR_INVALID ? ERR_OK : error;
+}
+
+// The reader still has the warnings of the first pass. Finding a difference only at the end would
+// prolong the time for which the application is stopped.
+static bool would_differ(const struct import *import)
+{
+    return import->follows && count_differences(import, &import->early_warnings) +
+                                      count_differences(import, &import->reader.report) >
+                                  0;
+}
+
+static enum err prepare_functions(struct import *import, struct errmsg *detail)
+{
+    struct client *client = &import->session->client;
+    bool wants_equal = import->compares || import->follows ||
+                       options_have(&import->session->options, OPTION_REPLACE);
+    bool knows_all = !import->databases->takes_one && !import->source.hides_functions;
+    unsigned checks = (import->compares ? FUNCTIONS_MISSING : 0u) |
+                      (wants_equal && knows_all ? FUNCTIONS_EXTRA : 0u);
+    enum err error = import_functions_compare(import->functions, client, checks,
+                                              &import->early_warnings, detail);
+    if (error != ERR_OK || import->compares || import->dry_run || would_differ(import))
+        return error;
+    return import_functions_copy(import->functions, client, &import->early_warnings, detail);
+}
+
 static enum err prepare_databases(struct import *import, struct errmsg *detail)
 {
     struct errmsg reason = {""};
     enum err error = import_databases_prepare(import->databases, import->session,
                                               import->source.database, &reason);
     if (error == ERR_OK)
-        error = import_databases_warn(import->databases, import->session,
-                                      &import->keyspace_warnings, &reason);
+        error = import_databases_warn(import->databases, import->session, &import->early_warnings,
+                                      &reason);
+    if (error == ERR_OK)
+        error = warn_of_source(import, &reason);
+    if (error == ERR_OK)
+        error = prepare_functions(import, &reason);
+    if (error == ERR_OK)
+        print_warnings(import, &import->early_warnings, 0);
     if (error == ERR_OK && !import->dry_run && !import->follows)
         error = import_databases_flush(import->databases, &import->session->client, &reason);
     return error == ERR_OK
@@ -499,6 +586,7 @@ static enum err follow(struct import *import, struct errmsg *detail)
     struct errmsg reason = {""};
     follower->session = import->session;
     follower->databases = import->databases;
+    follower->functions = import->functions;
     follower->report = &import->reader.report;
     enum err error = follower_begin(follower, &reason);
     if (error == ERR_OK)
@@ -520,6 +608,14 @@ static enum err follow(struct import *import, struct errmsg *detail)
                           : "The copy is incomplete. To start over, use --replace.");
 }
 
+static void refuse_to_follow(struct import *import)
+{
+    struct key_report report = import->early_warnings;
+    key_report_merge(&report, &import->reader.report);
+    import->reader.report = report;
+    import->reader.report.is_of_snapshot = import->is_refused = true;
+}
+
 static enum err run(struct import *import, struct errmsg *detail)
 {
     enum err error = open_input(import, detail);
@@ -531,7 +627,9 @@ static enum err run(struct import *import, struct errmsg *detail)
         error = check_keyspace(import->session, buf_slice(&import->probe), detail);
     if (error == ERR_OK && import->is_snapshot)
         error = prepare_databases(import, detail);
-    if (error != ERR_OK)
+    if (error == ERR_OK && would_differ(import))
+        refuse_to_follow(import);
+    if (error != ERR_OK || import->is_refused)
         return error;
     if (import->compares)
         return compare_file(import, detail);
@@ -540,31 +638,35 @@ static enum err run(struct import *import, struct errmsg *detail)
 }
 
 // Returns false if the import must start over.
-static bool import_once(struct session *session, struct import_databases *databases,
-                        enum exit_code *code)
+static bool import_once(struct session *session, struct lasting_state *state, enum exit_code *code)
 {
     struct errmsg detail = {0};
     struct import import = {.session = session,
                             .path = session->words[0],
                             .source = {.count = 1, .database = -1},
-                            .databases = databases,
+                            .databases = &state->databases,
+                            .functions = &state->functions,
+                            .ignored = state->ignored,
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
                             .dry_run = options_have(&session->options, OPTION_DRY_RUN),
                             .follows = options_have(&session->options, OPTION_FOLLOW),
                             .compares = options_have(&session->options, OPTION_COMPARE)};
+    import.source.prefers_scan = import.compares;
+    buf_init(&import.source.info, SIZE_MAX);
     buf_init(&import.probe, SIZE_MAX);
     enum err error = run(&import, &detail);
     redis_replica_close(import.follower.replica);
     repeated_keys_release(&import.repeated);
     buf_release(&import.probe);
+    buf_release(&import.source.info);
     if (import.copy != NULL)
         fclose(import.copy);
     if (import.file != NULL && import.file != stdin)
         fclose(import.file);
     if (error == ERR_OK)
-        print_report(&import, "success");
+        print_report(&import, import.is_refused ? "refused" : "success");
     *code = error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
-    if (*code == EXIT_CODE_OK && import.differences > 0)
+    if (*code == EXIT_CODE_OK && count_differences(&import, &import.reader.report) > 0)
         *code = EXIT_CODE_CONDITION;
     return !import.follows || error != ERR_MISMATCH;
 }
@@ -572,7 +674,7 @@ static bool import_once(struct session *session, struct import_databases *databa
 enum exit_code import_command(struct session *session)
 {
     const struct options *options = &session->options;
-    struct import_databases databases = {0};
+    struct lasting_state state = {0};
     enum exit_code code = EXIT_CODE_OK;
     bool follows = options_have(options, OPTION_FOLLOW);
     bool compares = options_have(options, OPTION_COMPARE);
@@ -582,10 +684,18 @@ enum exit_code import_command(struct session *session)
         return session_usage(session, "--compare changes nothing, so it does not take --replace");
     if (follows && !redis_url_is_url(session->words[0]))
         return session_usage(session, "--follow needs a URL such as redis://localhost:6379");
+    if (options_have(options, OPTION_IGNORE) && !follows && !compares)
+        return session_usage(session, "--ignore needs --follow or --compare");
+    if (options_have(options, OPTION_IGNORE) &&
+        !key_warning_parse_differences(options->text[OPTION_IGNORE], &state.ignored))
+        return session_usage(session, "--ignore takes the codes that the warnings show in "
+                                      "brackets, such as too_large,unused_keyspace");
     if (follows)
         follow_loop_catch_signal();
-    while (!import_once(session, &databases, &code))
+    import_functions_init(&state.functions);
+    while (!import_once(session, &state, &code))
         continue;
-    import_databases_release(&databases);
+    import_functions_release(&state.functions);
+    import_databases_release(&state.databases);
     return code;
 }

@@ -2,14 +2,14 @@
 
 #include "base/check.h"
 #include "cli/client/values.h"
+#include "cli/keyfile/element_decoder.h"
 #include "cli/session/key_pages.h"
 #include "redis_format/hyperloglog.h"
 
 #include <stdlib.h>
 #include <time.h>
 
-// The parts of a stream's chunks (core/tree/stream.h).
-enum { PART_ENTRIES = 0, PART_GROUPS = 1, PART_PENDING = 3 };
+enum { INEXACT_MS = 1000 };
 
 struct expected {
     uint64_t digest;
@@ -19,7 +19,9 @@ struct expected {
 struct import_compare {
     struct client *client;
     struct key_report *report;
-    uint64_t differences;
+    uint64_t tolerance_ms;
+    struct element_decoder input_stream;
+    struct element_decoder stored_stream;
     uint64_t digest;   // of the chunks so far of the input's current key
     struct buf hashes; // of all keys of the input, each with its keyspace
 
@@ -33,51 +35,36 @@ struct import_compare {
 
 // --- digests, whose sum over a key's entries does not depend on the division into chunks
 
-static struct slice read_varints(struct cursor *in, unsigned count)
+static uint64_t digest_of_stream(struct element_decoder *decoder,
+                                 const struct snapshot_entry *entry)
 {
-    const uint8_t *start = in->next;
-    for (unsigned i = 0; i < count; i++)
-        (void)cursor_varint(in);
-    return slice_of(start, (size_t)(in->next - start));
-}
-
-// Leaves out the numbers of groups and consumers, which depend on the order of their creation.
-static uint64_t digest_of_stream_item(const struct chunk_item *item)
-{
-    struct cursor key = cursor_of(item->key);
-    struct cursor value = cursor_of(item->value);
-    switch (item->part) {
-    case PART_ENTRIES:
-        return hash64(item->value, hash64(item->key, item->part));
-    case PART_GROUPS: // the name and the last delivered ID
-        (void)read_varints(&value, 1);
-        return hash64(read_varints(&value, 2), hash64(item->key, item->part));
-    case PART_PENDING: // the ID and the consumer's name
-        (void)cursor_u64_be(&key);
-        (void)read_varints(&value, 3);
-        return hash64(cursor_bytes(&value, cursor_left(&value)),
-                      hash64(cursor_bytes(&key, cursor_left(&key)), item->part));
-    case CHUNK_METADATA: // the last ID
-        return hash64(read_varints(&value, 2), item->part);
-    default:
-        return 0;
+    // The parts of an element that come after these are times and counters.
+    static const unsigned compared_parts[ELEMENT_KINDS] = {[ELEMENT_STREAM_ENTRY] = 2,
+                                                           [ELEMENT_STREAM_GROUP] = 2,
+                                                           [ELEMENT_STREAM_PENDING] = 3,
+                                                           [ELEMENT_STREAM_STATE] = 1};
+    uint64_t sum = 0;
+    element_decoder_open(decoder, entry);
+    for (struct element element; element_decoder_next(decoder, &element);) {
+        uint64_t hash = 0;
+        for (unsigned i = 0; i < compared_parts[element.kind]; i++)
+            hash = hash64(element.parts[i], hash + element.kind);
+        sum += hash;
     }
-}
-
-static uint64_t digest_of(const struct snapshot_entry *entry)
-{
-    if (entry->type == VALUE_STRING && hyperloglog_is_valid(entry->value)) {
-        struct hyperloglog counter = {0};
-        if (hyperloglog_merge(&counter, entry->value))
-            return hash64(slice_of(counter.registers, sizeof counter.registers), entry->expiry_ms);
-    }
-    if (entry->type != VALUE_STREAM)
-        return snapshot_entry_summand(entry).low;
-    struct cursor in = cursor_of(entry->value);
-    uint64_t sum = chunk_read_header(&in).is_last ? entry->expiry_ms : 0;
-    for (struct chunk_item item; chunk_next_item(&in, &item);)
-        sum += digest_of_stream_item(&item);
     return sum;
+}
+
+// Leaves out the key's expiry time.
+static uint64_t digest_of(struct element_decoder *decoder, struct snapshot_entry entry)
+{
+    if (entry.type == VALUE_STRING && hyperloglog_is_valid(entry.value)) {
+        struct hyperloglog counter = {0};
+        if (hyperloglog_merge(&counter, entry.value))
+            return hash64(slice_of(counter.registers, sizeof counter.registers), 0);
+    }
+    entry.expiry_ms = 0;
+    return entry.type == VALUE_STREAM ? digest_of_stream(decoder, &entry)
+                                      : snapshot_entry_summand(&entry).low;
 }
 
 // --- the keys of the input
@@ -86,9 +73,11 @@ struct stored {
     bool exists;
     bool is_omitted;
     uint64_t digest;
+    uint64_t expiry_ms;
 };
 
-static void add_stored(struct stored *stored, struct slice entries, struct slice key)
+static void add_stored(struct import_compare *compare, struct stored *stored, struct slice entries,
+                       struct slice key)
 {
     struct cursor in = cursor_of(entries);
     for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);) {
@@ -96,13 +85,14 @@ static void add_stored(struct stored *stored, struct slice entries, struct slice
             continue;
         stored->exists = true;
         stored->is_omitted = entry.type == VALUES_TYPE_OMITTED;
-        stored->digest += digest_of(&entry);
+        stored->digest += digest_of(&compare->stored_stream, entry);
+        stored->expiry_ms = entry.expiry_ms;
     }
 }
 
 // A key that changes between two pages is left with a wrong digest.
-static enum err read_pages(const struct import_compare *compare, struct slice key,
-                           struct stored *out, struct errmsg *detail)
+static enum err read_pages(struct import_compare *compare, struct slice key, struct stored *out,
+                           struct errmsg *detail)
 {
     struct buf cursor;
     struct buf entries;
@@ -114,18 +104,19 @@ static enum err read_pages(const struct import_compare *compare, struct slice ke
         buf_clear(&entries);
         error =
             values_read_page(compare->client, compare->keyspace, key, &cursor, &entries, detail);
-        add_stored(out, buf_slice(&entries), key);
+        add_stored(compare, out, buf_slice(&entries), key);
     } while (error == ERR_OK && cursor.length > 0);
     buf_release(&cursor);
     buf_release(&entries);
     return error == ERR_MISMATCH ? ERR_OK : error;
 }
 
-static void note_difference(struct import_compare *compare, enum key_warning_kind kind,
-                            struct slice key)
+static bool is_equal(const struct import_compare *compare, struct expected expected,
+                     struct stored stored)
 {
-    compare->differences++;
-    key_report_key(compare->report, kind, key);
+    return stored.digest == expected.digest &&
+           stored.expiry_ms <= expected.expiry_ms + compare->tolerance_ms &&
+           expected.expiry_ms <= stored.expiry_ms + compare->tolerance_ms;
 }
 
 static enum err check_key(struct import_compare *compare, struct slice key,
@@ -134,9 +125,9 @@ static enum err check_key(struct import_compare *compare, struct slice key,
     enum err error = stored.is_omitted ? read_pages(compare, key, &stored, detail) : ERR_OK;
     bool has_expired = expected.expiry_ms != 0 && expected.expiry_ms / 1000 <= (uint64_t)time(NULL);
     if (!stored.exists && !has_expired)
-        note_difference(compare, KEY_WARNING_MISSING, key);
-    else if (stored.exists && stored.digest != expected.digest)
-        note_difference(compare, KEY_WARNING_DIFFERENT, key);
+        key_report_key(compare->report, KEY_WARNING_MISSING, key);
+    else if (stored.exists && !is_equal(compare, expected, stored))
+        key_report_key(compare->report, KEY_WARNING_DIFFERENT, key);
     return error;
 }
 
@@ -154,13 +145,14 @@ static enum err check_queued(struct import_compare *compare, struct errmsg *deta
         while (error == ERR_OK && unchecked.next < unread.next) {
             struct slice key = cursor_counted(&unchecked);
             struct stored stored = {0};
-            add_stored(&stored, buf_slice(&entries), key);
+            add_stored(compare, &stored, buf_slice(&entries), key);
             error = check_key(compare, key, *expected++, stored, detail);
         }
         buf_release(&entries);
     }
     buf_clear(&compare->keys);
     compare->count = 0;
+    compare->has_route = true; // a missing keyspace also causes a 404 reply
     return error;
 }
 
@@ -176,7 +168,8 @@ enum err import_compare_add(struct import_compare *compare, const char *keyspace
     bool is_due = keyspace != compare->keyspace || compare->count == VALUES_KEYS_MAX;
     enum err error = is_due ? check_queued(compare, detail) : ERR_OK;
     compare->keyspace = keyspace;
-    compare->digest = (chunk.position > 0 ? compare->digest : 0) + digest_of(entry);
+    compare->digest =
+        (chunk.position > 0 ? compare->digest : 0) + digest_of(&compare->input_stream, *entry);
     if (error != ERR_OK || !chunk.is_last)
         return error;
     const struct expected expected = {compare->digest, entry->expiry_ms};
@@ -204,7 +197,7 @@ static bool check_listed(void *context, struct slice key)
     size_t count = compare->hashes.length / sizeof hash;
     if (count == 0 ||
         bsearch(&hash, compare->hashes.bytes, count, sizeof hash, order_hashes) == NULL)
-        note_difference(compare, KEY_WARNING_EXTRA, key);
+        key_report_key(compare->report, KEY_WARNING_EXTRA, key);
     return true;
 }
 
@@ -216,15 +209,22 @@ enum err import_compare_finish(struct import_compare *compare, const char *keysp
     if (compare->hashes.length > 0)
         qsort(compare->hashes.bytes, compare->hashes.length / sizeof(uint64_t), sizeof(uint64_t),
               order_hashes);
-    return error == ERR_OK
-               ? key_pages_walk(compare->client, keyspace, NULL, check_listed, compare, detail)
-               : error;
+    if (error != ERR_OK)
+        return error;
+    error = key_pages_walk(compare->client, keyspace, NULL, check_listed, compare, detail);
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // a missing keyspace has no keys
 }
 
-struct import_compare *import_compare_new(struct client *client, struct key_report *report)
+struct import_compare *import_compare_new(struct client *client, struct key_report *report,
+                                          bool has_inexact_times)
 {
     struct import_compare *compare = memory_new(sizeof *compare);
-    *compare = (struct import_compare){.client = client, .report = report, .has_route = true};
+    *compare = (struct import_compare){.client = client,
+                                       .report = report,
+                                       .tolerance_ms = has_inexact_times ? INEXACT_MS : 0,
+                                       .has_route = true};
+    element_decoder_init(&compare->input_stream);
+    element_decoder_init(&compare->stored_stream);
     buf_init(&compare->hashes, SIZE_MAX);
     buf_init(&compare->keys, SIZE_MAX);
     return compare;
@@ -234,10 +234,7 @@ void import_compare_free(struct import_compare *compare)
 {
     buf_release(&compare->hashes);
     buf_release(&compare->keys);
+    element_decoder_release(&compare->input_stream);
+    element_decoder_release(&compare->stored_stream);
     free(compare);
-}
-
-uint64_t import_compare_differences(const struct import_compare *compare)
-{
-    return compare->differences;
 }

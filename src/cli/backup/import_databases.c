@@ -5,6 +5,8 @@
 #include "cli/client/call.h"
 #include "cli/client/keyspace_list.h"
 #include "cli/session/key_pages.h"
+#include "cli/util/omissions.h"
+#include "json/members.h"
 #include "model/database.h"
 #include "redis_format/resp.h"
 
@@ -153,14 +155,6 @@ static enum err confirm(const struct import_databases *databases, const struct s
     return is_confirmed ? ERR_OK : errmsg_set(detail, ERR_INVALID, "the import was canceled");
 }
 
-static int64_t first_wanted(const struct import_databases *databases)
-{
-    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
-        if (databases->is_wanted[number])
-            return number;
-    return 0;
-}
-
 enum err import_databases_prepare(struct import_databases *databases, struct session *session,
                                   int64_t only, struct errmsg *detail)
 {
@@ -169,8 +163,9 @@ enum err import_databases_prepare(struct import_databases *databases, struct ses
     if (databases->takes_one)
         return ERR_OK;
     if (only < 0 && options_have(&session->options, OPTION_KEYSPACE))
-        only = first_wanted(databases);
+        only = 0;
     databases->takes_one = only >= 0;
+    databases->only = only;
     databases->is_prepared = true;
     for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
         if ((only >= 0 ? number == only : databases->is_wanted[number]) &&
@@ -226,6 +221,58 @@ enum err import_databases_warn(const struct import_databases *databases, struct 
     return databases->takes_one || (session->options.given & wants_equal) == 0
                ? ERR_OK
                : warn_of_unused(databases, session, report, detail);
+}
+
+// Returns false if no database corresponds to the keyspace.
+static bool assign_number(struct import_databases *databases, const struct session *session,
+                          const struct keyspace_list *list, const char *keyspace)
+{
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++) {
+        char *name = name_keyspace(session, list, number);
+        if (strcmp(name, keyspace) == 0) {
+            databases->keyspaces[number] = name;
+            return true;
+        }
+        free(name);
+    }
+    return false;
+}
+
+enum err import_databases_find(struct import_databases *databases, struct session *session,
+                               int64_t only, json_t *omissions, struct errmsg *detail)
+{
+    struct keyspace_list list;
+    if (only >= RDB_DATABASES_MAX)
+        return errmsg_set(detail, ERR_INVALID, "the database number must be below %u",
+                          RDB_DATABASES_MAX);
+    keyspace_list_init(&list);
+    enum err error = keyspace_list_fetch(&list, &session->client, detail);
+    databases->takes_one = only >= 0;
+    if (only >= 0)
+        databases->keyspaces[only] = name_keyspace(session, &list, (unsigned)only);
+    for (size_t i = 0; only < 0 && i < list.count && error == ERR_OK; i++) {
+        const struct keyspace_entry *entry = &list.entries[i];
+        bool has_keys = false;
+        if (!entry->is_family && !keyspace_is_reserved(entry->name))
+            error = find_key(&session->client, entry->name, &has_keys, detail);
+        if (has_keys && !assign_number(databases, session, &list, entry->name))
+            omissions_add(
+                omissions,
+                "the keyspace '%s'; export it with --keyspace to a URL that has a database number",
+                entry->name);
+    }
+    keyspace_list_release(&list);
+    return error;
+}
+
+json_t *import_databases_json(const struct import_databases *databases)
+{
+    json_t *array = json_array();
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
+        if (databases->keyspaces[number] != NULL)
+            members_append(array, json_pack("{si,ss}", "database", (int)number, "keyspace",
+                                            databases->keyspaces[number]));
+    return array;
 }
 
 void import_databases_release(struct import_databases *databases)

@@ -16,6 +16,7 @@ struct import_databases {
     bool is_replaced[RDB_DATABASES_MAX];  // the keyspace is emptied first
     bool has_old_keys[RDB_DATABASES_MAX]; // the keyspace has keys that stay
     bool takes_one;
+    int64_t only;     // that one, after import_databases_prepare
     bool is_prepared; // a further snapshot of the same server keeps the keyspaces
 };
 
@@ -42,6 +43,15 @@ WARN_UNUSED enum err import_databases_flush(const struct import_databases *datab
 WARN_UNUSED enum err import_databases_warn(const struct import_databases *databases,
                                            struct session *session, struct key_report *report,
                                            struct errmsg *detail);
+
+// For an export: finds the keyspaces that have keys, or that of the database `only` unless that is
+// negative. Adds those that correspond to no database to `omissions` (cli/util/omissions.h).
+WARN_UNUSED enum err import_databases_find(struct import_databases *databases,
+                                           struct session *session, int64_t only, json_t *omissions,
+                                           struct errmsg *detail);
+
+// Returns a new array of the databases and their keyspaces.
+json_t *import_databases_json(const struct import_databases *databases);
 
 void import_databases_release(struct import_databases *databases);
 

@@ -60,3 +60,25 @@ enum err call_run(struct client *client, const char *keyspace, struct slice comm
     answer_release(&answer);
     return error;
 }
+
+enum err call_ask(struct client *client, const char *keyspace, const struct slice *words,
+                  size_t count, struct buf *out, struct errmsg *detail)
+{
+    struct buf command;
+    struct answer answer;
+    buf_init(&command, SIZE_MAX);
+    answer_init(&answer);
+    resp_append_words(&command, words, count);
+    enum err error =
+        call_send(client, keyspace, buf_slice(&command), CALL_IDEMPOTENT, &answer, detail);
+    struct slice reply = buf_slice(&answer.body);
+    if (error == ERR_OK)
+        error = read_reply(reply, detail);
+    if (error == ERR_OK && out != NULL) {
+        buf_clear(out);
+        buf_append_slice(out, resp_next(&reply).text);
+    }
+    answer_release(&answer);
+    buf_release(&command);
+    return error;
+}

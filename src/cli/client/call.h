@@ -17,6 +17,12 @@ WARN_UNUSED enum err call_send(struct client *client, const char *keyspace, stru
 WARN_UNUSED enum err call_run(struct client *client, const char *keyspace, struct slice command,
                               unsigned flags, struct errmsg *detail);
 
+// Like call_run, for an idempotent command that is given as words. Replaces the contents of `out`
+// with the text of the reply, unless it is NULL.
+WARN_UNUSED enum err call_ask(struct client *client, const char *keyspace,
+                              const struct slice *words, size_t count, struct buf *out,
+                              struct errmsg *detail);
+
 // Returns the code for the text of an error reply, and copies the text to `detail`.
 enum err call_error_of(struct slice text, struct errmsg *detail);
 

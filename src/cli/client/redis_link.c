@@ -6,6 +6,7 @@
 #include "redis_format/resp.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
 
@@ -17,16 +18,21 @@ enum {
     POLL_MS = 100,
     RECEIVE_BYTES = 64 << 10,
     LINE_BYTES_MAX = 4096,
-    TEXT_BYTES_MAX = 16 << 20,
+    INFO_BYTES_MAX = 16 << 20,
     END_MARK_BYTES = 40,
 };
+
+static uint8_t printable(uint8_t byte)
+{
+    return byte < ' ' || byte > '~' ? '?' : byte;
+}
 
 // --- the connection
 
 enum err redis_link_fail(const struct redis_link *link, enum err error, const char *reason)
 {
-    return errmsg_set(link->detail, error, "cannot import from the Redis server %.106s: %.340s",
-                      link->address, reason);
+    return errmsg_set(link->detail, error, "cannot %s the Redis server %.106s: %.340s",
+                      link->exports ? "export to" : "import from", link->address, reason);
 }
 
 // With TLS 1.3, a server rejects a client only after the client has finished its handshake.
@@ -97,9 +103,16 @@ enum err redis_link_receive(struct redis_link *link)
 
 // --- commands
 
+static void drop_lent(struct redis_link *link)
+{
+    buf_consume(&link->received, link->lent);
+    link->lent = 0;
+}
+
 enum err redis_link_read_line(struct redis_link *link)
 {
     struct buf *line = &link->line;
+    drop_lent(link);
     buf_clear(line);
     while (!line->overflown) {
         if (link->received.length == 0) {
@@ -113,7 +126,7 @@ enum err redis_link_read_line(struct redis_link *link)
         if (byte == '\n' && line->length > 0)
             break;
         if (byte != '\r' && byte != '\n')
-            buf_append_u8(line, byte < ' ' || byte > '~' ? '?' : byte);
+            buf_append_u8(line, printable(byte));
     }
     buf_append_u8(line, 0);
     if (line->overflown || strchr("+-$", line->bytes[0]) == NULL)
@@ -121,19 +134,89 @@ enum err redis_link_read_line(struct redis_link *link)
     return ERR_OK;
 }
 
+enum err redis_link_write(struct redis_link *link, struct slice commands)
+{
+    enum err error = ERR_OK;
+    while (error == ERR_OK && commands.length > 0) {
+        size_t sent = 0;
+        CURLcode code = curl_easy_send(link->curl, commands.bytes, commands.length, &sent);
+        commands = slice_of(commands.bytes + sent, commands.length - sent);
+        error = await_socket(link, code, POLLOUT);
+    }
+    return error;
+}
+
 enum err redis_link_send(struct redis_link *link, const char *const *words, size_t count)
 {
     struct buf command;
-    enum err error = ERR_OK;
     buf_init(&command, SIZE_MAX);
     resp_append_command(&command, words, count);
-    while (error == ERR_OK && command.length > 0) {
-        size_t sent = 0;
-        CURLcode code = curl_easy_send(link->curl, command.bytes, command.length, &sent);
-        buf_consume(&command, sent);
-        error = await_socket(link, code, POLLOUT);
-    }
+    enum err error = redis_link_write(link, buf_slice(&command));
     buf_release(&command);
+    return error;
+}
+
+static enum err check_value(struct redis_link *link, struct slice reply)
+{
+    if (reply.bytes[0] != RESP_ERROR)
+        return ERR_OK;
+    buf_clear(&link->line);
+    for (size_t i = 0; reply.bytes[i] != '\r' && i + 1 < LINE_BYTES_MAX; i++)
+        buf_append_u8(&link->line, printable(reply.bytes[i]));
+    buf_append_u8(&link->line, 0);
+    (void)redis_link_fail_refused(link, NULL);
+    return ERR_FORBIDDEN;
+}
+
+enum err redis_link_read_value(struct redis_link *link, struct slice *reply)
+{
+    for (;;) {
+        struct slice in = buf_slice(&link->received);
+        if (link->lent > 0)
+            in = slice_of(in.bytes + link->lent, in.length - link->lent);
+        enum resp_state state = resp_read_value(&in, reply);
+        if (state == RESP_MALFORMED)
+            return redis_link_fail(link, ERR_NETWORK, "the reply is not in the Redis protocol");
+        if (state == RESP_COMPLETE) {
+            link->lent += reply->length;
+            return check_value(link, *reply);
+        }
+        if (link->lent > 0)
+            drop_lent(link);
+        enum err error = redis_link_receive(link);
+        if (error != ERR_OK)
+            return error;
+    }
+}
+
+enum err redis_link_ask(struct redis_link *link, const char *const *words, size_t count,
+                        struct slice *reply)
+{
+    enum err error = redis_link_send(link, words, count);
+    return error == ERR_OK ? redis_link_read_value(link, reply) : error;
+}
+
+// A server with only one database may not know SELECT at all.
+enum err redis_link_select(struct redis_link *link, uint64_t database)
+{
+    char number[INTEGER_TEXT_BYTES_MAX + 1];
+    struct slice reply;
+    if (database == link->database)
+        return ERR_OK;
+    snprintf(number, sizeof number, "%" PRIu64, database);
+    enum err error = redis_link_ask(link, (const char *const[]){"SELECT", number}, 2, &reply);
+    if (error == ERR_OK)
+        link->database = database;
+    return error;
+}
+
+enum err redis_link_ask_info(struct redis_link *link)
+{
+    struct slice reply = {0};
+    enum err error = redis_link_ask(link, (const char *const[]){"INFO", "all"}, 2, &reply);
+    buf_clear(&link->info);
+    if (error == ERR_OK)
+        buf_append_slice(&link->info, resp_next(&reply).text);
     return error;
 }
 
@@ -170,23 +253,6 @@ bool redis_link_replied(const struct redis_link *link, const char *start)
     return slice_begins(buf_slice(&link->line), slice_of_text(start));
 }
 
-enum err redis_link_read_text(struct redis_link *link)
-{
-    int64_t length = 0;
-    enum err error = ERR_OK;
-    if (!integer_read(slice_of_text((const char *)link->line.bytes + 1), &length) || length < 0 ||
-        length > TEXT_BYTES_MAX)
-        return redis_link_fail(link, ERR_NETWORK, "a reply is malformed");
-    while (error == ERR_OK && link->received.length < (size_t)length)
-        error = redis_link_receive(link);
-    if (error == ERR_OK) {
-        buf_clear(&link->text);
-        buf_append(&link->text, link->received.bytes, (size_t)length);
-        buf_consume(&link->received, (size_t)length);
-    }
-    return error;
-}
-
 enum err redis_link_fail_refused(const struct redis_link *link, const char *advice)
 {
     char reason[ERRMSG_BYTES_MAX];
@@ -194,9 +260,20 @@ enum err redis_link_fail_refused(const struct redis_link *link, const char *advi
         return redis_link_fail(
             link, ERR_INVALID,
             "the server needs a password; set REDISCLI_AUTH, or put it in the URL");
-    snprintf(reason, sizeof reason, "it replied \"%.200s\"; %.200s",
-             (const char *)link->line.bytes + 1, advice);
+    snprintf(reason, sizeof reason, "it replied \"%.200s\"%s%.200s",
+             (const char *)link->line.bytes + 1, advice != NULL ? "; " : "",
+             advice != NULL ? advice : "");
     return redis_link_fail(link, ERR_INVALID, reason);
+}
+
+void redis_link_set_address(struct redis_link *link, struct slice host, struct slice port)
+{
+    bool is_ipv6 = host.length > 0 && memchr(host.bytes, ':', host.length) != NULL;
+    snprintf(link->address, sizeof link->address, is_ipv6 ? "[%.*s]:%.*s" : "%.*s:%.*s",
+             (int)host.length, (const char *)host.bytes, (int)port.length,
+             (const char *)port.bytes);
+    for (char *at = link->address; *at != '\0'; at++)
+        *at = (char)printable((uint8_t)*at);
 }
 
 enum err redis_link_open(struct redis_link *link)
@@ -207,7 +284,7 @@ enum err redis_link_open(struct redis_link *link)
                  url->port != NULL ? url->port : "6379");
     buf_init(&link->received, SIZE_MAX);
     buf_init(&link->line, LINE_BYTES_MAX);
-    buf_init(&link->text, TEXT_BYTES_MAX);
+    buf_init(&link->info, INFO_BYTES_MAX);
     enum err error = connect_to_server(link);
     return error == ERR_OK ? authenticate(link) : error;
 }
@@ -217,21 +294,28 @@ void redis_link_close(struct redis_link *link)
     curl_easy_cleanup(link->curl);
     buf_release(&link->received);
     buf_release(&link->line);
-    buf_release(&link->text);
-    *link = (struct redis_link){.url = link->url, .detail = link->detail};
+    buf_release(&link->info);
+    struct redis_link closed = {.url = link->url, .detail = link->detail, .exports = link->exports};
+    memcpy(closed.address, link->address, sizeof closed.address);
+    *link = closed;
 }
 
 // --- the snapshot
 
+enum err redis_link_save(const struct redis_link *link, FILE *file, struct slice bytes)
+{
+    if (bytes.length == 0 || fwrite(bytes.bytes, 1, bytes.length, file) == bytes.length)
+        return ERR_OK;
+    return errmsg_set(link->detail, ERR_IO,
+                      "cannot write the snapshot to a temporary file in $TMPDIR: %s",
+                      strerror(errno));
+}
+
 static enum err save(struct redis_link *link, FILE *file, size_t length)
 {
-    if (length > 0 &&
-        (fwrite(link->received.bytes, 1, length, file) != length || fflush(file) != 0))
-        return errmsg_set(link->detail, ERR_IO,
-                          "cannot write the snapshot to a temporary file in $TMPDIR: %s",
-                          strerror(errno));
+    enum err error = redis_link_save(link, file, slice_of(link->received.bytes, length));
     buf_consume(&link->received, length);
-    return ERR_OK;
+    return error;
 }
 
 static enum err copy_counted(struct redis_link *link, FILE *file, uint64_t left,

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/integer.h"
+#include "cli/client/redis_info.h"
 #include "cli/client/redis_link.h"
 #include "cli/util/file.h"
 #include "cli/util/interrupt.h"
@@ -23,7 +24,9 @@ enum {
     FREED_BYTES = 16 << 20, // the temporary file's space is freed in steps of this size
 };
 
-#define PERMISSIONS "--follow needs the commands INFO, PSYNC and REPLCONF"
+#define PERMISSIONS                                                                                \
+    "--follow needs the commands INFO, PSYNC and REPLCONF; if the provider forbids them, "         \
+    "stop the application, and import without --follow"
 
 struct redis_replica {
     struct redis_url url;
@@ -33,8 +36,11 @@ struct redis_replica {
     bool has_thread;
     pthread_t thread;
 
+    struct buf info; // of the primary at the snapshot, which lists its replicas
+
     pthread_mutex_t id_mutex;
-    char id[ID_BYTES + 1]; // of the primary's history; only the thread changes it
+    char address[REDIS_ADDRESS_BYTES]; // of the server that sends the stream; changes with `id`
+    char id[ID_BYTES + 1];             // of the primary's history; only the thread changes it
     _Atomic uint64_t received;
     _Atomic uint64_t acknowledged;
     _Atomic bool is_connected;
@@ -48,61 +54,81 @@ struct redis_replica {
 
 // --- INFO
 
-static enum err ask_info(struct redis_link *link)
+// Connects to `link->address`, and reads the server's INFO.
+static enum err reopen(struct redis_link *link)
 {
-    enum err error = redis_link_call(link, (const char *const[]){"INFO"}, 1);
-    if (error != ERR_OK)
-        return error;
-    return redis_link_replied(link, "$") ? redis_link_read_text(link)
-                                         : redis_link_fail_refused(link, PERMISSIONS);
+    redis_link_close(link);
+    enum err error = redis_link_open(link);
+    if (error == ERR_OK)
+        error = redis_link_ask_info(link);
+    return error == ERR_FORBIDDEN ? redis_link_fail_refused(link, PERMISSIONS) : error;
 }
 
-// Returns the rest of the line after `label`, or nothing.
-static struct slice info_value(const struct redis_link *link, const char *label)
+static bool reports(const struct redis_link *link, const char *name, const char *value)
 {
-    struct slice text = buf_slice(&link->text);
-    const uint8_t *found =
-        text.length > 0 ? memmem(text.bytes, text.length, label, strlen(label)) : NULL;
-    if (found == NULL)
-        return slice_of(NULL, 0);
-    const uint8_t *start = found + strlen(label);
-    const uint8_t *end = memchr(start, '\r', text.length - (size_t)(start - text.bytes));
-    return slice_of(start, end != NULL ? (size_t)(end - start) : 0);
+    return redis_info_is(buf_slice(&link->info), name, value);
 }
 
-static enum err check_primary(struct redis_link *link)
+static enum err open_primary(struct redis_link *link)
 {
-    enum err error = ask_info(link);
+    enum err error = reopen(link);
     if (error != ERR_OK)
         return error;
-    if (slice_equal(info_value(link, "\ncluster_enabled:"), slice_of_text("1")))
+    if (reports(link, "cluster_enabled", "1"))
         return redis_link_fail(
             link, ERR_INVALID,
             "--follow does not support Redis Cluster; stop the application, and import without it");
-    if (!slice_equal(info_value(link, "\nrole:"), slice_of_text("master")))
+    if (!reports(link, "role", "master"))
         return redis_link_fail(
             link, ERR_INVALID,
             "it is a replica, which may lack the last writes; follow its primary");
     return ERR_OK;
 }
 
+static enum err read_end(struct redis_replica *replica, const struct redis_link *link,
+                         uint64_t *position)
+{
+    struct slice text = redis_info_value(buf_slice(&link->info), "master_repl_offset");
+    uint64_t offset = 0;
+    pthread_mutex_lock(&replica->id_mutex);
+    bool is_same = reports(link, "master_replid", replica->id);
+    pthread_mutex_unlock(&replica->id_mutex);
+    if (!is_same || !integer_read_unsigned(text, &offset) || offset < replica->start)
+        return redis_link_fail(link, ERR_NETWORK, "it has been restarted or replaced");
+    *position = offset - replica->start;
+    return ERR_OK;
+}
+
+// A former primary passes on the stream of its successor, but does not know where that ends.
+static enum err ask_successor(struct redis_replica *replica, struct redis_link *link,
+                              uint64_t *position)
+{
+    struct slice info = buf_slice(&link->info);
+    redis_link_set_address(link, redis_info_value(info, "master_host"),
+                           redis_info_value(info, "master_port"));
+    enum err error = open_primary(link);
+    if (error == ERR_OK)
+        error = read_end(replica, link, position);
+    if (error == ERR_OK)
+        return ERR_OK;
+    const struct errmsg reason = *link->detail;
+    return errmsg_set(
+        link->detail, ERR_FOREIGN,
+        "the Redis server has become a replica, so follow its primary instead: %.400s",
+        reason.text);
+}
+
 enum err redis_replica_find_end(struct redis_replica *replica, uint64_t *position,
                                 struct errmsg *detail)
 {
     struct redis_link link = {.url = &replica->url, .detail = detail};
-    uint64_t offset = 0;
-    enum err error = redis_link_open(&link);
-    if (error == ERR_OK)
-        error = check_primary(&link);
     pthread_mutex_lock(&replica->id_mutex);
-    bool is_same = slice_equal(info_value(&link, "\nmaster_replid:"), slice_of_text(replica->id));
+    memcpy(link.address, replica->address, sizeof link.address);
     pthread_mutex_unlock(&replica->id_mutex);
-    if (error == ERR_OK &&
-        (!is_same || !integer_read_unsigned(info_value(&link, "\nmaster_repl_offset:"), &offset) ||
-         offset < replica->start))
-        error = redis_link_fail(&link, ERR_NETWORK, "it has been restarted or replaced");
+    enum err error = reopen(&link);
     if (error == ERR_OK)
-        *position = offset - replica->start;
+        error = (reports(&link, "role", "master") ? read_end(replica, &link, position)
+                                                  : ask_successor(replica, &link, position));
     redis_link_close(&link);
     return error;
 }
@@ -133,9 +159,8 @@ static const char *replied_id(const struct redis_link *link, const char *status)
 static enum err download(struct redis_replica *replica, FILE *file, struct progress *progress)
 {
     struct redis_link *link = &replica->link;
-    enum err error = redis_link_open(link);
-    if (error == ERR_OK)
-        error = check_primary(link);
+    enum err error = open_primary(link);
+    buf_append_slice(&replica->info, buf_slice(&link->info));
     if (error == ERR_OK)
         error = send_psync(link, "?", "-1");
     if (error != ERR_OK)
@@ -149,22 +174,19 @@ static enum err download(struct redis_replica *replica, FILE *file, struct progr
     if (error == ERR_OK)
         error = redis_link_copy_snapshot(link, file, progress);
     if (error == ERR_OK && fseeko(file, 0, SEEK_SET) != 0)
-        return errmsg_set(link->detail, ERR_IO, "cannot read the temporary file: %s",
+        return errmsg_set(link->detail, ERR_IO, "cannot write a temporary file in $TMPDIR: %s",
                           strerror(errno));
     return error;
 }
 
 // A server with another history may have restarted empty. Copying it again would destroy what may
 // now be the only copy of the data, so that is left to the operator.
-static enum err resume(struct redis_replica *replica)
+static enum err request_rest(struct redis_replica *replica)
 {
     struct redis_link *link = &replica->link;
     char offset[INTEGER_TEXT_BYTES_MAX + 1];
     snprintf(offset, sizeof offset, "%" PRIu64, replica->start + replica->received + 1);
-    redis_link_close(link);
-    enum err error = redis_link_open(link);
-    if (error == ERR_OK)
-        error = send_psync(link, replica->id, offset);
+    enum err error = send_psync(link, replica->id, offset);
     if (error != ERR_OK)
         return error;
     const char *id = replied_id(link, "+FULLRESYNC ");
@@ -172,6 +194,10 @@ static enum err resume(struct redis_replica *replica)
         return redis_link_fail(link, ERR_MISMATCH,
                                "it has discarded writes while the connection was down; "
                                "a larger repl-backlog-size avoids that");
+    if (id != NULL && reports(link, "master_replid2", replica->id))
+        return redis_link_fail(link, ERR_FOREIGN,
+                               "it has taken over, but cannot continue where the former primary "
+                               "stopped; the failover may have lost writes that Brusio has");
     if (id != NULL)
         return redis_link_fail(
             link, ERR_FOREIGN,
@@ -181,8 +207,46 @@ static enum err resume(struct redis_replica *replica)
         return redis_link_fail_refused(link, PERMISSIONS);
     pthread_mutex_lock(&replica->id_mutex);
     memcpy(replica->id, id, ID_BYTES);
+    memcpy(replica->address, link->address, sizeof replica->address);
     pthread_mutex_unlock(&replica->id_mutex);
     return ERR_OK;
+}
+
+// Connects to the replica that has been promoted in place of the primary, if there is one.
+static bool find_promoted(struct redis_replica *replica)
+{
+    struct redis_link *link = &replica->link;
+    struct slice info = buf_slice(&replica->info);
+    for (struct slice name, value; redis_info_next(&info, "slave", &name, &value);) {
+        struct slice port = redis_info_part(value, "port");
+        if (port.length == 0 || slice_equal(port, slice_of_text("0")))
+            continue;
+        redis_link_set_address(link, redis_info_part(value, "ip"), port);
+        if (open_primary(link) == ERR_OK && (reports(link, "master_replid2", replica->id) ||
+                                             reports(link, "master_replid", replica->id)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_final(enum err error)
+{
+    return error == ERR_IO || error == ERR_MISMATCH || error == ERR_FOREIGN;
+}
+
+static enum err resume(struct redis_replica *replica)
+{
+    memcpy(replica->link.address, replica->address, sizeof replica->address);
+    enum err error = reopen(&replica->link);
+    if (error == ERR_OK)
+        error = request_rest(replica);
+    if (error == ERR_OK || is_final(error))
+        return error;
+    const struct errmsg reason = replica->problem;
+    if (find_promoted(replica))
+        return request_rest(replica);
+    replica->problem = reason;
+    return error;
 }
 
 // --- the thread
@@ -225,11 +289,6 @@ static enum err copy_stream(struct redis_replica *replica)
     return error;
 }
 
-static bool is_final(enum err error)
-{
-    return error == ERR_IO || error == ERR_MISMATCH || error == ERR_FOREIGN;
-}
-
 static void *run(void *context)
 {
     struct redis_replica *replica = context;
@@ -258,6 +317,7 @@ enum err redis_replica_open(const char *url, FILE *file, struct progress *progre
     struct redis_replica *replica = *out = memory_zeroed(1, sizeof *replica);
     CHECK(pthread_mutex_init(&replica->id_mutex, NULL) == 0);
     replica->link = (struct redis_link){.url = &replica->url, .detail = detail};
+    buf_init(&replica->info, SIZE_MAX);
     enum err error = redis_url_parse(url, &replica->url, detail);
     if (error == ERR_OK)
         error = file_open_temporary(&replica->spool, detail);
@@ -265,7 +325,9 @@ enum err redis_replica_open(const char *url, FILE *file, struct progress *progre
         error = download(replica, file, progress);
     if (error != ERR_OK)
         return error;
-    *snapshot = (struct redis_snapshot){.count = 1, .database = replica->url.database};
+    snapshot->count = 1;
+    snapshot->database = replica->url.database;
+    buf_append_slice(&snapshot->info, buf_slice(&replica->info));
     replica->link.detail = &replica->problem;
     replica->is_connected = true;
     replica->has_thread = pthread_create(&replica->thread, NULL, run, replica) == 0;
@@ -282,6 +344,7 @@ void redis_replica_close(struct redis_replica *replica)
     redis_link_close(&replica->link);
     if (replica->spool != NULL)
         fclose(replica->spool);
+    buf_release(&replica->info);
     redis_url_release(&replica->url);
     pthread_mutex_destroy(&replica->id_mutex);
     free(replica);

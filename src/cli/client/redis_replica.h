@@ -2,6 +2,7 @@
 //
 // A thread copies the stream to a temporary file as fast as it arrives, because the primary drops a
 // replica that lets its buffer grow. After a lost connection, the thread resumes at the next byte.
+// After a failover, it continues through the former primary, or else with the promoted replica.
 // Positions count the bytes of the stream since the snapshot.
 #ifndef BRUSIO_CLI_CLIENT_REDIS_REPLICA_H
 #define BRUSIO_CLI_CLIENT_REDIS_REPLICA_H
@@ -30,6 +31,7 @@ uint64_t redis_replica_received(const struct redis_replica *replica);
 bool redis_replica_is_connected(const struct redis_replica *replica);
 
 // Asks the primary, over another connection, for the position at which its stream ends now.
+// Returns ERR_FOREIGN if the server has become a replica, and its primary cannot tell.
 WARN_UNUSED enum err redis_replica_find_end(struct redis_replica *replica, uint64_t *position,
                                             struct errmsg *detail);
 

@@ -1,4 +1,5 @@
 // Downloads point-in-time RDB snapshots from a running Redis or Valkey server, as a replica does.
+// If the server refuses that, it is scanned (redis_scan.h).
 // If the server belongs to a Redis Cluster, it downloads one snapshot from each primary.
 //
 // Error messages never contain the password.
@@ -9,7 +10,13 @@
 
 #include <stdio.h>
 
+// The caller initializes and releases `info`, sets `prefers_scan`, and zeroes the flags.
 struct redis_snapshot {
+    bool prefers_scan;
+    struct buf info; // the replies of all servers to INFO
+    bool is_scanned;
+    bool has_inexact_times; // the expiry times were computed from TTLs
+    bool hides_functions;   // the server refused FUNCTION DUMP
     size_t count;           // the number of snapshots in the file
     int64_t database;       // the number in the URL, or -1
     unsigned missing_slots; // hash slots of a Redis Cluster that no primary serves

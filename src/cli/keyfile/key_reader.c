@@ -41,7 +41,8 @@ static enum err visit_entry(void *context, const struct snapshot_entry *entry)
 void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, key_visit *visit,
                      void *context)
 {
-    *reader = (struct key_reader){.now_ms = now_ms, .visit = visit, .context = context};
+    *reader =
+        (struct key_reader){.now_ms = now_ms, .visit = visit, .context = context, .database = -1};
     input_init(&reader->input, stream);
     buf_init(&reader->key, LONG_KEY_BYTES_MAX);
     buf_init(&reader->value, VALUE_BYTES_MAX);

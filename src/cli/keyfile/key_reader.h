@@ -64,6 +64,9 @@ struct key_reader {
     uint64_t now_ms; // TTLs count from this time
     key_visit *visit;
     void *context;
+    // The caller may set these for an RDB file.
+    int64_t database;  // the only one to read, or -1
+    json_t *libraries; // receives the functions (libraries.h); borrowed, or NULL
 
     uint64_t line;        // where the current row starts; 0 for a problem with the whole file
     uint64_t entry_count; // keys visited before the current one

@@ -70,6 +70,50 @@ void key_report_ignored(struct key_report *report, struct slice field, uint64_t 
     }
 }
 
+void key_report_merge(struct key_report *report, const struct key_report *from)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        const struct key_warning *warning = &from->warnings[i];
+        if (warning->names_key)
+            key_report_key(report, warning->kind, slice_of_text(warning->field));
+        else
+            key_report_add(report, warning->kind, warning->first_line, warning->count);
+    }
+}
+
+_Static_assert(KEY_WARNING_KINDS <= 64, "a set of kinds has 64 bits");
+
+static const bool is_difference[KEY_WARNING_KINDS] = {
+    [KEY_WARNING_TOO_LARGE] = true,       [KEY_WARNING_LONG_KEY] = true,
+    [KEY_WARNING_MODULE_VALUE] = true,    [KEY_WARNING_MODULE_DATA] = true,
+    [KEY_WARNING_ARRAY] = true,           [KEY_WARNING_PRODUCERS] = true,
+    [KEY_WARNING_MISSING_SLOTS] = true,   [KEY_WARNING_UNKNOWN_SHARDS] = true,
+    [KEY_WARNING_UNUSED_KEYSPACE] = true, [KEY_WARNING_MISSING] = true,
+    [KEY_WARNING_EXTRA] = true,           [KEY_WARNING_DIFFERENT] = true,
+    [KEY_WARNING_FUNCTION] = true,        [KEY_WARNING_REFUSED_FUNCTION] = true,
+    [KEY_WARNING_EXTRA_FUNCTION] = true,  [KEY_WARNING_UNKNOWN_FUNCTIONS] = true};
+
+bool key_warning_parse_differences(const char *codes, uint64_t *kinds)
+{
+    for (*kinds = 0; *codes != '\0';) {
+        struct slice code = slice_of(codes, strcspn(codes, ","));
+        uint64_t named = 0;
+        for (unsigned kind = 0; kind < KEY_WARNING_KINDS; kind++)
+            if (is_difference[kind] && slice_equal(code, slice_of_text(texts[kind].code)))
+                named |= UINT64_C(1) << kind;
+        if (named == 0)
+            return false;
+        *kinds |= named;
+        codes += code.length + (codes[code.length] == ',');
+    }
+    return true;
+}
+
+uint64_t key_warning_differences(const struct key_warning *warning, uint64_t ignored)
+{
+    return is_difference[warning->kind] && (ignored >> warning->kind & 1) == 0 ? warning->count : 0;
+}
+
 const char *key_warning_code(const struct key_warning *warning)
 {
     return texts[warning->kind].code;
@@ -77,9 +121,12 @@ const char *key_warning_code(const struct key_warning *warning)
 
 const char *key_warning_noun(const struct key_warning *warning)
 {
-    return warning->kind == KEY_WARNING_NOT_EMPTY || warning->kind == KEY_WARNING_UNUSED_KEYSPACE
-               ? "keyspace"
-               : "key";
+    static const char *const nouns[KEY_WARNING_KINDS] = {
+        [KEY_WARNING_NOT_EMPTY] = "keyspace",     [KEY_WARNING_UNUSED_KEYSPACE] = "keyspace",
+        [KEY_WARNING_FUNCTION] = "library",       [KEY_WARNING_REFUSED_FUNCTION] = "library",
+        [KEY_WARNING_EXTRA_FUNCTION] = "library", [KEY_WARNING_COMMAND] = "command",
+        [KEY_WARNING_MAXMEMORY] = "setting"};
+    return nouns[warning->kind] != NULL ? nouns[warning->kind] : "key";
 }
 
 // Appends the keys, rows or lines that a warning is about.
@@ -104,7 +151,8 @@ static void append_subject(struct buf *out, const struct key_report *report,
 void key_warning_append(struct buf *out, const struct key_report *report,
                         const struct key_warning *warning)
 {
-    if (warning->kind != KEY_WARNING_UNKNOWN_SHARDS)
+    if (warning->kind != KEY_WARNING_UNKNOWN_SHARDS &&
+        warning->kind != KEY_WARNING_UNKNOWN_FUNCTIONS && warning->kind != KEY_WARNING_SCANNED)
         append_subject(out, report, warning);
     if (warning->kind == KEY_WARNING_IGNORED_FIELD)
         buf_append_format(out, "the field \"%s\" ", warning->field);

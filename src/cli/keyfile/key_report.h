@@ -33,6 +33,9 @@
     X(QUOTES_REMOVED, "quotes_removed", "the quotes around a tab-separated cell were removed")     \
     X(QUOTES_KEPT, "quotes_kept", "the quotes were kept because text follows the closing one")     \
     X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded") \
+    X(WINDOWS_1252, "windows_1252",                                                                \
+      "not UTF-8, so it was read as Windows-1252; if the file has another "                        \
+      "code page, save it as UTF-8")                                                               \
     X(TOO_LARGE, "too_large", "skipped because its value or one of its elements exceeds 8 MiB")    \
     X(LONG_KEY, "long_key", "skipped because the key exceeds 64 KiB")                              \
     X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")          \
@@ -51,7 +54,20 @@
     X(MISSING, "missing", "missing from Brusio")                                                   \
     X(EXTRA, "extra", "only in Brusio")                                                            \
     X(DIFFERENT, "different", "the type, value or expiry time differs")                            \
-    X(FUNCTION, "function", "skipped; load the function library with FUNCTION LOAD")               \
+    X(FUNCTION, "function", "missing from Brusio, or different there")                             \
+    X(REFUSED_FUNCTION, "function",                                                                \
+      "skipped because Brusio refused it; a library needs an unscoped token, and "                 \
+      "'brusio call FUNCTION LOAD' shows other causes")                                            \
+    X(EXTRA_FUNCTION, "extra_function",                                                            \
+      "only in Brusio; if it is from a rehearsal, run 'brusio call FUNCTION DELETE NAME'")         \
+    X(UNKNOWN_FUNCTIONS, "unknown_functions",                                                      \
+      "the server refused FUNCTION DUMP, so its function libraries are unknown")                   \
+    X(SCANNED, "scanned",                                                                          \
+      "the server refused PSYNC and was read with SCAN, so the copy is consistent only if "        \
+      "nothing wrote to it")                                                                       \
+    X(COMMAND, "unsupported_command", "the Redis server has run it, but Brusio does not have it")  \
+    X(MAXMEMORY, "maxmemory",                                                                      \
+      "not copied; after the move, pass it to CONFIG SET in each database that needs a limit")     \
     X(MODULE_DATA, "module_data", "skipped because a Redis module's own data is not supported")
 
 enum key_warning_kind {
@@ -91,9 +107,18 @@ void key_report_ignored(struct key_report *report, struct slice field, uint64_t 
 // Records a warning that names a key. Beyond KEY_REPORT_FIELDS_MAX keys, it is only counted.
 void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key);
 
+// Adds the warnings about a Redis snapshot that `from` has.
+void key_report_merge(struct key_report *report, const struct key_report *from);
+
+// Parses a list of codes such as "too_large,extra" into a set with one bit for each kind. Returns
+// false if one is not the code of a difference.
+bool key_warning_parse_differences(const char *codes, uint64_t *kinds);
+// Counts what a copy of Redis lacks or has in addition, except for the kinds in `ignored`.
+uint64_t key_warning_differences(const struct key_warning *warning, uint64_t ignored);
+
 const char *key_warning_code(const struct key_warning *warning);
 
-// Returns what a warning with `names_key` names: "key" or "keyspace".
+// Returns what a warning with `names_key` names, such as "key" or "keyspace".
 const char *key_warning_noun(const struct key_warning *warning);
 
 // Appends a sentence such as `line 2 and 4 more: the field "note" was not imported`.

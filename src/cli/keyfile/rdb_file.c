@@ -2,25 +2,12 @@
 
 #include "base/text.h"
 #include "cli/keyfile/append_only.h"
+#include "cli/keyfile/libraries.h"
 #include "redis_format/rdb_value.h"
 #include "model/request.h"
 
 #include <ctype.h>
 #include <inttypes.h>
-
-enum opcode {
-    OPCODE_SLOT_INFO = 244,
-    OPCODE_FUNCTION = 245,
-    OPCODE_MODULE_DATA = 247,
-    OPCODE_IDLE_TIME = 248,
-    OPCODE_FREQUENCY = 249,
-    OPCODE_PROPERTY = 250,
-    OPCODE_DATABASE_SIZE = 251,
-    OPCODE_EXPIRY_MS = 252,
-    OPCODE_EXPIRY_S = 253,
-    OPCODE_DATABASE = 254,
-    OPCODE_END = 255,
-};
 
 enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5, END_MARK_BYTES = 40 };
 
@@ -97,10 +84,18 @@ static void warn_of_key(struct parser *parser, enum key_warning_kind kind)
     key_report_key(&parser->reader->report, kind, parser->chunker.entry.key);
 }
 
+static bool is_left_out(const struct parser *parser)
+{
+    int64_t wanted = parser->reader->database;
+    return wanted >= 0 && wanted != parser->chunker.entry.keyspace;
+}
+
 static void finish_key(struct parser *parser)
 {
     const struct rdb_value *value = &parser->value;
-    if (parser->key.overflown) {
+    if (is_left_out(parser)) {
+        key_reader_warn(parser->reader, KEY_WARNING_OTHER_DATABASE);
+    } else if (parser->key.overflown) {
         key_reader_warn(parser->reader, KEY_WARNING_LONG_KEY);
     } else if (value->is_module) {
         warn_of_key(parser, KEY_WARNING_MODULE_VALUE);
@@ -121,7 +116,7 @@ static void read_key(struct parser *parser)
 {
     rdb_read_string(&parser->rdb, &parser->key);
     parser->chunker.entry.key = buf_slice(&parser->key);
-    parser->value.visit = parser->key.overflown ? NULL : take_item;
+    parser->value.visit = parser->key.overflown || is_left_out(parser) ? NULL : take_item;
     chunker_begin(&parser->chunker);
     rdb_value_read(&parser->rdb, parser->opcode, &parser->value);
     if (parser->rdb.error == ERR_OK)
@@ -196,39 +191,41 @@ static void read_record(struct parser *parser)
 {
     struct rdb_reader *rdb = &parser->rdb;
     switch (parser->opcode) {
-    case OPCODE_SLOT_INFO:
+    case RDB_OPCODE_SLOT_INFO:
         skip_lengths(rdb, 3);
         break;
-    case OPCODE_DATABASE_SIZE:
+    case RDB_OPCODE_DATABASE_SIZE:
         skip_lengths(rdb, 2);
         break;
-    case OPCODE_IDLE_TIME:
+    case RDB_OPCODE_IDLE_TIME:
         skip_lengths(rdb, 1);
         break;
-    case OPCODE_FREQUENCY:
+    case RDB_OPCODE_FREQUENCY:
         (void)rdb_read_bytes(rdb, 1);
         break;
-    case OPCODE_PROPERTY:
+    case RDB_OPCODE_PROPERTY:
         read_property(parser);
         break;
-    case OPCODE_FUNCTION:
-        rdb_skip_string(rdb);
-        key_reader_warn(parser->reader, KEY_WARNING_FUNCTION);
+    case RDB_FUNCTION_LIBRARY:
+        if (parser->reader->libraries != NULL)
+            libraries_read(parser->reader->libraries, rdb);
+        else
+            rdb_skip_string(rdb);
         break;
-    case OPCODE_MODULE_DATA:
+    case RDB_OPCODE_MODULE_DATA:
         rdb_skip_module(rdb);
         key_reader_warn(parser->reader, KEY_WARNING_MODULE_DATA);
         break;
-    case OPCODE_EXPIRY_MS:
+    case RDB_OPCODE_EXPIRY_MS:
         set_expiry(parser, rdb_read_little_endian(rdb, 8));
         break;
-    case OPCODE_EXPIRY_S:
+    case RDB_OPCODE_EXPIRY_S:
         set_expiry(parser, rdb_read_little_endian(rdb, 4) * 1000);
         break;
-    case OPCODE_DATABASE:
+    case RDB_OPCODE_DATABASE:
         select_database(parser, rdb_read_length(rdb));
         break;
-    case OPCODE_END:
+    case RDB_OPCODE_END:
         read_end(parser);
         break;
     default:
@@ -264,7 +261,7 @@ static void read_snapshot(struct parser *parser, struct input input)
     for (bool is_over = !rdb_require(&parser->rdb, parser->rdb.version != 0); !is_over;) {
         parser->opcode = rdb_read_little_endian(&parser->rdb, 1);
         read_record(parser);
-        is_over = parser->rdb.error != ERR_OK || parser->opcode == OPCODE_END;
+        is_over = parser->rdb.error != ERR_OK || parser->opcode == RDB_OPCODE_END;
     }
 }
 

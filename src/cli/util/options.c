@@ -159,9 +159,12 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                 "'brusio recover'; admin: has full access"),
     [OPTION_SCRIPTS] = SPEC_FLAG("scripts", "allow the token to run Lua scripts"),
     [OPTION_PUBSUB] = SPEC_TEXT("pubsub", "LIST", "allow these Redis channels, such as 'a,b:*'"),
-    [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite keyspaces that are not empty"),
+    [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite a destination that is not empty"),
     [OPTION_FOLLOW] = SPEC_FLAG("follow", "keep copying the writes of the Redis server"),
     [OPTION_COMPARE] = SPEC_FLAG("compare", "report the differences, and change nothing"),
+    [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
+                                "with --follow or --compare: accept these\n"
+                                "differences, such as too_large"),
     [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all",
                                "export only the writes that PEER lacks;\n"
                                "'all' (default) exports every write"),

@@ -192,17 +192,22 @@ static const struct command keys[] = {
 
 static const struct command files[] = {
     {.name = "export",
-     .operands = "FILE|-",
-     .summary = "export keys and values to a file",
+     .operands = "FILE|URL|-",
+     .summary = "export keys to a file or a Redis server",
      .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in\n"
                "no particular order. If FILE ends in .csv or .tsv, writes a table instead. If\n"
                "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Every format holds\n"
                "keys of all types with their expiry times.\n"
                "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
-               "'brusio backup' for a consistent copy.",
+               "'brusio backup' for a consistent copy.\n"
+               "With the URL redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], it writes all\n"
+               "databases, or that one, and the function libraries to a Redis server. --replace\n"
+               "first empties that server or database. It exits with 4 if it omits anything.",
      .examples = "brusio export keys.jsonl\n"
+                 "brusio export redis://localhost:6379 --replace\n"
                  "brusio export users.csv --prefix user:",
-     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX),
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
+                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
@@ -223,8 +228,9 @@ static const struct command files[] = {
                "--replace first empties each keyspace that receives a database. --follow then\n"
                "applies the server's writes and shows the lag. After Enter or SIGUSR1, it\n"
                "finishes as soon as the writes have stopped. Name all nodes as endpoints, so\n"
-               "that it survives the failure of one. --compare reports the keys that differ\n"
-               "from a snapshot, and exits with 4 if there are any.",
+               "that it survives the failure of one. --compare reports the keys and functions\n"
+               "that differ. Both exit with 4 if anything is skipped, left over or different,\n"
+               "unless --ignore accepts it.",
      .examples = "brusio import dump.rdb\n"
                  "brusio import redis://localhost:6379 --follow --replace\n"
                  "brusio import keys.csv --dry-run\n"
@@ -232,7 +238,7 @@ static const struct command files[] = {
                  "consul kv export app/ | brusio import -",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT) |
                 OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) |
-                OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE),
+                OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE) | OPTION_BIT(OPTION_IGNORE),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

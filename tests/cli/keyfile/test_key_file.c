@@ -96,6 +96,8 @@ TEST(test_key_file__reads_tables_as_people_save_them)
     expect("a.csv", "key,value\na,1\n\xef\xbb\xbfkey,value\nb,2\n", "a=1;b=2; not_data");
     expect("a.csv", "|key|value|\n|---|---|\n|a|1|\n", "a=1; not_data");
     expect("a.csv", "key,value\na,1\nTotal,1\n", "a=1;Total=1; total_row");
+    expect("a.csv", "key;value\r\nK\xe4se;5 \x80\r\nb;\r\n",
+           "K\xc3\xa4se=5 \xe2\x82\xac;b=; windows_1252");
     expect("a.csv", "key, value\na, 1\n", "a=1; spaces_removed");
     expect("a.csv", "key,value\na, 1\n", "a= 1; spaces_kept");
     expect("a.csv", "key,value,note,,unused\na,1,x,y,\n",
@@ -115,7 +117,9 @@ TEST(test_key_file__rejects_tables_that_cannot_be_read_with_certainty)
     expect_error("a.csv", "key,value\nprice,1,50\n", 2, "has 3 cells");
     expect_error("a.csv", "key,value,value\na,1,2\n", 2, "occurs twice");
     expect_error("a.csv", "key,value,encoding\na,1,\na,1,hex\n", 3, "unknown encoding");
-    expect_error("a.csv", "key,value\na,K\xe4se\n", 2, "not UTF-8");
+    expect_error("a.csv", "key,value\na,\xcc\xee\xf1\xea\xe2\xe0\n", 2, "not UTF-8"); // Cyrillic
+    expect_error("a.csv", "key,value\na,K\xc3\xa4se\nb,K\xe4se\n", 3, "not UTF-8");
+    expect_error("a.csv", "key,value\na,K\xe4se\nb,K\xc3\xa4se\n", 3, "an earlier one is not");
     expect_error("a.csv", "key,value\n,1\n", 2, "key is empty");
 }
 
