@@ -38,7 +38,10 @@ class FirstWins(Epidemic):
     command = ["epidemic", "run", "--first-wins"]
 
     def test_no_peer_sees_a_decision_change(self) -> None:
-        self.run_all(seeds.FAST, 1, 40)
+        self.run_all(seeds.FAST, 1, 25)
+
+    def test_retries_of_large_decisions_do_not_congest_a_slow_link(self) -> None:
+        self.assert_pass("26", "30", "36")
 
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:

@@ -60,7 +60,7 @@ void decisions_on_durable(struct gossip *gossip, struct effects *effects, struct
     if (primary == gossip->config.self)
         decision_proposer_on_vote(gossip, replica, primary, &message.decision_vote);
     else if (primary != 0)
-        pace_send(gossip, effects, primary, &message);
+        pace_send_repeatable(gossip, effects, primary, &message);
     buf_release(&room);
     replica_wake_for(gossip, replica);
 }

@@ -34,6 +34,14 @@ void pace_send(struct gossip *gossip, struct effects *effects, uint64_t peer,
     pace_count_control(gossip, effects_send(effects, peer, 0, message));
 }
 
+void pace_send_repeatable(struct gossip *gossip, struct effects *effects, uint64_t peer,
+                          struct message *message)
+{
+    if (message_slices_length(message) < PARCEL_BYTES_MIN ||
+        !parcels_has_kind(effects->parcels, peer, message->kind))
+        pace_send(gossip, effects, peer, message);
+}
+
 static void refill(struct gossip *gossip)
 {
     uint64_t rate = gossip->config.bytes_per_s;

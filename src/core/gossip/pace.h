@@ -20,4 +20,9 @@ uint64_t pace_jittered_us(struct gossip *gossip, uint64_t ms);
 // Returns the UTC time that reads use to hide expired versions, or 0 if it is not known yet.
 uint64_t pace_utc_ms(const struct gossip *gossip);
 
+// Like pace_send, but drops a large message while another of its kind is in transit to the peer. On
+// a slow link, the retries would otherwise queue up faster than they arrive.
+void pace_send_repeatable(struct gossip *gossip, struct effects *effects, uint64_t peer,
+                          struct message *message);
+
 #endif
