@@ -184,7 +184,7 @@ bench: release ## benchmark brusio, and compare it with Redis and etcd; BENCH_AR
 	@tools/install-deps bench
 	$(call compile,build/release,benches brusio-sim)
 	@scratch=$$(mktemp -d); trap 'rm -rf "$$scratch"' EXIT; \
-	for name in bench_store bench_cluster; do build/release/bench/$$name "$$scratch/$$name"; done
+	for name in bench_store bench_cluster bench_changes; do build/release/bench/$$name "$$scratch/$$name"; done
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)
 	@$(PYTHON) bench/sharded_pipelines.py build/release
 
