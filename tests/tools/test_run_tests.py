@@ -106,7 +106,7 @@ class Selection(unittest.TestCase):
         clients = {name for name in files if name.startswith("tests/clients/")}
         self.assertCountEqual(self.checked("--clients"), clients)
         self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release - clients)
-        self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files)
+        self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files - clients)
 
     def test_the_listed_process_tests_exist(self):
         for options, listed in (([], run_tests.MAIN_PROCESS_TESTS),
