@@ -1,4 +1,4 @@
-"""The links of the documentation resolve, and its table of error codes matches the source."""
+"""The links of the documentation resolve, and its error codes and client settings match the source."""
 
 from __future__ import annotations
 
@@ -26,6 +26,25 @@ class Links(unittest.TestCase):
         indexed = {doc_pages.ROOT / link.partition("#")[0] for index in ("README.md", "ARCHITECTURE.md")
                    for link in doc_pages.links(doc_pages.read(index))}
         self.assertEqual(set(doc_pages.all_pages()) - indexed, {doc_pages.ROOT / "README.md"})
+
+
+class ClientLibraries(unittest.TestCase):
+    def setUp(self) -> None:
+        self.page = doc_pages.read("docs/client-libraries.md")
+        files = [path for path in doc_pages.ROOT.glob("tests/clients/**/*.*") if path.suffix != ".pyc"]
+        self.sources = " ".join(word for path in files for word in doc_pages.read(path).split())
+
+    def test_every_snippet_is_part_of_a_tested_program(self) -> None:
+        snippets = re.findall(r"```\w+\n(.*?)```", self.page, re.S)
+        self.assertGreater(len(snippets), 10)
+        self.assertEqual([snippet for snippet in snippets if " ".join(snippet.split()) not in self.sources], [])
+
+    def test_the_versions_are_the_pinned_ones(self) -> None:
+        pins = {"Lettuce": "<lettuce.version>", "Jedis": "<jedis.version>", "Redisson": "<redisson.version>",
+                "Spring Session": "<spring-session.version>", "go-redis": "go-redis/v9 v", "rueidis": "rueidis v",
+                "redis-py": "redis==", "Celery": "celery==", "GLIDE": "valkey-glide-sync=="}
+        self.assertEqual(dict(re.findall(r"^\| \[(.+?)\]\S+ \| (\S+)", self.page, re.M)),
+                         {name: re.findall(pin + r"(\d+\.\d+\.\d+)", self.sources)[0] for name, pin in pins.items()})
 
 
 class ErrorCodes(unittest.TestCase):

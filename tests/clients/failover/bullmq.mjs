@@ -1,5 +1,5 @@
 // A BullMQ producer and worker, for tests/long/test_redis_failover.py. Prints the time at which each finished job was
-// added. The options are those of docs/high-availability.md.
+// added. The options are those of docs/client-libraries.md.
 //
 // usage: bullmq.mjs sentinel|proxy TOKEN HOST:PORT...
 
@@ -14,7 +14,7 @@ const sentinel = {
     sentinels: nodes,
     name: "mymaster",
     sentinelPassword: password,
-    failoverDetector: true,
+    failoverDetector: true, // reconnect on +switch-master
     disconnectTimeout: 100,
     connectTimeout: 500,
     sentinelCommandTimeout: 500,

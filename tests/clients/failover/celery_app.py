@@ -1,6 +1,6 @@
 """A Celery producer or worker, for tests/long/test_redis_failover.py.
 
-The worker prints the time at which each finished task was sent. The options are those of docs/high-availability.md.
+The worker prints the time at which each finished task was sent. The options are those of docs/client-libraries.md.
 
 usage: celery_app.py producer|worker sentinel|proxy TOKEN HOST:PORT...
 """
@@ -11,6 +11,8 @@ import sys
 import time
 
 import celery
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 part, way, token, *addresses = sys.argv[1:]
 scheme = "sentinel" if way == "sentinel" else "redis"
@@ -23,7 +25,8 @@ if way == "sentinel":
     }
     app.conf.broker_transport_options = {
         "master_name": "mymaster",
-        "sentinel_kwargs": {"password": token, "socket_connect_timeout": 0.1, "socket_timeout": 0.5, **keepalive},
+        "sentinel_kwargs": {"password": token, "socket_connect_timeout": 0.1, "socket_timeout": 0.5,
+                            "retry": Retry(NoBackoff(), 0), **keepalive},
         "socket_timeout": 5,
         "socket_connect_timeout": 0.25,
         **keepalive,
