@@ -168,6 +168,23 @@ class FirstWins(Case):
             self.nodes.processes[node].wait(cluster.DEADLINE_SECONDS)
         self.assertEqual(self.value(book("last"), "seat"), "Anna")
 
+    def test_nothing_is_decided_after_a_lost_quorum_until_an_operator_resumes(self):
+        self.begin(daemons.Daemons(3, lease_ms=1000))
+        self.nodes.start()
+        self.create(first_wins=True)
+        self.assertEqual(self.outcome(1, self.write(1, "seat", "Anna"))["outcome"], "final")
+        self.nodes.kill_silently(1, 2, 3)
+        for process in self.nodes.processes.values():
+            process.wait()
+        recovered = cluster.run_program(cluster.BRUSIO, "recover-voters", "--destroyed", "2,3", "--yes", self.nodes.path("node-1"))
+        self.assertEqual(recovered.status, 0, recovered)
+        self.nodes.restart(1)
+        write = self.write(1, "other", "Bruno")
+        cluster.wait_for("the primary reports the stall", lambda: self.report(1)["stalled"])
+        self.assertEqual(self.outcome(1, write, wait=0)["outcome"], "tentative")
+        self.assertEqual(self.brusio(1, "keyspaces", "resume", "s", "--yes").status, 0)
+        self.assertEqual((self.outcome(1, write)["outcome"], self.value(1, "seat")), ("final", "Anna"))
+
 
 class Conflicts(Case):
     def test_a_conditional_write_replaces_only_what_its_writer_has_seen(self):

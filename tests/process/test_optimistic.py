@@ -191,7 +191,8 @@ class Conflicts(OptimisticTest):
             answer = self.expect(self.read(node, "disputed", "slow"), 200)
             self.assertEqual((answer.body.decode(), answer.etag), (winner[1], f'"{winner[0]}"'))
         # Who writes with them in view ends them.
-        self.put(2, "disputed", b"agreed", "slow", If_Match=f'"{winner[0]}"')
+        all_versions = self.cluster.client(2).ask("GET", "/v1/kv/slow/disputed?format=json").etag
+        self.put(2, "disputed", b"agreed", "slow", If_Match=all_versions)
         self.exchange("slow")
         for node in self.cluster.numbers():
             self.assertEqual([value for _, value in self.versions(node, "disputed", "slow")], ["agreed"])
