@@ -226,7 +226,8 @@ class Upgrade(cluster.ClusterTest):
 
         upgrade(1)
         seats = {"name": "seats", "first_wins": True, **options}
-        cluster.wait_for("the cluster version is raised", lambda: nodes.client(1).post("/v1/keyspaces", seats).status == 201)
+        cluster.wait_for("the cluster version is raised",
+                         lambda: nodes.client(1).post("/v1/keyspaces", seats).status == 201)
         self.expect(nodes.client(1).put("1A", "Anna", keyspace="seats"), 201)
         for node in (1, 2):
             self.expect(nodes.client(node).put(f"by-{node}", "Anna", keyspace="carts"), 201)

@@ -100,11 +100,13 @@ class FirstWins(Case):
             self.assertEqual(len(self.brusio(node, "conflicts", "--keyspace", "s", "--json").json()["conflicts"]), 3)
         first = self.ask(OFFICE, "GET", "/v1/rejected/s?limit=2").json()
         rest = self.ask(OFFICE, "GET", "/v1/rejected/s?cursor=" + first["cursor"]).json()
-        self.assertCountEqual([(each["key"], each["version"]) for each in first["writes"] + rest["writes"]], writes[1:4])
+        self.assertCountEqual([(each["key"], each["version"]) for each in first["writes"] + rest["writes"]],
+                              writes[1:4])
         cluster.wait_for("the tombstones are collected", lambda: self.report(OFFICE)["versions"]["certificates"] == 0)
         self.assertEqual([self.outcome(OFFICE, write).get("reason") for write in writes], reasons)
         self.assertTrue(self.outcome(OFFICE, writes[0])["dismissed"])
-        self.assertEqual(self.brusio(VAN, "delete", "--keyspace", "s", "seat", "--if-match", anna[1], "--wait", "1m").status, 0)
+        deleted = self.brusio(VAN, "delete", "--keyspace", "s", "seat", "--if-match", anna[1], "--wait", "1m")
+        self.assertEqual(deleted.status, 0)
 
     def test_the_example_confirms_no_seat_twice(self):
         example = os.path.join(os.path.dirname(__file__), "../../examples/seat-booking.py")
@@ -127,7 +129,8 @@ class FirstWins(Case):
         self.assertEqual(self.outcome(OFFICE, writes[0], wait=1)["outcome"], "tentative")
         self.assertEqual([self.brusio(OFFICE, "keyspaces", "resume", "s", "--yes").status for _ in range(2)], [0, 1])
         self.assertEqual({self.outcome(OFFICE, write)["outcome"] for write in [*writes, large]}, {"final"})
-        token = self.brusio(OFFICE, "--json", "tokens", "create", "t", "--role", "write", "--keyspace", "s", "--prefix", "k")
+        token = self.brusio(OFFICE, "--json", "tokens", "create", "t", "--role", "write",
+                            "--keyspace", "s", "--prefix", "k")
         scoped = cluster.Client(self.nodes.http_port(OFFICE), token.json()["token"])
         self.addCleanup(scoped.close)
         for method in ("GET", "DELETE"):
@@ -176,7 +179,8 @@ class FirstWins(Case):
         self.nodes.kill_silently(1, 2, 3)
         for process in self.nodes.processes.values():
             process.wait()
-        recovered = cluster.run_program(cluster.BRUSIO, "recover-voters", "--destroyed", "2,3", "--yes", self.nodes.path("node-1"))
+        recovered = cluster.run_program(cluster.BRUSIO, "recover-voters", "--destroyed", "2,3", "--yes",
+                                        self.nodes.path("node-1"))
         self.assertEqual(recovered.status, 0, recovered)
         self.nodes.restart(1)
         write = self.write(1, "other", "Bruno")
@@ -207,11 +211,14 @@ class Conflicts(Case):
         self.assertEqual(self.changes(VAN, query="conflicts=true")["changes"], [])
 
     def watch(self, node, event_id=""):
-        connection = http.client.HTTPConnection("127.0.0.1", self.nodes.http_port(node), timeout=cluster.DEADLINE_SECONDS)
+        connection = http.client.HTTPConnection("127.0.0.1", self.nodes.http_port(node),
+                                                timeout=cluster.DEADLINE_SECONDS)
         self.addCleanup(connection.close)
-        connection.request("GET", f"/v1/watch/s?prefix=w&from={event_id}", headers={"Authorization": "Bearer " + self.nodes.token})
+        connection.request("GET", f"/v1/watch/s?prefix=w&from={event_id}",
+                           headers={"Authorization": "Bearer " + self.nodes.token})
         lines = connection.getresponse()
-        return ((line[7:].strip().decode(), json.loads(lines.readline()[6:])) for line in lines if line.startswith(b"event: "))
+        return ((line[7:].strip().decode(), json.loads(lines.readline()[6:]))
+                for line in lines if line.startswith(b"event: "))
 
     def test_changes_and_watches_continue_on_another_node(self):
         self.open_shop()
@@ -221,7 +228,8 @@ class Conflicts(Case):
         pages = [self.changes(OFFICE, query="limit=10")]
         while pages[-1]["more"]:
             pages.append(self.ask(VAN, "POST", "/v1/changes/s?limit=10", pages[-1]["cursor"]).json())
-        self.assertEqual([(page["reset"], len(page["changes"])) for page in pages], [(True, 10), (False, 10), (False, 5)])
+        self.assertEqual([(page["reset"], len(page["changes"])) for page in pages],
+                         [(True, 10), (False, 10), (False, 5)])
         self.write(OFFICE, "7", None)
         page = self.changes(VAN, pages[-1]["cursor"], "wait=25")
         self.assertEqual(page["changes"], [{"event": "delete", "key": "7"}])
