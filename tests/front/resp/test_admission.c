@@ -205,6 +205,24 @@ ADMISSION_TEST(test_admission__stalled_clients_are_disconnected_only_if_others_w
     assert_true(writers[0].connection == NULL || writers[1].connection == NULL);
 }
 
+ADMISSION_TEST(test_admission__lasting_full_buffers_are_reported_until_they_are_freed)
+{
+    const struct memory_account *account = host_memory(cluster.nodes[0].host);
+    // Blocked commands hold their memory, and do not count as stalled.
+    buf_append_format(&request, "*3\r\n$5\r\nBLPOP\r\n$%d\r\n", 2 * HEAD_BYTES);
+    memset(buf_extend(&request, 2 * HEAD_BYTES), 'k', 2 * HEAD_BYTES);
+    buf_append_format(&request, "\r\n$1\r\n0\r\n");
+    for (unsigned i = 0; i < WRITERS && account->used[USE_CONNECTIONS] <= LIMIT_BYTES; i++) {
+        send_part(&writers[i], 0, request.length);
+        run_for(SECOND_US / 10);
+    }
+    assert_false(account->is_port_stalled);
+    run_for(12 * SECOND_US);
+    assert_true(account->is_port_stalled);
+    run_for(12 * SECOND_US);
+    assert_false(account->is_port_stalled);
+}
+
 ADMISSION_TEST(test_admission__a_trickling_client_does_not_keep_the_overdraft)
 {
     append_mset(1, LIMIT_BYTES * 3 / 4);
