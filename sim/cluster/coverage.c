@@ -149,6 +149,9 @@ static bool message_is_spared(unsigned kind)
     // These follow a pause with a forwarded write, which is rare here and common with `workers`.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
+    // A simulated process never crashes within a step.
+    if (kind == MESSAGE_CRASHED)
+        return true;
     // Only nodes with a small memory account send this.
     if (kind == MESSAGE_MEMORY)
         return true;

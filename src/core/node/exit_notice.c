@@ -27,9 +27,15 @@ void exit_notice_prepare(const struct agreement *agreement, struct exit_notice *
 
 void exit_notice_encode(const struct exit_notice *notice, struct buf *out)
 {
-    const struct message message = {
+    const struct write_identity *write = &notice->fatal_write;
+    struct message message = {
         .kind = MESSAGE_EXITED,
         .exited = {.store_id = notice->store_id, .incarnation = notice->incarnation}};
+    if (write->number != 0 && notice->level >= (uint32_t)message_level(MESSAGE_CRASHED))
+        message = (struct message){.kind = MESSAGE_CRASHED,
+                                   .crashed = {notice->store_id, notice->incarnation,
+                                               write->gateway.store_id, write->gateway.incarnation,
+                                               write->number}};
     message_encode(out, &message);
 }
 

@@ -10,11 +10,13 @@
 #define BRUSIO_CORE_NODE_EXIT_NOTICE_H
 
 #include "core/map/coordinator.h"
+#include "model/request.h"
 
 // Contains no pointers, so it can be copied to another process.
 struct exit_notice {
     uint64_t store_id;
     uint64_t incarnation;
+    struct write_identity fatal_write; // that was running at a crash; its number is 0 if none was
     uint32_t level;
     uint32_t lease_ms;    // the notice gains nothing after this time
     uint64_t voter_count; // 0 if there is nothing to send

@@ -11,6 +11,7 @@ enum {
     UNAVAILABLE_AFTER_US = 40 * 1000,
     CUT_OFF_AFTER_US = 100 * 1000,
     LEASELESS_AGE_MAX_US = 500 * 1000,
+    CRASHES_MAX = 2
 };
 
 void router_look_again(struct router *router, struct effects *effects, uint64_t at_us)
@@ -132,6 +133,7 @@ static void forward(struct router *router, struct effects *effects, struct relay
     relay_move(relay, RELAY_SENT);
     relay->sent_incarnation = cluster_map_node(&router->agreement->map, to)->incarnation;
     relay->sent_to = to;
+    relay->was_holder_up = cluster_map_node(&router->agreement->map, to)->state == NODE_UP;
     relay->sent_sequence = effects->sequence;
     uint64_t again_us = request_is_write(&relay->request) ? WRITE_AGAIN_US : READ_AGAIN_US;
     // After a large write its primary is asked, which has to be before this node gives up.
@@ -333,10 +335,23 @@ static bool adapt_to_shards(struct relay *relay, const struct map_keyspace *keys
     return true;
 }
 
+// Rule 91. A blocked command outlives primaries without running.
+static void count_crash(const struct router *router, struct relay *relay)
+{
+    if (relay->state != RELAY_SENT || !relay->was_holder_up || request_wait_ms(&relay->request) > 0)
+        return;
+    const struct map_node *holder = cluster_map_node(&router->agreement->map, relay->sent_to);
+    bool has_died = holder != NULL && (holder->incarnation != relay->sent_incarnation ||
+                                       holder->down_reason == DOWN_SILENT);
+    if (has_died && ++relay->crashes >= CRASHES_MAX)
+        (void)relay_allow_only_lookups(relay);
+}
+
 void relay_try(struct router *router, struct effects *effects, struct relay *relay)
 {
     const struct map_keyspace *keyspace =
         cluster_map_keyspace(&router->agreement->map, relay->request.keyspace);
+    count_crash(router, relay);
     if (is_held(router, relay)) {
         relay_wait_and_retry(router, effects, relay);
         return;

@@ -16,6 +16,7 @@ enum { FRAMES_MAX = 48, STACK_BYTES = 128 << 10, REPORT_S_MAX = 2 };
 
 static struct sigaction former_actions[NSIG];
 static const struct host *_Atomic reported_host;
+static const struct exit_notifier *_Atomic reported_notifier;
 static atomic_flag has_reported = ATOMIC_FLAG_INIT;
 
 // Logs the address of the call within its file, which is what addr2line expects.
@@ -46,6 +47,15 @@ static void log_report(int number)
         log_frame(i, frames[i]);
 }
 
+// Only the main thread runs requests.
+static void blame_running_write(void)
+{
+    const struct host *host = gettid() == getpid() ? reported_host : NULL;
+    const struct strong *strong = host != NULL ? host_strong(host) : NULL;
+    if (strong != NULL && strong->execution.running != NULL)
+        exit_notifier_blame(reported_notifier, &strong->execution.running->identity);
+}
+
 // The report allocates nothing, but it takes locks of the C library that the crashed code may hold.
 // The alarm then ends the process.
 static void on_crash(int number, siginfo_t *info, void *context)
@@ -53,6 +63,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
     const struct sigaction *former = &former_actions[number];
     if (!atomic_flag_test_and_set(&has_reported)) {
         alarm(REPORT_S_MAX);
+        blame_running_write();
         log_report(number);
         alarm(0);
     }
@@ -74,7 +85,8 @@ void crash_report_install(void)
         CHECK(sigaction(numbers[i], &action, &former_actions[numbers[i]]) == 0);
 }
 
-void crash_report_set_host(const struct host *host)
+void crash_report_set_host(const struct host *host, const struct exit_notifier *notifier)
 {
+    reported_notifier = notifier;
     reported_host = host;
 }

@@ -20,7 +20,8 @@ enum {
     SEND_MS_MAX = 10 * 1000
 };
 
-// One packet on the socket pair. Each replaces the one before it.
+// One packet on the socket pair. Each replaces the one before it. The only other kind of packet is
+// a struct write_identity, which amends the notice.
 struct instructions {
     struct exit_notice notice;
     bool is_plain;
@@ -45,11 +46,19 @@ static void set_title(char **arguments)
 // Returns false if the socket has failed, which proves nothing about the node.
 static bool await_exit(int socket, struct instructions *out)
 {
-    ssize_t length;
-    do
-        length = recv(socket, out, sizeof *out, 0);
-    while (length == (ssize_t)sizeof *out || (length < 0 && errno == EINTR));
-    return length == 0;
+    for (;;) {
+        union {
+            struct instructions instructions;
+            struct write_identity write;
+        } packet;
+        ssize_t length = recv(socket, &packet, sizeof packet, 0);
+        if (length == (ssize_t)sizeof packet.instructions)
+            *out = packet.instructions;
+        else if (length == (ssize_t)sizeof packet.write)
+            out->notice.fatal_write = packet.write;
+        else if (length >= 0 || errno != EINTR)
+            return length == 0;
+    }
 }
 
 static void send_notice(const struct instructions *instructions)
@@ -219,6 +228,12 @@ void exit_notifier_update(struct exit_notifier *notifier, const struct host *hos
         warn("the exit notifier has stopped");
         exit_notifier_stop(notifier);
     }
+}
+
+void exit_notifier_blame(const struct exit_notifier *notifier, const struct write_identity *write)
+{
+    if (notifier->is_running)
+        (void)send(notifier->socket, write, sizeof *write, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 void exit_notifier_stop(struct exit_notifier *notifier)

@@ -16,6 +16,7 @@
 #ifndef BRUSIO_PROG_BRUSIOD_EXIT_NOTIFIER_H
 #define BRUSIO_PROG_BRUSIOD_EXIT_NOTIFIER_H
 
+#include "core/node/exit_notice.h"
 #include "host/host.h"
 #include "prog/brusiod/daemon_options.h"
 
@@ -37,6 +38,8 @@ void exit_notifier_start(struct exit_notifier *notifier, char **arguments);
 // Replaces the notice if the map has changed.
 void exit_notifier_update(struct exit_notifier *notifier, const struct host *host,
                           const struct daemon_options *options);
+// Adds the write that the crashing process is running to the notice. Safe in a signal handler.
+void exit_notifier_blame(const struct exit_notifier *notifier, const struct write_identity *write);
 // Withdraws the notice before an orderly exit, and reaps the child.
 void exit_notifier_stop(struct exit_notifier *notifier);
 

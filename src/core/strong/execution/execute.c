@@ -107,7 +107,9 @@ static struct shard_view run(const struct call *call, bool may_write, struct rep
     if (may_write && !is_blocking(call->request))
         write_prefetch_attach(&write, txn, call->prefetch);
     memory_claim_begin(&write.view, txn, call->request, call->has_priority);
+    execution->running = call->request;
     execution->executor.run(execution->executor.context, txn, call->request, reply);
+    execution->running = NULL;
     memory_claim_end(&write.view);
     shard_view_end(&write.view);
     return write.view;
@@ -192,6 +194,15 @@ static bool is_awaited(const struct call *call)
                                  identity->number);
 }
 
+static bool is_fatal(const struct call *call)
+{
+    const struct write_identity *identity = &call->request->identity;
+    const struct write_identity *fatal = &call->execution->fatal_write;
+    return identity->number == fatal->number &&
+           identity->gateway.store_id == fatal->gateway.store_id &&
+           identity->gateway.incarnation == fatal->gateway.incarnation;
+}
+
 static enum outcome repeat_reply(const struct call *call, const struct receipt *receipt)
 {
     struct reply reply;
@@ -216,7 +227,7 @@ static enum outcome try_write(const struct call *call)
         if (error == ERR_OK)
             return repeat_reply(call, receipt);
         if (error == ERR_UNKNOWN || (request->identity.is_lookup && !request_is_probe(request)) ||
-            !is_awaited(call))
+            !is_awaited(call) || is_fatal(call))
             return refuse(call, ERR_UNKNOWN);
     }
     if (!call->shard->has_min_in_sync) {

@@ -39,7 +39,9 @@ struct execution {
     struct waiting waiting;
     struct read_pool reads;
     struct memory_claims claims;
-    const struct health *health; // set by the node; may be NULL
+    const struct request *running;     // in `txn`, for the crash report; borrowed; may be NULL
+    struct write_identity fatal_write; // set by the node: it has crashed another primary (rule 91)
+    const struct health *health;       // set by the node; may be NULL
     struct quota_set quotas;
     struct key_uses *uses;
     uint64_t epoch;           // of the last map for which execute_on_map ran
