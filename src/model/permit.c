@@ -6,6 +6,7 @@
 #define SCRIPTS_BIT 0x80u
 // This bit says that the list of pub/sub channels follows the prefix.
 #define PUBSUB_BIT 0x40u
+#define NO_FLUSH_BIT 0x20u
 
 static const char *const names[ROLE_COUNT] = {[ROLE_NONE] = "none",
                                               [ROLE_READ] = "read",
@@ -91,6 +92,7 @@ void permit_encode(struct buf *out, const struct permit *permit)
 {
     buf_append_counted(out, slice_of_text(permit->name));
     buf_append_u8(out, (uint8_t)(permit->role | (permit->has_scripts ? SCRIPTS_BIT : 0) |
+                                 (permit->denies_flush ? NO_FLUSH_BIT : 0) |
                                  (permit->pubsub[0] != '\0' ? PUBSUB_BIT : 0)));
     buf_append(out, permit->sum.bytes, SHA256_BYTES);
     buf_append_varint(out, permit->made_ms);
@@ -112,7 +114,8 @@ void permit_decode(struct cursor *in, struct permit *out)
     uint8_t role = cursor_u8(in);
     out->has_scripts = (role & SCRIPTS_BIT) != 0;
     bool has_pubsub = (role & PUBSUB_BIT) != 0;
-    role &= (uint8_t) ~(SCRIPTS_BIT | PUBSUB_BIT);
+    out->denies_flush = (role & NO_FLUSH_BIT) != 0;
+    role &= (uint8_t) ~(SCRIPTS_BIT | PUBSUB_BIT | NO_FLUSH_BIT);
     out->role = role < ROLE_COUNT ? (enum role)role : ROLE_NONE;
     struct slice sum = cursor_bytes(in, SHA256_BYTES);
     if (!in->failed)

@@ -90,6 +90,8 @@ enum level request_level(const struct request *request)
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
     if (request->kind == REQUEST_CHANGE && request->change->options.eviction > EVICT_EXPIRING_KEYS)
         return LEVEL_0_4;
+    if (request->kind == REQUEST_CHANGE && request->change->permit.denies_flush)
+        return LEVEL_0_4;
     return LEVEL_OLDEST;
 }
 

@@ -59,6 +59,20 @@ class IncidentLogs(unittest.TestCase):
         self.assertEqual(re.findall(r'client 127\.0\.0\.1:\d+ with the token "shop" sent (\S+) in database 2',
                                     self.nodes.log(1)), ["flushall", "flushdb", "config|set", "script|flush"])
 
+    def test_a_token_can_be_denied_flushes(self) -> None:
+        self.start()
+        created = cluster.run_program(cluster.BRUSIO, "--endpoint", f"http://127.0.0.1:{self.nodes.http_port(1)}",
+                                      "--token", self.nodes.token, "--json", "tokens", "create", "shop", "--role",
+                                      "write", "--scripts", "--no-flush").json()
+        self.assertTrue(created["no_flush"])
+        client = self.connect(created["token"])
+        client.set("key", "value")
+        for flush in (client.flushall, client.flushdb, client.pipeline().flushdb().execute,
+                      lambda: client.eval("return redis.call('flushdb')", 0)):
+            self.assertRaisesRegex(redis.ResponseError, "--no-flush", flush)
+        self.assertEqual(client.delete("key"), 1)
+        self.assertIn("may not flush", self.nodes.log(1))
+
     def test_a_low_descriptor_limit_is_reported(self) -> None:
         self.start("prlimit", "--nofile=1024")
         self.assertIn("allows only 32 Redis clients", self.nodes.log(1))

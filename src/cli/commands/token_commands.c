@@ -36,7 +36,7 @@ static void add_keyspaces(struct grid *grid, const json_t *token)
 static void print_list(const struct session *session, const json_t *tokens)
 {
     static const char *const titles[] = {"NAME",    "ROLE",    "KEYSPACES", "PREFIX",
-                                         "CREATED", "SCRIPTS", "PUBSUB"};
+                                         "CREATED", "SCRIPTS", "PUBSUB",    "FLUSH"};
     struct grid grid;
     if (json_array_size(tokens) == 0) {
         printf("there are no named tokens; use 'brusio tokens create' to create one\n");
@@ -56,6 +56,8 @@ static void print_list(const struct session *session, const json_t *tokens)
         grid_add_bytes(&grid, slice_of_text(has_scripts ? "yes" : "no"));
         const char *pubsub = text_of(token, "pubsub");
         grid_add_bytes(&grid, slice_of_text(pubsub[0] != '\0' ? pubsub : "-"));
+        bool denies_flush = json_is_true(json_object_get(token, "no_flush"));
+        grid_add_bytes(&grid, slice_of_text(denies_flush ? "denied" : "-"));
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
@@ -103,6 +105,8 @@ static json_t *request_body(const struct session *session)
         json_object_set_new(body, "prefix", json_string(options->text[OPTION_PREFIX]));
     if (body != NULL && options_have(options, OPTION_SCRIPTS))
         json_object_set_new(body, "scripts", json_true());
+    if (body != NULL && options_have(options, OPTION_NO_FLUSH))
+        json_object_set_new(body, "no_flush", json_true());
     if (body != NULL && options_have(options, OPTION_PUBSUB))
         json_object_set_new(body, "pubsub", json_string(options->text[OPTION_PUBSUB]));
     return body;

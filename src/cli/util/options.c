@@ -158,6 +158,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                 "drill: may also run 'brusio fail' and\n"
                                 "'brusio recover'; admin: has full access"),
     [OPTION_SCRIPTS] = SPEC_FLAG("scripts", "allow the token to run Lua scripts"),
+    [OPTION_NO_FLUSH] = SPEC_FLAG("no-flush", "deny the token FLUSHDB and FLUSHALL"),
     [OPTION_PUBSUB] = SPEC_TEXT("pubsub", "LIST", "allow these Redis channels, such as 'a,b:*'"),
     [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite a destination that is not empty"),
     [OPTION_FOLLOW] = SPEC_FLAG("follow", "keep copying the writes of the Redis server"),

@@ -151,6 +151,11 @@ static bool is_in_scope(const struct command *command, struct arguments argument
     return (command->flags & (ALL_KEYS | UNSCOPED)) == 0;
 }
 
+bool command_is_flush(const struct command *command)
+{
+    return strcmp(command->name, "flushdb") == 0 || strcmp(command->name, "flushall") == 0;
+}
+
 bool command_is_allowed(const struct command *command, struct arguments arguments,
                         const struct caller *caller, struct writer *out)
 {
@@ -161,6 +166,13 @@ bool command_is_allowed(const struct command *command, struct arguments argument
                      "token with the role %s, and this one has the role %s",
                      (int)caller->name.length, (const char *)caller->name.bytes, command->name,
                      role_name(needed), role_name(caller->role));
+        return false;
+    }
+    if (caller->denies_flush && command_is_flush(command)) {
+        writer_error(out,
+                     "NOPERM User %.*s has no permissions to run the '%s' command: its token was "
+                     "created with --no-flush",
+                     (int)caller->name.length, (const char *)caller->name.bytes, command->name);
         return false;
     }
     if (caller->prefix.length == 0 || is_in_scope(command, arguments, caller->prefix))

@@ -130,4 +130,7 @@ bool command_is_allowed(const struct command *command, struct arguments argument
 // `origin`.
 void command_call(struct call *call, const struct command *command);
 
+// Returns whether the command is FLUSHDB or FLUSHALL.
+bool command_is_flush(const struct command *command);
+
 #endif

@@ -5,7 +5,13 @@
 enum { MULTI_MARKER = 0, LENGTH_BYTES = 4 };
 
 // The first byte of a program.
-enum { REPORTS_READS = 0x80, REPORTS_WRITES = 0x40, LIMITS_CHANNELS = 0x20, VERSION_MASK = 0x0f };
+enum {
+    REPORTS_READS = 0x80,
+    REPORTS_WRITES = 0x40,
+    LIMITS_CHANNELS = 0x20,
+    DENIES_FLUSH = 0x10,
+    VERSION_MASK = 0x0f
+};
 
 // The first byte of a result.
 enum {
@@ -21,6 +27,7 @@ void program_append_header(struct buf *out, const struct program_header *header)
 {
     buf_append_u8(out, (uint8_t)(header->version | (header->reports_reads ? REPORTS_READS : 0) |
                                  (header->reports_writes ? REPORTS_WRITES : 0) |
+                                 (header->caller.denies_flush ? DENIES_FLUSH : 0) |
                                  (header->caller.limits_channels ? LIMITS_CHANNELS : 0)));
     buf_append_u8(out, (uint8_t)header->caller.role);
     buf_append_counted(out, header->caller.name);
@@ -36,6 +43,7 @@ struct program_header program_read_header(struct cursor *in)
     uint8_t first = cursor_u8(in);
     struct program_header header = {.version = (first & VERSION_MASK) == RESP3 ? RESP3 : RESP2,
                                     .caller.limits_channels = (first & LIMITS_CHANNELS) != 0,
+                                    .caller.denies_flush = (first & DENIES_FLUSH) != 0,
                                     .reports_reads = (first & REPORTS_READS) != 0,
                                     .reports_writes = (first & REPORTS_WRITES) != 0};
     header.caller.role = (enum role)cursor_varint_max(in, ROLE_COUNT - 1);

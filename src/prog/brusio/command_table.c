@@ -560,7 +560,8 @@ static const struct command tokens[] = {
                "with the token alone, or with NAME and the token.",
      .examples = "brusio tokens create shop --role write --keyspace orders",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_ROLE) |
-                OPTION_BIT(OPTION_SCRIPTS) | OPTION_BIT(OPTION_PUBSUB),
+                OPTION_BIT(OPTION_SCRIPTS) | OPTION_BIT(OPTION_PUBSUB) |
+                OPTION_BIT(OPTION_NO_FLUSH),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

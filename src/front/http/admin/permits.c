@@ -50,6 +50,8 @@ static void put_permit(json_t *object, const struct cluster_map *map, const stru
     members_put(object, "name", json_string(permit->name));
     members_put(object, "role", json_string(role_name(permit->role)));
     members_put(object, "made", members_new_time(permit->made_ms));
+    if (permit->denies_flush)
+        members_put(object, "no_flush", json_true());
     if (permit->has_scripts)
         members_put(object, "scripts", json_true());
     if (permit->pubsub[0] != '\0')
@@ -224,8 +226,8 @@ static enum err take_imported(const json_t *fields, struct permit *permit, struc
 static enum err take_permit(const struct cluster_map *map, const json_t *fields,
                             struct permit *permit, struct errmsg *problem)
 {
-    static const char *const known[] = {"name",    "role",   "keyspaces", "prefix",
-                                        "scripts", "pubsub", "sha256",    "made"};
+    static const char *const known[] = {"name",   "role",   "keyspaces", "prefix",  "scripts",
+                                        "pubsub", "sha256", "made",      "no_flush"};
     struct slice name;
     struct slice role;
     enum err error = members_only(fields, known, sizeof known / sizeof *known, problem);
@@ -248,6 +250,8 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
         error = take_pubsub(fields, permit, problem);
     if (error == ERR_OK && members_have(fields, "scripts"))
         error = members_boolean(fields, "scripts", &permit->has_scripts, problem);
+    if (error == ERR_OK && members_have(fields, "no_flush"))
+        error = members_boolean(fields, "no_flush", &permit->denies_flush, problem);
     if (error == ERR_OK)
         error = take_imported(fields, permit, problem);
     if (error != ERR_OK)

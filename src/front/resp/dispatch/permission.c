@@ -112,6 +112,8 @@ enum permission permission_check(const struct client *client, const struct comma
         return REFUSED_ROLE;
     if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(permit))
         return REFUSED_SCRIPTS;
+    if (permit->denies_flush && command_is_flush(command))
+        return REFUSED_FLUSH;
     if (!is_in_scope(client, command))
         return REFUSED_SCOPE;
     if (awaits_upgrade(client, command))
@@ -127,6 +129,13 @@ static void refuse_role(struct client *client, const struct command *command)
     snprintf(what, sizeof what, "the Redis command %s requires the role %s, but the token has %s",
              command->name, role_name(command_role(command)), role_name(caller.role));
     client_log_refusal(client, what);
+    (void)command_is_allowed(command, client->arguments, &caller, &client->out);
+}
+
+static void refuse_flush(struct client *client, const struct command *command)
+{
+    struct caller caller = client_caller(client);
+    client_log_refusal(client, "the token may not flush databases");
     (void)command_is_allowed(command, client->arguments, &caller, &client->out);
 }
 
@@ -156,6 +165,9 @@ void permission_refuse(struct client *client, const struct command *command,
             refuse_role(client, command);
         else
             writer_error(&client->out, "NOAUTH Authentication required.");
+        break;
+    case REFUSED_FLUSH:
+        refuse_flush(client, command);
         break;
     case REFUSED_SCRIPTS:
         client_log_refusal(client, "the token may not run scripts");

@@ -14,6 +14,7 @@ enum permission {
     REFUSED_PORT,       // the Sentinel port does not have the command
     REFUSED_HTTP,       // the command needs a lasting connection
     REFUSED_ROLE,
+    REFUSED_FLUSH,
     REFUSED_SCRIPTS,
     REFUSED_SCOPE,
     REFUSED_VERSION, // a member may run a release that lacks the command
