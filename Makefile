@@ -158,6 +158,12 @@ test-release: ## before a release: run all tests, thousands of fresh seeds, and 
 	@CI=true $(MAKE) --no-print-directory test-threads
 	@CI=true $(MAKE) --no-print-directory test-clients
 	@tools/smoke
+	@$(MAKE) --no-print-directory test-image
+
+.PHONY: test-image
+test-image: ## build the container image and serve a Redis client from it; uses sudo
+	@tools/install-deps test-image
+	@$$([ "$$(id -u)" -eq 0 ] || echo sudo) tools/test-image
 
 .PHONY: test-fresh
 test-fresh: ## as root: try `make run` and `make test` on a minimal system of each of DEBIAN_RELEASES

@@ -5,6 +5,8 @@ etcd, kube-apiserver, kube-controller-manager, kubectl and helm in PATH, which c
 not run it:
 
     PYTHONPATH=tests/process python3 tests/long/kubernetes_rollout.py
+
+If BRUSIO_HOOK_BIN names a directory with the image's kubectl, the script uses that one.
 """
 
 import json
@@ -30,6 +32,7 @@ PATIENCE_SECONDS = 8  # several rounds of the script
 CHART = PACKAGING / "chart"
 FIRST_MANIFEST = "4d003ed:packaging/kubernetes.yaml"
 OPTIONS = "--set=tls.secretName=tls,backup.claimName=backups,zones.podLabel=zone,nodeSelector.disk=ssd"
+HOOK_PATH = os.pathsep.join(filter(None, (os.environ.get("BRUSIO_HOOK_BIN"), os.environ["PATH"])))
 
 
 class Templates(unittest.TestCase):
@@ -87,7 +90,7 @@ class Rollout(unittest.TestCase):
 
     def roll_out(self, image: str) -> subprocess.Popen[bytes]:
         self.kubectl("set", "image", "statefulset/brusio", f"brusiod={image}")
-        return self.spawn(PACKAGING / "kubernetes-rollout", "--namespace", "default")
+        return self.spawn("env", f"PATH={HOOK_PATH}", PACKAGING / "kubernetes-rollout", "--namespace", "default")
 
     def await_replacement(self, script: subprocess.Popen[bytes], image: str, done: list[str]) -> str:
         """Returns the one further pod that the script replaces while that pod stays not ready."""
@@ -140,7 +143,7 @@ class Rollout(unittest.TestCase):
         slow = pathlib.Path("slow/kubectl").absolute()
         slow.parent.mkdir()
         slow.write_text(f'#!/bin/sh\ncase "$*" in *brusio-1/eviction*) sleep 17;; esac\n'
-                        f'exec {shutil.which("kubectl")} "$@"\n')
+                        f'exec {shutil.which("kubectl", path=HOOK_PATH)} "$@"\n')
         slow.chmod(0o755)
         self.kubectl("set", "image", "statefulset/brusio", "brusiod=repaired")
         script = self.spawn("env", f"PATH={slow.parent}:{os.environ['PATH']}", PACKAGING / "kubernetes-rollout")
@@ -167,7 +170,8 @@ class Rollout(unittest.TestCase):
         [pod] = cluster.wait_for("the hook's pod", lambda: json.loads(
             self.kubectl("get", "pods", "--selector=job-name", "--output=json"))["items"])
         [container] = pod["spec"]["containers"]
-        script = self.spawn("env", *(f"{each['name']}={each['value']}" for each in container["env"]),
+        script = self.spawn("env", f"PATH={HOOK_PATH}",
+                            *(f"{each['name']}={each['value']}" for each in container["env"]),
                             *(word.replace("$$", "$") for word in container["command"]), "rollout",
                             f"--as=system:serviceaccount:default:{pod['spec']['serviceAccountName']}")
         self.finish(script, "new")
