@@ -10,7 +10,7 @@
 static void write_blocks(FILE *stream, struct cursor *input)
 {
     static const enum backup_block kinds[] = {BACKUP_CLUSTER, BACKUP_KEYSPACE, BACKUP_ENTRIES,
-                                              BACKUP_END};
+                                              BACKUP_END,     BACKUP_REPLICA,  BACKUP_BUNDLE};
     struct backup_file file;
     struct errmsg detail;
     backup_file_init(&file, stream);
@@ -30,6 +30,16 @@ static enum err count_entry(void *context, size_t item, const struct snapshot_en
     return ERR_OK;
 }
 
+static enum err read_replica(void *context, const json_t *header, FILE *bundle,
+                             struct errmsg *detail)
+{
+    (void)context, (void)detail;
+    CHECK(json_is_string(json_object_get(header, "name")));
+    while (fgetc(bundle) != EOF)
+        continue;
+    return ferror(bundle) ? ERR_IO : ERR_OK;
+}
+
 static void read_backup(FILE *stream)
 {
     char path[32];
@@ -39,6 +49,7 @@ static void read_backup(FILE *stream)
     snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(stream));
     if (backup_reader_open(&reader, path, &detail) == ERR_OK) {
         uint64_t entries = 0;
+        CHECK(backup_reader_walk_replicas(&reader, read_replica, NULL, &detail) == ERR_OK);
         CHECK(backup_reader_walk(&reader, count_entry, &entries, &detail) == ERR_OK);
         for (size_t i = 0; i < reader.contents.count; i++)
             entries -= reader.contents.items[i].digest.count;

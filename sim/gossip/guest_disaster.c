@@ -1,9 +1,12 @@
 #include "sim/gossip/guest_disaster.h"
 
 #include "base/check.h"
+#include "core/gossip/bundle_export.h"
 #include "sim/gossip/guest_value.h"
 
-enum { STEP_US = 100 * 1000 };
+#include <stdio.h>
+
+enum { STEP_US = 100 * 1000, RESTORED_EPOCH = 1 << 16 };
 
 // --- the backup
 
@@ -58,10 +61,23 @@ static enum operation_form find_replacement(const struct guest_disaster *disaste
 void guest_disaster_release(struct guest_disaster *disaster)
 {
     history_release(&disaster->history);
+    buf_release(&disaster->notes);
+    buf_release(&disaster->control);
     for (unsigned i = 0; disaster->has_snapshot && i < STORE_TABLE_COUNT; i++) {
         pairs_release(&disaster->data[i]);
         pairs_release(&disaster->voter[i]);
     }
+}
+
+static void export_replica(struct space *space, const char *family, struct buf *out)
+{
+    struct bundle_header header = {.space = space->id};
+    struct bundle_export export;
+    snprintf(header.keyspace, sizeof header.keyspace, "%s", family);
+    buf_init(out, BUNDLE_BYTES_MAX);
+    CHECK(bundle_export_begin(&export, space, &header, out) == ERR_OK);
+    CHECK(bundle_export_next(&export, out->max, slice_of(NULL, 0), out) == ERR_OK && export.over);
+    bundle_export_release(&export);
 }
 
 void guest_disaster_back_up(struct guest_disaster *disaster, const struct guest_machine *member)
@@ -76,6 +92,9 @@ void guest_disaster_back_up(struct guest_disaster *disaster, const struct guest_
         CHECK(timeline_step(member->timeline));
     guest_disaster_release(disaster);
     CHECK(history_capture(gossip, host_map(member->host), control, &disaster->history) == ERR_OK);
+    export_replica(space, KEYSPACE_ANNOTATIONS, &disaster->notes);
+    export_replica(&control->space, KEYSPACE_CONTROL, &disaster->control);
+    bool is_exact = is_snapshot || disaster->kind == GUEST_DISASTER_REPLICAS;
     disaster->has_snapshot = is_snapshot;
     if (is_snapshot) {
         store_sim_copy(member->data, disaster->data);
@@ -84,10 +103,10 @@ void guest_disaster_back_up(struct guest_disaster *disaster, const struct guest_
     for (uint32_t i = 0; i < disaster->oracle->count; i++) {
         const struct guest_oracle_write *write = &disaster->oracle->writes[i];
         struct shown shown = read_note(disaster, space, write);
-        bool is_saved = shows(&shown, i) && (is_snapshot || shown.numbers[0] == i);
+        bool is_saved = shows(&shown, i) && (is_exact || shown.numbers[0] == i);
         disaster->writes[i] = (struct guest_disaster_write){
             .is_in_backup = is_saved,
-            .is_restored = is_snapshot,
+            .is_restored = is_exact,
             .is_obsolete = !is_saved && disaster->kind != GUEST_DISASTER_OLD_BACKUP &&
                            knowledge_has(&space->known, write->dot),
             .may_be_removed = find_replacement(disaster, space, write) != OPERATION_FORM_COUNT};
@@ -157,6 +176,36 @@ static void roll_back(struct guest_disaster *disaster, struct guest_machine *mem
         CHECK(timeline_step(member->timeline));
 }
 
+static void import_replica(struct guest_machine *member, const char *family,
+                           const struct buf *bundle)
+{
+    struct request request = {.kind = REQUEST_IMPORT,
+                              .keyspace = guest_machine_family(member, family),
+                              .channel = slice_of_text(GUEST_WORLD_CHANNEL),
+                              .value = buf_slice(bundle),
+                              .bundle.restores = true};
+    CHECK(guest_machine_ask(member, &request, NULL, NULL) == ERR_OK);
+}
+
+// The number of a write serves as its time.
+static void restore_replicas(struct guest_disaster *disaster)
+{
+    struct guest_world *world = disaster->oracle->world;
+    struct lineage lineage = {.root = disaster->history.cluster,
+                              .restored_ms = disaster->oracle->count + 1};
+    guest_world_replace_members(world, &lineage);
+    guest_world_change(world, &(struct change){.kind = CHANGE_COUNTERS, .epoch = RESTORED_EPOCH});
+    import_replica(world->machines, KEYSPACE_CONTROL, &disaster->control);
+    import_replica(world->machines, KEYSPACE_ANNOTATIONS, &disaster->notes);
+    for (uint32_t i = 1; i < world->member_count; i++)
+        while (guest_world_space(&world->machines[i]) == NULL ||
+               !knowledge_equal(&guest_world_space(&world->machines[i])->known,
+                                &guest_world_space(world->machines)->known))
+            guest_world_run(world, STEP_US);
+    lineage.epoch = RESTORED_EPOCH;
+    guest_world_change(world, &(struct change){.kind = CHANGE_LINEAGE, .lineage = lineage});
+}
+
 void guest_disaster_strike(struct guest_disaster *disaster)
 {
     struct guest_world *world = disaster->oracle->world;
@@ -169,8 +218,10 @@ void guest_disaster_strike(struct guest_disaster *disaster)
         record_holdings(disaster, &world->machines[i]);
     if (disaster->kind == GUEST_DISASTER_SNAPSHOT)
         roll_back(disaster, world->machines);
+    else if (disaster->kind == GUEST_DISASTER_REPLICAS)
+        restore_replicas(disaster);
     else
-        guest_world_replace_members(world);
+        guest_world_replace_members(world, NULL);
     if (disaster->kind == GUEST_DISASTER_BACKUP)
         guest_world_set_history(world, &disaster->history);
 }

@@ -6,7 +6,8 @@
 #include "sim/gossip/guest_oracle.h"
 
 enum guest_disaster_kind {
-    GUEST_DISASTER_BACKUP,
+    GUEST_DISASTER_REPLICAS,   // the restored cluster continues the lineage (rule R34)
+    GUEST_DISASTER_BACKUP,     // it has only the notes and their history
     GUEST_DISASTER_OLD_BACKUP, // it has no history, so only an author's own devices can help
     GUEST_DISASTER_SNAPSHOT    // of the only member's disk
 };
@@ -25,6 +26,8 @@ struct guest_disaster {
     struct guest_oracle *oracle;
     enum guest_disaster_kind kind;
     struct history history;
+    struct buf notes; // the bundles of the channel and of its control channel
+    struct buf control;
     bool has_snapshot;
     struct pairs data[STORE_TABLE_COUNT];
     struct pairs voter[STORE_TABLE_COUNT];

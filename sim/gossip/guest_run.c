@@ -195,7 +195,7 @@ static const struct scenario {
     enum guest_disaster_kind disaster;
 } scenarios[] = {{1, GUEST_DISASTER_SNAPSHOT}, {GUEST_WORLD_MEMBERS, GUEST_DISASTER_BACKUP},
                  {1, GUEST_DISASTER_SNAPSHOT}, {GUEST_WORLD_MEMBERS, GUEST_DISASTER_OLD_BACKUP},
-                 {1, GUEST_DISASTER_BACKUP},   {GUEST_WORLD_MEMBERS, GUEST_DISASTER_BACKUP}};
+                 {1, GUEST_DISASTER_BACKUP},   {GUEST_WORLD_MEMBERS, GUEST_DISASTER_REPLICAS}};
 
 static void set_up(struct run *run, uint64_t seed)
 {

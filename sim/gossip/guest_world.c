@@ -353,24 +353,36 @@ static void plant_secrets(struct guest_world *world)
     spaces[GUEST_PRIVATE_CATALOG] = space_of(world, KEYSPACE_CONTROL, CONTROL_CATALOG);
 }
 
-static void create_cluster(struct guest_world *world)
+void guest_world_change(struct guest_world *world, const struct change *change)
+{
+    const struct request request = {.kind = REQUEST_CHANGE, .change = change};
+    for (unsigned step = 0; guest_machine_ask(world->machines, &request, NULL, NULL) != ERR_OK;
+         step++) {
+        CHECK(step < SETUP_STEPS_MAX);
+        guest_world_run(world, STEP_US);
+    }
+}
+
+static void create_cluster(struct guest_world *world, const struct lineage *lineage)
 {
     for (uint32_t i = 0; i < world->member_count; i++)
         start_new_member(world, &world->machines[i]);
+    if (lineage != NULL)
+        guest_world_change(world, &(struct change){.kind = CHANGE_LINEAGE, .lineage = *lineage});
     create_keyspace(world, GUEST_WORLD_PRIVATE_KEYSPACE, false);
     create_keyspace(world, KEYSPACE_ANNOTATIONS, true);
     create_keyspace(world, KEYSPACE_CONTROL, true);
     plant_secrets(world);
 }
 
-void guest_world_replace_members(struct guest_world *world)
+void guest_world_replace_members(struct guest_world *world, const struct lineage *lineage)
 {
     for (uint32_t i = 0; i < world->member_count; i++)
         guest_machine_wipe(&world->machines[i]);
     for (uint32_t i = 0; i < world->member_count; i++)
         guest_world_set_side(world, &world->machines[i], 0);
     buf_clear(&world->hoard);
-    create_cluster(world);
+    create_cluster(world, lineage);
 }
 
 void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members,
@@ -396,7 +408,7 @@ void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members
     create_persons(world, GUEST_WORLD_PERSONS);
     for (uint32_t i = 0; i < world->member_count; i++)
         add_member(world);
-    create_cluster(world);
+    create_cluster(world, NULL);
 }
 
 void guest_world_release(struct guest_world *world)

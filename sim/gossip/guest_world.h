@@ -67,7 +67,11 @@ void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members
 void guest_world_release(struct guest_world *world);
 
 // Destroys the members' data and creates a new cluster with the same keys and addresses.
-void guest_world_replace_members(struct guest_world *world);
+// Unless `lineage` is NULL, the new cluster begins a restore with it.
+void guest_world_replace_members(struct guest_world *world, const struct lineage *lineage);
+
+// Retries a change of the cluster map until it has succeeded.
+void guest_world_change(struct guest_world *world, const struct change *change);
 
 // Returns the machine's replica of GUEST_WORLD_CHANNEL, or NULL. See guest_machine_replica.
 struct space *guest_world_space(const struct guest_machine *machine);

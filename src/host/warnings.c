@@ -32,6 +32,31 @@ bool warning_of_halt(const struct node_status *status, char out[WARNING_BYTES_MA
     return true;
 }
 
+bool warning_of_restore(const struct node_status *status, const struct cluster_map *map,
+                        char out[WARNING_BYTES_MAX])
+{
+    const struct stranding *stranding = status->stranding;
+    if (lineage_is_restoring(&map->lineage))
+        snprintf(out, WARNING_BYTES_MAX,
+                 "peers and guests cannot connect until the restore has finished; if `brusio "
+                 "restore` was interrupted, run it again with --replace");
+    else if (stranding == NULL || !stranding->is_stranded)
+        return false;
+    else if (stranding->keyspace[0] == '\0')
+        snprintf(out, WARNING_BYTES_MAX,
+                 "this peer cannot synchronize, because another cluster answers in place of its "
+                 "own: restore a backup of release 0.4.0 or later into a new cluster, without "
+                 "--rehearsal, or move the peer's keys with `brusio export` and `brusio import`");
+    else
+        snprintf(out, WARNING_BYTES_MAX,
+                 "this peer cannot join the restored cluster, because keyspace '%s' is newer than "
+                 "the backup, and its name or number is now in use: move its keys with `brusio "
+                 "export` and the other keyspaces with `brusio bundle export`, and then start the "
+                 "peer on an empty directory",
+                 stranding->keyspace);
+    return true;
+}
+
 bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTES_MAX])
 {
     const char *name = NULL;

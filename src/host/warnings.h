@@ -13,6 +13,10 @@
 // The node has halted after a missed rollback.
 bool warning_of_halt(const struct node_status *status, char out[WARNING_BYTES_MAX]);
 
+// A roaming peer cannot join the cluster that has replaced its own, or a restore has not finished.
+bool warning_of_restore(const struct node_status *status, const struct cluster_map *map,
+                        char out[WARNING_BYTES_MAX]);
+
 // A strong keyspace acknowledges writes with one complete copy in a larger cluster.
 bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
 

@@ -41,6 +41,8 @@ enum err change_check(const struct change *change)
         return ERR_INVALID;
     if (change->epoch > RAISED_EPOCH_MAX || change->next_keyspace_id > RAISED_KEYSPACE_ID_MAX)
         return ERR_INVALID;
+    if (change->kind == CHANGE_LINEAGE && !lineage_is_valid(&change->lineage))
+        return ERR_INVALID;
     if (is_of_permit(change) && !permit_is_valid(&change->permit))
         return ERR_INVALID;
     return ERR_OK;
@@ -74,6 +76,8 @@ void change_encode(struct buf *out, const struct change *change)
         permit_encode(out, &change->permit);
     if (change->kind == CHANGE_RESUME)
         buf_append_varint(out, change->epoch);
+    if (change->kind == CHANGE_LINEAGE)
+        lineage_encode(out, &change->lineage);
     if (change->kind == CHANGE_COUNTERS) {
         buf_append_varint(out, change->epoch);
         buf_append_varint(out, change->next_keyspace_id);
@@ -114,6 +118,8 @@ static void decode_fields(struct cursor *in, struct change *out)
         optimistic_keyspace_decode(in, &out->optimistic);
     if (out->kind == CHANGE_LEASE)
         out->lease_ms = (uint32_t)cursor_varint_max(in, LEASE_MS_MOST);
+    if (out->kind == CHANGE_LINEAGE)
+        lineage_decode(in, &out->lineage);
     if (out->kind == CHANGE_TIME_LIMIT)
         out->time_limit_ms = (uint32_t)cursor_varint_max(in, TIME_LIMIT_MS_MOST);
     if (is_of_permit(out))

@@ -2,6 +2,7 @@
 #ifndef BRUSIO_MODEL_CHANGE_H
 #define BRUSIO_MODEL_CHANGE_H
 
+#include "model/lineage.h"
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
 #include "model/stamp.h"
@@ -25,6 +26,7 @@ enum change_kind {
     CHANGE_REGROUP,           // keyspace: merges its scattered slots into few shards
     CHANGE_HANDOVER,          // keyspace, node: makes that node the only primary
     CHANGE_RESUME, // keyspace, epoch: starts a new decision log in place of the one of that epoch
+    CHANGE_LINEAGE,           // lineage: begins a restore, or finishes it if its epoch is not 0
     CHANGE_KIND_COUNT
 };
 
@@ -52,6 +54,7 @@ struct change {
     uint32_t next_keyspace_id; // at most RAISED_KEYSPACE_ID_MAX
     struct optimistic_keyspace optimistic;
     struct permit permit;
+    struct lineage lineage;
 };
 
 // Returns ERR_INVALID if a field is outside its documented range.

@@ -22,6 +22,7 @@
 
 #include "base/level.h"
 #include "model/keyspace.h"
+#include "model/lineage.h"
 #include "model/node_set.h"
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
@@ -58,22 +59,6 @@ enum down_reason {
     DOWN_SLOW_LINK,
     DOWN_REASON_COUNT
 };
-
-struct cluster_id {
-    uint64_t high;
-    uint64_t low;
-};
-
-static inline bool cluster_id_equal(struct cluster_id a, struct cluster_id b)
-{
-    return a.high == b.high && a.low == b.low;
-}
-
-// Of no cluster.
-static inline bool cluster_id_is_zero(struct cluster_id id)
-{
-    return id.high == 0 && id.low == 0;
-}
 
 // A position in a node's data store: the sequence number of a durable write, and the process that
 // made it.
@@ -143,8 +128,9 @@ struct map_keyspace {
 
 struct cluster_map {
     struct cluster_id cluster;
-    uint64_t generation; // raised when voters are lost for ever and survivors go on
-    uint64_t epoch;      // 1 for the first map
+    struct lineage lineage; // needs LEVEL_0_4
+    uint64_t generation;    // raised when voters are lost for ever and survivors go on
+    uint64_t epoch;         // 1 for the first map
     node_set voters;
     uint32_t lease_ms;
     uint32_t time_limit_ms; // of a transaction; 0 stands for the default
@@ -189,6 +175,12 @@ node_set cluster_map_settlers(const struct cluster_map *map);
 node_set cluster_map_in_state(const struct cluster_map *map, enum node_state state);
 node_set cluster_map_live(const struct cluster_map *map);
 struct store_set cluster_map_voter_stores(const struct cluster_map *map);
+
+// Returns the cluster ID from which the IDs of optimistic replicas derive.
+static inline struct cluster_id cluster_map_root(const struct cluster_map *map)
+{
+    return lineage_is_restored(&map->lineage) ? map->lineage.root : map->cluster;
+}
 
 // Whether members may say to each other what came with this level.
 static inline bool cluster_map_speaks(const struct cluster_map *map, enum level level)

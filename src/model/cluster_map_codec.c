@@ -125,6 +125,8 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_u8(out, map->permit_count);
     for (unsigned i = 0; i < map->permit_count; i++)
         permit_encode(out, &map->permits[i]);
+    if (lineage_is_restored(&map->lineage))
+        lineage_encode(out, &map->lineage);
 }
 
 static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
@@ -289,6 +291,8 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     in.failed |= permits > PERMITS_MAX;
     for (unsigned i = 0; i < permits && !in.failed; i++)
         permit_decode(&in, &out->permits[out->permit_count++]);
+    if (cluster_map_speaks(out, LEVEL_0_4) && cursor_left(&in) > 0)
+        lineage_decode(&in, &out->lineage);
     raise_to_oldest_level(out);
     if (cursor_finish(&in) == ERR_OK && cluster_map_check(out) == ERR_OK)
         return ERR_OK;

@@ -455,15 +455,28 @@ static enum err adopt_moderation(struct draft *draft, const struct moderation *m
     return error;
 }
 
+static enum err raise_number(struct draft *draft, struct entry_key key, uint64_t number,
+                             struct errmsg *detail)
+{
+    uint64_t stored;
+    enum err error = get_number(draft, &key, &stored, detail);
+    if (stored < number)
+        buf_append_varint(draft_put(draft, &key, 0), number);
+    return error;
+}
+
 // Keeps the number of a lost person from being given to another.
 static enum err reserve_number(struct draft *draft, uint32_t number, struct errmsg *detail)
 {
-    struct entry_key key = entry_key_of(ENTRY_COUNT, slice_of(NULL, 0));
-    uint64_t count;
-    enum err error = get_number(draft, &key, &count, detail);
-    if (count < number)
-        buf_append_varint(draft_put(draft, &key, 0), number);
-    return error;
+    return raise_number(draft, entry_key_of(ENTRY_COUNT, slice_of(NULL, 0)), number, detail);
+}
+
+bool change_is_unknown_to(const struct person *person, const struct moderation *published)
+{
+    const struct control_record *record = &published->record;
+    return record->sequence > person->revision ||
+           (record->kind == CONTROL_GRANT && record->role != CHANNEL_ROLE_NONE &&
+            person_grant(person, slice_of_text(published->channel.name)) == NULL);
 }
 
 static enum err adopt_device(struct draft *draft, struct person *person,
@@ -493,7 +506,7 @@ static enum err adopt_access(struct draft *draft, const struct moderation *publi
         return error == ERR_NOT_FOUND ? reserve_number(draft, record->number, detail) : error;
     if (record->kind == CONTROL_DEVICE)
         error = adopt_device(draft, &person, record, detail);
-    else if (record->sequence <= person.revision)
+    else if (!change_is_unknown_to(&person, published))
         return ERR_OK;
     else if (record->kind == CONTROL_GRANT)
         error = set_grant(&person, &(struct grant){published->channel, record->role}, detail);
@@ -508,6 +521,10 @@ enum err change_adopt(struct draft *draft, void *argument, struct errmsg *detail
     const struct moderation *published = argument;
     struct channel_name current = published->channel;
     enum control_kind kind = published->record.kind;
+    if (kind == CONTROL_DELETION)
+        return raise_number(draft,
+                            entry_key_of(ENTRY_CHANNEL, control_record_subject(&published->record)),
+                            published->record.sequence, detail);
     enum err error = get_generation(draft, &current, detail);
     if (error != ERR_OK || current.generation != published->channel.generation)
         return error;

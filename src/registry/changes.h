@@ -100,4 +100,8 @@ registry_change change_delete_channel;
 // argument is a `struct moderation`, whose record may also be a grant, a device or a name.
 registry_change change_adopt;
 
+// Returns whether a published grant or name is newer than the person's entry, or grants a channel
+// that the entry does not mention.
+bool change_is_unknown_to(const struct person *person, const struct moderation *published);
+
 #endif

@@ -61,6 +61,8 @@ struct registry {
     uint64_t publish_deadline_us;
     struct publisher publisher;
     struct registry_remote remote; // all zero except on a guest
+    bool has_author;
+    struct signing_secret author; // for registry_take_author
     bool is_closed;
 };
 
@@ -427,17 +429,22 @@ static void end_commit(struct registry *registry, struct job *job, enum err erro
 
 // --- running a change
 
+struct change registry_keyspace_creation(const struct host *host)
+{
+    struct node_status status = host_status(host);
+    uint8_t members = host_map(host)->node_count;
+    return (struct change){.kind = CHANGE_KEYSPACE_CREATE,
+                           .name = KEYSPACE_REGISTRY,
+                           .strategy = STRATEGY_FULL,
+                           .replication_factor = 1,
+                           .min_in_sync = node_status_min_in_sync(&status, members),
+                           .sets_primaries = true,
+                           .primaries = PRIMARIES_ONE};
+}
+
 static void create_keyspace(struct registry *registry)
 {
-    struct node_status status = host_status(registry->host);
-    uint8_t members = host_map(registry->host)->node_count;
-    struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
-                            .name = KEYSPACE_REGISTRY,
-                            .strategy = STRATEGY_FULL,
-                            .replication_factor = 1,
-                            .min_in_sync = node_status_min_in_sync(&status, members),
-                            .sets_primaries = true,
-                            .primaries = PRIMARIES_ONE};
+    struct change change = registry_keyspace_creation(registry->host);
     ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = &change}, on_prepared);
 }
 
@@ -644,6 +651,21 @@ struct registry *registry_open(struct host *host, struct clock clock)
         (struct publisher){.host = host, .on_written = on_published, .context = registry};
     list_init(&registry->jobs);
     return registry;
+}
+
+void registry_pass_author(struct registry *registry, const struct signing_secret *key)
+{
+    registry->has_author = true;
+    registry->author = *key;
+}
+
+bool registry_take_author(struct registry *registry, struct signing_secret *out)
+{
+    if (!registry->has_author)
+        return false;
+    registry->has_author = false;
+    *out = registry->author;
+    return true;
 }
 
 void registry_set_remote(struct registry *registry, struct registry_remote remote)

@@ -113,4 +113,12 @@ struct registry_page {
 WARN_UNUSED enum err registry_list(struct registry *registry, struct registry_page *page,
                                    registry_done *done, void *context);
 
+// Pass a restored author key to this node's daemon without storing it. A cluster without people
+// then gets no registry, which would open its guest port.
+void registry_pass_author(struct registry *registry, const struct signing_secret *key);
+bool registry_take_author(struct registry *registry, struct signing_secret *out);
+
+// Returns the change of the cluster map that creates the registry's keyspace.
+struct change registry_keyspace_creation(const struct host *host);
+
 #endif

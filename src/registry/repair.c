@@ -208,7 +208,8 @@ void repair_run(struct repair *repair)
     if (now_us < repair->due_us)
         return;
     repair->due_us = now_us + LOOK_US;
-    if (!is_primary(repair))
+    // A restore imports the control channels before the registry.
+    if (!is_primary(repair) || lineage_is_restoring(&host_map(repair->host)->lineage))
         return;
     const struct optimistic_keyspace *notes = family_named(repair, KEYSPACE_ANNOTATIONS);
     bool has_names = notes != NULL && repair->read_name != NULL;

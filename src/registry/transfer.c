@@ -15,8 +15,16 @@ static bool reset_generation(const struct gossip *gossip, struct channel_name *c
     return exists;
 }
 
-static enum err convert_person(const struct gossip *gossip, struct slice rest, struct slice value,
-                               struct buf *out)
+static bool restore_generation(const struct gossip *gossip, struct channel_name *channel)
+{
+    channel->generation = control_generation(gossip, slice_of_text(channel->name));
+    return true;
+}
+
+typedef bool channel_conversion(const struct gossip *gossip, struct channel_name *channel);
+
+static enum err convert_person(const struct gossip *gossip, channel_conversion *convert,
+                               struct slice rest, struct slice value, struct buf *out)
 {
     struct person person;
     unsigned kept = 0;
@@ -24,26 +32,25 @@ static enum err convert_person(const struct gossip *gossip, struct slice rest, s
     if (error != ERR_OK)
         return error;
     for (unsigned i = 0; i < person.grant_count; i++)
-        if (reset_generation(gossip, &person.grants[i].channel))
+        if (convert(gossip, &person.grants[i].channel))
             person.grants[kept++] = person.grants[i];
     person.grant_count = kept;
     person_encode(out, &person);
     return ERR_OK;
 }
 
-static enum err convert_moderation(const struct gossip *gossip, struct slice rest,
-                                   struct slice value, struct buf *out)
+static enum err convert_moderation(const struct gossip *gossip, channel_conversion *convert,
+                                   struct slice rest, struct slice value, struct buf *out)
 {
     struct moderation moderation;
     enum err error = moderation_decode(rest, value, &moderation);
-    if (error == ERR_OK && reset_generation(gossip, &moderation.channel) &&
-        moderation.record.active)
+    if (error == ERR_OK && convert(gossip, &moderation.channel) && moderation.record.active)
         moderation_encode(out, &moderation);
     return error;
 }
 
-enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct slice key,
-                         struct slice value)
+static enum err append_converted(struct buf *batch, const struct gossip *gossip,
+                                 channel_conversion *convert, struct slice key, struct slice value)
 {
     struct slice rest;
     struct buf converted;
@@ -51,9 +58,9 @@ enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct 
     enum entry_kind kind = entry_kind_of(key, &rest);
     buf_init(&converted, ENTRY_VALUE_BYTES_MAX);
     if (kind == ENTRY_PERSON)
-        error = convert_person(gossip, rest, value, &converted);
+        error = convert_person(gossip, convert, rest, value, &converted);
     else if (kind == ENTRY_MODERATION)
-        error = convert_moderation(gossip, rest, value, &converted);
+        error = convert_moderation(gossip, convert, rest, value, &converted);
     else if (kind == ENTRY_ROOT || kind == ENTRY_DEVICE)
         buf_append_slice(&converted, value);
     if (converted.length > 0) {
@@ -62,6 +69,26 @@ enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct 
     }
     buf_release(&converted);
     return error;
+}
+
+enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct slice key,
+                         struct slice value)
+{
+    return append_converted(batch, gossip, reset_generation, key, value);
+}
+
+enum err transfer_restore_generations(struct buf *batch, const struct gossip *gossip)
+{
+    struct buf saved = *batch;
+    struct cursor in = cursor_of(buf_slice(&saved));
+    buf_init(batch, saved.max);
+    while (!in.failed && cursor_left(&in) > 0) {
+        struct slice key = cursor_counted(&in);
+        struct slice value = cursor_counted(&in);
+        in.failed |= append_converted(batch, gossip, restore_generation, key, value) != ERR_OK;
+    }
+    buf_release(&saved);
+    return in.failed ? ERR_INVALID : ERR_OK;
 }
 
 enum err transfer_append_histories(struct buf *out, const struct gossip *gossip,

@@ -1,10 +1,9 @@
 // Converts the entries of the registry (people, devices and moderation decisions) for a backup, and
 // restores them.
 //
-// Channels get new IDs in a restored cluster, so that cluster needs no record of deleted channels.
-// A backup therefore omits everything that refers to a deleted channel, and resets each channel's
-// generation (deletion count) to 0. It also omits invitations, because a restore would make the
-// used ones valid again.
+// A backup omits everything that refers to a deleted channel, and resets each channel's generation
+// (deletion count) to 0, because only a cluster of the same lineage inherits the deletions. It also
+// omits invitations, because a restore would make the used ones valid again.
 #ifndef BRUSIO_REGISTRY_TRANSFER_H
 #define BRUSIO_REGISTRY_TRANSFER_H
 
@@ -18,6 +17,10 @@
 // ERR_CORRUPT or ERR_VERSION if the entry cannot be decoded.
 WARN_UNUSED enum err transfer_append(struct buf *batch, const struct gossip *gossip,
                                      struct slice key, struct slice value);
+
+// Gives the channels in a batch the generations that they have on this node. Returns ERR_INVALID if
+// the batch is malformed.
+WARN_UNUSED enum err transfer_restore_generations(struct buf *batch, const struct gossip *gossip);
 
 // Appends what a restored cluster needs to accept lost notes from guests: this node's author key,
 // and then the name and history (core/gossip/history.h) of each shared channel, both

@@ -80,9 +80,9 @@ class Recovery(people.PeopleTest):
         self.old.succeed("backup", path)
         return path
 
-    def restore(self, backup: str, members: int) -> cluster.Cluster:
+    def restore(self, backup: str, members: int, *options: str) -> cluster.Cluster:
         new: cluster.Cluster = self.new_cluster(members)
-        self.assertNotIn("guest peers", new.succeed("restore", backup).errors)
+        self.assertNotIn("guest peers", new.succeed("restore", backup, *options).errors)
         self.bruno.join(guests.invite(new, "films"))
         return new
 
@@ -104,6 +104,50 @@ class Recovery(people.PeopleTest):
 
     def test_a_rollback_of_all_members(self) -> None:
         self.roll_back(2)
+
+    def test_a_restore_under_a_new_identity_gets_copies(self) -> None:
+        self.begin(1)
+        backup = self.back_up()
+        self.write_and_lose()
+        self.check_recovered(self.restore(backup, 1, "--rehearsal"))
+
+    def test_what_a_stale_phone_gives_back_yields_to_the_guests_later_changes(self) -> None:
+        self.begin(1)
+        backup = self.back_up()
+        anna = self.clients["Anna"]
+        typo, mistake = (people.write(anna, "films", text) for text in ("typo", "mistake"))
+        (copy,) = people.ask(anna, "POST", "/v1/annotation-changes", {})["channels"]
+        people.ask(anna, "PATCH", path_of(typo), {"text": "mended"})
+        people.ask(anna, "DELETE", path_of(mistake), status=204)
+        people.await_texts(self.bruno.own(), "films", "parent", "regret", "spam", "mended")
+        self.old.stop()
+        new = self.new_cluster(1)
+        new.succeed("restore", backup)
+        anna = self.client_of(anna.token, nodes=new)
+        for note in (note for note in copy["annotations"] if note["text"] in ("typo", "mistake")):
+            offer = {name: note[name] for name in ("write", "created", "modified")}
+            offer["annotation"] = {"channel": "films", "link": people.LINK, "text": note["text"]}
+            people.ask(anna, "POST", f"/v1/annotations/{note['id']}/recover?channel=films", offer, 201)
+        self.bruno.join(guests.invite(new, "films"))
+        people.await_texts(anna, "films", "parent", "regret", "spam", "mended")
+        self.assertFalse(people.notes(anna, "films")["mended"].get("conflicts"))
+
+    def test_a_channel_that_is_newer_than_the_backup_returns(self) -> None:
+        self.begin(1)
+        backup = self.back_up()
+        self.bruno.join(guests.invite(self.old, "music"))
+        people.write(self.old.client(1), "music", "by the owner")
+        people.await_texts(self.bruno.own(), "music", "by the owner")
+        people.write(self.bruno.own(), "music", "by Bruno")
+        self.old.stop()
+        new = self.restore(backup, 1)
+        phone = self.client_of(self.clients["Bruno"].token, nodes=new)
+        cluster.wait_for("the registry has the grant", lambda: "music" in people.channels(phone))
+        for client in phone, self.bruno.own():
+            people.await_texts(client, "music", "by the owner", "by Bruno")
+        new.succeed("people", "revoke", "Bruno")
+        cluster.wait_for("the revocation covers the channel", lambda: (
+            b'channel_lost{channel="music"' in self.bruno.own().ask("GET", "/metrics").body))
 
     def test_a_restore_keeps_notes_authors_bans_and_sessions(self) -> None:
         self.begin(1)

@@ -3,10 +3,12 @@
 #include "cli/backup/backup_file.h"
 #include "cli/backup/cluster_settings.h"
 #include "cli/backup/contents.h"
+#include "cli/backup/replicas.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/omissions.h"
 #include "cli/util/part_file.h"
 #include "cli/util/progress.h"
+#include "json/members.h"
 
 #include <unistd.h>
 
@@ -36,14 +38,13 @@ static json_t *summary_of(const struct contents *contents, bool for_users)
     return items;
 }
 
-static void warn(const struct contents *contents)
+static void warn(const struct contents *contents, bool has_signed_replicas)
 {
-    for (size_t i = 0; i < contents->count; i++)
+    for (size_t i = 0; i < contents->count && !has_signed_replicas; i++)
         if (contents->items[i].is_omitted)
             fprintf(stderr,
-                    "brusio: not included: the contents of signed keyspace '%s', because a "
-                    "restore cannot recreate the authors' signatures; save the contents with "
-                    "'brusio bundle export'\n",
+                    "brusio: not included: the contents of signed keyspace '%s'; save them with a "
+                    "backup of the whole cluster, or with 'brusio bundle export'\n",
                     contents->items[i].name);
     if (!contents->one_moment)
         fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "
@@ -104,6 +105,9 @@ static enum err write_all(struct backup *backup, struct session *session, struct
         error = errmsg_set(detail, ERR_TIMEOUT, "interrupted");
     if (error == ERR_OK)
         error = flush_entries(backup, detail);
+    if (error == ERR_OK)
+        error = replicas_save(&backup->file, session, contents, backup->settings, backup->omissions,
+                              detail);
     return error == ERR_OK ? backup_file_write_json(&backup->file, BACKUP_END,
                                                     summary_of(contents, false), detail)
                            : error;
@@ -162,7 +166,7 @@ enum exit_code backup_command(struct session *session)
     if (error != ERR_OK) {
         code = session_fail(session, error, &detail);
     } else {
-        warn(&contents);
+        warn(&contents, members_have(backup.settings, "lineage"));
         omissions_print(backup.omissions, "not included");
         if (wanted_keyspace(session) == NULL)
             record_backup(session);
@@ -213,7 +217,7 @@ enum exit_code digest_command(struct session *session)
     if (error != ERR_OK) {
         code = session_fail(session, error, &detail);
     } else {
-        warn(&contents);
+        warn(&contents, false);
         if (session->output.json)
             output_json(json_pack("{ss,so}", "status", "success", "keyspaces",
                                   summary_of(&contents, true)));

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-static const char magic[] = "brusio backup 2\n";
+static const char magic[] = "brusio backup 3\n";
 
 enum { MAGIC_BYTES = sizeof magic - 1, FORMAT_AT = MAGIC_BYTES - 2, HEAD_BYTES = 5, SUM_BYTES = 8 };
 

@@ -1,6 +1,6 @@
 // The backup file format.
 //
-//     "brusio backup 2\n"
+//     "brusio backup 3\n"
 //     blocks: kind (1 byte), length (4 bytes), payload, checksum (8 bytes)
 //
 // Numbers are big-endian. The blocks come in this order:
@@ -8,6 +8,8 @@
 //     'C'  the cluster's settings as a JSON object (cluster_settings.h); absent in format 1
 //     'K'  one per keyspace or channel: its settings as a JSON object (contents.h)
 //     'E'  snapshot entries, whose `keyspace` is the index of a 'K' block
+//     'R'  from format 3 on, one per optimistic replica: a JSON object with its name (replicas.h)
+//     'B'  a part of the bundle of the preceding 'R'
 //     'Z'  a JSON array with the number of keys and the digest of each keyspace
 //
 // Format 2 also added collections and long keys.
@@ -28,6 +30,8 @@ enum backup_block {
     BACKUP_CLUSTER = 'C',
     BACKUP_KEYSPACE = 'K',
     BACKUP_ENTRIES = 'E',
+    BACKUP_REPLICA = 'R',
+    BACKUP_BUNDLE = 'B',
     BACKUP_END = 'Z'
 };
 

@@ -1,5 +1,6 @@
 #include "cli/backup/backup_reader.h"
 
+#include "base/check.h"
 #include "cli/backup/backup_file.h"
 #include "cli/util/file.h"
 #include "cli/util/interrupt.h"
@@ -118,6 +119,10 @@ static bool take_json_block(struct backup_reader *reader, const struct backup_fi
         return false;
     if (file->kind == BACKUP_END)
         return matches_summary(&reader->contents, json);
+    if (file->kind == BACKUP_REPLICA) {
+        reader->has_replicas = true;
+        return name != NULL;
+    }
     if (file->kind != BACKUP_KEYSPACE || name == NULL || reader->contents.count == CONTENTS_MAX)
         return false;
     if (file->format == 1)
@@ -126,13 +131,19 @@ static bool take_json_block(struct backup_reader *reader, const struct backup_fi
     return true;
 }
 
+static json_t *parse_block(const struct backup_file *file)
+{
+    return json_loadb((const char *)file->block.bytes, file->block.length, JSON_ALLOW_NUL, NULL);
+}
+
 static bool take_block(struct backup_reader *reader, const struct backup_file *file)
 {
     struct errmsg ignored;
     if (file->kind == BACKUP_ENTRIES)
         return visit_entries(reader, file, add_to_digest, reader, &ignored) == ERR_OK;
-    json_t *json =
-        json_loadb((const char *)file->block.bytes, file->block.length, JSON_ALLOW_NUL, NULL);
+    if (file->kind == BACKUP_BUNDLE)
+        return reader->has_replicas;
+    json_t *json = parse_block(file);
     bool good = take_json_block(reader, file, json);
     json_decref(json);
     return good;
@@ -188,4 +199,70 @@ enum err backup_reader_walk(struct backup_reader *reader, contents_visit *visit,
     }
     backup_file_release(&file);
     return error;
+}
+
+// --- replicas
+
+// Presents the BACKUP_BUNDLE blocks after a BACKUP_REPLICA block as one stream.
+struct bundle_source {
+    struct backup_file file;
+    size_t taken; // of the current block
+    enum err error;
+    struct errmsg detail;
+};
+
+static void next_block(struct bundle_source *source)
+{
+    source->taken = 0;
+    source->error = backup_file_read(&source->file, &source->detail);
+}
+
+static ssize_t read_bundle(void *context, char *out, size_t size)
+{
+    struct bundle_source *source = context;
+    const struct buf *block = &source->file.block;
+    while (source->error == ERR_OK && source->file.kind == BACKUP_BUNDLE &&
+           source->taken == block->length)
+        next_block(source);
+    if (source->error != ERR_OK || source->file.kind != BACKUP_BUNDLE)
+        return source->error != ERR_OK ? -1 : 0;
+    size_t length = block->length - source->taken < size ? block->length - source->taken : size;
+    memcpy(out, block->bytes + source->taken, length);
+    source->taken += length;
+    return (ssize_t)length;
+}
+
+static enum err visit_replica(struct bundle_source *source, backup_replica_visit *visit,
+                              void *context, struct errmsg *detail)
+{
+    json_t *header = parse_block(&source->file);
+    FILE *bundle = fopencookie(source, "r", (cookie_io_functions_t){.read = read_bundle});
+    CHECK(bundle != NULL);
+    next_block(source);
+    enum err error = visit(context, header, bundle, detail);
+    fclose(bundle);
+    json_decref(header);
+    return error;
+}
+
+enum err backup_reader_walk_replicas(struct backup_reader *reader, backup_replica_visit *visit,
+                                     void *context, struct errmsg *detail)
+{
+    struct bundle_source source = {.error = ERR_OK};
+    enum err error = ERR_OK;
+    if (!reader->has_replicas)
+        return ERR_OK;
+    backup_file_init(&source.file, reader->stream);
+    rewind(reader->stream);
+    source.error = backup_file_open(&source.file, &source.detail);
+    while (error == ERR_OK && source.error == ERR_OK && source.file.kind != BACKUP_END) {
+        if (source.file.kind == BACKUP_REPLICA)
+            error = visit_replica(&source, visit, context, detail);
+        else
+            next_block(&source);
+    }
+    backup_file_release(&source.file);
+    if (source.error != ERR_OK)
+        *detail = source.detail;
+    return source.error != ERR_OK ? source.error : error;
 }

@@ -14,6 +14,7 @@ struct backup_reader {
     json_t *cluster;            // owned; cluster-wide settings; NULL in backup format 1
     struct contents contents;   // the keyspaces and channels, with their digests
     bool has_unsupported_types; // a value has a type that only a later release supports
+    bool has_replicas;
 };
 
 // Opens and verifies the backup at `path`, or on standard input if `path` is "-". Call
@@ -25,5 +26,13 @@ void backup_reader_release(struct backup_reader *reader);
 // Calls `visit` for every key in the backup, with the number of unread bytes of the file as `left`.
 WARN_UNUSED enum err backup_reader_walk(struct backup_reader *reader, contents_visit *visit,
                                         void *context, struct errmsg *detail);
+
+// `header` has a string "name". Both it and `bundle` are borrowed, and `bundle` need not be read.
+typedef enum err backup_replica_visit(void *context, const json_t *header, FILE *bundle,
+                                      struct errmsg *detail);
+
+WARN_UNUSED enum err backup_reader_walk_replicas(struct backup_reader *reader,
+                                                 backup_replica_visit *visit, void *context,
+                                                 struct errmsg *detail);
 
 #endif

@@ -55,6 +55,16 @@ static enum err fetch_tokens(struct client *client, json_t *settings, struct err
 
 // --- saving
 
+static enum err fetch_lineage(struct client *client, json_t *settings, struct errmsg *detail)
+{
+    json_t *answer = NULL;
+    enum err error = client_ask_json(client, METHOD_GET, "/v1/lineage", NULL, &answer, detail);
+    if (error == ERR_OK)
+        json_object_set(settings, "lineage", answer);
+    json_decref(answer);
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // a release before 0.4.0
+}
+
 static enum err fetch_whole(struct session *session, json_t *omissions, json_t *settings,
                             struct errmsg *detail)
 {
@@ -70,6 +80,8 @@ static enum err fetch_whole(struct session *session, json_t *omissions, json_t *
     }
     if (error == ERR_OK)
         error = fetch_tokens(client, settings, detail);
+    if (error == ERR_OK)
+        error = fetch_lineage(client, settings, detail);
     const json_t *first = json_array_get(json_object_get(settings, "tokens"), 0);
     if (first != NULL && !members_have(first, "sha256"))
         omissions_add(omissions, "named tokens: the server runs a release that cannot export them");

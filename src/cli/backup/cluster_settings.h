@@ -3,7 +3,7 @@
 //
 // The settings are a JSON object. Every backup has "cluster" (the cluster id), "epoch" and "whole".
 // A backup of the whole cluster also has "next_keyspace_id", "lease_ms", "time_limit_ms", "tokens"
-// (with their hashes) and "application" (signed_family.h).
+// (with their hashes), "lineage" (the response of /v1/lineage) and "application" (signed_family.h).
 //
 // Guarantees
 //  1. After a restore, key versions and the fencing numbers of locks are greater than those of the

@@ -258,6 +258,7 @@ static enum err read_key(void *context, struct client *client, const struct work
         if (utc_time_parse(slice_of_text(winner->expires), &entry.expiry_ms) != ERR_OK)
             entry.expiry_ms = 0; // the key does not expire
         pthread_mutex_lock(&walk->mutex);
+        walk->contents->items[walk->item].conflicts += versions.count > 1;
         error = take(walk, walk->item, &entry, walk->behind + SLOTS - 1 - slot_of_key(entry.key),
                      detail);
         pthread_mutex_unlock(&walk->mutex);

@@ -36,6 +36,8 @@ struct content {
     bool is_signed;
     bool is_omitted;
     bool is_requested;    // the user named it, so it must exist
+    bool has_replica;     // a restore has imported its whole replica (replicas.h)
+    uint64_t conflicts;   // the number of keys in which contents_walk found conflicting versions
     struct digest digest; // covers keys, values and expiry times, but not versions
 };
 

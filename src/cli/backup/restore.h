@@ -11,6 +11,7 @@ struct restore {
     // is owned and the names are borrowed.
     const char **destinations;
     bool is_cluster_empty; // no keyspace held a key or a channel before the restore
+    bool keeps_lineage;    // the optimistic keyspaces keep their identity (restore_lineage.h)
     json_t *omissions;     // owned: what was not restored (omissions.h)
     json_t *size_limits;   // owned: by keyspace, the limits to set once the keys are written
     uint64_t keys;         // the number of keys written so far

@@ -4,8 +4,10 @@
 
 #include "cli/backup/cluster_settings.h"
 #include "cli/backup/convergence.h"
+#include "cli/backup/replicas.h"
 #include "cli/backup/restore_entries.h"
 #include "cli/backup/restore_keyspaces.h"
+#include "cli/backup/restore_lineage.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/omissions.h"
 #include "json/members.h"
@@ -48,6 +50,11 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
         error = restore_keyspaces(restore, detail);
     if (error == ERR_OK)
         error = cluster_settings_restore(restore, outcome->tokens, &is_new_cluster, detail);
+    struct errmsg why = {""};
+    if (error == ERR_OK && (error = replicas_restore(restore, &why)) != ERR_OK)
+        return errmsg_set(detail, error, "%.400s; restore again with --replace", why.text);
+    // An interrupted restore may not have reached the people yet.
+    is_new_cluster |= restore->keeps_lineage;
     const json_t *state = restore_is_whole(restore) && session->signed_family != NULL
                               ? json_object_get(restore->backup.cluster, "application")
                               : NULL;
@@ -56,7 +63,6 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
                                                         restore->omissions, detail);
     if (error != ERR_OK)
         return error;
-    struct errmsg why = {""};
     error = restore_entries(restore, &why);
     if (error != ERR_OK)
         return errmsg_set(detail, error,
@@ -66,13 +72,14 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
         session->signed_family->restore_state(&session->client, state, is_new_cluster,
                                               restore->omissions);
     outcome->converged = await_members(restore);
-    if (restore->rejected > 0)
+    error = restore_lineage_finish(restore, detail);
+    if (error == ERR_OK && restore->rejected > 0)
         return errmsg_set(detail, ERR_INVALID,
                           "restored %" PRIu64 " keys, but the cluster rejected %" PRIu64
                           " signed items; if a member runs an older release, upgrade it and "
                           "restore again with --replace",
                           restore->keys, restore->rejected);
-    return ERR_OK;
+    return error;
 }
 
 static void print_outcome(const struct restore *restore, const struct outcome *outcome)

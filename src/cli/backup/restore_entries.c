@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <time.h>
 
 enum { SIGNED_BATCH_ITEMS = 2000, KEY_HASHES_INITIAL = 1 << 16 };
 
@@ -134,6 +135,10 @@ static enum err submit_entry(void *context, size_t item, const struct snapshot_e
     progress_step(&writer->progress, left);
     if (restore->destinations[item] == NULL)
         return ERR_OK;
+    if (content->has_replica) {
+        count_keys(writer, entry->expiry_ms == 0 || entry->expiry_ms / 1000 > (uint64_t)time(NULL));
+        return ERR_OK;
+    }
     if (content->is_signed && content->is_channel)
         return submit_signed(writer, entry, detail);
     if (options_have(&restore->session->options, OPTION_REPLACE) &&
@@ -212,7 +217,8 @@ static enum err delete_extra_keys(struct writer *writer, struct errmsg *detail)
     for (size_t i = 0; i < restore->backup.contents.count && error == ERR_OK; i++) {
         const struct content *content = &restore->backup.contents.items[i];
         writer->pruned = i;
-        if (restore->destinations[i] != NULL && !content->is_signed && !content->is_family)
+        if (restore->destinations[i] != NULL && !content->is_signed && !content->is_family &&
+            !content->has_replica)
             error = run_pool(writer, delete_key, submit_extra_keys, detail);
     }
     return error;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "cli/backup/cluster_settings.h"
+#include "cli/backup/restore_lineage.h"
 #include "cli/client/keyspace_list.h"
 #include "cli/client/node_list.h"
 #include "cli/session/key_pages.h"
@@ -18,6 +19,7 @@
 struct needed {
     char name[KEYSPACE_NAME_BYTES];
     const json_t *settings; // borrowed from the backup
+    json_t *inherited;      // borrowed from restore_lineage_keyspaces, or NULL
     uint64_t id;            // the id in the backup; 0 if the keyspace is renamed
     bool is_family;
     bool holds_keys; // the destination keyspace had keys before the restore
@@ -203,6 +205,23 @@ static int compare_ids(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
+// The reserved keyspaces are added here, because the backup's contents do not list them.
+static void plan_inherited(struct plan *plan, const json_t *keyspaces)
+{
+    plan->needed = memory_resize(plan->needed, (plan->count + json_array_size(keyspaces) + 1) *
+                                                   sizeof *plan->needed);
+    for (size_t i = 0; i < json_array_size(keyspaces); i++) {
+        json_t *keyspace = json_array_get(keyspaces, i);
+        uint64_t id = members_number(keyspace, "id");
+        size_t at = 0;
+        while (at < plan->count && plan->needed[at].id != id)
+            at++;
+        if (at == plan->count)
+            plan->needed[plan->count++] = (struct needed){.id = id};
+        plan->needed[at].inherited = keyspace;
+    }
+}
+
 static enum err make_plan(struct plan *plan, struct errmsg *detail)
 {
     struct restore *restore = plan->restore;
@@ -220,6 +239,9 @@ static enum err make_plan(struct plan *plan, struct errmsg *detail)
     for (size_t i = 0; i < contents->count && error == ERR_OK; i++)
         if (restore->destinations[i] != NULL)
             error = plan_keyspace(plan, &contents->items[i], restore->destinations[i], detail);
+    if (error == ERR_OK)
+        error = restore_lineage_begin(restore, detail);
+    plan_inherited(plan, restore_lineage_keyspaces(restore));
     qsort(plan->needed, plan->count, sizeof *plan->needed, compare_ids);
     return error;
 }
@@ -263,6 +285,8 @@ static struct keyspace_settings settings_of(const struct plan *plan, const struc
 static enum err apply(struct plan *plan, const struct needed *needed, struct errmsg *detail)
 {
     const json_t *existing = find_existing(plan, needed->name);
+    if (needed->inherited != NULL)
+        return restore_lineage_create(plan->restore, needed->inherited, detail);
     struct keyspace_settings settings = settings_of(plan, needed);
     if (existing == NULL)
         return keyspace_create(plan->client, needed->name, &settings, NULL, detail);
@@ -429,10 +453,11 @@ static void report_differences(struct plan *plan, const struct needed *needed)
         report_setting(plan, needed, actual, option_names[i]);
     if (needed->holds_keys)
         report_setting(plan, needed, actual, SIZE_LIMIT);
-    if (is_set(needed->settings, CONTENT_OMITTED))
-        omissions_add(plan->restore->omissions,
-                      "the contents of signed keyspace '%s': backups do not include them",
-                      needed->name);
+    if (is_set(needed->settings, CONTENT_OMITTED) && needed->inherited == NULL)
+        omissions_add(
+            plan->restore->omissions,
+            "the contents of signed keyspace '%s': its signatures are not valid in this cluster",
+            needed->name);
 }
 
 enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)

@@ -39,6 +39,8 @@ struct signed_family {
     // only if `is_new_cluster`. It runs before any signed item, such as an annotation, is written.
     enum err (*restore_authors)(struct client *client, const json_t *state, bool is_new_cluster,
                                 json_t *omissions, struct errmsg *detail);
+    // Gives one member the author key of the backup's node, if the items keep their signatures.
+    enum err (*restore_member)(struct client *member, const json_t *state, struct errmsg *detail);
     // Applies the saved `state`, but only if `is_new_cluster`. Then lists in `omissions`
     // (omissions.h) every part of the cluster's state that differs from the saved one.
     void (*restore_state)(struct client *client, const json_t *state, bool is_new_cluster,

@@ -60,6 +60,11 @@ static struct sha256 seal_of(const struct sha256 *key, struct sha256 sum, struct
     return seal;
 }
 
+static bool is_keyspace_name(struct slice name)
+{
+    return keyspace_name_is_valid(name) || keyspace_name_is_reserved(name);
+}
+
 // --- writing
 
 // Takes the part that begins at `offset` of `out` into the sum.
@@ -98,7 +103,7 @@ enum err bundle_write_header(struct bundle_writer *writer, const struct bundle_h
     struct slice keyspace = slice_of_text(header->keyspace);
     struct slice channel = slice_of_text(header->channel);
     struct buf body;
-    if (!keyspace_name_is_valid(keyspace) || !text_is_readable(channel))
+    if (!is_keyspace_name(keyspace) || !text_is_readable(channel))
         return ERR_INVALID;
     size_t offset = out->length;
     buf_append(out, magic, MAGIC_BYTES);
@@ -238,7 +243,7 @@ static enum err read_header(struct cursor *in, struct bundle_header *header)
 {
     header->space = cursor_u64_be(in);
     if (read_text(in, header->keyspace) != ERR_OK || read_text(in, header->channel) != ERR_OK ||
-        !keyspace_name_is_valid(slice_of_text(header->keyspace)))
+        !is_keyspace_name(slice_of_text(header->keyspace)))
         return ERR_CORRUPT;
     header->exporter = cursor_u64_be(in);
     header->created_ms = cursor_varint(in);

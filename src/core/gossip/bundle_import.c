@@ -21,6 +21,8 @@ static enum err read_next(const struct bundle_import *import, struct bundle_read
                           enum bundle_part *out)
 {
     enum err error = bundle_read_next(reader, out);
+    if (import->restores && !import->space->setting.is_signed)
+        reader->header.space = import->space->id;
     if (error == ERR_OK && *out == BUNDLE_HEADER && reader->header.space != import->space->id)
         reader->error = error = ERR_FOREIGN;
     return error;
@@ -114,7 +116,8 @@ static enum bundle_verdict judge_close(const struct bundle_import *import)
         return BUNDLE_REFUSED;
     if (RULE(BUNDLE_SINCE) && !knowledge_contains(known, &reader->header.since))
         return BUNDLE_GAP;
-    return knowledge_contains(known, &reader->close.horizon) ? BUNDLE_APPLIED : BUNDLE_BEHIND;
+    return import->restores || knowledge_contains(known, &reader->close.horizon) ? BUNDLE_APPLIED
+                                                                                 : BUNDLE_BEHIND;
 }
 
 enum err bundle_import_close(struct bundle_import *import, struct effects *effects,

@@ -28,8 +28,11 @@ enum bundle_verdict {
 };
 
 struct bundle_import {
-    struct space *space;          // borrowed
-    bool is_untrusted;            // the caller sets it, and only for a signed space
+    struct space *space; // borrowed
+    bool is_untrusted;   // the caller sets it, and only for a signed space
+    // The caller sets it to fill an empty space from a backup. Such a space has no version that the
+    // horizon could have deleted. If it is not signed, it may also have another ID (rule R34).
+    bool restores;
     struct bundle_reader checker; // reads ahead of `reader`; the caller sets its `seal_key`
     struct bundle_reader reader;
     uint64_t intact_bytes; // length of the prefix that has passed the check and may be applied

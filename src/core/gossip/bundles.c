@@ -302,6 +302,7 @@ static enum err begin(struct gossip *gossip, struct replica *replica, const stru
     // import may also delete any key, so the checks would protect nothing.
     carried->import.is_untrusted = request->bundle.is_untrusted && replica->space.setting.is_signed;
     carried->import.checker.seal_key = gossip->config.seal_key;
+    carried->import.restores = request->bundle.restores;
     return ERR_OK;
 }
 

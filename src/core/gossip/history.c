@@ -69,9 +69,10 @@ enum err history_capture(const struct gossip *gossip, const struct cluster_map *
     const struct replica *notes = replica_find_named(gossip, keyspace, name);
     history_read(control, out);
     out->is_restoring = true;
-    out->cluster = map->cluster;
+    out->cluster = cluster_map_root(map);
     out->epoch = map->epoch;
-    out->notes = control_space_id(map->cluster, keyspace, name, control_generation(gossip, name));
+    out->notes =
+        control_space_id(cluster_map_root(map), keyspace, name, control_generation(gossip, name));
     out->control = control->space.id;
     enum err error = knowledge_merge(&out->known, &control->space.known);
     return error == ERR_OK && notes != NULL ? knowledge_merge(&out->known, &notes->space.known)

@@ -1,6 +1,7 @@
 #include "core/guest/guest_deletion.h"
 
 #include "core/guest/guest_batch.h"
+#include "core/guest/guest_intake.h"
 
 void guest_deletion_ask(const struct guest_local *local, struct replica *control,
                         struct buf *request)
@@ -37,18 +38,51 @@ static bool proves_access(const struct signing_key *owner, uint64_t device,
     return is_proof;
 }
 
+// A bare header would hide a record without delivering the one that replaces it.
+static bool are_all_puts(const struct guest_message_inquire *request)
+{
+    struct cursor in = cursor_of(request->operations);
+    struct operation operation;
+    enum operation_form form = OPERATION_PUT;
+    while (form == OPERATION_PUT && cursor_left(&in) > 0)
+        operation_decode(&in, request->space, &operation, &form);
+    return form == OPERATION_PUT;
+}
+
 bool guest_deletion_is_confirmed(const struct guest_local *local,
                                  const struct guest_identity *client,
                                  const struct guest_message_inquire *request)
 {
     const struct optimistic_keyspace *family = guest_local_family(local, true);
-    struct cluster_id cluster = local->node.agreement->map.cluster;
+    struct cluster_id cluster = cluster_map_root(&local->node.agreement->map);
     if (family == NULL || !proves_access(&family->owner, client->device, request))
         return false;
     for (uint64_t earlier = control_generation(local->gossip, request->channel); earlier-- > 0;)
         if (control_space_id(cluster, family->id, request->channel, earlier) == request->space)
             return true;
     return false;
+}
+
+void guest_deletion_recover_access(struct guest_local *local, const struct guest_identity *client,
+                                   const struct guest_message_inquire *request)
+{
+    const struct optimistic_keyspace *family = guest_local_family(local, true);
+    if (family == NULL || local->gossip->parts_for_good ||
+        request->space != control_space_id(cluster_map_root(&local->node.agreement->map),
+                                           family->id, request->channel,
+                                           control_generation(local->gossip, request->channel)) ||
+        !proves_access(&family->owner, client->device, request) ||
+        peering_keep_channel(local->node.peering, family, request->channel, 0) != ERR_OK)
+        return;
+    // Only the control key can sign these records, so they are as good as a member's.
+    struct guest_access signer = {.replica = replica_find(local->gossip, request->space),
+                                  .is_control = true,
+                                  .is_member = true};
+    if (signer.replica != NULL &&
+        control_access_of_device(signer.replica, client->device).number == 0 &&
+        are_all_puts(request))
+        (void)guest_intake_operations(local, &signer, request->operations,
+                                      GUEST_PUSH_OPERATIONS_MAX);
 }
 
 void guest_deletion_apply(struct guest_local *local, const struct replica *control)

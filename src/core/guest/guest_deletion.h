@@ -20,6 +20,11 @@ bool guest_deletion_is_confirmed(const struct guest_local *local,
                                  const struct guest_identity *client,
                                  const struct guest_message_inquire *request);
 
+// On a member, stores the client's access records of a channel that is not deleted. A restore or a
+// rollback has lost the channel, or the client's grant (rule R28).
+void guest_deletion_recover_access(struct guest_local *local, const struct guest_identity *client,
+                                   const struct guest_message_inquire *request);
+
 // On a guest, removes the local data of a deleted channel: its notes, and its access records in
 // `control`.
 void guest_deletion_apply(struct guest_local *local, const struct replica *control);

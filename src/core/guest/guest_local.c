@@ -74,8 +74,8 @@ static bool is_newer(struct guest_local *local, const struct cluster_map *map,
                      enum guest_role sender)
 {
     const struct cluster_map *own = &local->node.agreement->map;
-    if (own->epoch > 0 && !cluster_id_equal(map->cluster, own->cluster)) {
-        local->must_start_over |= sender == GUEST_ROLE_MEMBER;
+    if (own->epoch > 0 && !guest_view_is_same_cluster(map, own)) {
+        local->has_seen_restore |= sender == GUEST_ROLE_MEMBER;
         return false;
     }
     return map->epoch > local->view_epoch ||

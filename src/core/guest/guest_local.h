@@ -77,6 +77,9 @@ struct guest_local {
     // The cluster was restored from a backup or rolled back, so the guest must set its stores
     // aside.
     bool must_start_over;
+    // A member has sent the view of a restored cluster. The guest presents its channels to that
+    // cluster before it starts over.
+    bool has_seen_restore;
     // The next four fields are valid only during a call of guest_hub_step.
     const struct guest_author *offer_author;
     struct node_parts node;

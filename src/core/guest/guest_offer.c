@@ -107,12 +107,21 @@ static enum guest_outcome store(struct offer *offer, const struct operation *ope
     return guest_intake_operation(offer->local, &sender, &offer->quota, operation, form);
 }
 
+// No member can still deliver a note from before the restore. A copied tombstone revives nothing.
+static bool precedes_restore(const struct offer *offer, const struct operation *operation)
+{
+    const struct lineage *lineage = &offer->local->node.agreement->map.lineage;
+    return lineage_is_restored(lineage) && operation->space == offer->sender->replica->space.id &&
+           (operation->dead || offer->local->config.rules->modified_ms(
+                                   operation->key, operation->value) < lineage->restored_ms);
+}
+
 static enum guest_outcome copy(struct offer *offer, const struct operation *operation)
 {
     struct guest_quotas *quotas = &offer->local->quotas;
     struct replica *replica = offer->sender->replica;
     uint64_t origin = replica->space.origin;
-    if (!offer->may_copy || !offer->author.has_secret)
+    if (!(offer->may_copy || precedes_restore(offer, operation)) || !offer->author.has_secret)
         return GUEST_DENIED;
     if (!offer->author.is_trusted && !guest_quota_charge_copy(quotas, &replica->space, operation))
         return GUEST_OVER_QUOTA;

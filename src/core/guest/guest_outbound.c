@@ -300,7 +300,7 @@ void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connect
     if (target->visit.deleted[0] != '\0')
         emit(outbound, GUEST_REPORT_DELETED, 0, slice_of_text(target->visit.deleted));
     target->visit.deleted[0] = '\0';
-    if (message.kind == GUEST_WELCOME)
+    if (message.kind == GUEST_WELCOME && !target->visit.is_last)
         on_greeted(outbound, target);
 }
 

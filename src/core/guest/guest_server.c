@@ -285,14 +285,25 @@ static bool on_introduce(struct guest_local *local, const struct guest_message_i
     return done(GUEST_ACCEPTED, reply);
 }
 
+static bool has_any_channel(const struct guest_local *local, const struct guest_identity *identity)
+{
+    const struct replica *control = guest_access_next_control(local, NULL);
+    while (control != NULL && guest_access_of(local, identity, control->space.id).replica == NULL)
+        control = guest_access_next_control(local, control);
+    return control != NULL;
+}
+
 // Answers a guest that asks whether one of its channels has been deleted. Only a member can confirm
 // that, because guests do not replicate the list of deletions.
-static bool on_inquire(const struct guest_local *local, const struct guest_client *client,
+static bool on_inquire(struct guest_local *local, const struct guest_client *client,
                        const struct guest_message_inquire *request, struct buf *reply)
 {
     if (!keyspace_name_is_valid(request->channel))
         return false;
     bool is_deleted = guest_deletion_is_confirmed(local, &client->identity, request);
+    // Without any channel, the device may have been revoked since the restore.
+    if (guest_local_is_member(local) && has_any_channel(local, &client->identity))
+        guest_deletion_recover_access(local, &client->identity, request);
     return done(is_deleted ? GUEST_ACCEPTED : GUEST_DENIED, reply);
 }
 
@@ -392,6 +403,8 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
                          struct buf *reply)
 {
     uint64_t id;
+    if (lineage_is_restoring(&local->node.agreement->map.lineage))
+        return false;
     if (request->kind == GUEST_HELLO)
         return on_hello(server, local, client, &request->hello, reply);
     if (request->kind == GUEST_INTRODUCE)

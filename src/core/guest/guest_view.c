@@ -12,6 +12,15 @@ static const char domain[] = "brusio guest view 1";
 // The cluster version whose map encoding the guest peers of all releases can read.
 enum { VIEW_LEVEL = 12 };
 
+// That encoding has no lineage, so the upper bits of the generation carry the time of the restore.
+enum { GENERATION_BITS = 16 };
+
+bool guest_view_is_same_cluster(const struct cluster_map *a, const struct cluster_map *b)
+{
+    return cluster_id_equal(a->cluster, b->cluster) &&
+           a->generation >> GENERATION_BITS == b->generation >> GENERATION_BITS;
+}
+
 static void copy_family(struct cluster_map *view, const struct optimistic_keyspace *family)
 {
     view->optimistic[view->optimistic_count++] = *family;
@@ -25,8 +34,8 @@ static void copy_family(struct cluster_map *view, const struct optimistic_keyspa
 static void copy_public_fields(struct cluster_map *view, const struct cluster_map *map,
                                const struct guest_addresses *addresses)
 {
-    view->cluster = map->cluster;
-    view->generation = map->generation;
+    view->cluster = cluster_map_root(map);
+    view->generation = (map->lineage.restored_ms << GENERATION_BITS) + map->generation;
     view->epoch = map->epoch;
     view->voters = node_bit(map->nodes[0].id);
     view->lease_ms = LEASE_MS_DEFAULT;

@@ -31,4 +31,7 @@ WARN_UNUSED enum err guest_view_decode(struct slice bytes, const struct signing_
 
 uint64_t guest_view_hash(struct slice bytes);
 
+// Returns false if a restore lies between two decoded views.
+bool guest_view_is_same_cluster(const struct cluster_map *a, const struct cluster_map *b);
+
 #endif

@@ -210,9 +210,15 @@ static bool ask_sync(struct guest_visit *visit, struct guest_local *local, struc
 
 static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf *request)
 {
+    if (visit->is_last) {
+        local->must_start_over = local->must_start_over || !ask_inquire(visit, local, request);
+        return !local->must_start_over;
+    }
     if (!visit->is_greeted && !is_with_member(visit) && ask_introduce(visit, local, request))
         return true;
-    if (!visit->is_greeted && visit->inquires_first && ask_inquire(visit, local, request))
+    // Inquiries precede the synchronization, which may make the guest start over.
+    bool inquires = visit->is_greeted ? is_with_member(visit) : visit->inquires_first;
+    if (inquires && ask_inquire(visit, local, request))
         return true;
     if (ask_sync(visit, local, request))
         return true;
@@ -224,8 +230,7 @@ static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf
     if (ask_sync(visit, local, request))
         return true;
     return is_with_member(visit) &&
-           (ask_offer(visit, local, request) || ask_inquire(visit, local, request) ||
-            ask_rename(visit, local, request));
+           (ask_offer(visit, local, request) || ask_rename(visit, local, request));
 }
 
 bool guest_visit_next(struct guest_visit *visit, struct guest_local *local, struct buf *request)
@@ -314,6 +319,11 @@ static bool on_welcome(struct guest_visit *visit, struct guest_local *local,
     if (!guest_local_adopt_view(local, welcome->view, visit->server.role) ||
         local->must_start_over || !take_notices(local, welcome->notices))
         return false;
+    visit->is_last = local->has_seen_restore && is_with_member(visit);
+    if (visit->is_last) {
+        visit->inquired = 0;
+        return true;
+    }
     while (is_with_member(visit) && guest_contact_next(&contacts, &contact))
         guest_contacts_note(&local->contacts, &contact);
     visit->is_greeted = true;

@@ -38,6 +38,7 @@ struct guest_visit {
     uint64_t offer_us; // no OFFER is sent before this time, at which the caller must ask again
     uint64_t offer_delay_us;
     bool is_greeted;
+    bool is_last; // the server's cluster was restored, so the guest only inquires and starts over
     bool needs_greeting;
     bool may_stay;
     bool lacks_channel; // a channel in the server's last WELCOME message could not be created yet

@@ -233,7 +233,8 @@ void coordinator_on_peer_wants(struct coordinator *coordinator, struct slice byt
     buf_init(&filtered, MESSAGE_BYTES_MAX);
     enum err error = wants_decode(bytes, told);
     for (unsigned i = 0; error == ERR_OK && i < told->change_count; i++)
-        if (told->changes[i].kind == CHANGE_OPTIMISTIC_CREATE)
+        if (told->changes[i].kind == CHANGE_OPTIMISTIC_CREATE ||
+            told->changes[i].kind == CHANGE_COUNTERS) // rule R35
             wants_add_change(taken, &told->changes[i]);
     if (taken->change_count > 0) {
         wants_encode(&filtered, taken);

@@ -191,6 +191,14 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         store_map(agreement, effects);
 }
 
+void agreement_switch_cluster(struct agreement *agreement, struct effects *effects,
+                              struct cluster_map *map)
+{
+    agreement->identity.cluster = (struct cluster_id){0};
+    cluster_map_release(&agreement->map);
+    agreement_learn(agreement, effects, map);
+}
+
 void agreement_spread(const struct agreement *agreement, struct effects *effects)
 {
     struct buf bytes;

@@ -67,11 +67,31 @@ static void resume_decisions(struct cluster_map *map, const struct change *chang
     }
 }
 
+// A keyspace from an earlier cluster of the lineage keeps its ID (rule R34).
+static bool is_inherited(const struct cluster_map *map, const struct optimistic_keyspace *keyspace)
+{
+    return lineage_is_restored(&map->lineage) && keyspace->id != 0;
+}
+
+static void set_lineage(struct cluster_map *map, const struct change *change,
+                        struct progress *progress)
+{
+    if (next_map_satisfies(map, change))
+        return;
+    if (change->lineage.epoch == 0)
+        map->lineage = change->lineage;
+    else
+        map->lineage.epoch = map->epoch;
+    progress->changed = true;
+}
+
 // Its primary comes with choose_primaries.
 static void create_optimistic(struct cluster_map *map, const struct change *change)
 {
     struct optimistic_keyspace *created = &map->optimistic[map->optimistic_count++];
     *created = change->optimistic;
+    if (is_inherited(map, created))
+        map->next_keyspace_id = created->id;
     created->id = map->next_keyspace_id++;
     created->primary = NODE_NONE;
     created->primary_epoch = 0;
@@ -307,6 +327,8 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
     } else if (change->kind == CHANGE_TIME_LIMIT) {
         progress->changed |= cluster_map_time_limit_ms(map) != change->time_limit_ms;
         map->time_limit_ms = change->time_limit_ms;
+    } else if (change->kind == CHANGE_LINEAGE) {
+        set_lineage(map, change, progress);
     } else if (change->kind == CHANGE_REMOVE) {
         next_members_begin_removal(map, change->node, progress);
     } else if (change->kind == CHANGE_KEYSPACE_CREATE) {
@@ -510,8 +532,22 @@ static enum err check_deletion(const struct cluster_map *map, uint32_t id)
     return ERR_OK;
 }
 
+// A lineage changes the IDs of all optimistic replicas, so the cluster must have none yet.
+static enum err check_lineage(const struct cluster_map *map, const struct lineage *lineage)
+{
+    if (!lineage_is_valid(lineage))
+        return ERR_INVALID;
+    if (!cluster_map_speaks(map, LEVEL_0_4))
+        return ERR_NOT_YET;
+    if (lineage_is_restored(&map->lineage))
+        return cluster_id_equal(map->lineage.root, lineage->root) ? ERR_OK : ERR_EXISTS;
+    return map->optimistic_count == 0 && lineage->epoch == 0 ? ERR_OK : ERR_EXISTS;
+}
+
 enum err next_map_check_change(const struct cluster_map *map, const struct change *change)
 {
+    if (change->kind == CHANGE_LINEAGE)
+        return check_lineage(map, &change->lineage);
     if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE ||
         change->kind == CHANGE_COUNTERS || change->kind == CHANGE_TIME_LIMIT)
         return ERR_OK;
@@ -534,7 +570,10 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
             return ERR_NOT_YET;
         if (!optimistic_keyspace_is_valid(&change->optimistic))
             return ERR_INVALID;
-        if (is_named(map, change->optimistic.name))
+        uint32_t id = change->optimistic.id;
+        if (is_named(map, change->optimistic.name) ||
+            (is_inherited(map, &change->optimistic) &&
+             (id < map->next_keyspace_id || id > 2 * RAISED_KEYSPACE_ID_MAX)))
             return ERR_EXISTS;
         return map->optimistic_count == OPTIMISTIC_MAX ? ERR_TOO_LARGE : ERR_OK;
     }
@@ -573,6 +612,9 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
         return cluster_map_keyspace_named(map, slice_of_text(change->name)) != NULL;
     case CHANGE_OPTIMISTIC_CREATE:
         return cluster_map_optimistic_named(map, slice_of_text(change->optimistic.name)) != NULL;
+    case CHANGE_LINEAGE:
+        return cluster_id_equal(map->lineage.root, change->lineage.root) &&
+               (change->lineage.epoch == 0 || map->lineage.epoch != 0);
     case CHANGE_LEASE:
         return map->lease_ms == change->lease_ms;
     case CHANGE_TIME_LIMIT:

@@ -439,6 +439,28 @@ static void send_ping(struct membership *membership, struct effects *effects, no
     membership->ping_us = effects->now_us;
 }
 
+// A restored cluster has new members, which may be at the addresses of the old ones. Only a node of
+// another cluster answers this JOIN, with its map.
+static void seek_successor(struct membership *membership, struct effects *effects)
+{
+    const struct cluster_map *map = &membership->agreement->map;
+    struct message message = join_message(membership);
+    struct buf seeds;
+    unsigned count = is_joining(membership);
+    for (const char *at = membership->join_addresses; *at != '\0'; at++)
+        count += *at == ',';
+    buf_init(&seeds, 2 * (size_t)NET_SEEDS_BYTES_MAX);
+    buf_append_slice(&seeds, slice_of_text(membership->join_addresses));
+    for (unsigned i = 0; i < map->node_count && count < NET_SEEDS_MAX; i++)
+        if (strstr(membership->join_addresses, map->nodes[i].peer_address) == NULL)
+            buf_append_format(&seeds, "%s%s", count++ > 0 ? "," : "", map->nodes[i].peer_address);
+    buf_append_u8(&seeds, 0);
+    message.join.asks = true;
+    effects_route(effects, PEER_SEED, (const char *)seeds.bytes);
+    effects_send(effects, PEER_SEED, 0, &message);
+    buf_release(&seeds);
+}
+
 // A member that receives a ping with an old epoch replies with the current map.
 static void ping_as_roaming_peer(struct membership *membership, struct effects *effects, bool full)
 {
@@ -448,6 +470,10 @@ static void ping_as_roaming_peer(struct membership *membership, struct effects *
     if (effects->now_us >= membership->ping_us + interval_us) {
         node_set to = is_idle ? node_bit(map->nodes[membership->pings % map->node_count].id)
                               : cluster_map_members(map);
+        if (membership->seeks_successor)
+            seek_successor(membership, effects);
+        else if (membership->looks_around)
+            look_around(membership, effects);
         send_ping(membership, effects, to, full);
         membership->pings++;
     }

@@ -33,7 +33,8 @@ struct membership {
     bool heard_own;                           // some other member of its cluster
     uint64_t begun_us;                        // the first tick
     bool begins;                              // as its message JOIN says
-    bool roams; // is no member and wants to be none: only hears of the map
+    bool roams;           // is no member and wants to be none: only hears of the map
+    bool seeks_successor; // a roaming peer hears no member (succession.h)
     // Who said by a beacon where it is, while this node knows no map; PEER_SEED: nobody.
     uint64_t found;
     char found_address[ADDRESS_BYTES_MAX + 1];

@@ -106,6 +106,7 @@ struct node_status node_status(const struct node *node)
                                 .is_resuming = strong->local.live && strong_is_resuming(strong),
                                 .is_catching_up = !node->has_caught_up,
                                 .roams = node->membership.roams,
+                                .stranding = &node->succession.stranding,
                                 .is_old_copy = node->rollback_check.is_old_copy,
                                 .rolled_back = node->halt.heard.rolled_back,
                                 .witness = rollback_halt_best_witness(&node->halt),

@@ -15,6 +15,7 @@
 #include "core/node/rollback_halt.h"
 #include "core/node/router.h"
 #include "core/node/subscriber_sync.h"
+#include "core/node/succession.h"
 #include "core/strong/strong_state.h"
 
 struct node {
@@ -31,6 +32,7 @@ struct node {
     struct bootstrap bootstrap;
     struct rng rng; // of the first map, if this node comes to make one
     struct peering peering;
+    struct succession succession;
     struct cluster_clock clock;
     struct message_order order;
     struct busy busy;

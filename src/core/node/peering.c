@@ -25,13 +25,13 @@ static uint64_t generation_of(const struct peering *peering, uint32_t keyspace,
 // Returns the space id of a keyspace, or of a channel that has never been deleted.
 static uint64_t first_id_of(const struct peering *peering, uint32_t keyspace, struct slice channel)
 {
-    return control_space_id(peering->agreement->map.cluster, keyspace, channel, 0);
+    return control_space_id(cluster_map_root(&peering->agreement->map), keyspace, channel, 0);
 }
 
 // Returns the space id that a new replica of the keyspace or channel gets.
 static uint64_t id_of(const struct peering *peering, uint32_t keyspace, struct slice channel)
 {
-    return control_space_id(peering->agreement->map.cluster, keyspace, channel,
+    return control_space_id(cluster_map_root(&peering->agreement->map), keyspace, channel,
                             generation_of(peering, keyspace, channel));
 }
 
@@ -456,6 +456,16 @@ static void tell_primaries(struct peering *peering)
     }
 }
 
+void peering_forget_cluster(struct peering *peering)
+{
+    struct list *replicas = &peering->gossip.replicas;
+    for (struct list *at = replicas->next; at != replicas; at = at->next) {
+        struct replica *replica = LIST_ITEM(at, struct replica, link);
+        replica->given = replica->entrusted = (struct replica_gift){.is_made = false};
+    }
+    peering->kept_until = 0;
+}
+
 void peering_on_map(struct peering *peering, struct effects *effects)
 {
     begin(peering, effects);
@@ -577,7 +587,9 @@ static enum err change_kept(struct peering *peering, const struct optimistic_key
         return guest_request_check(&peering->gossip, peering->guest_device, request);
     if (request->kind == REQUEST_UNSUBSCRIBE)
         return unsubscribe(peering, optimistic, request->channel);
-    if (request->kind == REQUEST_SUBSCRIBE || (is_channel && request->kind == REQUEST_PUT))
+    bool writes = request->kind == REQUEST_PUT ||
+                  (request->kind == REQUEST_IMPORT && request->bundle.restores);
+    if (request->kind == REQUEST_SUBSCRIBE || (is_channel && writes))
         return peering_keep_channel(peering, optimistic, request->channel, 0);
     return ERR_OK;
 }

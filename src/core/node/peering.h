@@ -54,6 +54,8 @@ void peering_tell_utc(struct peering *peering, uint64_t now_us, uint64_t utc_ms)
 // From now on what changes is kept for readers who follow: in the epidemic's feed.
 void peering_follow(struct peering *peering);
 
+// Must precede the first map of a restored cluster, whose members lack what the old ones had.
+void peering_forget_cluster(struct peering *peering);
 void peering_on_map(struct peering *peering, struct effects *effects);
 // `full`: this node's store has no room for what users add.
 void peering_tick(struct peering *peering, struct effects *effects, bool full);

@@ -268,10 +268,13 @@ static const struct command files[] = {
                "keyspace. If the backup holds a single keyspace, --keyspace can give it a new\n"
                "name. A damaged or truncated file is rejected before anything is written.\n"
                "Tokens, people, bans, the lease length and the time limit are restored only\n"
-               "into a new cluster. Anything that is not restored is listed on standard error.",
+               "into a new cluster. Roaming peers then join that cluster and send it what the\n"
+               "backup lacks, unless you pass --rehearsal. Anything that is not restored is\n"
+               "listed on standard error.",
      .examples = "brusio restore monday.backup\n"
                  "brusio restore monday.backup --keyspace orders --replace",
-     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE),
+     .options =
+         OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_REHEARSAL),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

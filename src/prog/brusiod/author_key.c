@@ -100,7 +100,10 @@ void author_key_follow_restore(const char *directory, const struct cluster_map *
                                struct signing_secret *key)
 {
     struct buf value;
-    // A restore stores the key before it creates the control keyspace, which changes the map.
+    struct signing_secret passed;
+    if (registry_take_author(registry, &passed) && memcmp(&passed, key, sizeof passed) != 0)
+        replace_key(directory, key, slice_of(&passed, sizeof passed));
+    // A restore changes the map after it has stored the key.
     if (map == NULL || map->epoch == *checked_epoch)
         return;
     enum err error =

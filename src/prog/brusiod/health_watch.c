@@ -1,5 +1,6 @@
 #include "prog/brusiod/health_watch.h"
 
+#include "base/hash.h"
 #include "base/log.h"
 #include "core/map/crash_loop.h"
 #include "host/warnings.h"
@@ -118,6 +119,20 @@ static void log_risks(struct health_watch *watch, const struct host *host)
     watch->has_single_copy = has_single_copy;
 }
 
+static void log_restore(struct health_watch *watch, const struct host *host)
+{
+    char text[WARNING_BYTES_MAX];
+    const struct cluster_map *map = host_map(host);
+    struct node_status status = host_status(host);
+    uint64_t warning = warning_of_restore(&status, map, text) ? hash64(slice_of_text(text), 0) : 0;
+    if (warning != 0 && warning != watch->restore_warning)
+        log_line(status.roams ? LOG_WARNING : LOG_INFO, "%s", text);
+    if (!cluster_id_is_zero(watch->cluster) && !cluster_id_equal(watch->cluster, map->cluster))
+        log_line(LOG_INFO, "joined the restored cluster, and will send it what the backup lacks");
+    watch->restore_warning = warning;
+    watch->cluster = map->cluster;
+}
+
 void health_watch_poll(struct health_watch *watch, const struct host *host, uint64_t now_ms)
 {
     const struct cluster_map *map = host_map(host);
@@ -127,6 +142,7 @@ void health_watch_poll(struct health_watch *watch, const struct host *host, uint
         return;
     watch->check_ms = now_ms + CHECK_INTERVAL_MS;
     log_risks(watch, host);
+    log_restore(watch, host);
     log_crash_loops(watch, map);
     log_disks(watch, host_health(host));
     log_shortages(watch, host_health(host));

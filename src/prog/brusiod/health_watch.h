@@ -19,6 +19,8 @@ struct health_watch {
     node_set slow_links[NODES_MAX + 1]; // as last logged
     bool is_halted;                     // as last logged
     bool has_single_copy;
+    uint64_t restore_warning; // the hash of the text that was last logged
+    struct cluster_id cluster;
     struct damage_watch damage;
 };
 

@@ -86,4 +86,5 @@ const struct signed_family annotate_backup = {.name = "annotations",
                                               .write = write_channel,
                                               .save_state = save_state,
                                               .restore_authors = annotate_backup_restore_people,
+                                              .restore_member = annotate_backup_restore_author_key,
                                               .restore_state = restore_state};

@@ -70,6 +70,15 @@ static enum err send_batch(struct client *client, const char *batch, json_t *his
     return error;
 }
 
+enum err annotate_backup_restore_author_key(struct client *member, const json_t *state,
+                                            struct errmsg *detail)
+{
+    json_t *history = json_object_get(state, "history");
+    return history == NULL || members_have(state, "registry")
+               ? ERR_OK
+               : send_batch(member, NULL, history, detail);
+}
+
 void annotate_backup_admit_guests(struct client *client, const json_t *state, json_t *omissions)
 {
     json_t *history = json_object_get(state, "history");

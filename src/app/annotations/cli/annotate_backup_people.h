@@ -17,6 +17,10 @@ WARN_UNUSED enum err annotate_backup_restore_people(struct client *client, const
                                                     bool is_new_cluster, json_t *omissions,
                                                     struct errmsg *detail);
 
+// The `restore_member` hook of struct signed_family. A registry distributes the key by itself.
+WARN_UNUSED enum err annotate_backup_restore_author_key(struct client *member, const json_t *state,
+                                                        struct errmsg *detail);
+
 // Tells the cluster that the backup's notes are in place, so that guests can offer what it lacks.
 void annotate_backup_admit_guests(struct client *client, const json_t *state, json_t *omissions);
 

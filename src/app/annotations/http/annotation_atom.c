@@ -86,8 +86,8 @@ static bool set_query(struct exchange *exchange, const struct subject *subject,
 static void append_named(struct buf *out, const struct cluster_map *map,
                          const struct subject *subject)
 {
-    buf_append_format(out, "feed of %016" PRIx64 "%016" PRIx64 ": %s=", map->cluster.high,
-                      map->cluster.low, subject->name);
+    buf_append_format(out, "feed of %016" PRIx64 "%016" PRIx64 ": %s=", cluster_map_root(map).high,
+                      cluster_map_root(map).low, subject->name);
     buf_append_slice(out, value_of(subject));
 }
 

@@ -309,7 +309,7 @@ static uint64_t space_of(void *context, struct slice channel)
     const struct gossip *gossip = host_gossip(exchange->front->host);
     const struct replica *replica = replica_find_named(gossip, family->id, channel);
     return replica != NULL ? replica->space.id
-                           : control_space_id(map->cluster, family->id, channel,
+                           : control_space_id(cluster_map_root(map), family->id, channel,
                                               control_generation(gossip, channel));
 }
 

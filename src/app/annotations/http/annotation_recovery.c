@@ -2,17 +2,16 @@
 
 #include "app/annotations/annotation_json.h"
 #include "app/annotations/http/annotation_find.h"
+#include "app/annotations/http/annotation_write.h"
 #include "base/check.h"
-#include "base/text.h"
 #include "base/utc_time.h"
 #include "core/gossip/history.h"
+#include "core/node/peering.h"
 #include "core/space/space_change.h"
+#include "front/http/server/personal.h"
 #include "json/members.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
-
-enum { WORD_DIGITS = 16 };
 
 struct offer {
     struct annotation_find find;
@@ -26,21 +25,13 @@ struct offer {
 struct current {
     const struct annotation_id *id;
     struct stamp stamp;
+    struct dot dot;
     uint64_t modified_ms;
 };
 
 static struct slice key_of(const struct annotation_id *id)
 {
     return slice_of(id, sizeof *id);
-}
-
-json_t *annotation_recovery_write_of(struct replica *notes, const struct annotation_id *id)
-{
-    struct space *space = &notes->space;
-    const struct version *winner =
-        space_hand_load(space, key_of(id)) == ERR_OK ? versions_winner(&space->versions, 0) : NULL;
-    struct dot dot = winner != NULL ? winner->header.dot : (struct dot){0};
-    return json_sprintf("%016" PRIx64 "%016" PRIx64, dot.origin, dot.sequence);
 }
 
 bool annotation_recovery_is_deleted(struct replica *notes, const struct annotation_id *id)
@@ -53,7 +44,8 @@ bool annotation_recovery_is_ready(struct exchange *exchange, struct slice channe
 {
     struct history history = {0};
     history_read(control_find(host_gossip(exchange->front->host), channel), &history);
-    bool is_ready = !history.is_restoring;
+    bool is_ready =
+        !history.is_restoring && !lineage_is_restoring(&host_map(exchange->front->host)->lineage);
     history_release(&history);
     if (!is_ready)
         exchange_fail(
@@ -76,10 +68,7 @@ static enum err read_time(const json_t *fields, const char *name, uint64_t *out,
 
 static enum err read_write(const json_t *fields, struct dot *out, struct errmsg *problem)
 {
-    struct cursor in = cursor_of(members_slice(fields, "write"));
-    if (text_read_hex_u64(cursor_bytes(&in, WORD_DIGITS), &out->origin) &&
-        text_read_hex_u64(cursor_bytes(&in, WORD_DIGITS), &out->sequence) &&
-        cursor_finish(&in) == ERR_OK)
+    if (annotation_write_dot(members_slice(fields, "write"), out))
         return ERR_OK;
     return errmsg_set(problem, ERR_INVALID,
                       "the field \"write\" must be a value from /v1/annotation-changes");
@@ -126,6 +115,7 @@ static bool take_current(void *context, const struct space_version *version)
     struct annotation note;
     bool is_readable = annotation_decode(current->id, version->value, &note) == ERR_OK;
     current->stamp = version->stamp;
+    current->dot = version->dot;
     current->modified_ms = is_readable ? note.modified_ms : UINT64_MAX;
     return false;
 }
@@ -163,6 +153,50 @@ static void delete_again(struct exchange *exchange, struct stamp base)
     exchange_ask(exchange, &request, respond_delete);
 }
 
+struct original {
+    struct operation operation;
+    bool is_stored;
+};
+
+static void store_original(void *context, const struct node_parts *parts)
+{
+    struct original *original = context;
+    struct gossip *gossip = &parts->peering->gossip;
+    struct replica *notes = replica_find(gossip, original->operation.space);
+    original->is_stored = notes != NULL && !gossip->parts_for_good &&
+                          space_apply(&notes->space, parts->effects, &original->operation,
+                                      OPERATION_PUT, SPACE_FROM_SESSION) == SPACE_NEWS;
+    if (original->is_stored)
+        replica_heat(gossip, notes, original->operation.dot);
+}
+
+// Stores the lost operation itself if it can be rebuilt, and otherwise writes the note anew. The
+// first does not wait for the disk: the client notices a second loss as it did the first.
+static void write_again(struct exchange *exchange, uint64_t space, const struct current *current)
+{
+    const struct offer *offer = exchange->work;
+    const struct annotation *note = &offer->note;
+    struct original original = {.operation = {.space = space, .key = key_of(&note->id)}};
+    struct operation *operation = &original.operation;
+    bool is_absent = stamp_is_zero(current->stamp);
+    struct annotation_entry entry;
+    struct buf value;
+    buf_init(&value, ANNOTATION_VALUE_BYTES_MAX);
+    annotation_encode(&value, note);
+    operation_set_value(operation, buf_slice(&value));
+    if (personal_role(exchange, note->channel) >= CHANNEL_ROLE_WRITE &&
+        annotation_write_rebuild(exchange, members_slice(offer->fields, "write"), operation) &&
+        (is_absent || operation_covers(operation, current->dot)))
+        (void)host_call(exchange->front->host, store_original, &original);
+    struct version_entry stored = {.stamp = operation_stamp(operation), .value = operation->value};
+    if (original.is_stored && annotation_entry_read(note->channel, &note->id, &stored,
+                                                    slice_of(NULL, 0), &entry) == ERR_OK)
+        annotation_answer_entry(exchange, is_absent ? 201 : 200, &entry);
+    else
+        annotation_find_write(exchange, note, current->stamp);
+    buf_release(&value);
+}
+
 static void apply_offer(struct exchange *exchange)
 {
     struct offer *offer = exchange->work;
@@ -183,7 +217,7 @@ static void apply_offer(struct exchange *exchange)
     else if (offer->is_deletion)
         delete_again(exchange, current.stamp);
     else
-        annotation_find_write(exchange, &offer->note, current.stamp);
+        write_again(exchange, notes->space.id, &current);
 }
 
 static void end_offer(void *context)

@@ -1,15 +1,12 @@
 // Takes back an author's notes and deletions that the cluster has lost in a restore or a rollback.
 //
-// A client keeps the *write* of each note: the origin and sequence number of its operation. If the
-// cluster knows that write, it has not lost the note, and the client's copy is merely stale.
+// A client keeps the write of each note (annotation_write.h). If the cluster knows that write, it
+// has not lost the note, and the client's copy is merely stale.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_RECOVERY_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_RECOVERY_H
 
 #include "app/annotations/http/annotation_target.h"
 #include "core/gossip/replica.h"
-
-// Returns a new string with the write of the version that readers see.
-json_t *annotation_recovery_write_of(struct replica *notes, const struct annotation_id *id);
 
 // Returns whether the note has a tombstone and no live version. `notes` may be NULL.
 bool annotation_recovery_is_deleted(struct replica *notes, const struct annotation_id *id);

@@ -26,6 +26,7 @@ struct work {
     struct buf histories;
     struct cursor channels; // the part of `histories` that has not been written yet
     bool is_complete;       // the backup's notes have been restored
+    bool keeps_lineage;     // the channels are restored as replicas, which need no history
 };
 
 static void end_work(void *context)
@@ -81,7 +82,10 @@ static void answer_page(struct exchange *exchange)
         struct slice value = cursor_counted(&in);
         error = transfer_append(&work->bytes, host_gossip(exchange->front->host), key, value);
     }
-    if (error == ERR_OK && work->page.kind == ENTRY_ROOT && work->bytes.length > 0)
+    bool has_authors = work->bytes.length > 0 ||
+                       cluster_map_optimistic_named(host_map(exchange->front->host),
+                                                    slice_of_text(KEYSPACE_ANNOTATIONS)) != NULL;
+    if (error == ERR_OK && work->page.kind == ENTRY_ROOT && has_authors)
         error = transfer_append_histories(&work->histories, host_gossip(exchange->front->host),
                                           host_map(exchange->front->host));
     if (error != ERR_OK) {
@@ -153,7 +157,7 @@ static void write_histories(struct exchange *exchange)
 {
     struct work *work = exchange->work;
     struct history history = {.is_restoring = false};
-    if (work->histories.length == 0 || cursor_left(&work->channels) == 0) {
+    if (work->keeps_lineage || work->histories.length == 0 || cursor_left(&work->channels) == 0) {
         exchange_answer(exchange, 200, exchange_success());
         return;
     }
@@ -209,10 +213,19 @@ void handle_registry_restore(struct exchange *exchange)
         error == ERR_OK && members_have(fields, "history") && !members_have(fields, "batch");
     if (error == ERR_OK && !work->is_complete)
         error = take_base64(fields, "batch", &work->bytes, &problem);
+    const struct host *host = exchange->front->host;
+    work->keeps_lineage = host_map(host) != NULL && lineage_is_restoring(&host_map(host)->lineage);
+    if (error == ERR_OK && work->keeps_lineage &&
+        transfer_restore_generations(&work->bytes, host_gossip(host)) != ERR_OK)
+        error =
+            errmsg_set(&problem, ERR_INVALID, "the batch is damaged, or a newer release wrote it");
     if (error == ERR_OK && members_have(fields, "history"))
         error = take_histories(fields, work, &problem);
     json_decref(fields);
     work->batch = slice_of(work->bytes.bytes, work->is_complete ? 0 : work->bytes.length);
+    // Notes that keep their signatures need the author key, with which the histories begin.
+    if (error == ERR_OK && work->is_complete && work->keeps_lineage)
+        registry_pass_author(exchange->front->registry, (const void *)work->histories.bytes);
     if (error == ERR_OK)
         registry_call_change(exchange, change_restore, &work->batch, on_batch_restored);
     else

@@ -7,6 +7,7 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_recovery.h"
+#include "app/annotations/http/annotation_write.h"
 #include "app/annotations/http/author_names.h"
 #include "app/annotations/http/local_read.h"
 #include "app/annotations/http/moderation.h"
@@ -27,6 +28,7 @@ struct work {
     json_t *fields;
     json_t *answer;
     uint32_t family;
+    struct signing_key author; // the caller's
     struct annotation_channels channels;
     size_t next_channel;
     json_t *channel; // the part of `answer` that `plan` belongs to
@@ -148,7 +150,7 @@ static void add_item(struct exchange *exchange)
     if (work->annotation == NULL)
         return;
     author_names_put(exchange, work->annotation);
-    members_put(work->annotation, "write", annotation_recovery_write_of(notes, id));
+    members_put(work->annotation, "write", annotation_write_of(exchange, notes, id, &work->author));
 }
 
 // --- channels
@@ -286,7 +288,8 @@ static void respond_mutes(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
-    if (!annotation_take_family(exchange, slice_of(NULL, 0), &work->family))
+    if (!annotation_take_family(exchange, slice_of(NULL, 0), &work->family) ||
+        !annotation_author(exchange, &work->author))
         return;
     annotation_channels_gather(exchange, work->family, &work->channels);
     work->answer = exchange_success();

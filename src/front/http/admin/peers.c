@@ -60,8 +60,8 @@ static struct kept_names *gather_names(const struct cluster_map *map, const stru
     }
     for (unsigned i = 0; i < map->optimistic_count; i++) {
         const struct optimistic_keyspace *keyspace = &map->optimistic[i];
-        uint64_t id =
-            space_id_of(map->cluster.high, map->cluster.low, keyspace->id, slice_of(NULL, 0));
+        uint64_t id = space_id_of(cluster_map_root(map).high, cluster_map_root(map).low,
+                                  keyspace->id, slice_of(NULL, 0));
         if (!keyspace->is_family && replica_find(gossip, id) == NULL)
             add_name(names, (struct kept_name){.id = id, .keyspace = keyspace, .channel = ""});
     }

@@ -1,6 +1,8 @@
 // Exports and imports bundles, which are files with the operations of one optimistic keyspace or
 // channel. Both directions stream: each request to the host transfers one piece of the bundle.
 #include "base/check.h"
+#include "base/percent.h"
+#include "base/text.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/stream.h"
 #include "front/http/server/target.h"
@@ -35,12 +37,29 @@ static void end_transfer(void *work)
     free(transfer);
 }
 
-// Returns NULL after it has answered with an error.
-static struct transfer *begin_transfer(struct exchange *exchange, enum request_kind kind)
+// Like target_space, but also finds control channels, which only a backup may address.
+static bool target_any_space(struct exchange *exchange, struct named *out)
 {
-    struct named named;
-    if (!target_space(exchange, exchange->rest, &named) || target_replica(exchange, &named) == NULL)
-        return NULL;
+    static const char prefix[] = KEYSPACE_CONTROL "/";
+    const struct cluster_map *map = host_map(exchange->front->host);
+    char *path = exchange->keyspace_path;
+    size_t length;
+    if (map == NULL ||
+        percent_decode(exchange->rest, (uint8_t *)path, KEYSPACE_PATH_BYTES_MAX, &length) !=
+            ERR_OK ||
+        !text_begins(slice_of(path, length), prefix))
+        return target_space(exchange, exchange->rest, out);
+    path[length] = '\0';
+    *out = (struct named){.optimistic =
+                              cluster_map_optimistic_named(map, slice_of_text(KEYSPACE_CONTROL)),
+                          .channel = slice_of(path + strlen(prefix), length - strlen(prefix))};
+    return (out->optimistic != NULL && keyspace_name_is_valid(out->channel)) ||
+           target_space(exchange, exchange->rest, out);
+}
+
+static struct transfer *new_transfer(struct exchange *exchange, enum request_kind kind,
+                                     struct named named)
+{
     struct transfer *transfer = memory_zeroed(1, sizeof *transfer);
     uint8_t *channel = transfer->channel;
     CHECK(named.channel.length <= sizeof transfer->channel);
@@ -52,6 +71,15 @@ static struct transfer *begin_transfer(struct exchange *exchange, enum request_k
     exchange->work = transfer;
     exchange->end_work = end_transfer;
     return transfer;
+}
+
+// Returns NULL after it has answered with an error.
+static struct transfer *begin_transfer(struct exchange *exchange, enum request_kind kind)
+{
+    struct named named;
+    if (!target_space(exchange, exchange->rest, &named) || target_replica(exchange, &named) == NULL)
+        return NULL;
+    return new_transfer(exchange, kind, named);
 }
 
 // --- export
@@ -125,14 +153,25 @@ static bool take_since(struct exchange *exchange, uint64_t *out)
            target_peer(exchange, "the parameter \"since\", unless it is \"all\",", text, out);
 }
 
-void handle_bundle_export(struct exchange *exchange)
+static void ask_first_piece(struct exchange *exchange, struct transfer *transfer)
 {
     struct clock clock = exchange->front->clock;
-    struct transfer *transfer = begin_transfer(exchange, REQUEST_EXPORT);
-    if (transfer == NULL || !take_since(exchange, &transfer->request.bundle.since))
-        return;
     transfer->request.now_ms = clock.ops->wall_ms(clock.self);
     exchange_ask(exchange, &transfer->request, respond_first_piece);
+}
+
+void handle_bundle_export(struct exchange *exchange)
+{
+    struct transfer *transfer = begin_transfer(exchange, REQUEST_EXPORT);
+    if (transfer != NULL && take_since(exchange, &transfer->request.bundle.since))
+        ask_first_piece(exchange, transfer);
+}
+
+void handle_replica_export(struct exchange *exchange)
+{
+    struct named named;
+    if (target_any_space(exchange, &named) && target_replica(exchange, &named) != NULL)
+        ask_first_piece(exchange, new_transfer(exchange, REQUEST_EXPORT, named));
 }
 
 // --- import
@@ -198,4 +237,27 @@ void handle_bundle_import(struct exchange *exchange)
     request.bundle.is_untrusted = exchange->access.permit.role != ROLE_ADMIN;
     transfer->request.bundle.piece.offset += request.value.length;
     exchange_ask(exchange, &request, respond_import);
+}
+
+// An interrupted restore of a whole cluster may import the same replica again.
+static bool begin_restore(struct exchange *exchange)
+{
+    struct named named;
+    if (!target_any_space(exchange, &named))
+        return false;
+    const struct replica *replica = named_replica(exchange, &named);
+    if (replica != NULL && !knowledge_is_empty(&replica->space.known) &&
+        !lineage_is_restoring(&host_map(exchange->front->host)->lineage)) {
+        exchange_fail(exchange, 409, "exists",
+                      "the keyspace has a history of its own; delete it before the restore");
+        return false;
+    }
+    new_transfer(exchange, REQUEST_IMPORT, named)->request.bundle.restores = true;
+    return true;
+}
+
+void handle_replica_import(struct exchange *exchange)
+{
+    if (exchange->work != NULL || begin_restore(exchange))
+        handle_bundle_import(exchange);
 }

@@ -82,6 +82,10 @@ void handle_scrub_start(struct exchange *exchange);
 void handle_counters(struct exchange *exchange);
 void handle_counters_raise(struct exchange *exchange);
 
+// lineage.c: the identity that a restore gives the optimistic keyspaces.
+void handle_lineage(struct exchange *exchange);
+void handle_lineage_step(struct exchange *exchange);
+
 // placement.c: where the keys of keyspace `default` are.
 void handle_set_strategy(struct exchange *exchange);
 void handle_nodes_for_key(struct exchange *exchange);
@@ -137,6 +141,8 @@ void handle_exchange(struct exchange *exchange);
 // bundles.c: the operations of an optimistic keyspace, to be carried as a file.
 void handle_bundle_export(struct exchange *exchange);
 void handle_bundle_import(struct exchange *exchange);
+void handle_replica_export(struct exchange *exchange);
+void handle_replica_import(struct exchange *exchange);
 
 // snapshots.c: strong keyspaces as they were at one moment.
 void handle_snapshot_begin(struct exchange *exchange);

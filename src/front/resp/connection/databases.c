@@ -16,7 +16,7 @@ enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspac
 static bool keeps_copy(const struct host *host, uint32_t id)
 {
     const struct gossip *gossip = host_gossip(host);
-    struct cluster_id cluster = host_map(host)->cluster;
+    struct cluster_id cluster = cluster_map_root(host_map(host));
     uint64_t space = space_id_of(cluster.high, cluster.low, id, slice_of_text(""));
     return gossip != NULL && replica_find(gossip, space) != NULL;
 }
