@@ -117,7 +117,7 @@ class Backup(cluster.ClusterTest):
         for bytes_, why in ((whole[:-1], "truncated"), (whole[:middle], "truncated"), (whole[:16], "truncated"),
                             (flipped, "damaged between bytes"), (whole + b"\n", "after the end"),
                             (b"", "empty"), (b'{"key":"a"}\n', "not a backup"),
-                            (whole.replace(b"backup 2", b"backup 3", 1), "newer")):
+                            (whole.replace(b"backup 3", b"backup 4", 1), "newer")):
             with self.subTest(why=why, length=len(bytes_)):
                 ran = self.cluster.command("restore", "-", "--keyspace", "bad", standard_input=bytes_)
                 self.assertEqual(ran.status, 1)

@@ -147,6 +147,45 @@ class RestoredPeers(cluster.ClusterTest):
         self.await_values(TILL, "gone", keyspace="brief")
         self.assertEqual(self.values(OFFICE, "gone", "brief"), [])
 
+    def book(self, node: int, seat: str, name: str) -> str:
+        answer = self.nodes.client(node).kv("PUT", seat, name.encode(), "seats")
+        self.expect(answer, 201)
+        return seat + "?version=" + str(answer.headers["ETag"]).strip('"')
+
+    def outcome(self, node: int, write: str) -> Any:
+        return self.nodes.client(node).ask("GET", f"/v1/writes/seats/{write}").json().get("outcome")
+
+    def await_outcome(self, node: int, write: str, outcome: str) -> None:
+        cluster.wait_for(f"{write} is {outcome} on node {node}", lambda: self.outcome(node, write) == outcome)
+
+    def test_outcomes_survive_a_restore(self) -> None:
+        self.create("seats", first_wins=True)
+        self.nodes.start_node(TILL, "--peer", join=OFFICE)
+        self.nodes.stop_node(TILL)
+        anna = self.book(OFFICE, "1", "Anna")
+        self.await_outcome(OFFICE, anna, "final")
+        self.nodes.stop_node(OFFICE)
+        self.nodes.start_node(TILL, "--peer", join=OFFICE)
+        bruno = self.book(TILL, "1", "Bruno")
+        self.nodes.start_node(OFFICE)
+        self.await_outcome(OFFICE, bruno, "rejected")
+        self.succeed(OFFICE, "backup", self.backup)
+        self.assertIn("first-wins", self.command(OFFICE, "restore", self.backup, "--replace").errors)
+        carla = self.book(TILL, "2", "Carla")
+        self.await_outcome(TILL, carla, "final")
+        self.nodes.stop_node(TILL)
+        for options in ["--rehearsal"], []:
+            self.assertIn("keyspaces resume seats", self.replace_office(*options).errors)
+            self.assertEqual((self.outcome(OFFICE, anna), self.outcome(OFFICE, bruno)), ("final", "rejected"))
+            self.assertIn("Bruno", json.dumps(ask(self.nodes.client(OFFICE), "GET", "/v1/rejected/seats")))
+        dario = self.book(OFFICE, "2", "Dario")
+        self.nodes.start_node(TILL, "--peer", join=OFFICE)
+        self.await_outcome(OFFICE, carla, "final")
+        self.assertEqual(self.outcome(OFFICE, dario), "tentative")
+        self.succeed(OFFICE, "keyspaces", "resume", "seats", "--yes")
+        self.await_outcome(TILL, dario, "rejected")
+        self.assertEqual(self.values(TILL, "2", "seats"), ["Carla"])
+
     def test_an_interrupted_restore_continues(self) -> None:
         self.put(OFFICE, "price", "10")
         saved = ask(self.nodes.client(OFFICE), "GET", "/v1/lineage")

@@ -38,6 +38,7 @@ void contents_add(struct contents *contents, const char *name, const json_t *set
         .is_strong = slice_equal(members_slice(settings, "mode"), slice_of_text("strong")),
         .is_family = !is_channel && is_true(settings, "family"),
         .is_signed = is_true(settings, "signed"),
+        .is_first_wins = is_true(settings, "first_wins"),
         .is_omitted = is_true(settings, CONTENT_OMITTED),
         .is_channel = is_channel};
 }

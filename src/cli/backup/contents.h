@@ -34,6 +34,7 @@ struct content {
     bool is_channel;
     bool is_family; // a keyspace that contains channels instead of keys
     bool is_signed;
+    bool is_first_wins;
     bool is_omitted;
     bool is_requested;    // the user named it, so it must exist
     bool has_replica;     // a restore has imported its whole replica (replicas.h)

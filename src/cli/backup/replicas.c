@@ -33,6 +33,12 @@ static struct content *find_content(const struct contents *contents, const char 
     return NULL;
 }
 
+// Entries would turn tentative values into new writes, and have no outcomes.
+static bool needs_replica(const struct content *content)
+{
+    return content != NULL && content->is_first_wins;
+}
+
 // --- saving
 
 struct saver {
@@ -102,7 +108,7 @@ static enum err save_from_any(struct backup_file *file, struct session *session,
         struct client other = *holder;
         error = save(file, &other, name, conflicts, detail);
     }
-    if (!cluster_settings_is_refusal(error))
+    if (!cluster_settings_is_refusal(error) || needs_replica(content))
         return error;
     if (conflicts > 0)
         omissions_add(omissions,
@@ -158,7 +164,8 @@ static enum err restore_replica(void *context, const json_t *header, FILE *bundl
     if (content != NULL)
         content->has_replica = error == ERR_OK;
     // A channel is foreign if it was deleted and created again during the backup.
-    if (error != ERR_EXISTS && error != ERR_FOREIGN && !cluster_settings_is_refusal(error))
+    if (needs_replica(content) ||
+        (error != ERR_EXISTS && error != ERR_FOREIGN && !cluster_settings_is_refusal(error)))
         return error;
     if (restore->keeps_lineage)
         omissions_add(restore->omissions, "the history of '%s': %s", name, detail->text);

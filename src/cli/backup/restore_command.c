@@ -82,8 +82,21 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
     return error;
 }
 
+static void advise_resuming(const struct restore *restore)
+{
+    for (size_t i = 0; i < restore->backup.contents.count; i++)
+        if (restore->destinations[i] != NULL && restore->backup.contents.items[i].is_first_wins)
+            fprintf(
+                stderr,
+                "brusio: new writes to '%s' stay tentative; %srun 'brusio keyspaces resume %s'\n",
+                restore->destinations[i],
+                restore->keeps_lineage ? "synchronize every peer, and then " : "",
+                restore->destinations[i]);
+}
+
 static void print_outcome(const struct restore *restore, const struct outcome *outcome)
 {
+    advise_resuming(restore);
     if (restore->session->output.json) {
         output_json(json_pack("{ss,sI,sO,sO,sb}", "status", "success", "keys",
                               (json_int_t)restore->keys, "tokens", outcome->tokens, "not_restored",

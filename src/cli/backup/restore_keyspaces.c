@@ -179,11 +179,18 @@ static enum err plan_keyspace(struct plan *plan, const struct content *content,
     bool holds = false;
     if (existing != NULL && (is_strong(existing) != content->is_strong ||
                              is_set(existing, "family") != content->is_family ||
+                             is_set(existing, "first_wins") != content->is_first_wins ||
                              is_set(existing, "signed") != content->is_signed))
         return errmsg_set(detail, ERR_EXISTS,
                           "keyspace '%s' already exists with another mode; delete it first",
                           destination);
     bool has_family = existing == NULL && has_family_for(plan, destination);
+    if (content->is_first_wins && (existing != NULL ? !is_set(existing, "paused")
+                                                    : has_family && content->name != destination))
+        return errmsg_set(detail, ERR_EXISTS,
+                          "a first-wins keyspace cannot be restored into an existing one; delete "
+                          "'%s' first, or restore under another name",
+                          destination);
     enum err error = content->is_family || content->is_omitted || (existing == NULL && !has_family)
                          ? ERR_OK
                          : holds_keys(plan, destination, &holds, detail);
@@ -273,6 +280,8 @@ static struct keyspace_settings settings_of(const struct plan *plan, const struc
     return (struct keyspace_settings){.mode = text_of(saved, "mode"),
                                       .is_family = needed->is_family,
                                       .is_signed = is_set(saved, "signed"),
+                                      .is_first_wins = is_set(saved, "first_wins"),
+                                      .is_paused = is_set(saved, "first_wins"),
                                       .rumor_k = members_number(saved, "rumor_k"),
                                       .rumor_ms = members_number(saved, "rumor_ms"),
                                       .anti_entropy_ms = members_number(saved, "anti_entropy_ms"),

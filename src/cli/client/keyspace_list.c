@@ -145,6 +145,8 @@ static json_t *encode_settings(const struct keyspace_settings *settings)
         json_object_set_new(body, "family", json_true());
     if (settings->is_first_wins)
         json_object_set_new(body, "first_wins", json_true());
+    if (settings->is_paused)
+        json_object_set_new(body, "paused", json_true());
     if (settings->is_signed)
         json_object_set_new(body, "signed", json_true());
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {

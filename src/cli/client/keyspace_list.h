@@ -82,6 +82,7 @@ struct keyspace_settings {
     bool is_family;
     bool is_signed;
     bool is_first_wins;
+    bool is_paused;
     uint64_t rumor_k;
     uint64_t rumor_ms;
     uint64_t anti_entropy_ms;

@@ -90,8 +90,10 @@ static void create_optimistic(struct cluster_map *map, const struct change *chan
 {
     struct optimistic_keyspace *created = &map->optimistic[map->optimistic_count++];
     *created = change->optimistic;
-    if (is_inherited(map, created))
+    if (is_inherited(map, created)) {
         map->next_keyspace_id = created->id;
+        created->is_paused = created->is_first_wins; // rule R32
+    }
     created->id = map->next_keyspace_id++;
     created->primary = NODE_NONE;
     created->primary_epoch = 0;
