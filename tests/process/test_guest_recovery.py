@@ -132,6 +132,19 @@ class Recovery(people.PeopleTest):
         people.await_texts(anna, "films", "parent", "regret", "spam", "mended")
         self.assertFalse(people.notes(anna, "films")["mended"].get("conflicts"))
 
+    def test_a_channel_that_was_deleted_and_created_again_keeps_its_people(self) -> None:
+        old, new = self.new_cluster(1), self.new_cluster(1)
+        _, former = self.add_person("Former", "films", nodes=old)
+        people.write(former, "films", "first")
+        old.succeed("channels", "delete", "films", "--yes")
+        _, anna = self.add_person("Anna", "films", nodes=old)
+        people.write(anna, "films", "second")
+        self.old = old
+        self.assertEqual(new.succeed("restore", self.back_up()).errors, "")
+        for client in self.add_person("Carla", "films", nodes=new)[1], self.client_of(anna.token, nodes=new):
+            people.await_texts(client, "films", "second")
+        self.assertNotIn("films", people.channels(self.client_of(former.token, nodes=new)))
+
     def test_a_channel_that_is_newer_than_the_backup_returns(self) -> None:
         self.begin(1)
         backup = self.back_up()

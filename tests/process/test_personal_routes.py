@@ -154,10 +154,13 @@ class PersonalRoutes(people.PeopleTest):
         for stream in streams:
             read_until(stream, "0\r\n\r\n")  # the last chunk
 
-    def test_no_token_can_reach_the_reserved_keyspaces(self) -> None:
+    def test_only_a_backup_can_reach_the_reserved_keyspaces(self) -> None:
+        writer = self.client_of(ask(self.owner, "POST", "/v1/tokens", {"name": "writer", "role": "write"}, 201)["token"])
         for name in "_registry", "_control", "_control%2Ffilms":
             for (method, path), operation in self.operations.items():
-                if "{keyspace}" in path or path.startswith("/v1/keyspaces/{"):
+                if path == "/v1/replicas/{keyspace}" and name == "_control%2Ffilms":
+                    self.assertEqual(writer.ask(method.upper(), "/v1/replicas/" + name).status, 403)
+                elif "{keyspace}" in path or path.startswith("/v1/keyspaces/{"):
                     with self.subTest(method=method, path=path, name=name):
                         target = re.sub(r"{\w+}", "root", re.sub(r"{\w+}", name, path, count=1))
                         body = b"{}" if method in ("post", "put", "patch") else None

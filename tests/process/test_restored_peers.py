@@ -1,6 +1,7 @@
 """A restored cluster keeps the identity and history of its optimistic keyspaces, and roaming peers join it."""
 
 import json
+import time
 import unittest
 from typing import Any
 
@@ -10,6 +11,7 @@ import people
 from people import ask
 
 OFFICE, TILL, SPARE = 1, 2, 3
+STAY_SECONDS = 6  # a peer moves at its third ping, after 4 seconds
 
 
 class RestoredPeers(cluster.ClusterTest):
@@ -112,6 +114,21 @@ class RestoredPeers(cluster.ClusterTest):
         self.replace_office()
         self.await_values(OFFICE, "sale", "2")
         self.assertEqual(self.values(OFFICE, "price"), ["10", "12"])
+
+    def test_a_peer_stays_while_its_own_cluster_runs(self) -> None:
+        self.nodes.start_node(TILL, "--peer", join=OFFICE)
+        self.nodes.stop_node(TILL)
+        self.succeed(OFFICE, "backup", self.backup)
+        self.nodes.start_node(SPARE, "--init")
+        self.succeed(SPARE, "restore", self.backup)
+        self.put(SPARE, "test", "1")
+        self.nodes.start_node(TILL, "--peer", join=SPARE)
+        self.put(TILL, "sale", "1")
+        self.await_values(OFFICE, "sale", "1")
+        time.sleep(STAY_SECONDS)
+        self.assertEqual((self.values(TILL, "test"), self.values(SPARE, "sale")), ([], []))
+        self.nodes.stop_node(OFFICE)
+        self.await_values(SPARE, "sale", "1")
 
     def test_a_peer_keeps_a_keyspace_that_the_restored_cluster_cannot_take(self) -> None:
         self.succeed(OFFICE, "backup", self.backup)
