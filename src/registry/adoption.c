@@ -25,18 +25,6 @@ static bool has_moderation(struct registry *registry, const struct moderation *p
     return has;
 }
 
-static bool has_deletion(struct registry *registry, const struct control_record *record)
-{
-    struct entry_key key = entry_key_of(ENTRY_CHANNEL, control_record_subject(record));
-    struct buf value;
-    uint64_t generation;
-    bool has = registry_entry(registry, key, &value) == ERR_OK &&
-               entry_decode_number(buf_slice(&value), &generation) == ERR_OK &&
-               generation >= record->sequence;
-    buf_release(&value);
-    return has;
-}
-
 static bool has_access(struct registry *registry, const struct moderation *published)
 {
     const struct control_record *record = &published->record;
@@ -55,8 +43,6 @@ static bool has_access(struct registry *registry, const struct moderation *publi
 static bool is_in_registry(struct registry *registry, const struct moderation *published)
 {
     enum control_kind kind = published->record.kind;
-    if (kind == CONTROL_DELETION)
-        return has_deletion(registry, &published->record);
     return kind == CONTROL_BAN || kind == CONTROL_HIDE ? has_moderation(registry, published)
                                                        : has_access(registry, published);
 }
@@ -70,6 +56,7 @@ static struct replica *find_unseen(struct adoption *adoption, const struct gossi
         struct replica *control = LIST_ITEM(at, struct replica, link);
         struct knowledge unseen = {0};
         if (!control->space.setting.has_owner || control->leaving ||
+            strcmp(control->channel, CONTROL_CATALOG) == 0 ||
             knowledge_contains(&adoption->seen, &control->space.known))
             continue;
         knowledge_missing(&control->space.known, &adoption->seen, &unseen);

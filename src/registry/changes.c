@@ -1,5 +1,7 @@
 #include "registry/changes.h"
 
+#include "core/gossip/control.h"
+
 // A used or expired invitation is kept this long, so that a redemption can be retried.
 #define INVITATION_GRACE_MS (UINT64_C(24) * 3600 * 1000)
 // A revoked token is remembered for longer than a browser session lasts.
@@ -22,11 +24,17 @@ static enum err get_number(struct draft *draft, const struct entry_key *key, uin
                                          : ERR_OK;
 }
 
+// After a restore, only the control channels know of earlier deletions.
 static enum err get_generation(struct draft *draft, struct channel_name *channel,
                                struct errmsg *detail)
 {
     struct entry_key key = entry_key_of(ENTRY_CHANNEL, slice_of_text(channel->name));
-    return get_number(draft, &key, &channel->generation, detail);
+    enum err error = get_number(draft, &key, &channel->generation, detail);
+    uint64_t published =
+        draft->gossip != NULL ? control_generation(draft->gossip, slice_of_text(channel->name)) : 0;
+    if (published > channel->generation)
+        channel->generation = published;
+    return error;
 }
 
 // Sequence numbers follow the clock, so that a change after a restore wins over the lost changes
@@ -455,20 +463,15 @@ static enum err adopt_moderation(struct draft *draft, const struct moderation *m
     return error;
 }
 
-static enum err raise_number(struct draft *draft, struct entry_key key, uint64_t number,
-                             struct errmsg *detail)
-{
-    uint64_t stored;
-    enum err error = get_number(draft, &key, &stored, detail);
-    if (stored < number)
-        buf_append_varint(draft_put(draft, &key, 0), number);
-    return error;
-}
-
 // Keeps the number of a lost person from being given to another.
 static enum err reserve_number(struct draft *draft, uint32_t number, struct errmsg *detail)
 {
-    return raise_number(draft, entry_key_of(ENTRY_COUNT, slice_of(NULL, 0)), number, detail);
+    struct entry_key key = entry_key_of(ENTRY_COUNT, slice_of(NULL, 0));
+    uint64_t count;
+    enum err error = get_number(draft, &key, &count, detail);
+    if (count < number)
+        buf_append_varint(draft_put(draft, &key, 0), number);
+    return error;
 }
 
 bool change_is_unknown_to(const struct person *person, const struct moderation *published)
@@ -521,10 +524,6 @@ enum err change_adopt(struct draft *draft, void *argument, struct errmsg *detail
     const struct moderation *published = argument;
     struct channel_name current = published->channel;
     enum control_kind kind = published->record.kind;
-    if (kind == CONTROL_DELETION)
-        return raise_number(draft,
-                            entry_key_of(ENTRY_CHANNEL, control_record_subject(&published->record)),
-                            published->record.sequence, detail);
     enum err error = get_generation(draft, &current, detail);
     if (error != ERR_OK || current.generation != published->channel.generation)
         return error;

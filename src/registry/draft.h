@@ -26,8 +26,11 @@ struct draft_item {
     uint64_t expiry_ms; // when the written value expires, in UTC; 0 for never
 };
 
+struct gossip;
+
 struct draft {
-    uint64_t now_ms; // the UTC time that the change uses as the current time
+    const struct gossip *gossip; // borrowed; this member's control channels, or NULL
+    uint64_t now_ms;             // the UTC time that the change uses as the current time
     unsigned count;
     struct draft_item items[DRAFT_ITEMS_MAX];
 };

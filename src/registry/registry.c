@@ -512,6 +512,7 @@ static void run_change(struct registry *registry, const struct job *job)
         return;
     }
     draft_restart(draft, registry->clock.ops->wall_ms(registry->clock.self));
+    draft->gossip = host_gossip(registry->host);
     bool is_root_stored = draft_get(draft, &root_key, &value);
     enum err error = job->change != NULL ? job->change(draft, job->argument, &detail) : ERR_OK;
     if (draft_next_wanted(draft) != NULL)
