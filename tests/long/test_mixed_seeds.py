@@ -6,11 +6,18 @@ import unittest
 
 import seeds
 
+# A mutant, the symptom that proves that a run has reached its case, the choices, and the kinds of random faults.
+PLANS = [
+    ("sync-promotion", "failed", "unguarded,durability-interval,counters", "strategy,blackout"),
+    ("sync-parting", "CROSSSLOT", "unguarded,durability-interval,renames,one-primary", "settings,blackout"),
+    ("check-successor", "had an intact copy", "unguarded,counters", "strategy,bit-rot"),
+    ("keep-copy", "had an intact copy", "unguarded,counters", "drill,bit-rot,strategy"),
+    ("prove-copy", "older version", "unguarded,counters", "drill,bit-rot"),
+]
+
 
 class Mixed(seeds.SeedsTest):
     command = ["run"]
-    broken_seeds = 300
-    chunk = 10
 
 
 class Seeds(Mixed):
@@ -63,11 +70,11 @@ class Repeatability(Mixed, seeds.RepeatabilityTest):
 
 @seeds.needs_mutants
 class BrokenRules(Mixed):
-    def test_a_learner_that_does_not_sync(self) -> None:
-        self.caught("sync-promotion", "--with", "unguarded,durability-interval,counters", "--only", "strategy,blackout")
-
-    def test_an_older_copy_that_is_restored(self) -> None:
-        self.caught("prove-copy", "--with", "unguarded,counters", "--only", "drill,bit-rot", start=25)
+    def test_each_plan_finds_its_mutant(self) -> None:
+        for rule, symptom, choices, faults in PLANS:
+            with self.subTest(rule):
+                self.assert_found(rule, symptom, "--with", choices, "--without", "others", "--only", faults,
+                                  "--nodes", "3")
 
 
 if __name__ == "__main__":
