@@ -103,6 +103,7 @@ static void check_is_not_down(void *context, struct sim_node *node, bool is_even
 
 static const char *run_restarts(struct run *run, struct sim_node *node)
 {
+    void (*former_watch)(void *, struct sim_node *, bool) = run->script.cluster->watch;
     run->script.cluster->watch = check_is_not_down;
     for (unsigned i = 0; i < RESTARTS; i++) {
         notifier_sim_crash(node);
@@ -111,7 +112,7 @@ static const char *run_restarts(struct run *run, struct sim_node *node)
         notifier_sim_send(node);
         scripted_run_wait(&run->script, 300, 600);
     }
-    run->script.cluster->watch = NULL;
+    run->script.cluster->watch = former_watch;
     return "notices that race with restarts";
 }
 
