@@ -15,7 +15,7 @@ static struct watched_key *find(struct watcher_sim *watcher, uint64_t hash)
 static void take(struct sim_node *node, const struct commit *commit)
 {
     struct watcher_sim *watcher = &node->watcher;
-    uint64_t hash = hash64(commit->key, commit->keyspace);
+    uint64_t hash = hash64(commit->key, 0) + commit->keyspace;
     struct watched_key *known = find(watcher, hash);
     // A write over a silently reverted record reports the version that the disk returned.
     bool knows_former = !stamp_is_zero(commit->former) && !node->cluster->has_bit_rot;
