@@ -1,6 +1,7 @@
 // How long the replicas keep the replies that make a gateway's retries safe (rule 26).
 
 #include "base/check.h"
+#include "core/strong/replication/intents.h"
 #include "scenario.h"
 #include "testing.h"
 
@@ -95,4 +96,27 @@ TEST(test_receipts__large_replies_beyond_the_limit_are_left_out)
     receipts_release(&receipts);
     assert_int_equal(receipts.bytes, 0);
     free(bytes);
+}
+
+// A node stores a receipt again if it receives it after it has forgotten its gateway.
+TEST(test_receipts__one_that_is_stored_twice_is_removed_twice)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct bench_node *node = bench->nodes[B];
+    struct buf note;
+    buf_init(&note, VALUE_BYTES_MAX);
+    receipt_encode(&note, &(struct receipt_data){.gateway.store_id = UINT64_MAX, .number = 1});
+    for (unsigned i = 0; i < 2; i++)
+        (void)intents_write(&node->strong.replication.intents, &node->effects, NOTE_RECEIPTS,
+                            buf_slice(&note));
+    buf_release(&note);
+    (void)effects_token(&node->effects, EFFECT_DATA);
+    bench_absorb(bench, B);
+    bench_run(bench);
+    assert_int_equal(scenario_stored(bench, B, STORE_MARKS), 2);
+    bench_restart(bench, B);
+    scenario_map(bench, ALL, bench_set(ALL, 0, 0, P));
+    bench_run(bench);
+    assert_int_equal(scenario_stored(bench, B, STORE_MARKS), 0);
+    bench_free(bench);
 }

@@ -139,9 +139,12 @@ static enum err finish_note(struct loader *loader)
     if (loader->note.chunks > 0 && loader->note.kind == NOTE_INTENT) {
         intents_add_stale(loader->intents, loader->note);
         error = load_intent(loader->intents, loader->tail, buf_slice(&loader->bytes));
-    } else if (loader->note.chunks > 0 &&
-               !loader->visit(loader->context, loader->note, buf_slice(&loader->bytes))) {
-        error = ERR_CORRUPT;
+    } else if (loader->note.chunks > 0) {
+        error = loader->visit(loader->context, loader->note, buf_slice(&loader->bytes));
+    }
+    if (error == ERR_EXISTS) {
+        intents_add_stale(loader->intents, loader->note);
+        error = ERR_OK;
     }
     buf_clear(&loader->bytes);
     loader->note.chunks = 0;

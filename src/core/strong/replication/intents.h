@@ -45,8 +45,8 @@ void intents_remove_stale(struct intents *intents, struct effects *effects);
 void intents_append(struct buf *intent, const struct txn_write *write);
 
 // Callback of intents_load that receives one stored set of write replies (receipts.h). Returns
-// false if `bytes` is malformed.
-typedef bool intents_visit(void *context, struct stored_note note, struct slice bytes);
+// ERR_CORRUPT if `bytes` is malformed, and ERR_EXISTS if earlier notes had all of the replies.
+typedef enum err intents_visit(void *context, struct stored_note note, struct slice bytes);
 
 // At startup, loads the uncommitted records that the stored write intents list into `tail`, and
 // passes each stored set of write replies to `visit`.

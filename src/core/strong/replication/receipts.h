@@ -83,7 +83,7 @@ void receipts_drop(struct receipts *receipts, struct intents *intents, struct ef
 
 // Restores saved replies from the store at startup. This is a callback for intents_load, and
 // `context` is the struct receipts.
-bool receipts_load(void *context, struct stored_note note, struct slice bytes);
+WARN_UNUSED enum err receipts_load(void *context, struct stored_note note, struct slice bytes);
 
 // Removes the saved replies for nodes that have restarted or left the cluster, because those nodes
 // will not retry their requests. Divides each unplaced receipt whose slots no longer form one shard
