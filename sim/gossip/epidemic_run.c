@@ -25,11 +25,19 @@ static void run_for(struct epidemic_world *world, uint64_t us)
     timeline_run_until(world->timeline, epidemic_world_now_us(world) + us);
 }
 
+// Under a rate limit, the primary of a first-wins keyspace needs time to send each value to each
+// member again, in a decision.
+static uint64_t deciding_us(const struct epidemic_world *world)
+{
+    uint64_t bytes = world->load.value_bytes_max * world->finality.count * world->member_count;
+    return world->bytes_per_s == 0 ? 0 : bytes * SECOND_US / world->bytes_per_s;
+}
+
 // The quiet time: everybody is there, and has so many sessions.
 static bool settle(struct epidemic_world *world, bool (*settled)(const struct epidemic_world *))
 {
     uint64_t sessions_us = SESSIONS_TO_SETTLE * world->replica.anti_entropy_ms * 1000;
-    uint64_t end_us = epidemic_world_now_us(world) + SETTLING_US + sessions_us;
+    uint64_t end_us = epidemic_world_now_us(world) + SETTLING_US + sessions_us + deciding_us(world);
     while (epidemic_world_now_us(world) < end_us && world->violation == NULL) {
         if (settled(world))
             return true;

@@ -41,7 +41,7 @@ class FirstWins(Epidemic):
         self.run_all(seeds.FAST, 1, 25)
 
     def test_retries_of_large_decisions_do_not_congest_a_slow_link(self) -> None:
-        self.assert_pass("26", "30", "36")
+        self.assert_pass("26", "30", "36", "326")
 
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
