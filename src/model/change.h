@@ -25,8 +25,8 @@ enum change_kind {
     CHANGE_KEYSPACE_OPTIONS,  // keyspace, options, and min_in_sync unless it is 0
     CHANGE_REGROUP,           // keyspace: merges its scattered slots into few shards
     CHANGE_HANDOVER,          // keyspace, node: makes that node the only primary
-    CHANGE_RESUME, // keyspace, epoch: starts a new decision log in place of the one of that epoch
-    CHANGE_LINEAGE,           // lineage: begins a restore, or finishes it if its epoch is not 0
+    CHANGE_RESUME,  // keyspace, epoch: starts a new decision log in place of the one of that epoch
+    CHANGE_LINEAGE, // lineage: begins a restore, or finishes it if its epoch is not 0
     CHANGE_KIND_COUNT
 };
 
