@@ -4,47 +4,15 @@ import signal
 import unittest
 
 import cluster
-import sentinels
-from differential.connection import Connection
-
-
-def run(connection, line):
-    return connection.pipeline([line.encode().split()])[0]
+import routine_events
+from routine_events import run
 
 
 def invalidation(key):
     return [b">", b"$invalidate", [b"*", b"$" + key]]
 
 
-class RoutineEventsTest(cluster.ClusterTest):
-    def setUp(self):
-        self.nodes = sentinels.start(self)
-        self.await_replicas(3)
-
-    def connect(self, node, *commands, ports=None):
-        connection = Connection((ports or self.nodes.redis_ports)[node - 1], self.nodes.token, 3)
-        self.addCleanup(connection.close)
-        for command in commands:
-            connection.require(*command.encode().split())
-        return connection
-
-    def await_replicas(self, count):
-        cluster.wait_for("the slots have moved", lambda: all(
-            (state := self.nodes.client(node).ask("GET", "/v1/nodes").json())["moves_left"] == 0
-            and sum(member["slots_in_sync"] for member in state["nodes"]) == count * 16384 for node in (1, 2, 3)))
-
-    def primary(self, asked=3):
-        return self.nodes.client(asked).ask("GET", "/nodes_for_key/k").json()["primary"]
-
-    def await_master(self, master):
-        port = b"$%d" % self.nodes.redis_ports[master - 1]
-        connections = [self.connect(node) for node in (1, 2, 3)]
-        cluster.wait_for(f"all sentinels name node {master}", lambda: all(
-            run(each, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster")[-1] == port for each in connections))
-
-    def change_keyspace(self, body):
-        self.expect(self.nodes.client(3).ask("PATCH", "/v1/keyspaces/default", body), 200)
-
+class RoutineEventsTest(routine_events.RoutineEventsCase):
     def test_a_stopping_node_answers_or_closes_and_returns_as_a_replica(self):
         waiter, writer = self.connect(1), self.connect(1)
         waiter.send([[b"BLPOP", b"jobs", b"0"]])
@@ -98,6 +66,25 @@ class RoutineEventsTest(cluster.ClusterTest):
         self.assertEqual(subscribers[self.primary() - 1].read()[-1], b"$k")
         run(writer, "PUBLISH __keyevent@0__:expired end")
         self.assertEqual([each.read()[-1] for each in subscribers], [b"$end"] * 3)
+
+    def test_a_node_tracks_keys_that_it_does_not_store(self):
+        self.change_keyspace(b'{"strategy":"consistent","replication_factor":1}')
+        self.await_replicas(1)
+        primary = self.primary()
+        reader = self.connect(primary % 3 + 1, "CLIENT TRACKING ON NOLOOP")
+
+        def stays_cached():
+            if reader.pipeline([[b"GET", b"k"], [b"CLIENT", b"GETREDIR"]])[-1] == b":0":
+                return True
+            reader.read()
+            return False
+
+        cluster.wait_for("the node follows the primary's changes", stays_cached)
+        self.assertEqual([run(reader, "SET k own"), run(reader, "GET {k}2")], [b"+OK", b"_"])
+        self.connect(primary, "SET {k}2 other")
+        self.assertEqual(reader.read(), invalidation(b"{k}2"))
+        self.nodes.kill(primary)
+        self.assertEqual(reader.read(), invalidation(b"k"))
 
 
 if __name__ == "__main__":

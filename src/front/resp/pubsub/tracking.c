@@ -10,6 +10,7 @@
 
 enum {
     KEYS_MAX_DEFAULT = 1000000,
+    REMOTE_IDLE_US = 10 * 1000 * 1000, // unneeded remote feeds are closed after this long
     KEY_BYTES_TOTAL_MAX = 64 << 20,
     // A client with more pending invalidations than this is disconnected.
     INVALIDATED_BYTES_MAX = 8 << 20
@@ -21,12 +22,19 @@ struct tracked_key {
     struct list by_age;
     struct tracking *tracking;
     bool is_in_review; // it has changed, perhaps by its own client, which uses NOLOOP
+    bool is_remote;    // this node's feed did not cover it when it was read
     size_t length;
     uint8_t bytes[];
 };
 
+static void on_remote_commit(struct resp *resp, const struct commit *commit);
+static void on_remote_gap(struct resp *resp);
+
 void tracker_init(struct tracker *tracker)
 {
+    tracker->remote_feeds =
+        (struct remote_feeds){.on_commit = on_remote_commit, .on_gap = on_remote_gap};
+    list_init(&tracker->remote_feeds.all);
     list_init(&tracker->clients);
     list_init(&tracker->broadcast_clients);
     list_init(&tracker->keys_by_age);
@@ -39,6 +47,7 @@ void tracker_release(struct tracker *tracker)
     CHECK(tracker->keys.count == 0);
     table_release(&tracker->keys);
     free(tracker->coverage.keyspaces);
+    remote_feeds_close(&tracker->remote_feeds);
 }
 
 // --- the tracked keys
@@ -68,6 +77,7 @@ static void remove_key(struct tracker *tracker, struct tracked_key *entry)
     table_remove(&tracker->keys, &entry->node);
     list_remove(&entry->of_client);
     list_remove(&entry->by_age);
+    tracker->remote_count -= entry->is_remote;
     tracker->key_bytes -= sizeof *entry + entry->length;
     tracker->key_count -= find_key(tracker, slice_of(entry->bytes, entry->length), NULL) == NULL;
     free(entry);
@@ -107,10 +117,9 @@ void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max)
     enforce_limits(tracker);
 }
 
-static void add_key(struct tracker *tracker, struct tracking *tracking, struct slice key)
+static struct tracked_key *new_key(struct tracker *tracker, struct tracking *tracking,
+                                   struct slice key)
 {
-    if (find_key(tracker, key, tracking) != NULL)
-        return;
     struct tracked_key *entry = memory_zeroed(1, sizeof *entry + key.length);
     entry->tracking = tracking;
     entry->length = key.length;
@@ -121,6 +130,17 @@ static void add_key(struct tracker *tracker, struct tracking *tracking, struct s
     list_append(&tracking->keys, &entry->of_client);
     list_append(&tracker->keys_by_age, &entry->by_age);
     tracker->key_bytes += sizeof *entry + key.length;
+    return entry;
+}
+
+static void add_key(struct tracker *tracker, struct tracking *tracking, struct slice key,
+                    bool is_remote)
+{
+    struct tracked_key *entry = find_key(tracker, key, tracking);
+    if (entry == NULL)
+        entry = new_key(tracker, tracking, key);
+    tracker->remote_count += is_remote && !entry->is_remote;
+    entry->is_remote |= is_remote;
     enforce_limits(tracker);
 }
 
@@ -178,6 +198,46 @@ size_t tracker_prefix_count(const struct tracker *tracker)
     return count;
 }
 
+// --- the feeds of other primaries
+
+// The primary sends a write's reply before a page with its commit, so NOLOOP needs no review.
+static bool is_outdated_by(const struct table_node *node, const void *context)
+{
+    const struct tracked_key *entry = (const void *)node;
+    const struct commit *commit = context;
+    return entry->is_remote && slice_equal(slice_of(entry->bytes, entry->length), commit->key) &&
+           !(entry->tracking->options.has_no_loop &&
+             own_writes_include(&entry->tracking->own_writes, commit));
+}
+
+static void on_remote_commit(struct resp *resp, const struct commit *commit)
+{
+    struct table_node *node;
+    while ((node = table_find(&resp->tracker->keys, hash64(commit->key, 0), is_outdated_by,
+                              commit)) != NULL)
+        invalidate_entry(resp->tracker, (void *)node);
+}
+
+static void on_remote_gap(struct resp *resp)
+{
+    struct tracker *tracker = resp->tracker;
+    for (struct list *at = tracker->keys_by_age.next, *next; tracker->remote_count > 0; at = next) {
+        struct tracked_key *entry = LIST_ITEM(at, struct tracked_key, by_age);
+        next = at->next;
+        if (entry->is_remote)
+            invalidate_entry(tracker, entry);
+    }
+}
+
+static void update_remote_feeds(struct tracker *tracker, uint64_t now_us)
+{
+    if (tracker->remote_count > 0)
+        tracker->remote_us = now_us;
+    else if (now_us > tracker->remote_us + REMOTE_IDLE_US)
+        remote_feeds_close(&tracker->remote_feeds);
+    remote_feeds_poll(&tracker->remote_feeds);
+}
+
 // --- the change feed
 
 static bool has_clients(const struct tracker *tracker)
@@ -202,6 +262,7 @@ static void update_coverage(struct resp *resp)
 void tracker_update(struct resp *resp)
 {
     const struct list *clients = &resp->tracker->broadcast_clients;
+    update_remote_feeds(resp->tracker, resp->run_us);
     if (has_clients(resp->tracker))
         update_coverage(resp);
     for (struct list *at = clients->next; at != clients; at = at->next) {
@@ -306,7 +367,8 @@ static void review(struct resp *resp, struct tracking *tracking)
 bool tracker_has_work(const struct resp *resp)
 {
     return has_clients(resp->tracker) &&
-           resp->tracker->last_commit < strong_commits(host_strong(resp->host))->last;
+           (resp->tracker->remote_feeds.is_due ||
+            resp->tracker->last_commit < strong_commits(host_strong(resp->host))->last);
 }
 
 void tracker_run(struct resp *resp)
@@ -317,6 +379,8 @@ void tracker_run(struct resp *resp)
     enum err error = ERR_OK;
     if (!tracker_has_work(resp))
         return;
+    if (tracker->remote_feeds.is_due)
+        remote_feeds_poll(&tracker->remote_feeds);
     const struct recent *commits = strong_commits(host_strong(resp->host));
     while ((error = commits_after(commits, tracker->last_commit, &commit)) == ERR_OK) {
         tracker->last_commit++;
@@ -399,13 +463,28 @@ static bool tracks_reads(const struct tracking *tracking)
            (tracking->is_marked ? !tracking->options.is_opt_out : !tracking->options.is_opt_in);
 }
 
+static bool is_covered(const struct client *client, struct slice key)
+{
+    return feed_coverage_includes(&client->resp->tracker->coverage, client_keyspace_id(client),
+                                  slot_of_key(key));
+}
+
+static bool follow_remotely(const struct client *client, struct slice key)
+{
+    struct tracker *tracker = client->resp->tracker;
+    tracker->remote_us = client->resp->run_us;
+    return !client->tracking->options.is_broadcast && tracker->coverage.epoch != 0 &&
+           remote_feeds_cover(&tracker->remote_feeds, client->resp, client_keyspace_id(client),
+                              slot_of_key(key));
+}
+
 static void track(struct client *client, struct slice key)
 {
-    if (!feed_coverage_includes(&client->resp->tracker->coverage, client_keyspace_id(client),
-                                slot_of_key(key)))
+    bool is_remote = !is_covered(client, key);
+    if (is_remote && !follow_remotely(client, key))
         invalidate(client->tracking, key);
     else if (!client->tracking->options.is_broadcast)
-        add_key(client->resp->tracker, client->tracking, key);
+        add_key(client->resp->tracker, client->tracking, key, is_remote);
 }
 
 static void add_keys(struct client *client, const struct command *command,
@@ -453,10 +532,11 @@ void tracking_add_result(struct client *client, const struct result *result)
     // The feed may have a gap if its coverage has changed since the script was submitted.
     bool may_have_gap = tracking->requested_coverage != client->resp->tracker->coverage.updates;
     for (struct cursor in = cursor_of(result->read_keys); cursor_left(&in) > 0;) {
-        if (may_have_gap)
-            invalidate(tracking, cursor_counted(&in));
+        struct slice key = cursor_counted(&in);
+        if (may_have_gap || !is_covered(client, key))
+            invalidate(tracking, key);
         else
-            track(client, cursor_counted(&in));
+            track(client, key);
     }
     if (result->read_keys.length > 0 && !tracking->options.is_broadcast)
         schedule_review(tracking, tracking->requested_commit);

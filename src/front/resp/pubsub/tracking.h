@@ -7,7 +7,8 @@
 //  1. An invalidation is never missed. If the feed may be incomplete, because the node has lost its
 //     lease, fallen out of sync or dropped commits, the affected keys are invalidated by name, and
 //     clients in broadcast mode are disconnected. Only FLUSHDB and FLUSHALL cause a flush message.
-//  2. A key that the feed does not cover is invalidated as soon as it has been read. A client in
+//  2. A key that the feed does not cover is followed at its primary (remote_feeds.h). Until that
+//     works, it is invalidated as soon as it has been read. A client in
 //     broadcast mode is disconnected if the feed stops covering its database.
 //  3. A key is tracked from before it is read, and its invalidation is sent after the read's reply.
 //     If only the reply names a key, the commits since the request are examined again.
@@ -21,6 +22,7 @@
 #include "core/command/program.h"
 #include "front/resp/pubsub/feed_coverage.h"
 #include "front/resp/pubsub/own_writes.h"
+#include "front/resp/pubsub/remote_feeds.h"
 #include "model/cluster_map.h"
 
 #define TRACKING_CHANNEL "__redis__:invalidate"
@@ -79,6 +81,9 @@ struct tracker {
     int64_t keys_max;     // the setting tracking-table-max-keys; 0 for no limit
     uint64_t last_commit; // sequence number of the last commit that was handled
     struct feed_coverage coverage;
+    struct remote_feeds remote_feeds;
+    size_t remote_count; // of the entries that depend on those feeds
+    uint64_t remote_us;  // when those feeds were last needed
 };
 
 void tracker_init(struct tracker *tracker);
