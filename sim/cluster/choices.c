@@ -12,7 +12,7 @@
 #define STORAGE (BIT(INTERVAL) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
-     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS))
+     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(PUBSUB))
 
 _Static_assert(CHOICE_FIRST_LIMIT <= 64, "a set of choices is one word");
 

@@ -34,6 +34,7 @@
     X(KEYSPACES, "keyspaces", 12, 1, 1)                                                            \
     X(COUNTERS, "counters", 66, 1, 1)                                                              \
     X(JOBS, "jobs", 40, 1, 1)                                                                      \
+    X(PUBSUB, "pubsub", 40, 1, 1)                                                                  \
     X(RENAMES, "renames", 50, 1, 1)                                                                \
     X(EXPIRY, "expiry", 40, 1, 1)                                                                  \
     X(SETTINGS, "settings", 60, 1, 1)                                                              \

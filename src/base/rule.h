@@ -47,6 +47,8 @@
     X(CONFIRM_WAITER, "confirm-waiter")     /* a pop for a remote waiter needs its confirmation */ \
     X(FINISH_WRITES, "finish-writes")       /* a stopping node waits for its clients' writes */    \
     X(STAY_WITHDRAWN, "stay-withdrawn")     /* a node refuses Redis clients until it serves */     \
+    X(COMMIT_MESSAGES, "commit-messages")   /* a transaction's messages are part of its commit */  \
+    X(MESSAGE_MARGIN, "message-margin")     /* subscribers learn when all senders have failed */   \
     X(STALE_INPUT, "stale-input")   /* writes behind a pause or a failed write do not run */       \
     X(FLUSH_CACHES, "flush-caches") /* a gap in the change feed flushes clients' caches */         \
     X(BUSY, "busy")                 /* timeouts wait for a member that sends BUSY */               \

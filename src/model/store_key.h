@@ -35,6 +35,7 @@ enum system_tag {
     SYSTEM_FIELD_TIMER = 8, // a hash whose fields expire
     SYSTEM_LIBRARY = 16,    // a library of Lua functions
     SYSTEM_FUNCTION = 17,   // the index entry of one function of a library
+    SYSTEM_MESSAGES = 32,   // the pub/sub messages of a transaction; exists only as a tombstone
     SYSTEM_SPANS = 0x80,
     SYSTEM_IMPORT = SYSTEM_SPANS | 3,     // the keyspace follows a Redis server
     SYSTEM_RELOCATION = SYSTEM_SPANS | 2, // a renamed collection whose pages must move

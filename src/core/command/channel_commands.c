@@ -1,18 +1,13 @@
-// The pub/sub commands of scripts. A message is sent only after the commit, so the replies count
-// the subscribers that this node knows of (subscribers.h).
+// The pub/sub commands of transactions. A message is sent only after the commit, so the replies
+// count the subscribers that this node knows of (subscribers.h).
 #include "core/command/context.h"
-
-static bool may_use(const struct call *call, struct slice channel)
-{
-    const struct caller *caller = call->caller;
-    return (!caller->limits_channels && caller->prefix.length == 0) ||
-           permit_has_channel(caller->prefix, caller->pubsub, channel, false);
-}
+#include "core/command/published.h"
 
 static int64_t count(const struct call *call, enum topic_kind kind, struct slice channel)
 {
-    return may_use(call, channel) ? subscribers_count(&call->context->subscribers, kind, channel)
-                                  : 0;
+    return published_is_in_scope(call->caller, channel)
+               ? subscribers_count(&call->context->subscribers, kind, channel)
+               : 0;
 }
 
 // For a token without a key prefix, a channel outside its scope does not fail the script. The
@@ -20,7 +15,7 @@ static int64_t count(const struct call *call, enum topic_kind kind, struct slice
 static void publish_on(struct call *call, enum topic_kind kind)
 {
     struct slice channel = call_argument(call, 1);
-    if (call->caller->prefix.length > 0 && !may_use(call, channel)) {
+    if (call->caller->prefix.length > 0 && !published_is_in_scope(call->caller, channel)) {
         (void)call_fail(call, ERR_FORBIDDEN);
         return;
     }

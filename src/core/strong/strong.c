@@ -113,6 +113,7 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     strong->local.live = is_live;
     listings_reset(&strong->listings, &strong->replication);
     follow_on_map(&strong->replication);
+    fanout_on_map(&strong->replication.fanout, effects);
     slot_pasts_on_map(&strong->storage.pasts, map,
                       strong->local.live ? strong->local.self : NODE_NONE);
     promotion_on_map(&strong->catch_up);
@@ -347,6 +348,10 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     case MESSAGE_COPY_SIZE:
         copy_space_on_message(&strong->catch_up.space, &strong->storage, effects, from, message);
         break;
+    case MESSAGE_PUBLISHED:
+    case MESSAGE_PUBLISHED_ACK:
+        fanout_on_message(&strong->replication.fanout, effects, from, message);
+        break;
     case MESSAGE_KEYS_READ:
         key_uses_on_report(strong->execution.uses, &message->keys_read);
         break;
@@ -360,7 +365,8 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
 
 bool strong_admits_other_epoch(struct strong *strong, const struct message *message)
 {
-    return continuation_admits(&strong->replication, message);
+    return message->kind == MESSAGE_PUBLISHED || message->kind == MESSAGE_PUBLISHED_ACK ||
+           continuation_admits(&strong->replication, message);
 }
 
 void strong_on_message(struct strong *strong, struct effects *effects, node_id from,
@@ -499,6 +505,21 @@ void strong_follow(struct strong *strong)
 const struct recent *strong_commits(const struct strong *strong)
 {
     return &strong->replication.commits;
+}
+
+const struct inbox *strong_inbox(const struct strong *strong)
+{
+    return &strong->replication.fanout.inbox;
+}
+
+struct buf strong_take_messages(struct strong *strong)
+{
+    return inbox_take(&strong->replication.fanout.inbox);
+}
+
+bool strong_may_miss_messages(const struct strong *strong)
+{
+    return strong->replication.fanout.is_joining;
 }
 
 uint64_t strong_expired_keys(const struct strong *strong)

@@ -144,6 +144,13 @@ void strong_follow(struct strong *strong);
 // Returns the change feed (replication/commits.h). Borrowed.
 const struct recent *strong_commits(const struct strong *strong);
 
+// Returns the committed pub/sub messages (replication/inbox.h). Borrowed.
+const struct inbox *strong_inbox(const struct strong *strong);
+// Removes the items of that inbox. The caller releases the result.
+struct buf strong_take_messages(struct strong *strong);
+// Returns whether some members may not know yet that they must send this node their messages.
+bool strong_may_miss_messages(const struct strong *strong);
+
 // Returns the number of keys that have expired on this replica since the start.
 uint64_t strong_expired_keys(const struct strong *strong);
 // Return the number of keys that were evicted since the start: from this replica, and from one

@@ -41,6 +41,7 @@ static void put_string(struct txn *txn, const char *text, struct slice value)
 
 // A REQUEST_CONDITIONAL on the bench writes its value to ONE and TWO. If it has a key, it writes
 // only TWO, on the condition that the key has stayed absent since the watermark in `run.tag`.
+// A value that starts with "!" is also published.
 static void run_transaction(struct txn *txn, const struct request *request)
 {
     struct key key;
@@ -50,6 +51,8 @@ static void run_transaction(struct txn *txn, const struct request *request)
              !key_stayed_absent(txn, &key, (struct stamp){.counter = request->run.tag}))
         txn_fail(txn, ERR_MISMATCH);
     put_string(txn, TWO, request->value);
+    if (slice_begins(request->value, slice_of_text("!")))
+        (void)txn_publish(txn, request->value);
 }
 
 // A REQUEST_RUN on the bench flushes the keyspace if its value is empty. Otherwise it is a blocking

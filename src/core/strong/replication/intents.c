@@ -80,6 +80,8 @@ void intents_append(struct buf *intent, const struct txn_write *write)
     buf_append_u8(intent, write->record.dead);
     if (write->record.dead)
         stamp_encode(intent, write->record.stamp);
+    if (message_record_is_name(write->name))
+        buf_append_counted(intent, write->long_key);
 }
 
 // --- startup
@@ -88,9 +90,10 @@ void intents_append(struct buf *intent, const struct txn_write *write)
 // `tombstone` is the version of the delete if the batch deleted the key, and otherwise zero.
 // A placeholder is not a write, and must never reach another replica as one.
 static enum err load_name(struct intents *intents, struct tail *tail, struct slice name,
-                          struct stamp tombstone)
+                          struct stamp tombstone, struct slice messages)
 {
-    struct txn_write write = {.name = name, .record = {.dead = true, .stamp = tombstone}};
+    struct txn_write write = {
+        .name = name, .record = {.dead = true, .stamp = tombstone}, .long_key = messages};
     struct slice bytes;
     if (!store_key_is_valid(name))
         return ERR_CORRUPT;
@@ -118,7 +121,9 @@ static enum err load_intent(struct intents *intents, struct tail *tail, struct s
     while (error == ERR_OK && cursor_left(&in) > 0) {
         struct slice name = cursor_counted(&in);
         struct stamp tombstone = cursor_u8(&in) != 0 ? stamp_decode(&in) : (struct stamp){0};
-        error = in.failed ? ERR_CORRUPT : load_name(intents, tail, name, tombstone);
+        struct slice messages =
+            message_record_is_name(name) ? cursor_counted(&in) : slice_of(NULL, 0);
+        error = in.failed ? ERR_CORRUPT : load_name(intents, tail, name, tombstone, messages);
     }
     return error;
 }
@@ -194,7 +199,7 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
             error = load_chunk(&loader, key, value);
         } else {
             buf_append_counted(&intents->stale, key);
-            error = load_name(intents, tail, key, (struct stamp){0});
+            error = load_name(intents, tail, key, (struct stamp){0}, none);
         }
     }
     if (error == ERR_OK)

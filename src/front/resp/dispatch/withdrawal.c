@@ -99,6 +99,17 @@ static bool is_briefly_absent(const struct resp *resp)
                                                !strong_is_resuming(host_strong(resp->host)));
 }
 
+// The node disconnects its subscribers once all members are known to send it their messages.
+static bool subscribes_too_early(const struct client *client, uint64_t held_us)
+{
+    const struct strong *strong = host_strong(client->resp->host);
+    return strong != NULL && strong_may_miss_messages(strong) &&
+           client_argument_count(client) > 0 && !resp_has_lasted(client->resp, held_us) &&
+           (client_argument_is(client, 0, "subscribe") ||
+            client_argument_is(client, 0, "psubscribe") ||
+            client_argument_is(client, 0, "ssubscribe"));
+}
+
 static bool needs_cluster(const struct client *client)
 {
     const struct resp *resp = client->resp;
@@ -126,7 +137,8 @@ bool withdrawal_holds_command(struct client *client)
         client_dismiss(client); // it may have written through another node since (rule 37)
         return true;
     }
-    if (!is_briefly_absent(resp) || !needs_cluster(client))
+    if (!(is_briefly_absent(resp) || subscribes_too_early(client, held_us)) ||
+        !needs_cluster(client))
         return false;
     client->task.held_us = held_us != 0 ? held_us : resp->run_us;
     client_delay(client);

@@ -5,6 +5,7 @@
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/remote.h"
 #include "front/resp/keys/watches.h"
+#include "front/resp/pubsub/pubsub.h"
 #include "front/resp/stats/stats.h"
 #include "port/script.h"
 
@@ -262,6 +263,41 @@ void transaction_write_ready(struct client *client)
         continue_replying(client);
 }
 
+// Moves the queued PUBLISH commands among the commands on keys, so that they commit together.
+static void include_messages(struct client *client)
+{
+    struct transaction *transaction = client->transaction;
+    struct transaction old = *transaction;
+    struct cursor commands = cursor_of(buf_slice(&old.commands));
+    struct cursor resolved = cursor_of(buf_slice(&old.resolved));
+    size_t copied = 0;
+    buf_init(&transaction->commands, old.commands.max + old.locals.max);
+    buf_init(&transaction->resolved, old.resolved.max + old.locals.max);
+    buf_init(&transaction->locals, 2 * old.locals.max);
+    for (struct cursor in = cursor_of(buf_slice(&old.locals)); cursor_left(&in) > 0;) {
+        for (size_t before = cursor_varint(&in); copied < before; copied++) {
+            program_append_command(&transaction->commands,
+                                   program_read_command(&commands, &transaction->arguments));
+            program_append_resolved(&transaction->resolved, program_read_resolved(&resolved));
+        }
+        struct arguments arguments = program_read_command(&in, &transaction->arguments);
+        if (pubsub_is_valid_message(client, arguments)) {
+            program_append_command(&transaction->commands, arguments);
+            program_append_resolved(&transaction->resolved, NULL);
+            transaction->command_count++;
+        } else {
+            buf_append_varint(&transaction->locals,
+                              copied + transaction->command_count - old.command_count);
+            program_append_command(&transaction->locals, arguments);
+        }
+    }
+    buf_append_slice(&transaction->commands, cursor_bytes(&commands, cursor_left(&commands)));
+    buf_append_slice(&transaction->resolved, cursor_bytes(&resolved, cursor_left(&resolved)));
+    buf_release(&old.commands);
+    buf_release(&old.resolved);
+    buf_release(&old.locals);
+}
+
 static void handle_exec(struct client *client)
 {
     if (!client_queues(client)) {
@@ -270,6 +306,9 @@ static void handle_exec(struct client *client)
         writer_error(&client->out, "EXECABORT Transaction discarded because of previous errors.");
         transaction_end(client);
     } else {
+        if (client->transaction->locals.length > 0 &&
+            (client->transaction->flags & (WRITES | SCRIPTED)) != 0)
+            include_messages(client);
         client->transaction->phase = SUBMITTING;
         client->meter->flags = client->transaction->flags;
     }

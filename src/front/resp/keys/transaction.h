@@ -1,8 +1,8 @@
 // MULTI, EXEC and DISCARD.
 //
 // EXEC submits the queued commands that access keys as one transaction (batch.h). If that commits,
-// the other queued commands, such as INFO and PUBLISH, run afterwards while the replies are written
-// in order.
+// the other queued commands, such as INFO, run afterwards while the replies are written
+// in order. PUBLISH is part of the transaction if any other command may write.
 //
 // A transaction covers one keyspace. Keys that the client watches in other databases are checked
 // just before the transaction runs, with one request per database.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/command/glob.h"
 #include "front/resp/pubsub/announcements.h"
+#include "front/resp/pubsub/committed.h"
 #include "front/resp/pubsub/topics.h"
 
 #include <stdlib.h>
@@ -13,6 +14,7 @@ enum {
     // and the other nodes' receive buffers (posts.h) from overflowing.
     IN_FLIGHT_MAX = 512,
     IN_FLIGHT_BYTES_MAX = 8 << 20,
+    POSTPONED_BYTES_MAX = 1 << 20, // further queries are answered at once
     TEXT_BYTES_MAX = 256 << 20,
 };
 
@@ -61,7 +63,7 @@ static void execute_item(struct resp *resp, enum query_kind kind, struct cursor 
     enum topic_kind topic_kind = kinds[kind].topics;
     struct slice name = cursor_counted(in);
     struct slice text = query_kind_publishes(kind) ? cursor_counted(in) : slice_of(NULL, 0);
-    if (in->failed)
+    if (in->failed || kind == QUERY_DELIVERED)
         return;
     if (query_kind_publishes(kind))
         buf_append_varint(answer, topics_publish(topics, topic_kind, name, text));
@@ -85,19 +87,54 @@ static struct buf execute(struct resp *resp, struct slice body)
     return answer;
 }
 
-static void answer_member(struct resp *resp, const struct post *post)
+static bool awaits_delivery(const struct resp *resp, struct slice body)
+{
+    struct cursor in = cursor_of(body);
+    return cursor_u8(&in) == QUERY_DELIVERED && !committed_are_delivered(resp, in);
+}
+
+static bool postpone(struct buf *postponed, const struct post *post, uint64_t deadline_us)
+{
+    if (postponed->length + post->text.length > POSTPONED_BYTES_MAX)
+        return false;
+    if (postponed->length == 0)
+        buf_init(postponed, 2 * (size_t)POSTPONED_BYTES_MAX);
+    buf_append_u8(postponed, post->from);
+    buf_append_varint(postponed, post->id);
+    buf_append_counted(postponed, post->text);
+    buf_append_varint(postponed, deadline_us);
+    return true;
+}
+
+static void answer_member(struct resp *resp, const struct post *post, uint64_t deadline_us)
 {
     struct cursor in = cursor_of(post->text);
     if (cursor_u8(&in) == QUERY_ANNOUNCEMENT) {
         announcements_receive(resp, post->from, &in);
         return;
     }
+    if (resp->run_us < deadline_us && awaits_delivery(resp, post->text) &&
+        postpone(&resp->broker->postponed, post, deadline_us))
+        return;
     struct buf answer = execute(resp, post->text);
     (void)resp_send_to_members(
         resp, node_bit(post->from),
         &(struct message){.kind = MESSAGE_PUBSUB_ANSWER,
                           .pubsub_answer = {.id = post->id, .body = buf_slice(&answer)}});
     buf_release(&answer);
+}
+
+static void answer_postponed(struct resp *resp)
+{
+    struct buf all = resp->broker->postponed;
+    resp->broker->postponed = (struct buf){0};
+    for (struct cursor in = cursor_of(buf_slice(&all)); cursor_left(&in) > 0;) {
+        struct post post = {.kind = POST_QUERY, .from = cursor_u8(&in)};
+        post.id = cursor_varint(&in);
+        post.text = cursor_counted(&in);
+        answer_member(resp, &post, cursor_varint(&in));
+    }
+    buf_release(&all);
 }
 
 // --- collecting answers
@@ -133,6 +170,18 @@ static void take_answer(struct broker *broker, const struct post *post)
     }
 }
 
+static void deliver_committed(struct resp *resp)
+{
+    const struct list *queries = &resp->broker->in_flight;
+    committed_deliver(resp);
+    answer_postponed(resp);
+    for (struct list *at = queries->next; at != queries; at = at->next) {
+        const struct query *query = LIST_ITEM(at, struct query, link);
+        if (query->kind == QUERY_DELIVERED && query->awaited == 0)
+            client_resume(query->client);
+    }
+}
+
 void broker_run(struct resp *resp)
 {
     struct broker *broker = resp->broker;
@@ -143,6 +192,8 @@ void broker_run(struct resp *resp)
     if (!recent_is_followed(posts))
         host_follow_posts(resp->host);
     topics_run(resp);
+    if (committed_has_work(resp))
+        deliver_committed(resp);
     if (broker->last_post < posts->forgotten) {
         topics_disconnect_subscribed_before(resp->topics, UINT64_MAX);
         broker->last_post = posts->forgotten;
@@ -150,7 +201,7 @@ void broker_run(struct resp *resp)
     while (posts_after(posts, broker->last_post, &post) == ERR_OK) {
         broker->last_post++;
         if (post.kind == POST_QUERY)
-            answer_member(resp, &post);
+            answer_member(resp, &post, resp->run_us + TIMEOUT_US);
         else if (post.kind == POST_ANSWER)
             take_answer(broker, &post);
         else
@@ -163,7 +214,7 @@ bool broker_has_work(const struct resp *resp)
 {
     const struct recent *posts = host_posts(resp->host);
     return posts != NULL && (!recent_is_followed(posts) || resp->broker->last_post < posts->last ||
-                             topics_have_news(resp));
+                             topics_have_news(resp) || committed_has_work(resp));
 }
 
 // --- a client's query
@@ -174,7 +225,8 @@ void query_begin(struct client *client, enum query_kind kind, query_finish *fini
     struct query *query = memory_new(sizeof *query);
     *query = (struct query){.client = client, .kind = kind, .finish = finish};
     // A Redis Cluster client asks each node itself.
-    query->is_local = client_finds_nodes(client) && !query_kind_publishes(kind);
+    query->is_local =
+        client_finds_nodes(client) && !query_kind_publishes(kind) && kind != QUERY_DELIVERED;
     list_init(&query->link);
     // Large enough for all messages that one script can publish.
     buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1);
@@ -280,7 +332,8 @@ static bool settle(struct resp *resp, struct query *query)
             busy_excuse_us(deadline_us - TIMEOUT_US, host_agreement(resp->host)->busy.any_turn_us,
                            busy_turn_max_us(host_map(resp->host))) +
             TIMEOUT_US;
-    if (query->awaited != 0 && resp->run_us < deadline_us && !resp_is_cut_off(resp))
+    if ((query->awaited != 0 || awaits_delivery(resp, buf_slice(&query->body))) &&
+        resp->run_us < deadline_us && !resp_is_cut_off(resp))
         return false;
     resp->broker->unresponsive |= query->awaited;
     if (query_kind_publishes(query->kind))
@@ -336,6 +389,7 @@ void broker_update(struct resp *resp)
 {
     struct broker *broker = resp->broker;
     struct list *next;
+    answer_postponed(resp);
     if (host_map(resp->host) != NULL)
         follow_map(broker, host_map(resp->host));
     for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = next) {
@@ -349,6 +403,7 @@ void broker_update(struct resp *resp)
 void broker_release(struct broker *broker)
 {
     struct list *link;
+    buf_release(&broker->postponed);
     while ((link = list_take_first(&broker->in_flight)) != NULL)
         free_query(broker, LIST_ITEM(link, struct query, link));
 }

@@ -21,6 +21,7 @@
 //   QUERY_CLIENT_LIST         client_filter.h      the lines of CLIENT LIST
 //   QUERY_CLIENT_CONTROL      client_filter.h      the number of affected connections
 //   QUERY_SCAN_POSITION       scan_positions.h     empty
+//   QUERY_DELIVERED           message ID, ...      empty; sent once those messages are delivered
 //   QUERY_SYNC                wait_commands.h      wait_commands.h
 //
 // Numbers are varints.
@@ -48,7 +49,8 @@ enum query_kind {
     QUERY_CLIENT_CONTROL,
     QUERY_ANNOUNCEMENT, // see announcements.h
     QUERY_SCAN_POSITION,
-    QUERY_SYNC, // needs LEVEL_0_4
+    QUERY_SYNC,      // needs LEVEL_0_4
+    QUERY_DELIVERED, // see committed.h
     QUERY_KINDS
 };
 
@@ -86,6 +88,7 @@ struct broker {
     struct list in_flight;
     unsigned in_flight_count;
     size_t in_flight_bytes;
+    struct buf postponed; // the QUERY_DELIVERED of other nodes that cannot be answered yet
     uint64_t last_id;
     // The sequence number of the last pub/sub message (core/node/posts.h) that was handled.
     uint64_t last_post;

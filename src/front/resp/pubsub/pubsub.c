@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/command/help.h"
+#include "core/command/published.h"
 #include "core/command/scripts.h"
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/pubsub/topics.h"
@@ -194,19 +195,50 @@ bool pubsub_join(struct client *client, const struct command *command)
     return true;
 }
 
+bool pubsub_is_valid_message(const struct client *client, struct arguments arguments)
+{
+    if (!argument_is(arguments.items[0], "publish") && !argument_is(arguments.items[0], "spublish"))
+        return false;
+    struct request post = post_of(arguments.items[1], arguments.items[2]);
+    return request_check(&post) == ERR_OK && topics_allow_publishing(client, post.key) &&
+           !slice_equal(post.key, slice_of_text(SCRIPTS_FLUSH_CHANNEL));
+}
+
+// Returns false if the client already has a query of another kind.
+static bool ensure_query(struct client *client, enum query_kind kind)
+{
+    if (client->query == NULL)
+        query_begin(client, kind, NULL);
+    return client->query->kind == kind;
+}
+
+static bool take_message(struct client *client, enum query_kind kind, const struct request *post)
+{
+    if (post->value.length > 0 && slice_equal(post->key, slice_of_text(PUBLISHED_ID_CHANNEL))) {
+        if (!ensure_query(client, QUERY_DELIVERED))
+            return false;
+        query_add_name(client->query, post->value);
+    } else if (!topics_allow_publishing(client, post->key)) {
+        client_log_refusal(client, REFUSAL_OUT_OF_SCOPE);
+    } else if (slice_equal(post->key, slice_of_text(SCRIPTS_FLUSH_CHANNEL))) {
+        resp_send(client->resp, post);
+    } else {
+        if (!ensure_query(client, kind))
+            return false;
+        query_add_message(client->query, post->key, post->value);
+    }
+    return true;
+}
+
 void pubsub_publish_for_script(struct client *client, enum query_kind kind, struct buf *messages)
 {
     for (struct cursor in = cursor_of(buf_slice(messages)); cursor_left(&in) > 0;) {
+        size_t taken = messages->length - cursor_left(&in);
         struct slice channel = cursor_counted(&in);
         struct request post = post_of(channel, cursor_counted(&in));
-        if (!topics_allow_publishing(client, channel)) {
-            client_log_refusal(client, REFUSAL_OUT_OF_SCOPE);
-        } else if (slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL))) {
-            resp_send(client->resp, &post);
-        } else {
-            if (client->query == NULL)
-                query_begin(client, kind, NULL);
-            query_add_message(client->query, channel, post.value);
+        if (!take_message(client, kind, &post)) {
+            buf_consume(messages, taken);
+            return;
         }
     }
     buf_release(messages);

@@ -16,8 +16,12 @@ static inline bool pubsub_is_publishing(const struct client *client)
 // PUBLISH request and returns true.
 bool pubsub_join(struct client *client, const struct command *command);
 
-// Publishes the messages that a script queued, after its transaction has committed, and
-// releases them. This may start a request to the other nodes (`client->query`).
+// Returns whether the arguments are a PUBLISH or SPUBLISH that the client may run.
+bool pubsub_is_valid_message(const struct client *client, struct arguments arguments);
+
+// Consumes the first of the messages in the results of transactions, and may start a query. That
+// query waits until the committed messages have been delivered, so that the client's next ones
+// cannot overtake them. While a node runs release 0.3.0, it publishes the messages instead.
 void pubsub_publish_for_script(struct client *client, enum query_kind kind, struct buf *messages);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "core/command/glob.h"
+#include "core/command/published.h"
 #include "core/node/subscriber_sync.h"
 #include "core/strong/replication/commits.h"
 #include "front/resp/connection/client.h"
@@ -14,8 +15,6 @@
 #include <stdlib.h>
 
 enum { HEADER_BYTES_MAX = 64, SENTINEL_SUBSCRIBED_BYTES_MAX = 16 << 10 };
-
-static const char NOTICE_START[] = "__key";
 
 void topics_init(struct topics *topics)
 {
@@ -121,12 +120,6 @@ bool topics_allow(const struct client *client, enum topic_kind kind, struct slic
                               literal.length < name.length);
 }
 
-static bool is_sentinel_channel(struct slice name)
-{
-    return slice_equal(name, slice_of_text("+switch-master")) ||
-           slice_equal(name, slice_of_text("+slave"));
-}
-
 // Returns whether the name is one of those to which Sentinel clients subscribe, such as
 // "+switch-master", "-sdown" and "[-+]sdown".
 static bool is_for_sentinel(struct slice name)
@@ -137,8 +130,8 @@ static bool is_for_sentinel(struct slice name)
 
 bool topics_allow_publishing(const struct client *client, struct slice channel)
 {
-    return topics_allow(client, TOPIC_CHANNEL, channel) && !is_sentinel_channel(channel) &&
-           !(permit_is_limited(&client->access.permit) && text_begins(channel, NOTICE_START));
+    struct caller caller = client_caller(client);
+    return published_is_allowed(&caller, channel);
 }
 
 bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name)
@@ -298,7 +291,7 @@ static unsigned deliver(const struct topic *topic, struct slice channel, struct 
     for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
          at = at->next) {
         struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
-        if (!may_receive(client, channel, delivery))
+        if (client->closing == CLOSE_NOW || !may_receive(client, channel, delivery))
             continue;
         client_push(client, buf_slice(&words[client->out.version == RESP3].bytes));
         count++;
@@ -340,7 +333,7 @@ unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struc
 void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
                                    struct slice text)
 {
-    CHECK(is_sentinel_channel(slice_of_text(channel)));
+    CHECK(published_is_sentinel_channel(slice_of_text(channel)));
     (void)deliver_all(topics, slice_of_text(channel), text,
                       (struct delivery){.kind = DELIVER_SENTINEL_EVENT});
 }
@@ -427,9 +420,22 @@ void topics_disconnect_subscribed_before(const struct topics *topics, uint64_t t
         const struct table *table = &topics->tables[kind];
         for (const struct table_node *at = table_first(table); at != NULL;
              at = table_next(table, at))
-            if (!is_sentinel_channel(topic_name(topic_of_node(at))))
+            if (!published_is_sentinel_channel(topic_name(topic_of_node(at))))
                 disconnect_subscribers(topic_of_node(at), time_us);
     }
+}
+
+void topics_disconnect_receivers(const struct topics *topics, enum topic_kind kind,
+                                 struct slice channel)
+{
+    const struct topic *topic = find_topic(topics, kind, channel);
+    const struct table *patterns = &topics->tables[TOPIC_PATTERN];
+    if (topic != NULL)
+        disconnect_subscribers(topic, UINT64_MAX);
+    for (const struct table_node *at = table_first(patterns); kind == TOPIC_CHANNEL && at != NULL;
+         at = table_next(patterns, at))
+        if (glob_matches(topic_name(topic_of_node(at)), channel))
+            disconnect_subscribers(topic_of_node(at), UINT64_MAX);
 }
 
 static void disconnect_subscribers_of_notices(const struct topics *topics)

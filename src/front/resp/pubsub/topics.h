@@ -87,8 +87,7 @@ void topics_release(struct topics *topics);
 // channel that the name can match must be within its scope (permit_has_channel).
 bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name);
 
-// Whether the client may publish on the channel. Nobody may publish Sentinel's events, because they
-// would send other clients and their tokens to an address of the publisher's choice.
+// Whether the client may publish on the channel.
 bool topics_allow_publishing(const struct client *client, struct slice channel);
 // Like topics_allow, but every token may subscribe to Sentinel's events, keyspace notifications and
 // invalidations.
@@ -115,6 +114,10 @@ void topics_publish_sentinel_event(const struct topics *topics, const char *chan
 
 // Disconnects the clients that may have missed a message that was published at `time_us`.
 void topics_disconnect_subscribed_before(const struct topics *topics, uint64_t time_us);
+
+// Disconnects the clients that would receive a message on the channel or shard channel.
+void topics_disconnect_receivers(const struct topics *topics, enum topic_kind kind,
+                                 struct slice channel);
 
 // Returns whether `letters` is a valid value of notify-keyspace-events.
 bool topics_are_notices(struct slice letters);

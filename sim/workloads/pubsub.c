@@ -1,0 +1,189 @@
+// Transactions and scripts append a number to a list and publish it. A subscriber receives only
+// stored numbers, once and in the list's order. Unless it is disconnected, it receives all that
+// were sent after it had subscribed (rule 86).
+#include "base/check.h"
+#include "sim/workloads/workload.h"
+
+enum {
+    CHANNELS = 3,
+    SUBSCRIBERS = 5,
+    BURST = 3,
+    MESSAGES_MAX = BURST * WORKLOAD_ACTS_MAX,
+    DELIVERY_US = 1000 * 1000
+};
+
+struct subscriber {
+    struct workload *workload;
+    struct redis_client client;
+    bool is_subscribed;
+    unsigned first_due;
+    unsigned last[CHANNELS]; // the last number on this connection, or 0
+    bool has_received[MESSAGES_MAX + 1];
+};
+
+// On one connection, `number` came directly after `previous`.
+struct reception {
+    uint16_t previous;
+    uint16_t number;
+};
+
+struct pubsub {
+    unsigned count; // the numbers start at 1
+    uint8_t channels[MESSAGES_MAX + 1];
+    struct subscriber subscribers[SUBSCRIBERS];
+    // A takeover can repeat a number for a new connection.
+    struct reception receptions[4 * SUBSCRIBERS * MESSAGES_MAX];
+    size_t reception_count;
+};
+
+static void on_message(struct subscriber *subscriber, uint64_t number)
+{
+    struct pubsub *pubsub = subscriber->workload->state;
+    CHECK(number <= pubsub->count);
+    CHECK(pubsub->reception_count < sizeof pubsub->receptions / sizeof *pubsub->receptions);
+    unsigned *last = &subscriber->last[pubsub->channels[number]];
+    cluster_sim_trace(subscriber->workload->cluster, "node %u delivers message %u",
+                      subscriber->client.node->index + 1, (unsigned)number);
+    pubsub->receptions[pubsub->reception_count++] =
+        (struct reception){(uint16_t)*last, (uint16_t)number};
+    subscriber->has_received[number] = true;
+    *last = (unsigned)number;
+}
+
+static void on_push(void *context, struct slice push)
+{
+    struct subscriber *subscriber = context;
+    const struct pubsub *pubsub = subscriber->workload->state;
+    struct cursor in = redis_reply_elements(push);
+    if (push.length == 0) {
+        subscriber->is_subscribed = false;
+    } else if (!subscriber->is_subscribed) {
+        subscriber->is_subscribed = true;
+        subscriber->first_due = pubsub->count + 1;
+        memset(subscriber->last, 0, sizeof subscriber->last);
+    } else {
+        for (int i = 0; i < 3; i++) // "pmessage", the pattern and the channel
+            (void)redis_reply_next(&in);
+        on_message(subscriber, redis_reply_number(redis_reply_next(&in)));
+    }
+}
+
+static void ignore_replies(void *context, struct cursor replies)
+{
+    (void)context;
+    (void)replies;
+}
+
+static void subscribe(struct workload *workload, struct subscriber *subscriber)
+{
+    subscriber->workload = workload;
+    subscriber->client = (struct redis_client){.node = workload_any_node(workload),
+                                               .on_replies = ignore_replies,
+                                               .on_push = on_push,
+                                               .context = subscriber};
+    redis_client_add(&subscriber->client, "psubscribe feed*");
+    subscriber->client.awaited = 0; // the confirmation is a push message
+    redis_client_send(&subscriber->client);
+}
+
+// Release 0.3.0 publishes after the commit.
+static bool is_upgrading(const struct cluster_sim *cluster)
+{
+    bool is_upgraded = false;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct host *host = cluster->nodes[i].host;
+        const struct cluster_map *map = host != NULL ? host_map(host) : NULL;
+        if (map != NULL && !cluster_map_speaks(map, LEVEL_0_4))
+            return true;
+        is_upgraded |= map != NULL;
+    }
+    return !is_upgraded;
+}
+
+static void act(struct workload *workload)
+{
+    struct pubsub *pubsub = workload->state;
+    if (is_upgrading(workload->cluster))
+        return;
+    for (unsigned i = 0; i < SUBSCRIBERS; i++)
+        if (pubsub->subscribers[i].client.connection == NULL)
+            subscribe(workload, &pubsub->subscribers[i]);
+    struct redis_client *client = workload_open_pipeline(workload, NULL)->client;
+    for (unsigned left = 1 + workload_draw(workload, BURST); left > 0; left--) {
+        unsigned number = ++pubsub->count;
+        unsigned channel = workload_draw(workload, CHANNELS);
+        pubsub->channels[number] = (uint8_t)channel;
+        if (workload_draw(workload, 2) == 0)
+            redis_client_add(client, "multi;publish feed%u %u;rpush feed%u %u;exec", channel,
+                             number, channel, number);
+        else
+            redis_client_add(client,
+                             "eval redis.call('rpush',KEYS[1],ARGV[1])"
+                             "redis.call('publish',KEYS[1],ARGV[1]) 1 feed%u %u",
+                             channel, number);
+    }
+    redis_client_send(client);
+}
+
+// Sets the position of each stored number in its list, starting at 1.
+static bool read_positions(struct workload *workload, unsigned *positions)
+{
+    bool is_complete = true;
+    for (unsigned channel = 0; channel < CHANNELS; channel++) {
+        struct slice reply = workload_ask(workload, "lrange feed%u 0 -1", channel);
+        unsigned position = 0;
+        is_complete = is_complete && reply.length > 0;
+        for (struct cursor in = redis_reply_elements(reply); cursor_left(&in) > 0;) {
+            uint64_t number = redis_reply_number(redis_reply_next(&in));
+            CHECK(number <= MESSAGES_MAX);
+            positions[number] = ++position;
+        }
+    }
+    return is_complete;
+}
+
+static void check_subscriber(const struct subscriber *subscriber, const unsigned *positions)
+{
+    for (unsigned i = subscriber->first_due; subscriber->is_subscribed && i <= MESSAGES_MAX; i++)
+        if (positions[i] != 0 && !subscriber->has_received[i])
+            cluster_sim_loss(subscriber->workload->cluster,
+                             "a subscriber of node %u has silently missed message %u",
+                             subscriber->client.node->index + 1, i);
+}
+
+static void review(struct workload *workload)
+{
+    struct pubsub *pubsub = workload->state;
+    unsigned positions[MESSAGES_MAX + 1] = {0};
+    // Only a packet reveals that the other machine has lost power.
+    for (unsigned i = 0; i < SUBSCRIBERS; i++) {
+        if (pubsub->subscribers[i].is_subscribed) {
+            redis_client_add(&pubsub->subscribers[i].client, "ping");
+            redis_client_send(&pubsub->subscribers[i].client);
+        }
+    }
+    size_t reception_count = pubsub->reception_count;
+    bool is_readable = read_positions(workload, positions);
+    workload_wait(workload, DELIVERY_US);
+    for (size_t i = 0; is_readable && i < reception_count; i++) {
+        struct reception reception = pubsub->receptions[i];
+        if (positions[reception.number] <= positions[reception.previous])
+            cluster_sim_loss(workload->cluster,
+                             "message %u was delivered after %u, but is not stored after it",
+                             reception.number, reception.previous);
+    }
+    for (unsigned i = 0; i < SUBSCRIBERS; i++)
+        check_subscriber(&pubsub->subscribers[i], positions);
+}
+
+static void check(struct workload *workload)
+{
+    struct pubsub *pubsub = workload->state;
+    for (unsigned i = 0; i < SUBSCRIBERS; i++)
+        redis_client_disconnect(&pubsub->subscribers[i].client);
+    for (unsigned channel = 0; channel < CHANNELS; channel++)
+        (void)workload_ask(workload, "del feed%u", channel);
+}
+
+const struct workload_kind pubsub_workload = {CHOICE_PUBSUB, sizeof(struct pubsub), act, check,
+                                              review};
