@@ -63,7 +63,7 @@ const struct guest_value_rules guest_restore_rules = {
 
 void guest_restore_init(struct guest_restore *restore)
 {
-    restore->directories = (glob_t){.gl_pathc = 0};
+    *restore = (struct guest_restore){.has_reported_missing = false};
     guest_formers_init(&restore->formers);
 }
 
@@ -146,6 +146,22 @@ static void log_report(const struct guest_former *former, const struct replica *
             what, replica->channel, (const char *)former->store);
 }
 
+// A guest downloads all its channels before it recovers the first, so by then each has a successor.
+static void log_missing_channel(struct guest_restore *restore)
+{
+    const struct list *channels = &restore->formers.channels;
+    for (const struct list *at = channels->next; at != channels && !restore->has_reported_missing;
+         at = at->next) {
+        const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
+        restore->has_reported_missing = !former->was_recovered && former->successor == 0;
+        if (restore->has_reported_missing)
+            log_line(LOG_WARNING,
+                     "the restored cluster does not grant all channels that this device had; keep "
+                     "%s, which has their notes, and ask for a new invitation",
+                     (const char *)former->store);
+    }
+}
+
 void guest_restore_record_finished(struct guest_restore *restore, const struct gossip *gossip)
 {
     const struct guest_former *former;
@@ -157,5 +173,6 @@ void guest_restore_record_finished(struct guest_restore *restore, const struct g
             guest_files_write_marker(former->store, name);
         if (replica != NULL)
             log_report(former, replica);
+        log_missing_channel(restore);
     }
 }

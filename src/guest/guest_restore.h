@@ -17,6 +17,7 @@ extern const struct guest_value_rules guest_restore_rules;
 struct guest_restore {
     struct guest_formers formers;
     glob_t directories; // of the stores that were set aside
+    bool has_reported_missing;
 };
 
 void guest_restore_init(struct guest_restore *restore);

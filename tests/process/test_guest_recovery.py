@@ -108,8 +108,12 @@ class Recovery(people.PeopleTest):
     def test_a_restore_under_a_new_identity_gets_copies(self) -> None:
         self.begin(1)
         backup = self.back_up()
+        self.bruno.join(guests.invite(self.old, "music"))
+        people.write(self.old.client(1), "music", "newer")
+        people.await_texts(self.bruno.own(), "music", "newer")
         self.write_and_lose()
         self.check_recovered(self.restore(backup, 1, "--rehearsal"))
+        self.assertIn("does not grant all channels", self.bruno.log(1))
 
     def test_what_a_stale_phone_gives_back_yields_to_the_guests_later_changes(self) -> None:
         self.begin(1)
