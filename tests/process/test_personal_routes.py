@@ -155,7 +155,8 @@ class PersonalRoutes(people.PeopleTest):
             read_until(stream, "0\r\n\r\n")  # the last chunk
 
     def test_only_a_backup_can_reach_the_reserved_keyspaces(self) -> None:
-        writer = self.client_of(ask(self.owner, "POST", "/v1/tokens", {"name": "writer", "role": "write"}, 201)["token"])
+        token = ask(self.owner, "POST", "/v1/tokens", {"name": "writer", "role": "write"}, 201)["token"]
+        writer = self.client_of(token)
         for name in "_registry", "_control", "_control%2Ffilms":
             for (method, path), operation in self.operations.items():
                 if path == "/v1/replicas/{keyspace}" and name == "_control%2Ffilms":

@@ -105,7 +105,8 @@ class Restore(cluster.ClusterTest):
         self.create(destination, "own")
         destination.client(1).put("key", b"1", keyspace="own")
         self.expect_omissions(restore(destination, back_up(source)),
-                              "roaming peers cannot join", "Redis database number of keyspace 'first': it was 1 and is 6",
+                              "roaming peers cannot join",
+                              "Redis database number of keyspace 'first': it was 1 and is 6",
                               "min_in_sync of keyspace 'second': it was 2 and is 1", "signed keyspace 'sealed'",
                               "token 'ci'.*not new", "token 'unused'.*deleted", "lease of 1500 ms",
                               "time limit of 60000 ms", "display name 'Owner'")
