@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "sim/faults/fault_parts.h"
+
 enum { STEP_US = 250 * 1000, STEPS_MAX = 240, QUIET_STEPS = 12, KEYS = 16, TTL_MS = 1000 };
 
 static bool is_healed(const struct quorum_check *check, const struct sim_node *node)
@@ -39,6 +41,13 @@ static bool must_progress(const struct quorum_check *check)
     }
     const struct map_keyspace *keyspace = &cluster->newest.keyspaces[0];
     node_set healed = healed_members(check, &cluster->newest);
+    // A damaged store is not a complete replica (rules 20 and 61).
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct map_node *member =
+            cluster_map_node_of_store(&cluster->newest, cluster->nodes[i].store_id);
+        if (member != NULL && fault_has_bit_rot(&cluster->nodes[i]))
+            healed &= ~node_bit(member->id);
+    }
     for (unsigned i = 0; i < keyspace->set_count; i++)
         if (node_set_count(keyspace->sets[i].in_sync & healed) < keyspace->keyspace.min_in_sync)
             return false;
