@@ -19,6 +19,9 @@ struct import_state {
     uint64_t applied; // the number of commands
 };
 
+// Returns the record's store key, which points into `name`.
+struct slice import_state_name(uint32_t keyspace, struct store_key *name);
+
 // Returns false if the keyspace follows no server.
 bool import_state_read(struct txn *txn, struct import_state *out);
 // Fails the transaction unless all slots of the keyspace are on one primary.

@@ -30,6 +30,20 @@ static unsigned list_all(struct strong_bench *bench, node_id id, const char *pre
     return count;
 }
 
+TEST(test_listing__an_expired_key_is_left_out_before_its_delete)
+{
+    const uint64_t start_ms = UINT64_C(1700000000000);
+    struct strong_bench *bench = shard_bench_new();
+    scenario_set_clocks(bench, EVERYONE, start_ms);
+    assert_int_equal(scenario_result(bench, scenario_put_ttl(bench, P, KEY, "1", 100)), ERR_OK);
+    scenario_set_clocks(bench, node_bit(B), start_ms + 200);
+    assert_int_equal(list_all(bench, B, "", 10), 1);
+    scenario_set_clocks(bench, node_bit(B), start_ms + 1200);
+    assert_int_equal(list_all(bench, B, "", 10), 0);
+    assert_true(bench_holds(bench, B, KEY, "1"));
+    bench_free(bench);
+}
+
 TEST(test_listing__pages_return_each_key_once)
 {
     enum { KEYS = 30 };

@@ -349,7 +349,7 @@ static enum outcome try_call(struct call *call)
         return PARKED;
     if (request_kinds[request->kind].is_listing)
         return key_listing_run(call->execution->listings, call->effects, call->handle, request,
-                               call->prefetch)
+                               call->execution->time.now_ms, call->prefetch)
                    ? ANSWERED
                    : park_read(call);
     call->slot = request_slot(request);

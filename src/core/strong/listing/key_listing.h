@@ -16,6 +16,6 @@
 // again later, because it has started fetches, a failover is unfinished, or the key index of a
 // new keyspace is not ready.
 bool key_listing_run(struct listings *listings, struct effects *effects, uint64_t handle,
-                     const struct request *request, struct prefetch *prefetch);
+                     const struct request *request, uint64_t now_ms, struct prefetch *prefetch);
 
 #endif
