@@ -187,6 +187,13 @@ class ConnectionsTest(cluster.ClusterTest):
         self.connect(1, "SET new:a 1", "SET new:a 2", "RPUSH new:b 1", "RPUSH new:b 2", "DEL new:a", "SET new:a 3")
         self.assertEqual([listener.read()[-1] for _ in range(3)], [b"$new:a", b"$new:b", b"$new:a"])
 
+    def test_keymiss_reports_the_reads_of_a_nodes_clients(self):
+        listener = self.connect(2, "CONFIG SET notify-keyspace-events Em", "SUBSCRIBE __keyevent@0__:keymiss")
+        self.addCleanup(run, self.connect(2), "CONFIG SET notify-keyspace-events E")
+        self.connect(2, "SET miss:hit 1", "GET miss:hit", "GET miss:a", "MGET miss:hit miss:b", "DEL miss:none",
+                     "MULTI", "INCR miss:hit", "HLEN miss:c", "EXEC")
+        self.assertEqual([listener.read()[-1] for _ in range(3)], [b"$miss:a", b"$miss:b", b"$miss:c"])
+
     def test_memory_stats_and_lastsave(self):
         client = redis.Redis(port=self.port(1), password=self.cluster.token)
         self.addCleanup(client.close)

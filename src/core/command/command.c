@@ -201,7 +201,9 @@ static void run_counting_lookups(struct call *call)
 {
     struct lookups before = call->txn->lookups;
     call->txn->only_inspects = (call->command->flags & INSPECTS) != 0;
+    call->txn->missed_keys = call->effects->missed_keys;
     call->command->run(call);
+    call->txn->missed_keys = NULL;
     call->txn->only_inspects = false;
     call->effects->lookups.hits += call->txn->lookups.hits - before.hits;
     call->effects->lookups.misses += call->txn->lookups.misses - before.misses;

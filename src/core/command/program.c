@@ -10,7 +10,8 @@ enum {
     REPORTS_WRITES = 0x40,
     LIMITS_CHANNELS = 0x20,
     DENIES_FLUSH = 0x10,
-    VERSION_MASK = 0x0f
+    REPORTS_MISSES = 0x08,
+    VERSION_MASK = 0x07
 };
 
 // The first byte of a result.
@@ -27,6 +28,7 @@ void program_append_header(struct buf *out, const struct program_header *header)
 {
     buf_append_u8(out, (uint8_t)(header->version | (header->reports_reads ? REPORTS_READS : 0) |
                                  (header->reports_writes ? REPORTS_WRITES : 0) |
+                                 (header->reports_misses ? REPORTS_MISSES : 0) |
                                  (header->caller.denies_flush ? DENIES_FLUSH : 0) |
                                  (header->caller.limits_channels ? LIMITS_CHANNELS : 0)));
     buf_append_u8(out, (uint8_t)header->caller.role);
@@ -44,6 +46,7 @@ struct program_header program_read_header(struct cursor *in)
     struct program_header header = {.version = (first & VERSION_MASK) == RESP3 ? RESP3 : RESP2,
                                     .caller.limits_channels = (first & LIMITS_CHANNELS) != 0,
                                     .caller.denies_flush = (first & DENIES_FLUSH) != 0,
+                                    .reports_misses = (first & REPORTS_MISSES) != 0,
                                     .reports_reads = (first & REPORTS_READS) != 0,
                                     .reports_writes = (first & REPORTS_WRITES) != 0};
     header.caller.role = (enum role)cursor_varint_max(in, ROLE_COUNT - 1);
@@ -194,6 +197,11 @@ void result_end(struct buf *out, size_t start, const struct result *result)
     append_section(out, start, HAS_SHARD_MESSAGES, result->shard_messages);
     append_section(out, start, HAS_READ_KEYS, result->read_keys);
     append_section(out, start, HAS_WRITES, result->writes);
+    if (has_lookups && result->missed_keys.length > 0) {
+        buf_append_varint(out, 0);
+        buf_append_varint(out, 0);
+        buf_append_counted(out, result->missed_keys);
+    }
     if (has_lookups) {
         buf_append_varint(out, result->lookups.hits);
         buf_append_varint(out, result->lookups.misses);
@@ -207,6 +215,12 @@ void result_end(struct buf *out, size_t start, const struct result *result)
 struct slice result_next_reply(struct cursor *body)
 {
     return cursor_bytes(body, cursor_u32_be(body));
+}
+
+static struct lookups read_lookups(struct cursor *in)
+{
+    uint64_t hits = cursor_varint(in);
+    return (struct lookups){hits, cursor_varint(in)};
 }
 
 bool result_next(struct cursor *in, struct result *out)
@@ -224,9 +238,11 @@ bool result_next(struct cursor *in, struct result *out)
         out->read_keys = cursor_counted(in);
     if ((first & HAS_WRITES) != 0)
         out->writes = cursor_counted(in);
-    if ((first & HAS_LOOKUPS) != 0) {
-        out->lookups.hits = cursor_varint(in);
-        out->lookups.misses = cursor_varint(in);
+    if ((first & HAS_LOOKUPS) != 0)
+        out->lookups = read_lookups(in);
+    if ((first & HAS_LOOKUPS) != 0 && out->lookups.hits == 0 && out->lookups.misses == 0) {
+        out->missed_keys = cursor_counted(in);
+        out->lookups = read_lookups(in);
     }
     if (out->kind == RESULT_BLOCKED) {
         out->timeout_ms = cursor_varint(in);

@@ -12,7 +12,7 @@
 //   command:     number of arguments, argument...
 //   watch:       key, whether it existed, its version or watermark
 //   result:      kind and flags (1 byte), length (4 bytes), body, [messages], [shard messages],
-//                [read keys], [writes], [hits, misses], [timeout, retry]
+//                [read keys], [writes], [[0, 0, missed keys], hits, misses], [timeout, retry]
 //
 // Numbers are varints, and strings are length-prefixed. Decoding is safe on any bytes.
 #ifndef BRUSIO_CORE_COMMAND_PROGRAM_H
@@ -28,6 +28,7 @@ struct program_header {
     // These ask for `read_keys` and `writes` in the results, for client-side caching.
     bool reports_reads;
     bool reports_writes;
+    bool reports_misses; // asks for `missed_keys`; needs cluster version 0.4
     // Extra data for the commands, such as script bodies (see call_attachment).
     struct slice attachments;
 };
@@ -100,7 +101,8 @@ struct result {
     struct slice read_keys; // as in struct call_effects
     struct slice writes;    // as txn_describe_writes encodes them
     struct lookups lookups;
-    uint64_t timeout_ms; // for RESULT_BLOCKED: how long the command may wait
+    struct slice missed_keys; // length-prefixed
+    uint64_t timeout_ms;      // for RESULT_BLOCKED: how long the command may wait
     // For RESULT_BLOCKED: the encoded command to retry with instead of the original; may be empty.
     struct slice retry;
 };

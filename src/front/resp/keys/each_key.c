@@ -2,11 +2,13 @@
 
 #include "base/check.h"
 #include "front/resp/keys/assembly.h"
+#include "front/resp/pubsub/topics.h"
 
 #include <stdlib.h>
 
 struct found {
     bool is_there;
+    bool is_miss;
     struct buf value; // the key's value; filled only for MGET
 };
 
@@ -46,6 +48,7 @@ static void respond(struct client *client, unsigned place, const struct reply *r
         reply->error == ERR_TYPE ||
         (reply->error == ERR_TOO_LARGE && !each->wants_values && !stamp_is_zero(reply->stamp));
     found->is_there = reply->error == ERR_OK && (each->kind == REQUEST_READ || reply->existed);
+    found->is_miss = each->kind == REQUEST_READ && reply->error == ERR_NOT_FOUND;
     each->count += found->is_there || lacks_value;
     each->value_bytes += each->wants_values ? reply->value.length : 0;
     if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && !lacks_value)
@@ -107,6 +110,10 @@ static void take_some(struct client *client)
         return;
     }
     unsigned asked = (unsigned)((each->next - 2) % CLIENT_ASKED_MAX) + 1;
+    for (unsigned i = 0; i < asked && topics_want_misses(client->resp); i++)
+        if (each->found[i].is_miss)
+            topics_deliver_miss(client, each->keyspace,
+                                client_argument(client, each->next - asked + i));
     if (each->wants_values)
         write_found(each, asked);
     if (each->next < client_argument_count(client) && each->error == ERR_OK)

@@ -386,6 +386,20 @@ static void deliver_event(const struct topics *topics, uint32_t database,
     buf_release(&channel);
 }
 
+bool topics_want_misses(const struct resp *resp)
+{
+    return resp->topics->follows_commits && strchr(resp->topics->notices, 'm') != NULL &&
+           host_map(resp->host) != NULL && cluster_map_speaks(host_map(resp->host), LEVEL_0_4);
+}
+
+void topics_deliver_miss(const struct client *reader, uint32_t keyspace, struct slice key)
+{
+    if (cluster_map_keyspace(host_map(reader->resp->host), keyspace) != NULL)
+        deliver_event(reader->resp->topics, reader->database,
+                      &(struct commit){.keyspace = keyspace, .key = key},
+                      (struct event_description){"keymiss", 'm'});
+}
+
 static void deliver_commit(const struct topics *topics, uint32_t database,
                            const struct commit *commit)
 {

@@ -79,6 +79,10 @@ static inline const struct topic *topic_of_node(const struct table_node *node)
     return (const struct topic *)(const void *)((const char *)node - offsetof(struct topic, node));
 }
 
+// The event "keymiss" reports the reads of this node's clients, if the class 'm' is enabled.
+bool topics_want_misses(const struct resp *resp);
+void topics_deliver_miss(const struct client *reader, uint32_t keyspace, struct slice key);
+
 void topics_init(struct topics *topics);
 // Frees the subscription tables. All clients must already have disconnected.
 void topics_release(struct topics *topics);
