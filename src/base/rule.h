@@ -62,6 +62,7 @@
     X(COMPARE_LEARNER, "compare-learner") /* a learner's digests must equal the primary's */       \
     X(JOURNAL_VERSION, "journal-version") /* a journal's record must have the listed version */    \
     X(REPAIR_IN_STEP, "repair-in-step")   /* a repair never undoes a later commit */               \
+    X(OVERDRAFT, "overdraft")             /* one client at a time may exceed the input limit */    \
     X(SYNC_PROMOTION, "sync-promotion")   /* a learner syncs its copy before it reports */         \
     X(SYNC_PARTING, "sync-parting")       /* replicas sync before their slots separate */          \
     X(CHECK_SUCCESSOR, "check-successor") /* a moved slot stays until its primary has it */        \

@@ -8,6 +8,7 @@ import seeds
 
 # A mutant, the symptom that proves that a run has reached its case, the choices, and the kinds of random faults.
 PLANS = [
+    ("overdraft", "never answered", "crowds,account-kib", "slow-disk"),
     ("commit-messages", "is not stored after it", "pubsub", "crash"),
     ("sync-promotion", "failed", "unguarded,durability-interval,counters", "strategy,blackout"),
     ("sync-parting", "CROSSSLOT", "unguarded,durability-interval,renames,one-primary", "settings,blackout"),

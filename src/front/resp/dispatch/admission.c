@@ -1,5 +1,6 @@
 #include "front/resp/dispatch/admission.h"
 
+#include "base/rule.h"
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/transaction.h"
@@ -119,7 +120,7 @@ void admission_run(struct resp *resp)
             list_empty(&admission->growing) ? &admission->arriving : &admission->growing;
         struct client *client = LIST_ITEM(queue->next, struct client, input.link);
         if (!fits(client)) {
-            if (admission->overdrawn != NULL)
+            if (admission->overdrawn != NULL || !RULE(OVERDRAFT))
                 return;
             admission->overdrawn = client;
         }
