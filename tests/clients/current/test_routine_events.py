@@ -16,6 +16,7 @@ import cluster
 import sentinels
 
 PAUSE_SECONDS = 2
+LONG_STALL_SECONDS = 10  # the report names the workload and its last error
 SINGLE_NODE = 1  # the node of the clients that have one address
 # Only cluster clients know how to handle these replies.
 REFUSAL = re.compile("TRYAGAIN|CLUSTERDOWN|outcome unknown", re.IGNORECASE)
@@ -59,7 +60,11 @@ class RoutineEvents(cluster.ClusterTest):
             for name in self.applications.successes:
                 library, mode, _ = name.split("/")
                 since = returned if (event, mode, node) == (self.kill, "single", SINGLE_NODE) else began
-                stalls[library, mode] = max(stalls[library, mode], self.applications.longest_stall(name, since))
+                seconds = self.applications.longest_stall(name, since)
+                stalls[library, mode] = max(stalls[library, mode], seconds)
+                if seconds > LONG_STALL_SECONDS:
+                    error = dict(self.applications.errors).get(name)
+                    self.notes.append(f"{name} stalled {seconds:.1f} s at {event.__name__} {node}: {error}\n")
         return stalls
 
     def check_results(self):
@@ -75,10 +80,11 @@ class RoutineEvents(cluster.ClusterTest):
     def run_events(self, title, *setups):
         self.start_applications(applications.all_commands(setups))
         self.nodes.set_lease(cluster.DEFAULT_LEASE_MS)
+        self.notes = []
         columns = [self.measure(event) for event in (self.kill, self.pause, self.restart)]
         lines = [f"{library}, {mode}: {' / '.join(f'{column[library, mode]:.1f}' for column in columns)}\n"
                  for library, mode in sorted(columns[0])]
-        (applications.INSTALLED / f"stalls-{title}.txt").write_text("".join(lines))
+        (applications.INSTALLED / f"stalls-{title}.txt").write_text("".join(lines + self.notes))
         self.check_results()
 
     def test_one_primary(self):
