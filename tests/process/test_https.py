@@ -146,34 +146,33 @@ class Https(unittest.TestCase):
 
     def test_a_burst_of_half_sent_values_delays_no_small_command(self) -> None:
         """The values exceed the memory for all clients' buffers."""
+        self.nodes.options += ("--request-memory", "64MiB")
         self.start_with_redis()
         bystander, context = self.redis(), ssl.create_default_context(cafile=self.certificate)
         bystander.set("k", "kept")
         request = b"*3\r\n$5\r\nSETNX\r\n$1\r\nk\r\n$1000000\r\n%s\r\n" % bytes(1000000)
         writers = [self.enterContext(context.wrap_socket(self.connect(self.nodes.redis_ports[0]),
-                                                         server_hostname="127.0.0.1")) for _ in range(300)]
+                                                         server_hostname="127.0.0.1")) for _ in range(32)]
         for writer in writers:
             writer.sendall(f"AUTH {self.nodes.token}\r\n".encode())
             self.assertEqual(writer.recv(5), b"+OK\r\n")
-        for writer in writers:
-            writer.sendall(request[:30000])
-        self.assertEqual(bystander.get("k"), b"kept")
-        self.assertLess(bystander.memory_stats()["clients.normal"], 192 << 20)
-        replies = []
-
-        def finish(writer: ssl.SSLSocket) -> None:
-            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
-                writer.sendall(request[30000:])
-                replies.append(writer.recv(4))
-
         threads = cluster.Threads()
+
+        def write(writer: ssl.SSLSocket) -> None:
+            sent = 30000
+            writer.sendall(request[:sent])
+            while not threads.stopping.wait(0.1):  # a silent writer would be disconnected as stalled
+                sent += writer.send(request[sent:sent + 1])
+            writer.sendall(request[sent:])
+            self.assertEqual(writer.recv(4), b":0\r\n")
+
         for writer in writers:
-            threads.start(finish, writer)
-        threads.join()
-        # On a busy machine, this process can be so slow that the node rightly disconnects writers as stalled.
-        reasons = set(re.findall(r"disconnecting .*, and (.*)", self.nodes.log(1)))
-        self.assertLessEqual(reasons, {"it has stopped reading or sending"})
-        self.assertGreaterEqual(replies.count(b":0\r\n"), 1 if reasons else len(writers))
+            threads.start(write, writer)
+        cluster.wait_for("most writers wait", lambda: bystander.info("memory")["request_memory_waits"] >= 28)
+        self.assertEqual(bystander.get("k"), b"kept")
+        self.assertLess(bystander.memory_stats()["clients.normal"], 16 << 20)
+        threads.stop()
+        self.assertNotIn("disconnecting", self.nodes.log(1))
 
     def reload(self) -> None:
         before = self.nodes.log(1).count("the settings were read again")
