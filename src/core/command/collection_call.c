@@ -1,8 +1,8 @@
 #include "core/command/collection_call.h"
 
+#include "base/glob.h"
 #include "base/integer.h"
 #include "core/command/field_expiry.h"
-#include "core/command/glob.h"
 #include "core/command/slices.h"
 #include "core/tree/sorted_set.h"
 

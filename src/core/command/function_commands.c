@@ -5,11 +5,11 @@
 // where its keys are, like EVAL.
 #include "core/command/function_commands.h"
 
+#include "base/glob.h"
 #include "base/text.h"
 #include "core/command/context.h"
 #include "core/command/function_lookup.h"
 #include "core/command/function_store.h"
-#include "core/command/glob.h"
 #include "core/command/script_call.h"
 #include "redis_format/rdb.h"
 

@@ -6,8 +6,8 @@
 // covers.
 #include "core/command/scan_commands.h"
 
+#include "base/glob.h"
 #include "core/command/command.h"
-#include "core/command/glob.h"
 #include "core/txn/flush.h"
 
 // Limits the pattern-matching work of one command. Matching one key costs up to (pattern length *

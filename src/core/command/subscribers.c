@@ -1,8 +1,8 @@
 #include "core/command/subscribers.h"
 
 #include "base/check.h"
+#include "base/glob.h"
 #include "base/hash.h"
-#include "core/command/glob.h"
 
 #include <stdlib.h>
 

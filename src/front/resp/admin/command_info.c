@@ -1,6 +1,6 @@
 // COMMAND and its subcommands, which describe the supported commands to clients.
+#include "base/glob.h"
 #include "base/text.h"
-#include "core/command/glob.h"
 #include "core/command/help.h"
 #include "front/resp/admin/command_metadata.h"
 #include "front/resp/connection/client.h"

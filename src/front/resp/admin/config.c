@@ -1,8 +1,8 @@
 // CONFIG, with the settings that Redis clients and tools ask for.
 #include "base/byte_size.h"
+#include "base/glob.h"
 #include "base/integer.h"
 #include "base/text.h"
-#include "core/command/glob.h"
 #include "core/command/help.h"
 #include "front/resp/admin/database_limit.h"
 #include "front/resp/keys/new_database.h"

@@ -8,8 +8,8 @@
 #include "front/resp/keys/walk.h"
 
 #include "base/check.h"
+#include "base/glob.h"
 #include "base/integer.h"
-#include "core/command/glob.h"
 #include "core/command/scan_commands.h"
 #include "front/resp/keys/assembly.h"
 #include "front/resp/keys/key_count.h"

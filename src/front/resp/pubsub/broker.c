@@ -1,7 +1,7 @@
 #include "front/resp/pubsub/broker.h"
 
 #include "base/check.h"
-#include "core/command/glob.h"
+#include "base/glob.h"
 #include "front/resp/pubsub/announcements.h"
 #include "front/resp/pubsub/committed.h"
 #include "front/resp/pubsub/topics.h"

@@ -1,9 +1,9 @@
 #include "front/resp/pubsub/topics.h"
 
 #include "base/check.h"
+#include "base/glob.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "core/command/glob.h"
 #include "core/command/published.h"
 #include "core/node/subscriber_sync.h"
 #include "core/strong/replication/commits.h"

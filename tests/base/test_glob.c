@@ -1,4 +1,4 @@
-#include "core/command/glob.h"
+#include "base/glob.h"
 #include "testing.h"
 
 static bool matches(const char *pattern, const char *text)

@@ -1,4 +1,4 @@
-#include "core/command/glob.h"
+#include "base/glob.h"
 
 // Matches `byte` against the character class that starts at `*at`, just after the '[', and advances
 // past the ']'. An unterminated class extends to the end of the pattern.

@@ -1,8 +1,8 @@
 // Redis glob patterns, as in KEYS and SCAN: *, ?, [a-z], [^a-z] and backslash escapes.
 //
 // Every pattern is valid. Matching takes O(pattern length * text length) time at worst.
-#ifndef BRUSIO_CORE_COMMAND_GLOB_H
-#define BRUSIO_CORE_COMMAND_GLOB_H
+#ifndef BRUSIO_BASE_GLOB_H
+#define BRUSIO_BASE_GLOB_H
 
 #include "base/slice.h"
 
