@@ -38,6 +38,19 @@ class CollectionBackupTest(test_redis.RedisTest):
     def digest(self, nodes: typing.Any) -> typing.Any:
         return nodes.succeed("--json", "digest", "--keyspace", "default").json()["keyspaces"]
 
+    def test_a_pattern_restores_only_its_keys(self) -> None:
+        self.client.rpush("cart:list", *range(LARGE))
+        self.client.mset({"cart:changed": "old", "order:changed": "old", "order:deleted": "old"})
+        self.cluster.succeed("backup", self.path, "--keyspace", "default")
+        self.client.delete("cart:list", "order:deleted")
+        names = ["cart:changed", "cart:added", "order:changed", "order:added"]
+        self.client.mset(dict.fromkeys(names, "new"))
+        for options, added in ((), b"new"), (("--replace",), None):
+            ran = self.cluster.succeed("--json", "restore", self.path, "--match", "c[a]rt:*", *options)
+            self.assertEqual((ran.json()["keys"], self.client.llen("cart:list")), (2, LARGE))
+            self.assertEqual(self.client.mget(*names, "order:deleted"), [b"old", added, b"new", b"new", None])
+        self.assertEqual(self.cluster.command("restore", self.path, "--match", "*", "--keyspace", "absent").status, 1)
+
     def expect_filled(self, client: redis.Redis, size: int) -> None:
         elements = [b"%d" % number for number in range(size)] + [b"x" * 300]
         self.assertEqual(client.lrange("list", 0, -1), elements)

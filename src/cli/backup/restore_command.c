@@ -37,6 +37,22 @@ static bool await_members(struct restore *restore)
     return converged;
 }
 
+static enum err restore_matching(struct restore *restore, struct outcome *outcome,
+                                 struct errmsg *detail)
+{
+    struct errmsg why = {""};
+    enum err error = restore_select_existing(restore, detail);
+    if (error != ERR_OK)
+        return error;
+    error = restore_entries(restore, &why);
+    if (error != ERR_OK)
+        return errmsg_set(detail, error,
+                          "%.350s; %" PRIu64 " keys were written; repeat the restore", why.text,
+                          restore->keys);
+    outcome->converged = await_members(restore);
+    return ERR_OK;
+}
+
 static enum err run_steps(struct restore *restore, struct outcome *outcome, struct errmsg *detail)
 {
     struct session *session = restore->session;
@@ -46,6 +62,8 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
         error = errmsg_set(detail, ERR_VERSION,
                            "the backup contains value types that this release cannot write; "
                            "restore it with a newer brusio");
+    if (error == ERR_OK && options_have(&session->options, OPTION_MATCH))
+        return restore_matching(restore, outcome, detail);
     if (error == ERR_OK)
         error = restore_keyspaces(restore, detail);
     if (error == ERR_OK)
@@ -111,6 +129,10 @@ static void print_outcome(const struct restore *restore, const struct outcome *o
 enum exit_code restore_command(struct session *session)
 {
     struct errmsg detail = {0};
+    if (options_have(&session->options, OPTION_MATCH) &&
+        options_have(&session->options, OPTION_REHEARSAL))
+        return session_usage(
+            session, "--match writes into existing keyspaces, so it cannot be a --rehearsal");
     struct restore restore = {
         .session = session, .omissions = json_array(), .size_limits = json_object()};
     struct outcome outcome = {.tokens = json_array(), .converged = true};

@@ -1,6 +1,7 @@
 #include "cli/backup/restore_entries.h"
 
 #include "base/check.h"
+#include "base/glob.h"
 #include "cli/client/space.h"
 #include "cli/session/batch.h"
 #include "cli/session/key_pages.h"
@@ -60,6 +61,12 @@ static enum err run_pool(struct writer *writer, worker_task *work,
         return pool_error;
     }
     return interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted") : error;
+}
+
+static bool is_selected(const struct restore *restore, struct slice key, bool is_library)
+{
+    const char *pattern = restore->session->options.text[OPTION_MATCH];
+    return pattern == NULL || (!is_library && glob_matches(slice_of_text(pattern), key));
 }
 
 // --- writing
@@ -133,7 +140,8 @@ static enum err submit_entry(void *context, size_t item, const struct snapshot_e
     const struct restore *restore = writer->restore;
     const struct content *content = &restore->backup.contents.items[item];
     progress_step(&writer->progress, left);
-    if (restore->destinations[item] == NULL)
+    if (restore->destinations[item] == NULL ||
+        !is_selected(restore, entry->key, entry->type == SNAPSHOT_LIBRARY))
         return ERR_OK;
     if (content->has_replica) {
         count_keys(writer, entry->expiry_ms == 0 || entry->expiry_ms / 1000 > (uint64_t)time(NULL));
@@ -196,7 +204,8 @@ static bool submit_if_extra(void *context, struct slice key)
     bool is_restored =
         writer->key_count > 0 &&
         bsearch(&hash, writer->key_hashes, writer->key_count, sizeof hash, compare_hashes) != NULL;
-    return is_restored || worker_pool_submit_key(writer->pool, key);
+    return is_restored || !is_selected(writer->restore, key, false) ||
+           worker_pool_submit_key(writer->pool, key);
 }
 
 static enum err submit_extra_keys(struct writer *writer, struct errmsg *detail)
@@ -229,7 +238,7 @@ enum err restore_entries(struct restore *restore, struct errmsg *detail)
     struct writer writer = {
         .restore = restore, .mutex = PTHREAD_MUTEX_INITIALIZER, .signed_batch = json_array()};
     enum err error = run_pool(&writer, write_batch, submit_entries, detail);
-    if (error == ERR_OK)
+    if (error == ERR_OK && !options_have(&restore->session->options, OPTION_MATCH))
         create_empty_channels(restore);
     if (error == ERR_OK && options_have(&restore->session->options, OPTION_REPLACE))
         error = delete_extra_keys(&writer, detail);

@@ -469,6 +469,45 @@ static void report_differences(struct plan *plan, const struct needed *needed)
             needed->name);
 }
 
+// Returns why single keys cannot be restored into the destination, or NULL if they can.
+static const char *obstacle_to_match(const struct plan *plan, const struct content *content,
+                                     const char *destination)
+{
+    char name[KEYSPACE_NAME_BYTES];
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(destination, "/"), destination);
+    if (content->is_signed)
+        return "its items are signed";
+    return find_existing(plan, name) == NULL && find_existing(plan, destination) == NULL
+               ? "it does not exist in this cluster"
+               : NULL;
+}
+
+enum err restore_select_existing(struct restore *restore, struct errmsg *detail)
+{
+    struct plan plan = {.restore = restore, .client = &restore->session->client};
+    enum err error = select_keyspaces(restore, detail);
+    if (error == ERR_OK)
+        error = fetch_existing(&plan, detail);
+    for (size_t i = 0; i < restore->backup.contents.count && error == ERR_OK; i++) {
+        const char *name = restore->destinations[i];
+        const char *obstacle =
+            name != NULL ? obstacle_to_match(&plan, &restore->backup.contents.items[i], name)
+                         : NULL;
+        if (obstacle == NULL)
+            continue;
+        restore->destinations[i] = NULL;
+        if (options_have(&restore->session->options, OPTION_KEYSPACE))
+            error = errmsg_set(detail, ERR_ILLEGAL,
+                               "cannot restore single keys into '%.100s', because %s; restore it "
+                               "without --match",
+                               name, obstacle);
+        else
+            omissions_add(restore->omissions, "keyspace '%s': %s", name, obstacle);
+    }
+    json_decref(plan.existing);
+    return error;
+}
+
 enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)
 {
     struct plan plan = {.restore = restore, .client = &restore->session->client};

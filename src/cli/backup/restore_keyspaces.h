@@ -13,6 +13,10 @@
 // (strong or optimistic), or if it holds keys and --replace was not given.
 WARN_UNUSED enum err restore_keyspaces(struct restore *restore, struct errmsg *detail);
 
+// Sets `restore->destinations` for --match, and changes nothing in the cluster. Keyspaces that are
+// signed or do not exist are reported and skipped, or are an error if --keyspace names them.
+WARN_UNUSED enum err restore_select_existing(struct restore *restore, struct errmsg *detail);
+
 // Sets the size limits that restore_keyspaces has lifted, so that no key of the backup is refused
 // or evicted while it is written. Must be called after a failed restore too.
 void restore_size_limits(struct restore *restore);

@@ -161,6 +161,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NO_FLUSH] = SPEC_FLAG("no-flush", "deny the token FLUSHDB and FLUSHALL"),
     [OPTION_PUBSUB] = SPEC_TEXT("pubsub", "LIST", "allow these Redis channels, such as 'a,b:*'"),
     [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite a destination that is not empty"),
+    [OPTION_MATCH] = SPEC_TEXT("match", "PATTERN", "restore only the keys that match this pattern"),
     [OPTION_REHEARSAL] = SPEC_FLAG("rehearsal", "restore a copy that roaming peers do not join"),
     [OPTION_FOLLOW] = SPEC_FLAG("follow", "keep copying the writes of the Redis server"),
     [OPTION_COMPARE] = SPEC_FLAG("compare", "report the differences, and change nothing"),

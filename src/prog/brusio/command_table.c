@@ -270,11 +270,15 @@ static const struct command files[] = {
                "Tokens, people, bans, the lease length and the time limit are restored only\n"
                "into a new cluster. Roaming peers then join that cluster and send it what the\n"
                "backup lacks, unless you pass --rehearsal. Anything that is not restored is\n"
-               "listed on standard error.",
+               "listed on standard error.\n"
+               "--match takes a pattern like that of KEYS. It overwrites the matching keys in\n"
+               "existing keyspaces, and leaves all other keys and all settings alone. With\n"
+               "--replace, it also deletes the matching keys that the backup lacks.",
      .examples = "brusio restore monday.backup\n"
+                 "brusio restore monday.backup --match 'cart:*'\n"
                  "brusio restore monday.backup --keyspace orders --replace",
-     .options =
-         OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_REHEARSAL),
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE) |
+                OPTION_BIT(OPTION_REHEARSAL) | OPTION_BIT(OPTION_MATCH),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
