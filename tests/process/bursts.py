@@ -20,6 +20,7 @@ import cluster
 import daemons
 import ports
 
+PROGRAM = os.path.join(os.environ.get("BRUSIO_OPTIMIZED_DIR", cluster.BUILD), "brusiod")
 MIB = 1 << 20
 MARK = b"end-of-the-replies\r\n"
 SECONDS = 240
@@ -124,8 +125,7 @@ class BurstTest(unittest.TestCase):
             options += ["--memory", f"{self.mib // 4}MiB", "--request-memory", f"{self.mib * 5 // 8 - 16}MiB"]
         self.nodes = Nodes(3, *options, prefixes=prefixes, redis_ports=ports.free(3))
         self.addCleanup(self.nodes.end)
-        program = os.path.join(os.environ.get("BRUSIO_OPTIMIZED_DIR", cluster.BUILD), "brusiod")
-        self.nodes.programs = dict.fromkeys(self.nodes.numbers(), program)
+        self.nodes.programs = dict.fromkeys(self.nodes.numbers(), PROGRAM)
         if rng.random() < 0.5:
             self.nodes.enable_tls()
         self.nodes.start()
@@ -156,7 +156,8 @@ class BurstTest(unittest.TestCase):
         self.at_once(node, 40, pack("SET", "long", VALUE * 10), rb"^\+OK")
 
     def burst_transactions(self, node):
-        self.at_once(node, 8, pack("MULTI") + pack("SET", "queued", VALUE[:20000]) * 200 + pack("EXEC"), rb"^\+OK", 2800)
+        request = pack("MULTI") + pack("SET", "queued", VALUE[:20000]) * 200 + pack("EXEC")
+        self.at_once(node, 8, request, rb"^\+OK", 2800)
 
     def burst_gets(self, node):
         self.at_once(node, 4, pack("GET", "value"), rb"^\$4194304", 4 * MIB)

@@ -17,7 +17,8 @@ MIB = 1 << 20
 
 class Nodes(unittest.TestCase):
     def start(self, *prefixes, options=()):
-        self.nodes = daemons.Daemons(len(prefixes), *options, redis_ports=ports.free(len(prefixes)), prefixes=[*prefixes])
+        count = len(prefixes)
+        self.nodes = daemons.Daemons(count, *options, redis_ports=ports.free(count), prefixes=[*prefixes])
         self.addCleanup(self.nodes.end)
         self.nodes.start()
 
@@ -56,7 +57,8 @@ class Limits(Nodes):
 
     def test_mget_across_primaries_returns_long_strings_in_turn(self):
         self.start(with_account(144))
-        self.assertEqual(self.nodes.client(1).ask("PATCH", "/v1/keyspaces/default", '{"primaries": "spread"}').status, 200)
+        answer = self.nodes.client(1).ask("PATCH", "/v1/keyspaces/default", '{"primaries": "spread"}')
+        self.assertEqual(answer.status, 200)
         values = {"a": os.urandom(9 * MIB), **{str(number): b"small" for number in range(100)}}
         writer = self.connect(1)
         for key, value in values.items():
@@ -103,7 +105,8 @@ class FatalWrites(Nodes):
         client = self.nodes.client(gateway)
         self.assertEqual(client.ask("PUT", "/v1/time-limit", '{"time_limit_ms": 60000}').status, 200)
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            answer = pool.submit(client.post, "/v1/call/default", {"commands": [["EVAL", "while true do end", "1", "key"]]})
+            answer = pool.submit(client.post, "/v1/call/default",
+                                 {"commands": [["EVAL", "while true do end", "1", "key"]]})
             for number in signals:
                 self.crash_busy_node(number)
             self.assertIn(b"outcome unknown", answer.result().body)
