@@ -102,6 +102,8 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
 
 static void advise_resuming(const struct restore *restore)
 {
+    if (options_have(&restore->session->options, OPTION_MATCH))
+        return;
     for (size_t i = 0; i < restore->backup.contents.count; i++)
         if (restore->destinations[i] != NULL && restore->backup.contents.items[i].is_first_wins)
             fprintf(
