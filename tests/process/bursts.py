@@ -23,7 +23,8 @@ import ports
 PROGRAM = os.path.join(os.environ.get("BRUSIO_OPTIMIZED_DIR", cluster.BUILD), "brusiod")
 MIB = 1 << 20
 MARK = b"end-of-the-replies\r\n"
-SECONDS = 240
+SECONDS = 300
+PATIENCE_SECONDS = 100  # a node refuses a request that has waited for memory for this long
 SMALL_SECONDS = 10
 VALUE = os.urandom(MIB)
 LIMIT_ERROR = rb"^-ERR .*(more than|limit of) \d+ (MiB|records)"
@@ -37,12 +38,13 @@ def pack(*words):
 def exchange(link, request):
     """Returns the start and the length of the replies."""
     link.sendall(request)
-    link.sendall(pack("ECHO", MARK[:-2]))
     first, last, length = b"", b"", 0
     while not last.endswith(MARK):
         piece = link.recv(256 << 10)
         if not piece:
             raise ConnectionError(f"the node closed the connection after {request[:40]!r}")
+        if not first:  # sent earlier, the mark would share the fate of a request that is refused
+            link.sendall(pack("ECHO", MARK[:-2]))
         first, last, length = first or piece[:200], last[-32:] + piece[-32:], length + len(piece)
     return first, length
 
@@ -140,8 +142,11 @@ class BurstTest(unittest.TestCase):
 
     def at_once(self, node, mib_each, request, expected, reply_bytes=0):
         def send(link):
+            begun = time.monotonic()
             with link:
                 first, length = exchange(link, request)
+            if first.startswith(b"-TRYAGAIN") and time.monotonic() > begun + PATIENCE_SECONDS:
+                return
             self.assertRegex(first, expected)
             self.assertGreater(length, reply_bytes)
         threads = Threads()

@@ -175,6 +175,29 @@ TEST(test_batches__writes_wait_while_the_tail_is_full)
     bench_free(bench);
 }
 
+TEST(test_batches__a_large_write_waits_for_memory_and_is_refused_in_the_end)
+{
+    static char value[100 * 1000];
+    struct strong_bench *bench = shard_bench_new();
+    struct strong *strong = &bench->nodes[P]->strong;
+    struct memory_account *account = strong->local.memory;
+    memset(value, 'v', sizeof value - 1);
+    account->used[USE_REPLIES] = account->shares[SHARE_OUTPUT] + 1;
+    uint64_t refused = bench_put(bench, P, ONE, value);
+    uint64_t small = bench_put(bench, P, ONE, "small");
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, small), ERR_OK);
+    bench_pass(bench, 2 * busy_turn_max_us(&strong->local.agreement->map));
+    assert_int_equal(bench_error(bench, refused), ERR_BUSY);
+    uint64_t served = bench_put(bench, P, ONE, value);
+    assert_int_equal(account->waits, 2);
+    account->used[USE_REPLIES] = 0;
+    bench_pass(bench, 0);
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, served), ERR_OK);
+    bench_free(bench);
+}
+
 TEST(test_batches__reads_wait_while_the_held_replies_are_large)
 {
     enum {

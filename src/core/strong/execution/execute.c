@@ -15,6 +15,8 @@
 #define SHARD_BYTES_MAX (16u << 20)
 // Clients free memory outside the node's steps, so the requests that wait for it are polled.
 #define MEMORY_POLL_US 1000
+// They wait for at most this many of the longest turns, which is less than their gateways do.
+#define STARVED_TURNS_MAX 2
 
 // A blocking command that another node has forwarded counts as confirmed for this long while it is
 // parked, and not at all once it has blocked (rule 55).
@@ -529,6 +531,19 @@ static void try_parked(struct execution *execution, struct effects *effects,
     waiting_remove(&execution->waiting, waiter);
 }
 
+// The gateway would soon give up, and could not tell its client that the request has not run.
+static void refuse_long_starved(struct execution *execution, struct effects *effects)
+{
+    uint64_t age_max_us = STARVED_TURNS_MAX * busy_turn_max_us(&execution->local->agreement->map);
+    struct queued_request *waiter;
+    while ((waiter = waiting_first_starved(&execution->waiting)) != NULL &&
+           effects->now_us >= waiter->since_us + age_max_us) {
+        replication_answer(execution->replication, effects, waiter->handle,
+                           &(struct reply){.error = ERR_BUSY});
+        waiting_remove(&execution->waiting, waiter);
+    }
+}
+
 // Small requests go first, but one large one runs in each tick even if they have used up the turn.
 static void serve_starved(struct execution *execution, struct effects *effects)
 {
@@ -540,6 +555,7 @@ static void serve_starved(struct execution *execution, struct effects *effects)
         if (must_yield(execution) || effects_over_budget(effects))
             break;
     }
+    refuse_long_starved(execution, effects);
     effects_wake(effects, effects->now_us + MEMORY_POLL_US);
 }
 
