@@ -216,7 +216,12 @@ class BurstTest(unittest.TestCase):
         self.assertTrue(ran.status == 0 or "overwrote more than" in repr(ran), ran)
 
     def burst_restore(self, _node):
-        self.nodes.succeed("restore", self.nodes.path("first"), "--keyspace", "copy", "--replace")
+        def is_restored():
+            ran = self.nodes.command("restore", self.nodes.path("first"), "--keyspace", "copy", "--replace")
+            # Behind a long queue, a request can exceed its HTTP timeout.
+            self.assertTrue(ran.status == 0 or (ran.status == 5 and "restore again" in repr(ran)), ran)
+            return ran.status == 0
+        cluster.wait_for("the restore succeeds", is_restored, SECONDS)
 
     def sample(self, ended):
         while not ended.wait(0.01):
