@@ -1,4 +1,4 @@
-"""Draws the bar chart of docs/performance.md, for both light and dark backgrounds."""
+"""Draws the bar chart of docs/reference/performance.md, for both light and dark backgrounds."""
 
 import html
 import math

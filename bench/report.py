@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the benchmarks of docs/performance.md, and prints the results as Markdown tables.
+"""Runs the benchmarks of docs/reference/performance.md, and prints the results as Markdown tables.
 
 usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth] [--rounds 5] [--seconds 3]
                        [--cases WORD ...]
@@ -7,7 +7,7 @@ usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growt
                        [--bench build/release]
 
 --out (default build/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
-replaces the marked tables in a page such as docs/performance.md, and the chart next to it. --growth keeps the filled
+replaces the marked tables in a page such as docs/reference/performance.md, and the chart next to it. --growth keeps the filled
 stores for later runs. --cases limits the comparison to the workloads whose names contain one of the words.
 
 Redis and etcd come from the Debian packages redis-tools and etcd-server. Set REDIS_SERVER or ETCD to use other

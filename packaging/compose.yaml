@@ -1,4 +1,4 @@
-# A three-node cluster on one machine. See docs/containers.md.
+# A three-node cluster on one machine. See docs/operating/containers.md.
 name: brusio
 
 x-node: &node

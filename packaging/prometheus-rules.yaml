@@ -1,4 +1,4 @@
-# Alerting rules for Brusio. docs/monitoring.md explains them.
+# Alerting rules for Brusio. docs/operating/monitoring.md explains them.
 groups:
   - name: brusio
     rules:

@@ -1,5 +1,5 @@
 // Decides what a run may lose. It knows what the faults did to the disks, and nothing of the nodes'
-// private state. Every excuse is a row of "What can lose a write" in docs/guarantees.md.
+// private state. Every excuse is a row of "What can lose a write" in docs/start/guarantees.md.
 #ifndef BRUSIO_SIM_CLUSTER_LEDGER_H
 #define BRUSIO_SIM_CLUSTER_LEDGER_H
 

@@ -103,6 +103,6 @@ enum err secret_file_parse(struct slice bytes, struct buf *scratch, struct slice
                       "its first line is %s, but the secret must be on the first line. Earlier "
                       "releases used that line as the secret. If this file is in use, rotate the "
                       "secret before upgrading: write the output of `openssl rand -hex 32` to the "
-                      "file on every node (see docs/upgrading.md)",
+                      "file on every node (see docs/operating/upgrading.md)",
                       kind);
 }

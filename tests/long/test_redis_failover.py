@@ -69,7 +69,7 @@ class Failover(cluster.ClusterTest):
 
     def start_proxy(self, cleanups):
         """Starts HAProxy with the manual's configuration, except that all clients begin on node 1."""
-        with open(os.path.join(cluster.ROOT, "docs", "high-availability.md"), encoding="utf-8") as page:
+        with open(os.path.join(cluster.ROOT, "docs/redis/high-availability.md"), encoding="utf-8") as page:
             text = re.search(r"```haproxy\n(.*?)```", page.read(), re.DOTALL).group(1)
         text = text.replace("balance leastconn", "balance first").replace("bind :", "bind 127.0.0.1:")
         for node in self.nodes.numbers():

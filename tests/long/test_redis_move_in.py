@@ -1,4 +1,4 @@
-"""Moves a Redis with running BullMQ workers to Brusio and back, with the commands of docs/migration.md.
+"""Moves a Redis with running BullMQ workers to Brusio and back, with the commands of docs/redis/migration.md.
 
 Brusio's primary is killed twice during the copy.
 
@@ -75,7 +75,7 @@ class MoveIn(cluster.ClusterTest):
         new_url = f"redis://:{nodes.token}@127.0.0.1:{nodes.described[0]['redis_port']}"
         old, new = Application(self, scratch / "old", old_url), Application(self, scratch / "new", new_url)
         back = Application(self, scratch / "back", old_url, "drain")
-        page = task_pages.Page(self, "docs/migration.md", nodes, old_url)
+        page = task_pages.Page(self, "docs/redis/migration.md", nodes, old_url)
         old.start()
 
         page.start("Rehearsing").succeed(COPY_SECONDS)

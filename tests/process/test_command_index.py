@@ -1,4 +1,4 @@
-"""docs/redis-commands.md lists exactly the commands that a node serves. To generate the page again, run:
+"""docs/redis/commands.md lists exactly the commands that a node serves. To generate the page again, run:
 
     BRUSIO_UPDATE_DOCS=yes tools/run-tests command_index
 """
@@ -12,7 +12,7 @@ import doc_pages
 import ports
 from differential.connection import Connection
 
-PAGE = doc_pages.ROOT / "docs/redis-commands.md"
+PAGE = doc_pages.ROOT / "docs/redis/commands.md"
 HEAD = """# Redis command index
 
 This page is generated from the server's command table. `help COMMAND` in `redis-cli` shows a command's syntax.

@@ -34,7 +34,7 @@ class Examples(cluster.ClusterTest):
         directory = tempfile.mkdtemp(prefix="brusio-process-")
         self.addCleanup(shutil.rmtree, directory)
         self.addCleanup(cluster.run_program, cluster.BRUSIO, "cluster", "stop", "--dir", os.path.join(directory, "try"))
-        examples = doc_pages.shell_examples(doc_pages.read("docs/tutorial.md"))
+        examples = doc_pages.shell_examples(doc_pages.read("docs/start/tutorial.md"))
         self.assertGreater(len(examples), 15)
         self.check(examples, directory)
 

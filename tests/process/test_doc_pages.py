@@ -30,7 +30,7 @@ class Links(unittest.TestCase):
 
 class ClientLibraries(unittest.TestCase):
     def setUp(self) -> None:
-        self.page = doc_pages.read("docs/client-libraries.md")
+        self.page = doc_pages.read("docs/redis/client-libraries.md")
         files = [path for path in doc_pages.ROOT.glob("tests/clients/**/*.*") if path.suffix != ".pyc"]
         self.sources = " ".join(word for path in files for word in doc_pages.read(path).split())
 
@@ -49,7 +49,7 @@ class ClientLibraries(unittest.TestCase):
 
 class ErrorCodes(unittest.TestCase):
     def setUp(self) -> None:
-        self.rows = doc_pages.table_rows(doc_pages.read("docs/reference.md"), "Error codes")
+        self.rows = doc_pages.table_rows(doc_pages.read("docs/reference/limits.md"), "Error codes")
         self.names = dict(re.findall(r'^ +X\((\w+), "(\w+)",', doc_pages.read("src/base/err.h"), re.M))
         self.assertIn("NOT_FOUND", self.names)
 

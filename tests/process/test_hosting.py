@@ -95,7 +95,7 @@ class Guide(cluster.ClusterTest):
                         "fullchain.pem", "-subj", "/CN=localhost"], cwd=directory, check=True, capture_output=True)
         for secret in ("token", "key"):
             shutil.copy(os.path.join(ports.directory, secret), directory)
-        guide = doc_pages.read("docs/share-links.md")
+        guide = doc_pages.read("docs/offline/share-links.md")
         for old, new in ((":5000", f":{ports.http_port(1)}"), (":5200", ":0"), ("notes.example.org", "localhost"),
                          ("0.0.0.0", "127.0.0.1"), ("/etc/brusio", directory)):
             guide = guide.replace(old, new)

@@ -63,7 +63,7 @@ class Metrics(cluster.ClusterTest):
 
     def test_what_the_board_and_the_docs_name_is_there(self) -> None:
         names = {re.split("[{ ]", name)[0] for name in self.measure()}
-        for file in ("packaging/grafana.json", "packaging/prometheus-rules.yaml", "docs/monitoring.md"):
+        for file in ("packaging/grafana.json", "packaging/prometheus-rules.yaml", "docs/operating/monitoring.md"):
             with open(os.path.join(ROOT, file), encoding="utf-8") as stream:
                 text = stream.read()
             if file.endswith(".json"):
@@ -75,7 +75,7 @@ class Metrics(cluster.ClusterTest):
     def test_the_reference_lists_every_metric_with_its_type(self) -> None:
         text = self.cluster.client(1).ask("GET", "/metrics").body.decode()
         exported = re.findall(r"^# TYPE (\w+) (\w+)$", text, re.M)
-        documented = doc_pages.table_rows(doc_pages.read("docs/reference.md"), "Metrics")
+        documented = doc_pages.table_rows(doc_pages.read("docs/reference/limits.md"), "Metrics")
         self.assertEqual({name: kind for name, kind, _ in documented if name not in WITH_HTTPS}, dict(exported))
 
 

@@ -86,7 +86,7 @@ class BehindProxy(unittest.TestCase):
         self.assertEqual(link.split("#")[0], self.proxy.url.replace("http:", "https:"))
 
     def test_the_manual_sets_the_headers_that_this_proxy_sets(self) -> None:
-        with open(os.path.join(cluster.ROOT, "docs", "reverse-proxy.md"), encoding="utf-8") as stream:
+        with open(os.path.join(cluster.ROOT, "docs/operating/reverse-proxy.md"), encoding="utf-8") as stream:
             headers = re.findall(r"proxy_set_header X-Forwarded-(\w+)", stream.read())
         self.assertEqual(set(headers), {"For", "Host", "Prefix", "Proto"})
 

@@ -12,7 +12,7 @@ class TaskPages(test_redis_follow.SourceTest):
     def test_migration(self) -> None:
         self.source.execute_command("ACL SETUSER mover on >secret +psync +replconf "
                                     "+info +select +@read +function|dump ~*")
-        page = task_pages.Page(self, "docs/migration.md", self.cluster, self.url.replace("//", "//mover:secret@"))
+        page = task_pages.Page(self, "docs/redis/migration.md", self.cluster, self.url.replace("//", "//mover:secret@"))
         self.source.execute_command("CONFIG", "SET", "maxmemory", "200mb", "maxmemory-policy", "allkeys-lru")
         self.source.execute_command("FUNCTION", "LOAD", library("old"))
         self.source.pipeline().mset({"session": 1, "user": 2}).rpush("jobs", 1, 2).move("jobs", 2).execute()
@@ -41,7 +41,7 @@ class TaskPages(test_redis_follow.SourceTest):
         self.assertEqual((self.source.execute_command("FCALL", "new", 0), page.sections), (1, {}))
 
     def test_caching(self) -> None:
-        page = task_pages.Page(self, "docs/caching.md", self.cluster)
+        page = task_pages.Page(self, "docs/redis/caching.md", self.cluster)
         cache = self.clients(1)[1]
         page.check("Setting the limit")
         page.check("Checking the cache")

@@ -1,6 +1,6 @@
 """Current client libraries keep working while each node in turn is killed, paused and restarted.
 
-The stalls that docs/client-libraries.md reports are written to build/clients/stalls-*.txt.
+The stalls that docs/redis/client-libraries.md reports are written to build/clients/stalls-*.txt.
 """
 
 import collections

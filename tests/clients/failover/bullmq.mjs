@@ -1,5 +1,5 @@
 // A BullMQ producer and worker, for tests/long/test_redis_failover.py. Prints the time at which each finished job was
-// added. The options are those of docs/client-libraries.md.
+// added. The options are those of docs/redis/client-libraries.md.
 //
 // usage: bullmq.mjs sentinel|proxy TOKEN HOST:PORT...
 

@@ -1,5 +1,5 @@
 # A Sidekiq worker with a producer thread, for tests/long/test_redis_failover.py. Prints the time at which each finished
-# job was added. The options are those of docs/client-libraries.md.
+# job was added. The options are those of docs/redis/client-libraries.md.
 #
 # usage: WAY=sentinel|proxy TOKEN=... ADDRESSES="HOST:PORT..." sidekiq --require sidekiq_app.rb
 

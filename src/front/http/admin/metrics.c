@@ -1,4 +1,4 @@
-// GET /metrics exports metrics for Prometheus. docs/monitoring.md recommends alerts.
+// GET /metrics exports metrics for Prometheus. docs/operating/monitoring.md recommends alerts.
 #include "base/exposition.h"
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
