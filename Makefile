@@ -114,6 +114,14 @@ test-programs:
 test: test-programs ## run the unit tests, the main process tests and a few simulator seeds under the sanitizers
 	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(call thorough,no)
 
+.PHONY: test-folder
+test-folder: ## rebuild and run the unit tests of FOLDER, such as FOLDER=core/tree
+	$(if $(wildcard tests/$(FOLDER)/test_*.c),,$(error tests/$(FOLDER) has no unit tests; try FOLDER=core/tree))
+	@tools/install-deps test
+	$(call configure,sanitize)
+	$(call compile,build/test,all_tests_$(subst /,_,$(FOLDER:/=)))
+	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(basename $(wildcard tests/$(FOLDER:/=)/test_*.c))
+
 # The fuzz build also compiles the programs and benchmarks, for clang's warnings. build/clang is only configured, for
 # the linter. In the mutants build, tests disable protocol rules on purpose.
 .PHONY: test-long-programs
