@@ -7,7 +7,7 @@ usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growt
                        [--bench build/release]
 
 --out (default build/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
-replaces the marked tables in a page such as docs/reference/performance.md, and the chart next to it. --growth keeps the filled
+replaces the marked tables in that page, and the chart next to it. --growth keeps the filled
 stores for later runs. --cases limits the comparison to the workloads whose names contain one of the words.
 
 Redis and etcd come from the Debian packages redis-tools and etcd-server. Set REDIS_SERVER or ETCD to use other
