@@ -1,4 +1,4 @@
-// Steps that take longer than the lease (rule 56 of docs/internals/strong.md).
+// Steps that take longer than the lease (rule 56 of docs/internals/strong).
 //
 // The model has one key, an old primary that takes long steps, and a follower that can replace it.
 // Consensus is a single step, because map.pml checks it. A step reads the clock once, runs the

@@ -1,4 +1,4 @@
-// A shard that continues across cluster maps (rule 66 of docs/internals/strong.md).
+// A shard that continues across cluster maps (rule 66 of docs/internals/strong).
 //
 // shard.pml assumes that batch numbers and messages belong to one epoch. This model checks that a
 // series of maps that continue a shard behaves like one such epoch: the follower applies batches

@@ -1,4 +1,4 @@
-// The loss and return of the copies of one record (rules 74 and 75 of docs/internals/strong.md).
+// The loss and return of the copies of one record (rules 74 and 75 of docs/internals/strong).
 //
 // One node is the primary, and the other is a replica that leaves and returns. A record is its
 // version. Writes are synced at once, because the model is about data that is older than the sync

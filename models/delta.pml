@@ -1,4 +1,4 @@
-// Deltas of one page, on a follower and in its WAL (rules 69 and 70 of docs/internals/strong.md).
+// Deltas of one page, on a follower and in its WAL (rules 69 and 70 of docs/internals/strong).
 //
 // A page is its version, and the primary's batch n writes version n. The delta of that batch turns
 // version n - 1 into n. Applied to another version, it yields garbage, which the checksum reveals,

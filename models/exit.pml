@@ -1,4 +1,4 @@
-// Exit notices (rule 65 of docs/internals/strong.md).
+// Exit notices (rule 65 of docs/internals/strong).
 //
 // One member runs the processes 1 to PROCESSES in turn, and map e admits process e. Three voters
 // grant its leases. An admission is a single step, because map.pml checks consensus. The model ends

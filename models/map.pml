@@ -1,4 +1,4 @@
-// Agreement on the next map, with leases: rules 1, 3, 4, 7 to 10 and 12 of docs/internals/strong.md, as far as
+// Agreement on the next map, with leases: rules 1, 3, 4, 7 to 10 and 12 of docs/internals/strong, as far as
 // they are safety.
 //
 // Properties: each epoch has one map; a node that serves under a map is restricted by no later one.

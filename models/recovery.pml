@@ -1,4 +1,4 @@
-// The rules that keep an acknowledged write recoverable (rules 27 and 53 of docs/internals/strong.md).
+// The rules that keep an acknowledged write recoverable (rules 27 and 53 of docs/internals/strong).
 //
 // The model has one slot and three replicas. Replication and consensus are single steps, because
 // shard.pml and map.pml check them. A replica's data is the set of writes that it has.

@@ -1,5 +1,5 @@
 // Repair and catch-up of one slot while writes continue (rules 60, 62 and 64 of
-// docs/internals/strong.md).
+// docs/internals/strong).
 //
 // Node 0 copies from node 1. Both apply the same numbered writes, which alternate between two keys.
 // A record is its version, or 0 if the disk has lost it. A digest is modelled without collisions, as

@@ -3,7 +3,7 @@
 //
 // Slots form one shard in an epoch if they have the same in-sync set and the same primary. Each
 // shard follows rules A to G of shard.pml. A transaction may span both slots only while they are
-// together (rule 43 of docs/internals/strong.md). The model adds these rules:
+// together (rule 43 of docs/internals/strong). The model adds these rules:
 //  J. A read runs at once at any serving replica. If it touches the tail, its reply is held until
 //     those batches commit. A held reply survives a new map if the node stays live and in sync, and
 //     then waits for batch 1.

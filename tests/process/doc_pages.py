@@ -37,8 +37,7 @@ def anchors(text: str) -> set[str]:
     return {f"{name}-{number}" if number else name for name, count in counts.items() for number in range(count)}
 
 
-def table_rows(text: str, heading: str) -> list[list[str]]:
-    """Returns the cells of the table rows that start with a code span, in the section `## heading`."""
-    section = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+def table_rows(text: str) -> list[list[str]]:
+    """Returns the cells of the table rows that start with a code span."""
     return [[cell.strip(" `") for cell in line.strip("|").split("|")]
-            for line in section.splitlines() if line.startswith("| `")]
+            for line in text.splitlines() if line.startswith("| `")]

@@ -1,4 +1,4 @@
-"""The shell examples of the README and the tutorial succeed and print what the pages quote."""
+"""The shell examples that use a local cluster succeed and print what the pages quote."""
 
 from __future__ import annotations
 
@@ -30,13 +30,30 @@ class Examples(cluster.ClusterTest):
                 self.assertEqual(status, "0", output)
                 self.assertIn(expected, output)
 
-    def test_tutorial(self) -> None:
+    def follow(self, text: str) -> None:
         directory = tempfile.mkdtemp(prefix="brusio-process-")
         self.addCleanup(shutil.rmtree, directory)
         self.addCleanup(cluster.run_program, cluster.BRUSIO, "cluster", "stop", "--dir", os.path.join(directory, "try"))
-        examples = doc_pages.shell_examples(doc_pages.read("docs/start/tutorial.md"))
-        self.assertGreater(len(examples), 15)
+        examples = doc_pages.shell_examples(text)
+        self.assertGreater(len(examples), 5)
         self.check(examples, directory)
+
+    def test_tutorial(self) -> None:
+        first = int(ports.redis_block())
+        text = doc_pages.read("docs/start/tutorial.md")
+        self.follow(re.sub(r"\b640(\d)\b", lambda found: str(first + int(found[1])), text))
+
+    def test_sharding(self) -> None:
+        self.follow(doc_pages.read("docs/operating/sharding.md"))
+
+    def test_sizing(self) -> None:
+        self.follow(doc_pages.read("docs/operating/sizing.md"))
+
+    def test_troubleshooting(self) -> None:
+        self.follow(doc_pages.read("docs/operating/troubleshooting.md"))
+
+    def test_recovery(self) -> None:
+        self.follow(doc_pages.read("docs/operating/recovery.md").partition("## A rehearsal")[2])
 
     def test_readme(self) -> None:
         """A cluster on free ports stands in for `make run`, which tools/smoke tests."""

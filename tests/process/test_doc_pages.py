@@ -22,8 +22,19 @@ class Links(unittest.TestCase):
                 if anchor:
                     self.assertIn(anchor, doc_pages.anchors(doc_pages.read(target)))
 
+    def test_every_page_that_code_or_packaging_names_exists(self) -> None:
+        files = [path for folder in ("src", "sim", "models", "packaging", "examples")
+                 for path in (doc_pages.ROOT / folder).rglob("*") if path.is_file()]
+        named = {found for path in files
+                 for found in re.findall(r"(?<![\w/])(docs/[\w/-]+\.md)#?([\w-]*)", path.read_text("latin-1"))}
+        self.assertGreater(len(named), 5)
+        for page, anchor in named:
+            with self.subTest(page):
+                self.assertIn(anchor, {"", *doc_pages.anchors(doc_pages.read(page))})
+
     def test_every_page_is_in_an_index(self) -> None:
-        indexed = {doc_pages.ROOT / link.partition("#")[0] for index in ("README.md", "ARCHITECTURE.md")
+        indexes = [page for page in doc_pages.all_pages() if page.name in ("README.md", "ARCHITECTURE.md")]
+        indexed = {(index.parent / link.partition("#")[0]).resolve() for index in indexes
                    for link in doc_pages.links(doc_pages.read(index))}
         self.assertEqual(set(doc_pages.all_pages()) - indexed, {doc_pages.ROOT / "README.md"})
 
@@ -49,7 +60,7 @@ class ClientLibraries(unittest.TestCase):
 
 class ErrorCodes(unittest.TestCase):
     def setUp(self) -> None:
-        self.rows = doc_pages.table_rows(doc_pages.read("docs/reference/limits.md"), "Error codes")
+        self.rows = doc_pages.table_rows(doc_pages.read("docs/reference/errors.md"))
         self.names = dict(re.findall(r'^ +X\((\w+), "(\w+)",', doc_pages.read("src/base/err.h"), re.M))
         self.assertIn("NOT_FOUND", self.names)
 

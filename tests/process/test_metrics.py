@@ -75,7 +75,7 @@ class Metrics(cluster.ClusterTest):
     def test_the_reference_lists_every_metric_with_its_type(self) -> None:
         text = self.cluster.client(1).ask("GET", "/metrics").body.decode()
         exported = re.findall(r"^# TYPE (\w+) (\w+)$", text, re.M)
-        documented = doc_pages.table_rows(doc_pages.read("docs/reference/limits.md"), "Metrics")
+        documented = doc_pages.table_rows(doc_pages.read("docs/reference/metrics.md"))
         self.assertEqual({name: kind for name, kind, _ in documented if name not in WITH_HTTPS}, dict(exported))
 
 

@@ -520,7 +520,7 @@ CLIENT TRACKINGINFO
 CLIENT GETREDIR
 """
 
-# What differs, and is in docs/redis/clients.md.
+# What differs, and is in docs/redis/differences.md.
 DIFFER = {"INCRBYFLOAT n 5.0e3", "SENTINEL MASTERS x"}
 
 

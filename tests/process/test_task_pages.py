@@ -12,7 +12,8 @@ class TaskPages(test_redis_follow.SourceTest):
     def test_migration(self) -> None:
         self.source.execute_command("ACL SETUSER mover on >secret +psync +replconf "
                                     "+info +select +@read +function|dump ~*")
-        page = task_pages.Page(self, "docs/redis/migration.md", self.cluster, self.url.replace("//", "//mover:secret@"))
+        page = task_pages.Page(self, "docs/redis/migration.md", self.cluster,
+                               self.url.replace("//", "//mover:secret@"))
         self.source.execute_command("CONFIG", "SET", "maxmemory", "200mb", "maxmemory-policy", "allkeys-lru")
         self.source.execute_command("FUNCTION", "LOAD", library("old"))
         self.source.pipeline().mset({"session": 1, "user": 2}).rpush("jobs", 1, 2).move("jobs", 2).execute()

@@ -1,6 +1,7 @@
 """A Celery producer or worker, for tests/long/test_redis_failover.py.
 
-The worker prints the time at which each finished task was sent. The options are those of docs/redis/client-libraries.md.
+The worker prints the time at which each finished task was sent.
+The options are those of docs/redis/client-libraries.md.
 
 usage: celery_app.py producer|worker sentinel|proxy TOKEN HOST:PORT...
 """
