@@ -100,7 +100,7 @@ class DatabasesTest(cluster.ClusterTest):
         path = os.path.join(source.scratch, "backup")
         source.succeed("backup", path)
         restored.succeed("restore", path)
-        self.assertRegex(restored.succeed("tokens", "list").output, r"\nshop .* orders-\*\n")
+        self.assertRegex(restored.succeed("tokens", "list").output, r"\nshop .* orders-\* +-\n")
         for database in (12, number, 10):
             with connect(restored, 1, database, token) as client:
                 self.assertEqual(client.eval("return redis.call('get', KEYS[1])", 1, "database"), b"%d" % database)

@@ -120,7 +120,7 @@ class ScriptsTest(cluster.ClusterTest):
         for refused in (lambda: reader.eval(INCREMENT, 1, "shop:stock", 1), shop.script_flush,
                         lambda: shop.eval("return redis.call('get', 'other')", 0)):
             self.assertRaises(redis.exceptions.NoPermissionError, refused)
-        self.assertRegex(self.cluster.succeed("tokens", "list").output, r"\nshop +write .* yes +-\n")
+        self.assertRegex(self.cluster.succeed("tokens", "list").output, r"\nshop +write .* yes +- +-\n")
 
     def test_a_script_publishes_only_if_it_commits(self) -> None:
         with self.connect(3).pubsub(ignore_subscribe_messages=True) as subscriber:
