@@ -31,8 +31,9 @@ void inbox_init(struct inbox *inbox)
 
 static void forget_oldest(struct inbox *inbox)
 {
-    struct seen_record *oldest =
-        LIST_ITEM(list_take_first(&inbox->seen_by_age), struct seen_record, by_age);
+    struct list *link = list_take_first(&inbox->seen_by_age);
+    CHECK(link != NULL);
+    struct seen_record *oldest = LIST_ITEM(link, struct seen_record, by_age);
     table_remove(&inbox->seen, &oldest->node);
     free(oldest);
 }
