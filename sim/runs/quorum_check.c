@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/check.h"
 #include "sim/faults/fault_parts.h"
 
 enum { STEP_US = 250 * 1000, STEPS_MAX = 240, QUIET_STEPS = 12, KEYS = 16, TTL_MS = 1000 };
@@ -60,6 +61,7 @@ static void choose_faulty(struct quorum_check *check, const struct faults *fault
     unsigned count = check->cluster->node_count;
     unsigned first = (unsigned)rng_below(&check->rng, count);
     check->faulty = 0;
+    CHECK(count > 0);
     for (unsigned step = 0; step < 2 * count; step++) {
         unsigned i = (first + step) % count;
         uint32_t before = check->faulty;
