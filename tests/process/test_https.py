@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import http.server
 import os
 import re
 import signal
 import socket
 import ssl
 import subprocess
+import threading
 import unittest
 import urllib.request
 
@@ -52,8 +54,8 @@ class Https(unittest.TestCase):
         self.nodes.spawn(1)
         cluster.wait_for("it answers over HTTPS", self.answers)
 
-    def run_brusio(self, *words: str, authorities: str) -> cluster.Command:
-        return cluster.run_program(cluster.BRUSIO, *words, environment={
+    def run_brusio(self, *words: str, authorities: str, text: str = "") -> cluster.Command:
+        return cluster.run_program(cluster.BRUSIO, *words, standard_input=text.encode(), environment={
             **os.environ, "BRUSIO_ENDPOINT": self.address(), "BRUSIO_TOKEN": self.nodes.token,
             "BRUSIO_CA_FILE": authorities})
 
@@ -66,6 +68,34 @@ class Https(unittest.TestCase):
         self.assertEqual(self.run_brusio("put", "key", "--file", path, authorities=self.certificate).status, 0)
         self.assertEqual(self.run_brusio("get", "key", authorities=self.certificate).output, value)
         self.assertEqual(self.run_brusio("get", "key", authorities="").status, 5)
+
+    def test_successive_writes_share_a_connection_and_are_never_resent(self) -> None:
+        """The server answers one write on each connection, and closes it during the next."""
+        writes, dropped = [], []
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version, has_answered = "HTTP/1.1", False
+
+            def do_PUT(self) -> None:
+                writes.append(self.path)
+                self.rfile.read(int(self.headers["Content-Length"]))
+                if self.has_answered:
+                    dropped.append(self.path)
+                else:
+                    self.wfile.write(b'HTTP/1.1 201 Created\r\nETag: "1"\r\nContent-Length: 2\r\n\r\n{}')
+                self.close_connection, self.has_answered = self.has_answered, True
+
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.certificate, self.key)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", self.nodes.http_port(1)), Handler)
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        keys = [f"key{number}" for number in range(6)]
+        ran = self.run_brusio("menu", authorities=self.certificate, text="".join(f"2\n{key}\nv\n" for key in keys))
+        self.assertEqual([path.rpartition("/")[2] for path in writes], keys, ran)
+        self.assertTrue(dropped)
 
     def test_a_new_certificate_counts_after_a_reload(self) -> None:
         self.start()

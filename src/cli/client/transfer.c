@@ -14,6 +14,7 @@
 enum {
     CONNECT_TIMEOUT_MS = 3000,
     HEADER_BYTES_MAX = SECRET_BYTES_MAX + EVENT_ID_BYTES_MAX,
+    REUSE_IDLE_S_MAX = 1,
     SILENCE_MS = 500,
     SILENCE_MS_MAX = 16000,
     STREAM_SILENCE_MS_MAX = 45000, // nodes send a heartbeat every 15 s
@@ -25,6 +26,7 @@ struct exchange {
     CURL *curl;
     const struct request *request;
     struct answer *answer;
+    bool has_begun_write;
 };
 
 static size_t take_body(char *bytes, size_t size, size_t count, void *context)
@@ -160,11 +162,30 @@ static void set_options(CURL *curl, const struct request *request, long timeout_
                      timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, is_stream(request) ? 0L : timeout_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, request->take != NULL ? 1L : 0L);
-    // Writes use a fresh connection. If a reused connection turns out to be closed, libcurl resends
-    // the request, which could apply a write twice.
-    curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, request->method == METHOD_GET ? 0L : 1L);
     set_body(curl, request);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method_names[request->method]);
+}
+
+// If a reused connection closes, libcurl resends the request, which could apply a write twice.
+static int allow_first_attempt(void *context, char *peer, char *own, int peer_port, int own_port)
+{
+    struct exchange *exchange = context;
+    (void)peer, (void)own, (void)peer_port, (void)own_port;
+    if (exchange->has_begun_write)
+        return CURL_PREREQFUNC_ABORT;
+    exchange->has_begun_write = true;
+    return CURL_PREREQFUNC_OK;
+}
+
+// A write prefers a new connection, because a failure to connect proves that it has had no effect.
+// A TLS connection costs libcurl tens of milliseconds, so writes in quick succession share one.
+static void set_write_options(struct exchange *exchange, const char *url)
+{
+    bool has_tls = strncasecmp(url, "https:", strlen("https:")) == 0;
+    curl_easy_setopt(exchange->curl, CURLOPT_FRESH_CONNECT, has_tls ? 0L : 1L);
+    curl_easy_setopt(exchange->curl, CURLOPT_MAXAGE_CONN, (long)REUSE_IDLE_S_MAX);
+    curl_easy_setopt(exchange->curl, CURLOPT_PREREQFUNCTION, allow_first_attempt);
+    curl_easy_setopt(exchange->curl, CURLOPT_PREREQDATA, exchange);
 }
 
 static curl_off_t transferred(CURL *curl)
@@ -215,15 +236,16 @@ static bool nothing_sent(CURL *curl, CURLcode code)
            code == CURLE_COULDNT_RESOLVE_HOST;
 }
 
-static enum transfer_end end_of(CURL *curl, CURLcode code, const struct answer *answer)
+static enum transfer_end end_of(const struct exchange *exchange, CURLcode code)
 {
     if (code == CURLE_OK)
         return TRANSFER_ANSWERED;
     if (code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL)
         return TRANSFER_NO_ADDRESS;
-    if (answer->body.overflown)
+    if (exchange->answer->body.overflown)
         return TRANSFER_TOO_LARGE;
-    return nothing_sent(curl, code) ? TRANSFER_UNSENT : TRANSFER_UNANSWERED;
+    bool is_unsent = !exchange->has_begun_write && nothing_sent(exchange->curl, code);
+    return is_unsent ? TRANSFER_UNSENT : TRANSFER_UNANSWERED;
 }
 
 enum transfer_end transfer_run(struct transfer *transfer, const struct target *target, size_t at,
@@ -243,6 +265,8 @@ enum transfer_end transfer_run(struct transfer *transfer, const struct target *t
     answer->conflicts = 0;
     struct curl_slist *headers = make_headers(target, request);
     set_options(curl, request, transfer->timeout_ms);
+    if (request->method != METHOD_GET)
+        set_write_options(&exchange, url);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
@@ -251,8 +275,10 @@ enum transfer_end transfer_run(struct transfer *transfer, const struct target *t
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, answer);
     CHECK(curl_multi_add_handle(transfer->multi, curl) == CURLM_OK);
     CURLcode code = perform(transfer, curl, request);
+    if (code == CURLE_ABORTED_BY_CALLBACK && !interrupt_seen() && request->upload == NULL)
+        code = CURLE_GOT_NOTHING; // the reason for the attempt that was not allowed
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
-    enum transfer_end end = end_of(curl, code, answer);
+    enum transfer_end end = end_of(&exchange, code);
     transfer->reason = curl_easy_strerror(code);
     transfer->timed_out = code == CURLE_OPERATION_TIMEDOUT;
     curl_multi_remove_handle(transfer->multi, curl);
