@@ -143,6 +143,7 @@ enum err client_send(struct client *client, const struct request *request, struc
                                   request->take != NULL ? FEED_PATIENCE_MS : READ_PATIENCE_MS};
     struct transfer transfer = {.multi = client->multi,
                                 .timeout_ms = client->timeout_ms,
+                                .is_worker = client->is_worker,
                                 .keep_waiting = !changes && count > 1 ? reads_on : NULL,
                                 .context = &reading};
     enum err e = ERR_OK;

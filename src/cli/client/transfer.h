@@ -18,6 +18,7 @@ enum transfer_end {
 struct transfer {
     void *multi; // borrowed; libcurl's connection pool
     long timeout_ms;
+    bool is_worker; // see struct client
     // Called at growing intervals while no data arrives. Returning false aborts the transfer. May
     // be NULL.
     bool (*keep_waiting)(void *context);
