@@ -71,10 +71,14 @@ class Https(unittest.TestCase):
 
     def test_successive_writes_share_a_connection_and_are_never_resent(self) -> None:
         """The server answers one write on each connection, and closes it during the next."""
-        writes, dropped = [], []
+        writes, dropped, connections = [], [], set()
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version, has_answered = "HTTP/1.1", False
+
+            def do_GET(self) -> None:
+                connections.add(self.client_address)
+                self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 
             def do_PUT(self) -> None:
                 writes.append(self.path)
@@ -96,6 +100,7 @@ class Https(unittest.TestCase):
         ran = self.run_brusio("menu", authorities=self.certificate, text="".join(f"2\n{key}\nv\n" for key in keys))
         self.assertEqual([path.rpartition("/")[2] for path in writes], keys, ran)
         self.assertTrue(dropped)
+        self.assertLess(len(connections), len(keys), "the probes share the connections too")
 
     def test_a_new_certificate_counts_after_a_reload(self) -> None:
         self.start()

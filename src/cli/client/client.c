@@ -53,8 +53,10 @@ void answer_release(struct answer *answer)
 // Moves on to an endpoint that answers, the present one if it does.
 static enum err find_answering(struct client *client, struct errmsg *detail)
 {
-    return probe_endpoints(&client->target, client->current, CHANGE_PATIENCE_MS, client->timeout_ms,
-                           &client->current, detail);
+    void *multi =
+        transfer_has_tls(client->target.endpoints[client->current]) ? client->multi : NULL;
+    return probe_endpoints(multi, &client->target, client->current, CHANGE_PATIENCE_MS,
+                           client->timeout_ms, &client->current, detail);
 }
 
 struct reading {
@@ -68,7 +70,7 @@ static bool reads_on(void *context)
     const struct reading *reading = context;
     struct client *client = reading->client;
     size_t asked = client->current;
-    return probe_endpoints(&client->target, asked, reading->patience_ms,
+    return probe_endpoints(NULL, &client->target, asked, reading->patience_ms,
                            (long)reading->patience_ms + LOOK_MS, &client->current,
                            NULL) != ERR_OK ||
            client->current == asked;
@@ -143,7 +145,6 @@ enum err client_send(struct client *client, const struct request *request, struc
                                   request->take != NULL ? FEED_PATIENCE_MS : READ_PATIENCE_MS};
     struct transfer transfer = {.multi = client->multi,
                                 .timeout_ms = client->timeout_ms,
-                                .is_worker = client->is_worker,
                                 .keep_waiting = !changes && count > 1 ? reads_on : NULL,
                                 .context = &reading};
     enum err e = ERR_OK;

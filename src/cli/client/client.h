@@ -85,7 +85,6 @@ struct client {
     struct target target;
     size_t current; // the endpoint to ask first
     long timeout_ms;
-    bool is_worker; // of a pool, whose workers take turns
 };
 
 // Copies `target`, which has at least one endpoint. ERR_IO when libcurl cannot start.

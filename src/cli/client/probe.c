@@ -7,7 +7,8 @@
 #include <curl/curl.h>
 #include <stdio.h>
 
-enum { STEP_MS = 250 };
+// The workers of a restore take turns, so each can be idle for seconds.
+enum { STEP_MS = 250, IDLE_S_MAX = 20 };
 
 struct probe {
     CURLM *multi;
@@ -42,6 +43,7 @@ static void ask_next(struct probe *probe, long timeout_ms)
     curl_easy_setopt(curl, CURLOPT_URL, url);
     transfer_set_transport(curl);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_S_MAX);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, drop);
     CHECK(curl_multi_add_handle(probe->multi, curl) == CURLM_OK);
     probe->handles[probe->asked++] = curl;
@@ -107,16 +109,19 @@ static enum err run(struct probe *probe, uint64_t patience_ms, long timeout_ms, 
     }
 }
 
-enum err probe_endpoints(const struct target *target, size_t first, uint64_t patience_ms,
-                         long timeout_ms, size_t *found, struct errmsg *detail)
+enum err probe_endpoints(void *multi, const struct target *target, size_t first,
+                         uint64_t patience_ms, long timeout_ms, size_t *found,
+                         struct errmsg *detail)
 {
-    struct probe probe = {.multi = curl_multi_init(), .target = target, .first = first};
+    struct probe probe = {
+        .multi = multi != NULL ? multi : curl_multi_init(), .target = target, .first = first};
     CHECK(probe.multi != NULL);
     enum err e = run(&probe, patience_ms, timeout_ms, found, detail);
     for (size_t i = 0; i < probe.asked; i++) {
         curl_multi_remove_handle(probe.multi, probe.handles[i]);
         curl_easy_cleanup(probe.handles[i]);
     }
-    curl_multi_cleanup(probe.multi);
+    if (multi == NULL)
+        curl_multi_cleanup(probe.multi);
     return e;
 }

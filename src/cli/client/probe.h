@@ -10,8 +10,9 @@
 
 // Starts with endpoint `first`, and sets `found` to the index of the first endpoint that replies.
 // Returns ERR_NETWORK if no endpoint replies within `timeout_ms`, ERR_RETRY after an interrupt, or
-// ERR_INVALID for a malformed address.
-WARN_UNUSED enum err probe_endpoints(const struct target *target, size_t first,
+// ERR_INVALID for a malformed address. `multi` is a borrowed libcurl pool without running
+// transfers, whose connections the probe shares, or NULL.
+WARN_UNUSED enum err probe_endpoints(void *multi, const struct target *target, size_t first,
                                      uint64_t patience_ms, long timeout_ms, size_t *found,
                                      struct errmsg *detail);
 

@@ -14,8 +14,7 @@
 enum {
     CONNECT_TIMEOUT_MS = 3000,
     HEADER_BYTES_MAX = SECRET_BYTES_MAX + EVENT_ID_BYTES_MAX,
-    IDLE_S_MAX = 1,
-    WORKER_IDLE_S_MAX = 20, // a worker may wait while all others connect, one after another
+    REUSE_IDLE_S_MAX = 1,
     SILENCE_MS = 500,
     SILENCE_MS_MAX = 16000,
     STREAM_SILENCE_MS_MAX = 45000, // nodes send a heartbeat every 15 s
@@ -136,6 +135,11 @@ static void set_body(CURL *curl, const struct request *request)
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, bytes);
 }
 
+bool transfer_has_tls(const char *url)
+{
+    return strncasecmp(url, "https:", strlen("https:")) == 0;
+}
+
 void transfer_allow_only_http(void *curl)
 {
 #if CURL_AT_LEAST_VERSION(7, 85, 0)
@@ -179,12 +183,11 @@ static int allow_first_attempt(void *context, char *peer, char *own, int peer_po
 }
 
 // A write prefers a new connection, because a failure to connect proves that it has had no effect.
-// A TLS connection costs libcurl tens of milliseconds, so writes in quick succession share one.
-static void set_write_options(struct exchange *exchange, const char *url, long idle_s_max)
+// With TLS, it takes the connection on which the probe has just had its reply.
+static void set_write_options(struct exchange *exchange, const char *url)
 {
-    bool has_tls = strncasecmp(url, "https:", strlen("https:")) == 0;
-    curl_easy_setopt(exchange->curl, CURLOPT_FRESH_CONNECT, has_tls ? 0L : 1L);
-    curl_easy_setopt(exchange->curl, CURLOPT_MAXAGE_CONN, idle_s_max);
+    curl_easy_setopt(exchange->curl, CURLOPT_FRESH_CONNECT, transfer_has_tls(url) ? 0L : 1L);
+    curl_easy_setopt(exchange->curl, CURLOPT_MAXAGE_CONN, (long)REUSE_IDLE_S_MAX);
     curl_easy_setopt(exchange->curl, CURLOPT_PREREQFUNCTION, allow_first_attempt);
     curl_easy_setopt(exchange->curl, CURLOPT_PREREQDATA, exchange);
 }
@@ -267,7 +270,7 @@ enum transfer_end transfer_run(struct transfer *transfer, const struct target *t
     struct curl_slist *headers = make_headers(target, request);
     set_options(curl, request, transfer->timeout_ms);
     if (request->method != METHOD_GET)
-        set_write_options(&exchange, url, transfer->is_worker ? WORKER_IDLE_S_MAX : IDLE_S_MAX);
+        set_write_options(&exchange, url);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);

@@ -18,7 +18,6 @@ enum transfer_end {
 struct transfer {
     void *multi; // borrowed; libcurl's connection pool
     long timeout_ms;
-    bool is_worker; // see struct client
     // Called at growing intervals while no data arrives. Returning false aborts the transfer. May
     // be NULL.
     bool (*keep_waiting)(void *context);
@@ -27,6 +26,9 @@ struct transfer {
     const char *reason; // libcurl's error text; a static string
     bool timed_out;
 };
+
+// A TLS connection costs libcurl tens of milliseconds, so it is worth reusing.
+bool transfer_has_tls(const char *url);
 
 // Restricts a libcurl easy handle to HTTP and HTTPS, also after a redirect.
 void transfer_allow_only_http(void *curl);

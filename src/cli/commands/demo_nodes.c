@@ -89,8 +89,8 @@ uint64_t demo_nodes_gone(const struct demo_nodes *nodes)
 {
     size_t found;
     for (size_t i = 0; i < nodes->count; i++) {
-        if (probe_endpoints(&nodes->clients[i].target, 0, 0, IDENTIFY_TIMEOUT_MS, &found, NULL) !=
-            ERR_OK)
+        if (probe_endpoints(NULL, &nodes->clients[i].target, 0, 0, IDENTIFY_TIMEOUT_MS, &found,
+                            NULL) != ERR_OK)
             return nodes->ids[i];
     }
     return 0;

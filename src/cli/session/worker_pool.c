@@ -131,7 +131,6 @@ static enum err add_client(struct worker_pool *pool, const struct session *sessi
     if (error != ERR_OK)
         return error;
     client->current = pool->client_count % session->client.target.endpoint_count;
-    client->is_worker = true;
     struct worker *worker = memory_new(sizeof *worker);
     *worker = (struct worker){.pool = pool, .client = client};
     pthread_attr_t attributes;
