@@ -86,7 +86,7 @@ static bool inspect_operation(void *context, const struct operation *operation,
         return true;
     struct finality_write *write = find_write(inspection->oracle, id.version);
     if (write == NULL)
-        inspection->violation = "a write that nobody made was decided";
+        inspection->violation = "a write that no peer made was decided";
     else if (is_outcome)
         inspection->violation =
             check_outcome(inspection->oracle, write, (enum outcome)operation->value.bytes[0]);

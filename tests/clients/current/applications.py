@@ -95,7 +95,7 @@ class Applications:
             raise AssertionError(f"{''.join(self.log.copy())}{error}; waiting for {last_errors}") from None
 
     def await_progress(self, except_mode=None, seconds=RECOVERY_SECONDS):
-        """Waits for several successes of each workload, because the first may have been under way."""
+        """Waits for several successes of each workload, because the first may have begun earlier."""
         goals = {name: len(done) + 3 for name, done in self.successes.items() if name.split("/")[1] != except_mode}
         self.wait_until_none(lambda: [name for name in goals if len(self.successes[name]) < goals[name]], seconds)
 

@@ -170,7 +170,7 @@ static void store_original(void *context, const struct node_parts *parts)
         replica_heat(gossip, notes, original->operation.dot);
 }
 
-// Stores the lost operation itself if it can be rebuilt, and otherwise writes the note anew. The
+// Stores the lost operation itself if it can be rebuilt, and otherwise writes a new note. The
 // first does not wait for the disk: the client notices a second loss as it did the first.
 static void write_again(struct exchange *exchange, uint64_t space, const struct current *current)
 {
