@@ -279,8 +279,8 @@ enum err client_ask(struct client *client, const struct request *request, struct
         // A node that was held up took nothing of what it was asked before, and takes it now.
         // A node that is short of memory drops large replies, such as the pages of a backup.
         bool may_repeat = e == ERR_RETRY || (e == ERR_BUSY && request->method == METHOD_GET);
-        if (!may_repeat || answer->status != 503 || request->upload != NULL ||
-            interrupt_seen() || interrupt_now_ms() + RETRY_PAUSE_MS >= until_ms)
+        if (!may_repeat || answer->status != 503 || request->upload != NULL || interrupt_seen() ||
+            interrupt_now_ms() + RETRY_PAUSE_MS >= until_ms)
             return e;
         interrupt_sleep(RETRY_PAUSE_MS);
     }
