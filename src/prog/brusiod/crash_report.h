@@ -13,7 +13,7 @@
 // Call it before a store opens, so that page_guard.h sees the signals first.
 void crash_report_install(void);
 
-// Borrows the host whose last command is reported, and the notifier that is told which write was
+// Borrows the host whose last command is reported, and the notifier that reports which write was
 // running (rule 91). Pass NULL for the host before it is freed.
 void crash_report_set_host(const struct host *host, const struct exit_notifier *notifier);
 
