@@ -22,6 +22,7 @@ void agreement_init(struct agreement *agreement, const struct identity *identity
     lease_init(&agreement->lease);
     agreement->lease.now_us = now_us;
     grants_init(&agreement->grants, &agreement->map, now_us);
+    contacts_init(&agreement->contacts, &agreement->map, now_us);
     buf_init(&agreement->accepted_map, CLUSTER_MAP_BYTES_MAX);
     buf_init(&agreement->copy_ages, CLUSTER_MAP_BYTES_MAX);
     buf_init(&agreement->value, CLUSTER_MAP_BYTES_MAX);
@@ -87,8 +88,10 @@ void agreement_release_epoch(struct agreement *agreement, struct effects *effect
 static void on_lease_want(struct agreement *agreement, struct effects *effects,
                           const struct map_node *from, const struct message *message)
 {
-    if (!agreement_is_voter(agreement) || message->from_incarnation != from->incarnation ||
-        !grants_ask(&agreement->grants, from->id, effects->now_us, agreement->map.lease_ms))
+    if (!agreement_is_voter(agreement) || message->from_incarnation != from->incarnation)
+        return;
+    contacts_on_sign(&agreement->contacts, from->id, CONTACT_LEASE_REQUEST, effects->now_us);
+    if (!grants_ask(&agreement->grants, from->id, effects->now_us, agreement->map.lease_ms))
         return;
     struct message lease = {.kind = MESSAGE_LEASE,
                             .lease = {.sent_us = message->lease_want.sent_us}};

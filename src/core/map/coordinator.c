@@ -14,10 +14,8 @@
 enum {
     TRY_AGAIN_US = 5 * 1000,
     LOOK_AGAIN_US = 500 * 1000, // for what could not be fulfilled, and is wished again
-    HEARD_AGE_MAX_US = 700 * 1000,
     SURE_AFTER_US = 300 * 1000, // longer than a member is silent
     REPORT_AGE_MAX_US = 1000 * 1000,
-    BACK_AGE_MAX_US = 450 * 1000,      // who asked for a lease this recently is back
     SPLIT_WAIT_US = 2000 * 1000,       // long enough for a silent member to be marked as down
     STAND_IN_US = 400 * 1000,          // each voter waits this much longer than the one before it
     HOLD_US = 500 * 1000,              // down for this long after a second fall, then doubling
@@ -102,7 +100,7 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
     wants_clear(&coordinator->wants);
     coordinator->wants_hash = 0;
     prefixes_on_map(&coordinator->prefixes, map);
-    health_on_map(&coordinator->health, map, now_us);
+    health_on_map(&coordinator->health, map);
     if (is_exclusion(&coordinator->due))
         coordinator->due.down = 0; // it was chosen for the previous map
     coordinator->look = true;
@@ -120,10 +118,8 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
     }
 }
 
-void coordinator_on_heard(struct coordinator *coordinator, node_id member, uint64_t now_us)
+void coordinator_on_heard(struct coordinator *coordinator, node_id member)
 {
-    coordinator->heard_us[member] = now_us;
-    health_on_heard(&coordinator->health, member, now_us);
     coordinator->look |= node_set_has(coordinator->spared, member);
 }
 
@@ -140,7 +136,6 @@ void coordinator_on_restarted(struct coordinator *coordinator, node_id member, u
 // A crash says nothing about the member's links, so it does not prolong the delay of note_fall.
 void coordinator_on_exited(struct coordinator *coordinator, node_id member)
 {
-    coordinator->heard_us[member] = 0;
     coordinator->falls[member] = 0;
 }
 
@@ -178,13 +173,11 @@ static node_set out_of_hearing(struct coordinator *coordinator, struct agreement
     node_set others = cluster_map_members(&agreement->map) & ~node_bit(agreement_self(agreement));
     node_set missed = agreement_take_missed(agreement);
     uint64_t sure_us = sure_from_us(coordinator, &agreement->map, now_us);
-    uint64_t heard_age_max_us = cluster_map_paced_us(&agreement->map, HEARD_AGE_MAX_US);
-    node_set spared = 0;
+    for (node_id id = node_set_first(missed); id != NODE_NONE; id = node_set_after(missed, id))
+        contacts_doubt(&agreement->contacts, id);
+    node_set spared = agreement_silent(agreement, SILENCE_UNRESPONSIVE, now_us);
     for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id)) {
-        uint64_t heard_us = coordinator->heard_us[id];
-        if (node_set_has(missed, id))
-            coordinator->heard_us[id] = heard_us = 0;
-        if (heard_us == 0 || now_us >= heard_us + heard_age_max_us || heard_us < sure_us ||
+        if (agreement->contacts.of[id].heard_us < sure_us ||
             coordinator->seen[id].heard_incarnation > coordinator->seen[id].incarnation)
             spared |= node_bit(id);
     }
@@ -278,7 +271,7 @@ static node_set lapsed_at(const struct coordinator *coordinator, const struct ag
 {
     uint64_t reported_us = coordinator->reported_us[voter];
     if (voter == agreement_self(agreement))
-        return grants_lapsed(&agreement->grants, &agreement->map, now_us);
+        return agreement_lapsed(agreement, now_us);
     uint64_t age_max_us = cluster_map_paced_us(&agreement->map, REPORT_AGE_MAX_US);
     bool fresh = reported_us != 0 && now_us < reported_us + age_max_us;
     return fresh ? coordinator->lapsed[voter] : 0;
@@ -304,9 +297,8 @@ static node_set lapsed_at_most(const struct coordinator *coordinator,
 static bool is_back(const struct coordinator *coordinator, const struct agreement *agreement,
                     node_id id, uint64_t now_us)
 {
-    uint64_t asked_us = agreement->grants.heard_us[id];
-    uint64_t age_max_us = cluster_map_paced_us(&agreement->map, BACK_AGE_MAX_US);
-    return asked_us != 0 && now_us < asked_us + age_max_us &&
+    return now_us <= contacts_deadline_us(&agreement->contacts, &agreement->map, id,
+                                          SILENCE_NOT_ASKING) &&
            now_us >= coordinator->held_until_us[id];
 }
 
@@ -344,8 +336,9 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
             fate.repair |= bit;
     }
     if (fate.down == 0) {
-        struct exclusion exclusion = exclusion_next(&coordinator->health, &agreement->map,
-                                                    agreement_self(agreement), now_us);
+        struct exclusion exclusion =
+            exclusion_next(&coordinator->health, &agreement->contacts, &agreement->map,
+                           agreement_self(agreement), now_us);
         add_down(&fate, node_bit(exclusion.node), exclusion.reason);
     }
     return fate;
@@ -393,7 +386,7 @@ static unsigned voters_before(const struct agreement *agreement, uint64_t now_us
 {
     const struct cluster_map *map = &agreement->map;
     node_id self = agreement_self(agreement);
-    node_set away = grants_lapsed(&agreement->grants, map, now_us) & ~node_bit(self);
+    node_set away = agreement_lapsed(agreement, now_us) & ~node_bit(self);
     away |= cluster_map_in_state(map, NODE_DOWN);
     node_set ahead = node_set_has(away, self) ? ~node_bit(self) : node_bit(self) - 1;
     return node_set_count(map->voters & ~away & ahead);

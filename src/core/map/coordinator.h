@@ -27,17 +27,16 @@ struct member_seen {
 };
 
 struct coordinator {
-    struct wants wants;               // gathered in this epoch
-    uint64_t wants_hash;              // of their bytes
-    bool look;                        // something is new: look for a next map
-    bool told_again;                  // nothing is, but somebody still wishes
-    uint64_t looked_us;               // the last time
-    uint64_t map_us;                  // when this node learned the current map
-    uint64_t burst_maps;              // how many maps in a row have followed each other closely
-    uint64_t heard_us[NODES_MAX + 1]; // when each member was last heard
-    node_set spared;                  // who was not heard, or is restarted, at the last look
-    uint64_t proven_us;               // when the next member may begin to vote; 0: none waits
-    uint64_t split_us;                // when a postponed split stops waiting; 0 if none has waited
+    struct wants wants;  // gathered in this epoch
+    uint64_t wants_hash; // of their bytes
+    bool look;           // something is new: look for a next map
+    bool told_again;     // nothing is, but somebody still wishes
+    uint64_t looked_us;  // the last time
+    uint64_t map_us;     // when this node learned the current map
+    uint64_t burst_maps; // how many maps in a row have followed each other closely
+    node_set spared;     // who was not heard, or is restarted, at the last look
+    uint64_t proven_us;  // when the next member may begin to vote; 0: none waits
+    uint64_t split_us;   // when a postponed split stops waiting; 0 if none has waited
 
     struct member_seen seen[NODES_MAX + 1]; // what the newest map says of each
     node_set lapsed[NODES_MAX + 1];         // by voter: whom it reported
@@ -64,7 +63,7 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
                         uint64_t now_us);
 
 // A message of this member came, from the process that the map names.
-void coordinator_on_heard(struct coordinator *coordinator, node_id member, uint64_t now_us);
+void coordinator_on_heard(struct coordinator *coordinator, node_id member);
 
 // One came from a later process of this member: what the map says of the member holds no more, as
 // if it was out of hearing, until a map names that process.

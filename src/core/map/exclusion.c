@@ -98,13 +98,13 @@ static node_id choose_for_links(const struct health *health, const struct cluste
 // Returns whether `self` has seen for itself that a member which `id` cannot reach is running. The
 // reports do not prove that: a paused node does not report a crash, and it counts the messages that
 // it reads after the pause as new. The crash then looks like a broken link to the third node.
-static bool is_link_confirmed(const struct health *health, const struct cluster_map *map,
-                              node_id self, node_id id)
+static bool is_link_confirmed(const struct health *health, const struct contacts *contacts,
+                              const struct cluster_map *map, node_id self, node_id id)
 {
     uint64_t since_us = health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) / 2;
     node_set ends = conflicts_of(health, map, id);
     for (node_id end = node_set_first(ends); end != NODE_NONE; end = node_set_after(ends, end))
-        if (end == self || health->members[end].heard_us >= since_us)
+        if (end == self || contacts->of[end].heard_us >= since_us)
             return true;
     return false;
 }
@@ -284,8 +284,8 @@ static bool is_held_for_slow_links(const struct health *health, const struct clu
 
 // --- combining the link and disk checks
 
-struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
-                                node_id self, uint64_t now_us)
+struct exclusion exclusion_next(const struct health *health, const struct contacts *contacts,
+                                const struct cluster_map *map, node_id self, uint64_t now_us)
 {
     if (!RULE(EXCLUSION) ||
         now_us < health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) ||
@@ -293,7 +293,7 @@ struct exclusion exclusion_next(const struct health *health, const struct cluste
         return (struct exclusion){.node = NODE_NONE};
     node_id id = choose_for_links(health, map);
     if (id != NODE_NONE &&
-        (!reaches_quorum(health, map, id) || is_link_confirmed(health, map, self, id)))
+        (!reaches_quorum(health, map, id) || is_link_confirmed(health, contacts, map, self, id)))
         return (struct exclusion){.node = id, .reason = DOWN_BROKEN_LINK};
     id = choose_for_disk(health, map);
     if (id != NODE_NONE)

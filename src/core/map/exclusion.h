@@ -7,6 +7,7 @@
 #ifndef BRUSIO_CORE_MAP_EXCLUSION_H
 #define BRUSIO_CORE_MAP_EXCLUSION_H
 
+#include "core/map/contacts.h"
 #include "core/map/health.h"
 
 struct exclusion {
@@ -18,8 +19,8 @@ struct exclusion {
 // excluded one at a time, because one exclusion can make the next unnecessary. `self` is the
 // calling voter. If it cannot reach a quorum, it cannot change the cluster map and excludes no
 // member.
-struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
-                                node_id self, uint64_t now_us);
+struct exclusion exclusion_next(const struct health *health, const struct contacts *contacts,
+                                const struct cluster_map *map, node_id self, uint64_t now_us);
 
 // Returns whether `node`, which is marked as down, must stay down because of its links or its
 // disk, although it is running.

@@ -10,9 +10,6 @@ static uint64_t lease_us(uint32_t lease_ms)
 void grants_init(struct grants *grants, const struct cluster_map *map, uint64_t now_us)
 {
     memset(grants, 0, sizeof *grants);
-    for (unsigned i = 0; i < map->node_count; i++)
-        if (map->nodes[i].state != NODE_DOWN)
-            grants->heard_us[map->nodes[i].id] = now_us;
     if (RULE(RESTART_WAIT))
         grants_to_everybody(grants, now_us, map->lease_ms);
 }
@@ -25,20 +22,12 @@ void grants_to_everybody(struct grants *grants, uint64_t now_us, uint32_t lease_
 
 bool grants_ask(struct grants *grants, node_id id, uint64_t now_us, uint32_t lease_ms)
 {
-    grants->heard_us[id] = now_us;
     if (RULE(WITHHOLD) && (grants->none || node_set_has(grants->withheld, id)))
         return false;
     if (now_us < grants->refused_until_us[id] || node_set_has(grants->exited, id))
         return false;
     grants->until_us[id] = now_us + lease_us(lease_ms);
     return true;
-}
-
-void grants_forgive(struct grants *grants, uint64_t since_us, uint64_t now_us)
-{
-    for (unsigned id = 0; id <= NODES_MAX; id++)
-        if (grants->heard_us[id] != 0)
-            grants->heard_us[id] += now_us - since_us;
 }
 
 bool grants_ran_out(const struct grants *grants, node_id id, uint64_t now_us)
@@ -60,7 +49,7 @@ node_set grants_still_running(struct grants *grants, node_set nodes, uint64_t no
 }
 
 void grants_on_map(struct grants *grants, const struct cluster_map *before,
-                   const struct cluster_map *after, uint64_t now_us)
+                   const struct cluster_map *after)
 {
     for (unsigned i = 0; i < after->node_count; i++) {
         const struct map_node *node = &after->nodes[i];
@@ -70,38 +59,35 @@ void grants_on_map(struct grants *grants, const struct cluster_map *before,
         grants->refused_until_us[node->id] = 0;
         if (!same || node->state == NODE_DOWN)
             grants->exited &= ~node_bit(node->id);
-        if (!same || (known->state == NODE_DOWN && node->state != NODE_DOWN))
-            grants->heard_us[node->id] = now_us;
-        else if (known->state != NODE_DOWN && node->state == NODE_DOWN)
-            grants->heard_us[node->id] = 0;
     }
 }
 
-static uint64_t lapse_us(const struct grants *grants, const struct cluster_map *map, node_id id)
+static uint64_t lapse_us(const struct grants *grants, const struct contacts *contacts,
+                         const struct cluster_map *map, node_id id)
 {
     if (node_set_has(grants->exited, id))
         return 0;
-    uint64_t heard_us = grants->heard_us[id];
     uint64_t until_us = grants->until_us[id];
-    uint64_t silent_us = heard_us == 0 ? 0 : heard_us + lease_us(map->lease_ms);
+    uint64_t silent_us = contacts_deadline_us(contacts, map, id, SILENCE_LAPSED);
     return silent_us > until_us ? silent_us : until_us;
 }
 
-node_set grants_lapsed(const struct grants *grants, const struct cluster_map *map, uint64_t now_us)
+node_set grants_lapsed(const struct grants *grants, const struct contacts *contacts,
+                       const struct cluster_map *map, uint64_t now_us)
 {
     node_set lapsed = 0;
     for (unsigned i = 0; i < map->node_count; i++)
-        if (now_us > lapse_us(grants, map, map->nodes[i].id))
+        if (now_us > lapse_us(grants, contacts, map, map->nodes[i].id))
             lapsed |= node_bit(map->nodes[i].id);
     return lapsed;
 }
 
-uint64_t grants_next_lapse_us(const struct grants *grants, const struct cluster_map *map,
-                              uint64_t now_us)
+uint64_t grants_next_lapse_us(const struct grants *grants, const struct contacts *contacts,
+                              const struct cluster_map *map, uint64_t now_us)
 {
     uint64_t next_us = UINT64_MAX;
     for (unsigned i = 0; i < map->node_count; i++) {
-        uint64_t at_us = lapse_us(grants, map, map->nodes[i].id) + 1;
+        uint64_t at_us = lapse_us(grants, contacts, map, map->nodes[i].id) + 1;
         if (at_us > now_us && at_us < next_us)
             next_us = at_us;
     }

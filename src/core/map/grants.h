@@ -11,11 +11,10 @@
 #ifndef BRUSIO_CORE_MAP_GRANTS_H
 #define BRUSIO_CORE_MAP_GRANTS_H
 
-#include "model/cluster_map.h"
+#include "core/map/contacts.h"
 
 struct grants {
     uint64_t until_us[NODES_MAX + 1];         // may hold a lease until then
-    uint64_t heard_us[NODES_MAX + 1];         // asked last, or was newly named by a map
     uint64_t refused_until_us[NODES_MAX + 1]; // is to lose its lease: asked in vain until then
     node_set withheld;                        // restricted by the map that this voter accepted
     // The members whose process, as the newest map records it, has died (rule 65). Their `until_us`
@@ -33,9 +32,6 @@ void grants_to_everybody(struct grants *grants, uint64_t now_us, uint32_t lease_
 // A node, by the process that the map names, asks. False when it gets nothing.
 bool grants_ask(struct grants *grants, node_id id, uint64_t now_us, uint32_t lease_ms);
 
-// This voter itself was away since `since_us`, and heard nobody: that is nobody's silence.
-void grants_forgive(struct grants *grants, uint64_t since_us, uint64_t now_us);
-
 // Whether nothing that was granted to the node is valid any more.
 bool grants_ran_out(const struct grants *grants, node_id id, uint64_t now_us);
 
@@ -44,16 +40,16 @@ bool grants_ran_out(const struct grants *grants, node_id id, uint64_t now_us);
 node_set grants_still_running(struct grants *grants, node_set nodes, uint64_t now_us,
                               uint32_t lease_ms);
 
-// The newest map changed: who is newly named, or up again, is given a lease's time to ask; who was
-// taken down is heard when it asks again.
+// Ends all refusals, and forgets the exits of processes that are down or have been replaced.
 void grants_on_map(struct grants *grants, const struct cluster_map *before,
-                   const struct cluster_map *after, uint64_t now_us);
+                   const struct cluster_map *after);
 
 // The members that have not asked for longer than a lease and hold none of this voter's.
-node_set grants_lapsed(const struct grants *grants, const struct cluster_map *map, uint64_t now_us);
+node_set grants_lapsed(const struct grants *grants, const struct contacts *contacts,
+                       const struct cluster_map *map, uint64_t now_us);
 
 // When the next member lapses unless it asks; UINT64_MAX when all have.
-uint64_t grants_next_lapse_us(const struct grants *grants, const struct cluster_map *map,
-                              uint64_t now_us);
+uint64_t grants_next_lapse_us(const struct grants *grants, const struct contacts *contacts,
+                              const struct cluster_map *map, uint64_t now_us);
 
 #endif

@@ -13,7 +13,7 @@ static void forget(struct health *health, node_id id)
     }
 }
 
-void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us)
+void health_on_map(struct health *health, const struct cluster_map *map)
 {
     for (node_id id = 1; id <= NODES_MAX; id++) {
         const struct map_node *node = cluster_map_node(map, id);
@@ -25,29 +25,8 @@ void health_on_map(struct health *health, const struct cluster_map *map, uint64_
             forget(health, id);
             member->store_id = node->store_id;
             member->incarnation = node->incarnation;
-            // Treat a live member as just heard from, so that it has one lease period to send a
-            // message. Do not do that for a member that is down, or a dead node would look like a
-            // running one with broken links.
-            member->heard_us = node->state != NODE_DOWN ? now_us : 0;
         }
     }
-}
-
-void health_on_heard(struct health *health, node_id member, uint64_t now_us)
-{
-    health->members[member].heard_us = now_us;
-}
-
-node_set health_unheard(const struct health *health, const struct cluster_map *map, node_id self,
-                        uint64_t now_us)
-{
-    node_set unheard = 0;
-    for (unsigned i = 0; i < map->node_count; i++) {
-        node_id id = map->nodes[i].id;
-        if (id != self && now_us > health->members[id].heard_us + map->lease_ms * UINT64_C(1000))
-            unheard |= node_bit(id);
-    }
-    return unheard;
 }
 
 void health_on_report(struct health *health, node_id member, const struct health_report *report,

@@ -59,7 +59,6 @@ struct latency_report {
 struct member_health {
     uint64_t store_id;
     uint64_t incarnation;
-    uint64_t heard_us; // when the member's last message arrived, or when it was admitted
     struct health_report report;
     struct latency_report latency;
     struct damage_report damage;
@@ -83,14 +82,7 @@ static inline uint64_t health_report_interval_us(const struct cluster_map *map)
     return paced_us < INTERVAL_US ? paced_us : INTERVAL_US;
 }
 
-void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us);
-
-// Records that a message from `member` has arrived.
-void health_on_heard(struct health *health, node_id member, uint64_t now_us);
-
-// Returns the members from which this node, `self`, has had no message for one lease period.
-node_set health_unheard(const struct health *health, const struct cluster_map *map, node_id self,
-                        uint64_t now_us);
+void health_on_map(struct health *health, const struct cluster_map *map);
 
 // Stores a copy of the health report that another member has sent.
 void health_on_report(struct health *health, node_id member, const struct health_report *report,

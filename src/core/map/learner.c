@@ -109,7 +109,8 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
         if (cluster_map_node_of_store(before, next->nodes[i].store_id) == NULL)
             agreement->heard[next->nodes[i].id] = 0;
     lease_on_map(&agreement->lease, before, next);
-    grants_on_map(&agreement->grants, before, next, now_us);
+    grants_on_map(&agreement->grants, before, next);
+    contacts_on_map(&agreement->contacts, before, next, now_us);
     if (RULE(NEW_VOTER_WAIT) &&
         (next->voters != before->voters || next->epoch != before->epoch + 1 ||
          next->lease_ms != before->lease_ms))

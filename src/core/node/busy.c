@@ -63,7 +63,7 @@ static bool awaits_map(const struct agreement *agreement, uint64_t now_us)
     const struct cluster_map *map = &agreement->map;
     return agreement->phase != PROPOSER_IDLE || agreement->promised.counter != 0 ||
            (agreement_is_voter(agreement) &&
-            (grants_lapsed(&agreement->grants, map, now_us) & cluster_map_live(map)) != 0);
+            (agreement_lapsed(agreement, now_us) & cluster_map_live(map)) != 0);
 }
 
 // Without the wait for a map, each round trip of Paxos would wait for another long request.
@@ -106,23 +106,23 @@ void busy_report_stall(struct busy *busy, struct effects *effects)
 }
 
 // BUSY neither brings a down node back, nor makes a proposal wait for the sender's release.
-node_id busy_on_message(struct busy *busy, struct effects *effects, uint64_t peer,
-                        const struct message *message)
+void busy_on_message(struct busy *busy, struct effects *effects, uint64_t peer,
+                     const struct message *message)
 {
     struct agreement *agreement = busy->agreement;
     const struct map_node *from = cluster_map_node_of_store(&agreement->map, peer);
     if (from == NULL || message->from_incarnation != from->incarnation ||
         from->state == NODE_DOWN || !RULE(BUSY))
-        return NODE_NONE;
-    if (message->busy.cause == BUSY_LONG_TURN) {
+        return;
+    bool is_long_turn = message->busy.cause == BUSY_LONG_TURN;
+    contacts_on_sign(&agreement->contacts, from->id,
+                     is_long_turn ? CONTACT_LONG_TURN : CONTACT_OTHER, effects->now_us);
+    if (is_long_turn) {
         note_long_turn(&agreement->busy, from->id, effects->now_us);
-        agreement->grants.heard_us[from->id] = effects->now_us;
-        health_on_heard(busy->health, from->id, effects->now_us);
         parcels_excuse(effects->parcels, peer, effects->now_us);
     } else if (message->busy.cause == BUSY_WRITE_STALL) {
         note_stall(&agreement->busy, from->id, effects->now_us);
     } else {
         note_delay(&agreement->busy, from->id, effects->now_us);
     }
-    return from->id;
 }

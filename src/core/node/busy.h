@@ -11,7 +11,6 @@
 
 struct busy {
     struct agreement *agreement;
-    struct health *health;
     uint64_t own_us;        // when the host last sent BUSY
     unsigned ticks_to_skip; // until the sockets have been read
     unsigned skipped_ticks;
@@ -37,8 +36,7 @@ void busy_report_backlog(struct busy *busy, struct effects *effects, uint64_t si
 // Tells the members that this node's writes wait for a flush that advances.
 void busy_report_stall(struct busy *busy, struct effects *effects);
 
-// Takes a BUSY message. Returns its sender, or NODE_NONE if the message is ignored.
-node_id busy_on_message(struct busy *busy, struct effects *effects, uint64_t peer,
-                        const struct message *message);
+void busy_on_message(struct busy *busy, struct effects *effects, uint64_t peer,
+                     const struct message *message);
 
 #endif

@@ -47,6 +47,7 @@ void exit_notice_receive(struct agreement *agreement, struct coordinator *coordi
         (node->incarnation != exited->incarnation && RULE(EXIT_INCARNATION)))
         return;
     agreement->grants.exited |= node_bit(node->id);
+    contacts_doubt(&agreement->contacts, node->id);
     coordinator_on_exited(coordinator, node->id);
     // The next tick reports the member to the other voters as silent (rule 12).
     effects_wake(effects, effects->now_us);

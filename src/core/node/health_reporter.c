@@ -180,7 +180,7 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     if (!agreement_is_named(reporter->agreement))
         return;
     node_id self = agreement_self(reporter->agreement);
-    node_set unheard = health_unheard(reporter->health, map, self, now_us);
+    node_set unheard = agreement_silent(reporter->agreement, SILENCE_UNHEARD, now_us);
     disk_monitor_tick(&reporter->disk, effects);
     struct damage_report *damage = &reporter->health->members[self].damage;
     bool has_new_damage = memcmp(damage, &reporter->damage, sizeof *damage) != 0;

@@ -491,12 +491,12 @@ static void look_for_lapsed(struct membership *membership, struct effects *effec
         membership->lapsed = 0;
         return;
     }
-    node_set lapsed = grants_lapsed(&agreement->grants, &agreement->map, effects->now_us);
+    node_set lapsed = agreement_lapsed(agreement, effects->now_us);
     if ((lapsed & ~membership->lapsed) != 0)
         membership->ping_us = 0;
     membership->lapsed = lapsed;
-    effects_wake(effects,
-                 grants_next_lapse_us(&agreement->grants, &agreement->map, effects->now_us));
+    effects_wake(effects, grants_next_lapse_us(&agreement->grants, &agreement->contacts,
+                                               &agreement->map, effects->now_us));
 }
 
 // The pings between nodes that are not voters grow with the square of the cluster's size, so they

@@ -1,20 +1,10 @@
 #include "core/node/node_state.h"
 
-// Members tell each other that they are there several times in a lease. After so many leases
-// without a word something is wrong.
-enum { UNHEARD_LEASES = 2 };
-
 node_set node_unheard(const struct node *node)
 {
     const struct agreement *agreement = &node->agreement;
-    uint64_t patience_us = (uint64_t)agreement->map.lease_ms * 1000 * UNHEARD_LEASES;
-    node_set silent = 0;
-    for (unsigned i = 0; i < agreement->map.node_count; i++) {
-        node_id id = agreement->map.nodes[i].id;
-        if (agreement->lease.now_us > node->heard_us[id] + patience_us)
-            silent |= node_bit(id);
-    }
-    return silent & ~node->halt.heard.running & ~node_bit(agreement_self(agreement));
+    return agreement_silent(agreement, SILENCE_MISSING, agreement->lease.now_us) &
+           ~node->halt.heard.running;
 }
 
 const struct cluster_map *node_map(const struct node *node)

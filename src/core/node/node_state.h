@@ -36,9 +36,7 @@ struct node {
     struct cluster_clock clock;
     struct message_order order;
     struct busy busy;
-    uint64_t epoch_seen; // the last map that every core heard of
-    // When each member was last heard, also by a process that no map names yet.
-    uint64_t heard_us[NODES_MAX + 1];
+    uint64_t epoch_seen;  // the last map that every core heard of
     node_set tail_askers; // the primaries whose takeover in `tail_epoch` waits for this node
     uint64_t tail_epoch;
     uint64_t pauses;

@@ -30,6 +30,12 @@ static void tick(struct bench *bench, uint64_t now_us)
                      effects_at(&bench->voter.effects, now_us));
 }
 
+static void hear(struct bench *bench, node_id member, uint64_t now_us)
+{
+    contacts_on_sign(&bench->voter.agreement.contacts, member, CONTACT_MESSAGE, now_us);
+    coordinator_on_heard(&bench->coordinator, member);
+}
+
 static bool proposes(const struct bench *bench)
 {
     return bench->voter.agreement.phase != PROPOSER_IDLE;
@@ -123,7 +129,7 @@ static void wish_split(struct bench *bench)
     wants_add_change(&wants, &(struct change){.kind = CHANGE_KEYSPACE_OPTIONS,
                                               .sets_options = SETS_PREFERRED_NODE});
     wish(bench, &wants);
-    coordinator_on_heard(&bench->coordinator, 3, LONE_START_US);
+    hear(bench, 3, LONE_START_US);
     tick(bench, LONE_START_US);
 }
 
@@ -132,7 +138,7 @@ TEST_WITH(test_coordinator__a_split_waits_until_the_primary_can_drain, open_benc
     struct bench *bench = *state;
     wish_split(bench);
     assert_false(proposes(bench));
-    coordinator_on_heard(&bench->coordinator, 2, LONE_START_US);
+    hear(bench, 2, LONE_START_US);
     tick(bench, LONE_START_US);
     assert_int_equal(bench->voter.agreement.phase, PROPOSER_RELEASING);
 }
@@ -238,7 +244,7 @@ static void hear_others(struct bench *bench)
 {
     coordinator_on_map(&bench->coordinator, &bench->voter.agreement.map, LONE_START_US);
     for (node_id id = LONE_SELF + 1; id <= 3; id++)
-        coordinator_on_heard(&bench->coordinator, id, LONE_START_US);
+        hear(bench, id, LONE_START_US);
     tick(bench, LONE_START_US);
 }
 
@@ -278,12 +284,12 @@ TEST_WITH(test_coordinator__nobody_counts_beside_a_suspect_by_an_old_word, open_
     tick(bench, now_us);
     assert_int_equal(bench->coordinator.spared, node_bit(2) | node_bit(3));
     now_us += 1000 * 1000;
-    coordinator_on_heard(&bench->coordinator, 2, LONE_START_US + 290 * 1000);
+    hear(bench, 2, LONE_START_US + 290 * 1000);
     wish(bench, &wants);
     tick(bench, LONE_START_US + 290 * 1000);
     assert_int_equal(bench->coordinator.spared, node_bit(2) | node_bit(3));
     assert_false(proposes(bench));
-    coordinator_on_heard(&bench->coordinator, 2, now_us);
+    hear(bench, 2, now_us);
     wish(bench, &wants);
     tick(bench, now_us);
     assert_int_equal(bench->coordinator.spared, node_bit(3));

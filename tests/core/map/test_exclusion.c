@@ -6,6 +6,7 @@ enum { REPORT_US = 1000 * 1000, LATER_US = 4 * REPORT_US, FAST_US = 1000, SLOW_U
 
 static struct cluster_map map;
 static struct health health;
+static struct contacts contacts;
 
 // All nodes are voters and in-sync replicas, node 1 is the primary, and all have reported.
 static void begin(node_id nodes)
@@ -15,10 +16,10 @@ static void begin(node_id nodes)
     fixture_map(&map, nodes, nodes);
     fixture_add_keyspace(&map, &set);
     health = (struct health){0};
-    health_on_map(&health, &map, 1);
+    health_on_map(&health, &map);
     for (node_id id = 1; id <= nodes; id++) {
         health_on_report(&health, id, &(struct health_report){.disk_latency_us = FAST_US}, 1);
-        health_on_heard(&health, id, LATER_US);
+        contacts_on_sign(&contacts, id, CONTACT_MESSAGE, LATER_US);
     }
 }
 
@@ -35,7 +36,7 @@ static void report_slow(node_id reporter)
 
 static node_id excluded(void)
 {
-    return exclusion_next(&health, &map, 2, LATER_US).node;
+    return exclusion_next(&health, &contacts, &map, 2, LATER_US).node;
 }
 
 static void mark_down(node_id id, enum down_reason reason)
@@ -53,7 +54,7 @@ TEST(test_exclusion__keeps_the_replica_out_until_its_link_to_the_primary_works)
 {
     begin(3);
     report_unheard(1, node_bit(3));
-    assert_int_equal(exclusion_next(&health, &map, 2, REPORT_US + 1).node, NODE_NONE);
+    assert_int_equal(exclusion_next(&health, &contacts, &map, 2, REPORT_US + 1).node, NODE_NONE);
     assert_int_equal(excluded(), 3);
     mark_down(3, DOWN_BROKEN_LINK);
     assert_int_equal(excluded(), NODE_NONE);
@@ -109,7 +110,7 @@ TEST(test_exclusion__keeps_the_replica_of_a_crashed_primary_while_the_third_node
 {
     // Node 2 has the report that node 3 sent before the pause, which says that it hears node 1.
     begin(3);
-    health_on_heard(&health, 1, 1);
+    contacts_on_sign(&contacts, 1, CONTACT_MESSAGE, 1);
     health_on_own_report(&health, 2, &(struct health_report){.unheard = node_bit(1)}, REPORT_US);
     assert_int_equal(excluded(), NODE_NONE);
     cluster_map_release(&map);
@@ -117,9 +118,9 @@ TEST(test_exclusion__keeps_the_replica_of_a_crashed_primary_while_the_third_node
     // Node 2 resumes, and reads the last messages of node 1 together with the report of node 3.
     begin(3);
     report_unheard(3, node_bit(1));
-    health_on_heard(&health, 1, REPORT_US + 1000);
+    contacts_on_sign(&contacts, 1, CONTACT_MESSAGE, REPORT_US + 1000);
     assert_int_equal(excluded(), NODE_NONE);
-    health_on_heard(&health, 1, LATER_US);
+    contacts_on_sign(&contacts, 1, CONTACT_MESSAGE, LATER_US);
     assert_int_equal(excluded(), 3);
     cluster_map_release(&map);
 }
@@ -178,16 +179,6 @@ TEST(test_exclusion__keeps_all_nodes_if_most_disks_are_slow)
     cluster_map_release(&map);
 }
 
-TEST(test_exclusion__a_node_that_starts_does_not_vouch_for_a_dead_member)
-{
-    begin(3);
-    mark_down(3, DOWN_STOPPED);
-    health = (struct health){0};
-    health_on_map(&health, &map, LATER_US);
-    assert_int_equal(health_unheard(&health, &map, 1, LATER_US), node_bit(3));
-    cluster_map_release(&map);
-}
-
 static void report_slow_links(node_id reporter, node_set links)
 {
     health_on_latency(&health, reporter, &(struct latency_report){.slow_links = links}, REPORT_US);
@@ -197,7 +188,7 @@ TEST(test_exclusion__takes_a_primary_with_slow_links_out_unless_all_links_are_sl
 {
     begin(3);
     report_slow_links(1, node_bit(2) | node_bit(3));
-    assert_int_equal(exclusion_next(&health, &map, 2, LATER_US - 1).node, NODE_NONE);
+    assert_int_equal(exclusion_next(&health, &contacts, &map, 2, LATER_US - 1).node, NODE_NONE);
     assert_int_equal(excluded(), 1);
     report_slow_links(2, node_bit(3));
     assert_int_equal(excluded(), NODE_NONE);

@@ -12,6 +12,7 @@
 #define NODES 3
 
 static struct grants grants;
+static struct contacts contacts;
 static struct cluster_map map;
 static struct cluster_map next;
 
@@ -24,6 +25,7 @@ static int open_grants(void **state)
     cluster_map_copy(&next, &map);
     next.epoch++;
     grants_init(&grants, &map, START_US);
+    contacts_init(&contacts, &map, START_US);
     return 0;
 }
 
@@ -40,7 +42,14 @@ static int close_grants(void **state)
 
 static bool ask(node_id id, uint64_t now_us)
 {
+    contacts_on_sign(&contacts, id, CONTACT_LEASE_REQUEST, now_us);
     return grants_ask(&grants, id, now_us, LEASE_MS);
+}
+
+static void take_next_map(uint64_t now_us)
+{
+    grants_on_map(&grants, &map, &next);
+    contacts_on_map(&contacts, &map, &next, now_us);
 }
 
 static node_set running(node_set nodes, uint64_t now_us)
@@ -67,7 +76,7 @@ TEST_WITH(test_grants__who_was_just_started_may_have_granted_to_anybody, open_gr
         assert_false(grants_ran_out(&grants, ids[i], START_US + LEASE_US));
         assert_true(grants_ran_out(&grants, ids[i], START_US + LEASE_US + 1));
     }
-    assert_int_equal(grants_lapsed(&grants, &map, START_US + LEASE_US), 0);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &map, START_US + LEASE_US), 0);
 }
 
 #ifdef BRUSIO_MUTANTS
@@ -96,7 +105,7 @@ TEST_WITH(test_grants__nothing_goes_to_who_is_withheld, open_grants, close_grant
     assert_false(ask(2, now_us));
     assert_true(grants_ran_out(&grants, 2, now_us));
     // It was heard: it is refused, not silent.
-    assert_false(node_set_has(grants_lapsed(&grants, &map, now_us), 2));
+    assert_false(node_set_has(grants_lapsed(&grants, &contacts, &map, now_us), 2));
     assert_true(ask(1, now_us));
     grants.withheld = 0;
     assert_true(ask(2, now_us));
@@ -146,7 +155,7 @@ TEST_WITH(test_grants__the_next_map_ends_refusals, open_grants, close_grants)
     assert_true(ask(2, now_us));
     assert_int_equal(running(node_bit(2), now_us), node_bit(2));
     assert_false(ask(2, now_us + 1));
-    grants_on_map(&grants, &map, &next, now_us + 2);
+    take_next_map(now_us + 2);
     // What was granted under the map before still runs.
     assert_false(grants_ran_out(&grants, 2, now_us + LEASE_US));
     assert_true(ask(2, now_us + 2));
@@ -157,12 +166,16 @@ TEST_WITH(test_grants__who_does_not_ask_for_a_lease_lapses, open_grants, close_g
     uint64_t now_us = START_US + 10 * LEASE_US;
     assert_true(ask(1, now_us));
     assert_true(ask(2, now_us - LEASE_US));
-    assert_int_equal(grants_lapsed(&grants, &map, now_us), node_bit(3));
-    assert_int_equal(grants_next_lapse_us(&grants, &map, now_us), now_us + 1);
-    assert_int_equal(grants_lapsed(&grants, &map, now_us + 1), node_bit(2) | node_bit(3));
-    assert_int_equal(grants_next_lapse_us(&grants, &map, now_us + 1), now_us + LEASE_US + 1);
-    assert_int_equal(grants_lapsed(&grants, &map, now_us + LEASE_US + 1), fixture_nodes(3));
-    assert_true(grants_next_lapse_us(&grants, &map, now_us + LEASE_US + 1) == UINT64_MAX);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &map, now_us), node_bit(3));
+    assert_int_equal(grants_next_lapse_us(&grants, &contacts, &map, now_us), now_us + 1);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &map, now_us + 1),
+                     node_bit(2) | node_bit(3));
+    assert_int_equal(grants_next_lapse_us(&grants, &contacts, &map, now_us + 1),
+                     now_us + LEASE_US + 1);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &map, now_us + LEASE_US + 1),
+                     fixture_nodes(3));
+    assert_true(grants_next_lapse_us(&grants, &contacts, &map, now_us + LEASE_US + 1) ==
+                UINT64_MAX);
 }
 
 // Who is newly named has a lease's time to ask, and so has who is up again, or is another process.
@@ -172,9 +185,10 @@ TEST_WITH(test_grants__who_is_newly_named_is_given_time, open_grants, close_gran
     map.nodes[0].state = NODE_DOWN; // up again in the next
     next.nodes[1].incarnation++;
     map.node_count = 2; // the third is new
-    grants_on_map(&grants, &map, &next, now_us);
-    assert_int_equal(grants_lapsed(&grants, &next, now_us + LEASE_US), 0);
-    assert_int_equal(grants_lapsed(&grants, &next, now_us + LEASE_US + 1), fixture_nodes(3));
+    take_next_map(now_us);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &next, now_us + LEASE_US), 0);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &next, now_us + LEASE_US + 1),
+                     fixture_nodes(3));
 }
 
 // Another store under an old id is not who was heard, however long ago.
@@ -182,8 +196,8 @@ TEST_WITH(test_grants__another_store_is_newly_named, open_grants, close_grants)
 {
     uint64_t now_us = START_US + 10 * LEASE_US;
     next.nodes[1].store_id = 999;
-    grants_on_map(&grants, &map, &next, now_us);
-    assert_int_equal(grants_lapsed(&grants, &next, now_us), node_bit(1) | node_bit(3));
+    take_next_map(now_us);
+    assert_int_equal(grants_lapsed(&grants, &contacts, &next, now_us), node_bit(1) | node_bit(3));
 }
 
 // It was silent for long, or is thought so: only what it asks from now on says that it is back.
@@ -192,20 +206,20 @@ TEST_WITH(test_grants__who_was_taken_down_is_heard_when_it_asks_again, open_gran
     uint64_t now_us = START_US + 10 * LEASE_US;
     next.nodes[1].state = NODE_DOWN;
     assert_true(ask(2, now_us));
-    grants_on_map(&grants, &map, &next, now_us);
-    assert_int_equal(grants.heard_us[2], 0);
+    take_next_map(now_us);
+    assert_int_equal(contacts.of[2].no_request_since_us, 0);
     // What it was granted runs on all the same.
     assert_false(grants_ran_out(&grants, 2, now_us + LEASE_US));
     assert_true(ask(2, now_us + 2 * LEASE_US));
-    assert_int_equal(grants.heard_us[2], now_us + 2 * LEASE_US);
+    assert_int_equal(contacts.of[2].no_request_since_us, now_us + 2 * LEASE_US);
 }
 
 TEST_WITH(test_grants__who_is_down_was_not_heard_before_the_start, open_grants, close_grants)
 {
     map.nodes[2].state = NODE_DOWN;
-    grants_init(&grants, &map, START_US);
-    assert_int_equal(grants.heard_us[2], START_US);
-    assert_int_equal(grants.heard_us[3], 0);
+    contacts_init(&contacts, &map, START_US);
+    assert_int_equal(contacts.of[2].no_request_since_us, START_US);
+    assert_int_equal(contacts.of[3].no_request_since_us, 0);
 }
 
 // A restarted voter may have granted a lease to the next process, under a map that it has lost.
@@ -213,12 +227,12 @@ TEST_WITH(test_grants__an_exit_ends_the_leases_of_one_process_only, open_grants,
 {
     grants.exited = node_bit(2);
     assert_false(ask(2, START_US));
-    grants_on_map(&grants, &map, &next, START_US);
+    take_next_map(START_US);
     assert_true(grants_ran_out(&grants, 2, START_US));
-    assert_int_equal(grants_lapsed(&grants, &map, START_US), node_bit(2));
+    assert_int_equal(grants_lapsed(&grants, &contacts, &map, START_US), node_bit(2));
 
     next.nodes[1].incarnation++;
-    grants_on_map(&grants, &map, &next, START_US);
+    take_next_map(START_US);
     assert_false(grants_ran_out(&grants, 2, START_US + LEASE_US));
     assert_true(ask(2, START_US));
 }

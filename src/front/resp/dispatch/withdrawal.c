@@ -36,10 +36,10 @@ static bool others_serve_sooner(const struct resp *resp, uint64_t stall_us)
     const struct map_node *self = resp_own_member(resp);
     if (self == NULL)
         return false;
-    const struct health *health = host_health(resp->host);
     node_set running = resp_possibly_running(resp);
     node_set unreachable =
-        health_unheard(health, map, self->id, resp->run_us) | health_unreachable(health, self->id);
+        agreement_silent(host_agreement(resp->host), SILENCE_UNHEARD, resp->run_us) |
+        health_unreachable(host_health(resp->host), self->id);
     if (is_quorum(map, running & unreachable))
         return true;
     if (is_rejoining(self) && !resp->is_withdrawn &&

@@ -1,0 +1,99 @@
+#include "core/map/contacts.h"
+
+// At the default lease: see cluster_map_paced_us.
+enum { NOT_ASKING_US = 450 * 1000, UNRESPONSIVE_US = 700 * 1000 };
+enum { MISSING_LEASES = 2 };
+
+void contacts_init(struct contacts *contacts, const struct cluster_map *map, uint64_t now_us)
+{
+    *contacts = (struct contacts){0};
+    for (unsigned i = 0; i < map->node_count; i++) {
+        struct contact *contact = &contacts->of[map->nodes[i].id];
+        if (map->nodes[i].state != NODE_DOWN)
+            contact->no_message_since_us = contact->no_request_since_us = now_us;
+    }
+}
+
+void contacts_on_map(struct contacts *contacts, const struct cluster_map *before,
+                     const struct cluster_map *after, uint64_t now_us)
+{
+    for (unsigned i = 0; i < after->node_count; i++) {
+        const struct map_node *node = &after->nodes[i];
+        const struct map_node *known = cluster_map_node(before, node->id);
+        struct contact *contact = &contacts->of[node->id];
+        bool is_down = node->state == NODE_DOWN;
+        bool is_new = known == NULL || known->store_id != node->store_id;
+        if (is_new)
+            *contact = (struct contact){0};
+        if (is_new || known->incarnation != node->incarnation) {
+            // A dead member must not look like a running one whose links are broken.
+            contact->no_message_since_us = is_down ? 0 : now_us;
+            contact->no_request_since_us = now_us;
+        } else if (is_down != (known->state == NODE_DOWN)) {
+            contact->no_request_since_us = is_down ? 0 : now_us;
+        }
+    }
+}
+
+void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign sign,
+                      uint64_t now_us)
+{
+    struct contact *contact = &contacts->of[id];
+    contact->no_sign_since_us = now_us;
+    if (sign == CONTACT_MESSAGE)
+        contact->heard_us = now_us;
+    if (sign == CONTACT_MESSAGE || sign == CONTACT_LONG_TURN)
+        contact->no_message_since_us = now_us;
+    if (sign == CONTACT_LEASE_REQUEST || sign == CONTACT_LONG_TURN)
+        contact->no_request_since_us = now_us;
+}
+
+void contacts_doubt(struct contacts *contacts, node_id id)
+{
+    contacts->of[id].heard_us = 0;
+}
+
+static uint64_t later_us(uint64_t time_us, uint64_t by_us)
+{
+    return time_us != 0 ? time_us + by_us : 0;
+}
+
+void contacts_on_pause(struct contacts *contacts, uint64_t pause_us)
+{
+    for (node_id id = 1; id <= NODES_MAX; id++) {
+        struct contact *contact = &contacts->of[id];
+        contact->no_sign_since_us = later_us(contact->no_sign_since_us, pause_us);
+        contact->no_message_since_us = later_us(contact->no_message_since_us, pause_us);
+        contact->no_request_since_us = later_us(contact->no_request_since_us, pause_us);
+    }
+}
+
+uint64_t contacts_deadline_us(const struct contacts *contacts, const struct cluster_map *map,
+                              node_id id, enum silence silence)
+{
+    const struct contact *contact = &contacts->of[id];
+    uint64_t lease_us = map->lease_ms * UINT64_C(1000);
+    switch (silence) {
+    case SILENCE_NOT_ASKING:
+        return later_us(contact->no_request_since_us, cluster_map_paced_us(map, NOT_ASKING_US));
+    case SILENCE_UNRESPONSIVE: // a proposal relies on the member, so it needs a recent message
+        return later_us(contact->heard_us, cluster_map_paced_us(map, UNRESPONSIVE_US));
+    case SILENCE_UNHEARD:
+        return later_us(contact->no_message_since_us, lease_us);
+    case SILENCE_LAPSED:
+        return later_us(contact->no_request_since_us, lease_us);
+    case SILENCE_MISSING:
+        break;
+    }
+    return later_us(contact->no_sign_since_us, MISSING_LEASES * lease_us);
+}
+
+node_set contacts_silent(const struct contacts *contacts, const struct cluster_map *map,
+                         enum silence silence, uint64_t now_us)
+{
+    node_set silent = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (now_us > contacts_deadline_us(contacts, map, map->nodes[i].id, silence))
+            silent |= node_bit(map->nodes[i].id);
+    return silent;
+}
