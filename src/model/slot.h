@@ -9,7 +9,12 @@
 
 #include "base/slice.h"
 
+// The fast build of the simulator has fewer slots, because each cluster map costs work per slot.
+#ifdef BRUSIO_FEW_SLOTS
+#define SLOTS 1024
+#else
 #define SLOTS 16384
+#endif
 
 uint16_t slot_of_key(struct slice key);
 

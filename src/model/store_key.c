@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 
-_Static_assert(SLOTS == 1 << 14, "a slot and a kind share two bytes");
+_Static_assert(SLOTS <= 1 << 14, "a slot and a kind share two bytes");
 
 void store_key_of(struct store_key *out, uint32_t keyspace, enum store_kind kind, unsigned slot,
                   struct slice name)

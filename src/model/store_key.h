@@ -84,7 +84,7 @@ static inline uint32_t store_key_keyspace(struct slice key)
 
 static inline enum store_kind store_key_kind(struct slice key)
 {
-    return (enum store_kind)(key.bytes[4] >> 6);
+    return (enum store_kind)((key.bytes[4] << 8) / SLOTS);
 }
 
 static inline uint16_t store_key_slot(struct slice key)

@@ -17,7 +17,7 @@
 #include "wire/slot_set.h"
 
 // The number of notes in which a keyspace's digests are stored at most (digest_notes.h).
-#define DIGEST_NOTES 512u
+#define DIGEST_NOTES (SLOTS / 32u)
 
 struct storage;
 

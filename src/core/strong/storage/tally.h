@@ -10,7 +10,7 @@
 #include "core/strong/storage/record_scan.h"
 
 // The slots of one tally lie in one aligned window of this size.
-#define TALLY_SLOTS 1024u
+#define TALLY_SLOTS (SLOTS / 16u)
 
 struct slot_tally {
     uint64_t sum;
