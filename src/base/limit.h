@@ -27,6 +27,7 @@
     X(SHARD_BYTES, "shard-bytes", 200, 4000)                                                       \
     X(SNAPSHOT_PAGE_BYTES, "snapshot-page-bytes", 1, 200)                                          \
     X(STEP_ITEMS, "step-items", 8, 64)                                                             \
+    X(STRING_PAGE_BYTES, "string-page-bytes", 100, 1000)                                           \
     X(UNFLUSHED_BYTES, "unflushed-bytes", 1, 1000)
 
 enum limit {

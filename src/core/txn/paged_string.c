@@ -1,6 +1,7 @@
 #include "core/txn/paged_string.h"
 
 #include "base/check.h"
+#include "base/limit.h"
 #include "base/zeros.h"
 
 // A string of up to this many pages is cheaper to rewrite than to read page by page.
@@ -14,7 +15,8 @@ static size_t smaller(size_t a, size_t b)
 // Tests that use tiny pages for collections get tiny pages for strings too.
 static size_t new_page_bytes(const struct txn *txn)
 {
-    return txn->page_entries_max != 0 ? txn->page_entries_max : PAGED_STRING_PAGE_BYTES;
+    size_t usual = txn->page_entries_max != 0 ? txn->page_entries_max : PAGED_STRING_PAGE_BYTES;
+    return LIMIT(STRING_PAGE_BYTES, usual);
 }
 
 bool paged_string_is_wanted(const struct txn *txn, size_t length)
