@@ -7,6 +7,7 @@
 
 #include "sim/cluster/coverage.h"
 #include "sim/cluster/ledger.h"
+#include "sim/cluster/refetches.h"
 #include "sim/cluster/sim_node.h"
 
 // Random faults and the checks of their workloads handle this many nodes. Other runs have no limit
@@ -67,6 +68,7 @@ struct cluster_sim {
     bool allows_two_histories; // an epoch may have two maps
     struct ledger ledger;
     struct coverage coverage;
+    struct refetches refetches;
     const char *violation; // NULL while all is well
     char violation_text[256];
     bool violation_is_loss; // it was noted by cluster_sim_loss
