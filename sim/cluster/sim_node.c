@@ -181,6 +181,7 @@ static void after_event(struct sim_node *node)
         store_sim_trust(node->data);
         coverage_met(&cluster->coverage, COVERAGE_SUSPECT_ADMITTED);
     }
+    node->lacks_votes = node->lacks_votes && !host_is_serving(node->host);
     long_step_after_event(node);
     if (node->turn != TIMELINE_NO_EVENT)
         return;
@@ -487,6 +488,7 @@ static void empty_stores(struct sim_node *node)
     store_sim_free(node->voter);
     make_stores(node);
     node->rolled_back_from = (struct store_position){0};
+    node->lacks_votes = false;
     node->was_there = false;
     node->removed = false;
     node->leaves = false;
@@ -500,6 +502,7 @@ void sim_node_put_back(struct sim_node *node, const struct pairs data[STORE_TABL
     ledger_on_disk_loss(&node->cluster->ledger, node);
     store_sim_put_back(node->data, data);
     store_sim_put_back(node->voter, voter);
+    node->lacks_votes = true;
     cluster_sim_trace(node->cluster, "node %u: an old copy of its stores is restored",
                       node->index + 1);
 }

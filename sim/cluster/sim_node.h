@@ -62,7 +62,8 @@ struct sim_node {
     struct long_steps long_steps;
     struct exit_notice notice; // of an earlier process (notifier_sim.h)
     uint64_t starts;
-    uint64_t traced_events;                 // of its damage and repairs, since its start
+    uint64_t traced_events; // of its damage and repairs, since its start
+    bool lacks_votes;       // an old copy of its stores was restored, and it has not served since
     struct store_position rolled_back_from; // of its data store before the last rollback
     bool roams;       // a roaming peer: it is in no map, and at times starts at another address
     bool unreachable; // nobody can connect to it

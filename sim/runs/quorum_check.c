@@ -12,14 +12,16 @@ static bool is_healed(const struct quorum_check *check, const struct sim_node *n
     return (check->faulty >> node->index & 1) == 0 && node->state != SIM_NODE_DEAD;
 }
 
-// Returns the healed members that no operator has failed or removed.
+// Returns the healed members that no operator has failed or removed. A node that was rolled back
+// cannot vote until the others have admitted it (rule 33).
 static node_set healed_members(const struct quorum_check *check, const struct cluster_map *map)
 {
     node_set members = 0;
     for (unsigned i = 0; i < check->cluster->node_count; i++) {
         const struct sim_node *node = &check->cluster->nodes[i];
         const struct map_node *member = cluster_map_node_of_store(map, node->store_id);
-        if (member != NULL && member->state != NODE_FAILED && is_healed(check, node))
+        if (member != NULL && member->state != NODE_FAILED && is_healed(check, node) &&
+            !node->lacks_votes)
             members |= node_bit(member->id);
     }
     return members;

@@ -65,9 +65,10 @@ enum err redis_call_result(const struct reply *reply, struct result *out)
     if (reply->error != ERR_OK)
         return reply->error;
     CHECK(result_next(&in, out));
-    return out->kind == RESULT_CONFLICT ? ERR_MISMATCH
-           : out->kind == RESULT_FAILED ? (enum err)out->body.bytes[0]
-                                        : ERR_OK;
+    return out->kind == RESULT_CONFLICT  ? ERR_MISMATCH
+           : out->kind == RESULT_STOPPED ? ERR_TIMEOUT
+           : out->kind == RESULT_FAILED  ? (enum err)out->body.bytes[0]
+                                         : ERR_OK;
 }
 
 struct reply redis_call_reply(struct slice resp)
