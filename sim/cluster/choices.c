@@ -66,6 +66,11 @@ const char *choice_name(enum choice choice)
     return rows[choice].name;
 }
 
+bool choice_has_values(enum choice choice)
+{
+    return rows[choice].most > 1;
+}
+
 uint64_t choice_seed(enum choice choice, uint64_t seed)
 {
     return hash64(slice_of_text(rows[choice].name), seed);

@@ -86,6 +86,9 @@ struct choices {
 
 const char *choice_name(enum choice choice);
 
+// Returns whether the choice can have other values than 0 and 1.
+bool choice_has_values(enum choice choice);
+
 // Returns a seed for the random decisions of whatever the choice enables.
 uint64_t choice_seed(enum choice choice, uint64_t seed);
 

@@ -9,6 +9,7 @@
 #include "sim/main/sim_epidemic.h"
 #include "sim/main/sim_guests.h"
 #include "sim/main/sim_progress.h"
+#include "sim/main/plan_file.h"
 #include "sim/main/presets.h"
 #include "sim/main/sim_shards.h"
 #include "sim/main/sim_sync.h"
@@ -18,13 +19,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { STEPS_MAX = 20000, NODES_LEAST = 3, NODES_MOST = 16, MEMBERS_MOST = 12 };
+enum { NODES_MOST = 16, MEMBERS_MOST = 12 };
 
 struct options {
     const struct sim_command *command;
     struct sim_command scripted; // of a preset that runs a script
     struct choices preset;       // what the command pins
     struct strong_run_setting setting;
+    const char *load_path;
+    const char *save_path;
+    struct fault_plan loaded;
     uint64_t last;
     unsigned jobs;
     bool coverage;
@@ -74,28 +78,6 @@ static bool parse_list(const char *text, bool is_on, struct strong_run_setting *
     return true;
 }
 
-// Kinds of faults by their names, with hyphens for spaces.
-static bool parse_kinds(const char *text, uint64_t *out)
-{
-    while (*text != '\0') {
-        char name[32] = "";
-        size_t length = strcspn(text, ",");
-        unsigned kind = 0;
-        if (length >= sizeof name)
-            return false;
-        memcpy(name, text, length);
-        for (char *hyphen = name; (hyphen = strchr(hyphen, '-')) != NULL;)
-            *hyphen = ' ';
-        while (kind < FAULT_KIND_COUNT && strcmp(name, fault_name((enum fault_kind)kind)) != 0)
-            kind++;
-        if (kind == FAULT_KIND_COUNT)
-            return false;
-        *out |= FAULT_KIND_BIT(kind);
-        text += length + (text[length] == ',');
-    }
-    return *out != 0;
-}
-
 enum {
     OPTION_SEEDS,
     OPTION_JOBS,
@@ -109,6 +91,8 @@ enum {
     OPTION_ALL,
     OPTION_SHRINK,
     OPTION_PLAN,
+    OPTION_SAVE,
+    OPTION_LOAD,
     OPTION_TRACE,
     OPTION_VERBOSE,
     OPTION_BREAK,
@@ -119,10 +103,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_SEEDS] = SPEC_TEXT("seeds", "A..B", "inclusive range of seeds, or a single seed"),
     [OPTION_JOBS] =
         SPEC_NUMBER("jobs", "J", 1, STRONG_POOL_JOBS_MAX, "seeds to run in parallel (default 1)"),
-    [OPTION_NODES] = SPEC_NUMBER("nodes", "N", NODES_LEAST, NODES_MOST,
+    [OPTION_NODES] = SPEC_NUMBER("nodes", "N", STRONG_RUN_NODES_LEAST, NODES_MOST,
                                  "number of nodes, 3 to 16 (default: random, 3 to 7)"),
-    [OPTION_STEPS] =
-        SPEC_NUMBER("steps", "S", 1, STEPS_MAX, "client operations per run (default 250)"),
+    [OPTION_STEPS] = SPEC_NUMBER("steps", "S", 1, STRONG_RUN_STEPS_MAX,
+                                 "client operations per run (default 250)"),
     [OPTION_ROUNDS] =
         SPEC_NUMBER("rounds", "R", 1, FAULT_ROUNDS_MAX, "rounds of faults, 1 to 3 (default 3)"),
     [OPTION_WITH] = SPEC_TEXT("with", "C",
@@ -143,6 +127,12 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_SHRINK] = SPEC_FLAG("shrink", "search for the smallest run that fails in the\n"
                                           "same way"),
     [OPTION_PLAN] = SPEC_FLAG("plan", "print the seed's choices and faults"),
+    [OPTION_SAVE] = SPEC_TEXT("save", "FILE",
+                              "write the seed's plan to a file; with --shrink,\n"
+                              "write that of the smallest run"),
+    [OPTION_LOAD] = SPEC_TEXT("load", "FILE",
+                              "run a saved plan; --seeds repeats its faults\n"
+                              "with other clients and delays"),
     [OPTION_TRACE] = SPEC_FLAG("trace", "print every event and explain a failure; the\n"
                                         "trace is deterministic"),
     [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print one line per seed"),
@@ -161,7 +151,13 @@ static bool take(void *context, unsigned option, const char *text)
     case OPTION_WITHOUT:
         return parse_list(text, option == OPTION_WITH, &out->setting);
     case OPTION_ONLY:
-        return parse_kinds(text, &out->setting.only);
+        return fault_kinds_parse(text, &out->setting.only);
+    case OPTION_SAVE:
+        out->save_path = text;
+        return true;
+    case OPTION_LOAD:
+        out->load_path = text;
+        return true;
     default:
         return sim_break_rule(text);
     }
@@ -248,6 +244,8 @@ static const struct sim_command run_command = {
     .name = "run",
     .usage = "Usage: brusio-sim run --seeds A..B [--jobs J] [--with C] [--without C] [--verbose]\n"
              "       brusio-sim run --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+             "       brusio-sim run --seeds A [--shrink] --save FILE\n"
+             "       brusio-sim run --load FILE [--seeds A..B] [--trace]\n"
              "\n"
              "Runs clusters in which each seed chooses its settings, workloads and faults\n"
              "independently. The other commands that inject faults into a cluster are presets of\n"
@@ -318,19 +316,6 @@ static void print_without(const struct strong_run_setting *setting)
     }
 }
 
-static void print_only(uint64_t kinds)
-{
-    const char *before = " --only ";
-    for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
-        if ((kinds & FAULT_KIND_BIT(kind)) == 0)
-            continue;
-        printf("%s", before);
-        for (const char *letter = fault_name((enum fault_kind)kind); *letter != '\0'; letter++)
-            putchar(*letter == ' ' ? '-' : *letter);
-        before = ",";
-    }
-}
-
 static void print_pinned(const struct choices *preset, const struct choices *pinned, bool is_on)
 {
     const char *before = is_on ? " --with " : " --without ";
@@ -349,6 +334,8 @@ static void print_command(const struct options *options, const struct strong_run
                           uint64_t seed)
 {
     printf("brusio-sim %s --seeds %" PRIu64, options->command->name, seed);
+    if (options->load_path != NULL)
+        printf(" --load %s", options->load_path);
     print_pinned(&options->preset, &setting->pinned, true);
     print_pinned(&options->preset, &setting->pinned, false);
     if (setting->nodes > 0)
@@ -357,7 +344,10 @@ static void print_command(const struct options *options, const struct strong_run
         printf(" --steps %u", setting->steps);
     if (setting->rounds != FAULT_ROUNDS_MAX)
         printf(" --rounds %u", setting->rounds);
-    print_only(setting->only);
+    if (setting->only != 0 && setting->saved == NULL) {
+        printf(" --only ");
+        fault_kinds_print(setting->only, stdout);
+    }
     print_without(setting);
     sim_print_broken_rule();
 }
@@ -483,6 +473,17 @@ static int run_seeds(const struct options *options)
                                                                              : EXIT_SUCCESS;
 }
 
+// Returns false after an error.
+static bool save_plan(const struct options *options, const struct strong_run_setting *setting)
+{
+    struct errmsg detail;
+    if (options->save_path == NULL ||
+        plan_file_save(options->save_path, setting, &detail) == ERR_OK)
+        return true;
+    fprintf(stderr, "brusio-sim: %s\n", detail.text);
+    return false;
+}
+
 static int shrink(const struct options *options)
 {
     struct strong_run_setting smallest = options->setting;
@@ -495,23 +496,18 @@ static int shrink(const struct options *options)
            result.violation);
     print_command(options, &smallest, smallest.seed);
     printf("\n");
-    strong_run_print_plan(&smallest);
-    return EXIT_FAILURE;
+    plan_print(&smallest);
+    return save_plan(options, &smallest) ? EXIT_FAILURE : sim_command_status(SIM_UNUSABLE);
 }
 
-// The default seeds are none: the first one is above the last one.
-static enum sim_reading read_options(int count, char **arguments, struct options *out)
+// Parses the options. Those that are absent keep their values in `out`.
+static enum sim_reading parse_options(int count, char **arguments, struct options *out)
 {
     uint64_t numbers[OPTION_COUNT] = {[OPTION_JOBS] = 1,
-                                      [OPTION_STEPS] = STRONG_RUN_STEPS_DEFAULT,
-                                      [OPTION_ROUNDS] = FAULT_ROUNDS_MAX};
-    enum choice pair[2];
-    *out = (struct options){.setting.seed = 1};
-    select_command(arguments[0], out);
-    const struct sim_command *command = out->command;
-    enum sim_reading reading = sim_command_read(command, count, arguments, numbers, out);
-    if (reading != SIM_READ)
-        return reading;
+                                      [OPTION_NODES] = out->setting.nodes,
+                                      [OPTION_STEPS] = out->setting.steps,
+                                      [OPTION_ROUNDS] = out->setting.rounds};
+    enum sim_reading reading = sim_command_read(out->command, count, arguments, numbers, out);
     out->setting.nodes = (unsigned)numbers[OPTION_NODES];
     out->setting.steps = (unsigned)numbers[OPTION_STEPS];
     out->setting.rounds = (unsigned)numbers[OPTION_ROUNDS];
@@ -522,11 +518,41 @@ static enum sim_reading read_options(int count, char **arguments, struct options
     out->shrink = numbers[OPTION_SHRINK] != 0;
     out->plan = numbers[OPTION_PLAN] != 0;
     out->verbose = numbers[OPTION_VERBOSE] != 0;
+    return reading;
+}
+
+// The other options override the plan file, so they are parsed again after it.
+static enum sim_reading load_plan(int count, char **arguments, struct options *out)
+{
+    struct errmsg detail;
+    if (out->setting.only != 0)
+        return sim_command_refuse(out->command, "--only cannot change the faults of a saved plan");
+    if (plan_file_load(out->load_path, &out->setting, &out->loaded, &detail) != ERR_OK)
+        return sim_command_refuse(out->command, detail.text);
+    out->last = out->setting.seed;
+    out->preset = out->setting.pinned;
+    return parse_options(count, arguments, out);
+}
+
+// The default seeds are none: the first one is above the last one.
+static enum sim_reading read_options(int count, char **arguments, struct options *out)
+{
+    enum choice pair[2];
+    *out = (struct options){
+        .setting = {.seed = 1, .steps = STRONG_RUN_STEPS_DEFAULT, .rounds = FAULT_ROUNDS_MAX}};
+    select_command(arguments[0], out);
+    const struct sim_command *command = out->command;
+    enum sim_reading reading = parse_options(count, arguments, out);
+    if (reading == SIM_READ && out->load_path != NULL)
+        reading = load_plan(count, arguments, out);
+    if (reading != SIM_READ)
+        return reading;
     if (out->setting.seed > out->last)
         return sim_command_refuse(command, "--seeds is missing");
-    if (out->setting.seed != out->last &&
-        (out->shrink || out->plan || (out->setting.trace && command != &out->scripted)))
-        return sim_command_refuse(command, "--shrink, --plan and --trace need a single seed");
+    if (out->setting.seed != out->last && (out->shrink || out->plan || out->save_path != NULL ||
+                                           (out->setting.trace && command != &out->scripted)))
+        return sim_command_refuse(command,
+                                  "--shrink, --plan, --save and --trace need a single seed");
     if (out->setting.nodes > 0)
         choices_pin(&out->setting.pinned, CHOICE_FEW_NODES, 0);
     if (choices_find_conflict(&out->setting.pinned, pair)) {
@@ -552,12 +578,13 @@ static int run_cluster(int count, char **arguments)
     enum sim_reading reading = read_options(count, arguments, &options);
     if (reading != SIM_READ)
         return sim_command_status(reading);
-    if (options.plan) {
-        strong_run_print_plan(&options.setting);
-        return EXIT_SUCCESS;
-    }
-    if (options.shrink)
+    if (options.shrink && !options.plan)
         return shrink(&options);
+    if (options.plan)
+        plan_print(&options.setting);
+    if (options.plan || options.save_path != NULL)
+        return save_plan(&options, &options.setting) ? EXIT_SUCCESS
+                                                     : sim_command_status(SIM_UNUSABLE);
     return options.command == &options.scripted ? run_scripted(&options) : run_seeds(&options);
 }
 

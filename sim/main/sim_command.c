@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { OPTIONS_MAX = 16 };
+enum { OPTIONS_MAX = 24 };
 
 enum sim_reading sim_command_refuse(const struct sim_command *command, const char *why)
 {
@@ -52,6 +52,7 @@ enum sim_reading sim_command_read(const struct sim_command *command, int count, 
     if (strcmp(arguments[count - 1], "--help") == 0)
         return print_help(command);
     option_spec_list(command->options, command->option_count, list);
+    optind = 0; // a command may parse its arguments twice
     while ((option = getopt_long(count, arguments, "", list, NULL)) != -1) {
         if (option == '?')
             return sim_command_refuse(command, "invalid arguments");

@@ -15,6 +15,8 @@
 #include <stdint.h>
 
 #define STRONG_RUN_STEPS_DEFAULT 250
+#define STRONG_RUN_STEPS_MAX 20000
+#define STRONG_RUN_NODES_LEAST 3
 
 struct strong_run_setting {
     uint64_t seed;
@@ -23,6 +25,7 @@ struct strong_run_setting {
     unsigned rounds;                 // of faults: 1 to FAULT_ROUNDS_MAX
     uint64_t only;                   // kinds of faults, as FAULT_KIND_BIT; 0: each seed's own mix
     struct choices pinned;           // by a preset and by the command line
+    const struct fault_plan *saved;  // replaces the drawn faults; borrowed, or NULL
     bool trace;                      // print every event
     uint8_t without[FAULTS_MAX + 1]; // faults that are left out, by number
 };
@@ -47,10 +50,14 @@ struct strong_run_result {
 
 void strong_run(const struct strong_run_setting *setting, struct strong_run_result *out);
 
-// How many faults the plan has, left out ones too.
-unsigned strong_run_faults(const struct strong_run_setting *setting);
+// What the seed and the setting decide before the run begins.
+struct run_plan {
+    struct choices choices;
+    enum scene_kind scene;
+    unsigned node_count;
+    struct fault_plan faults;
+};
 
-// Prints the run's choices, its faults and which of them are left out.
-void strong_run_print_plan(const struct strong_run_setting *setting);
+void strong_run_draw(const struct strong_run_setting *setting, struct run_plan *out);
 
 #endif

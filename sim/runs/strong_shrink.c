@@ -117,7 +117,9 @@ bool strong_shrink(struct strong_run_setting *setting, struct strong_run_result 
         return false;
     try_fewer_choices(&shrink);
     // A run that aborted could not tell how many faults its plan has.
-    unsigned fault_count = strong_run_faults(&shrink.best);
+    struct run_plan plan;
+    strong_run_draw(&shrink.best, &plan);
+    unsigned fault_count = plan.faults.count;
     try_fewer_rounds(&shrink);
     try_fewer_faults(&shrink, fault_count);
     try_fewer_steps(&shrink);
