@@ -8,7 +8,6 @@
 
 #include "sim/workloads/workload.h"
 #include <stdio.h>
-#include <string.h>
 
 enum {
     SENDERS = 6,
@@ -45,8 +44,8 @@ static const struct step_kind {
 struct step {
     const struct step_kind *kind;
     unsigned key;
-    enum err outcome;   // of redis_reply_error
-    bool exceeds_limit; // as in Redis, `maxmemory` refuses one command, and the pipeline continues
+    enum err outcome;     // of redis_reply_error
+    bool is_out_of_space; // as in Redis, OOM refuses one command, and the pipeline continues
 };
 
 struct series {
@@ -116,8 +115,7 @@ static void on_replies(void *context, struct cursor replies)
             (void)redis_reply_next(&replies);
         struct slice reply = redis_reply_next(&replies);
         step->outcome = redis_reply_error(reply);
-        step->exceeds_limit = reply.length > 0 && memmem(reply.bytes, reply.length, "maxmemory",
-                                                         strlen("maxmemory")) != NULL;
+        step->is_out_of_space = slice_begins(reply, slice_of_text("-OOM"));
         cluster_sim_trace(cluster, "%s p%u at node %u: %.*s", step->kind->before_key, name,
                           node->index + 1, REDIS_REPLY_TEXT(reply));
         least[step->key] += step->kind->writes && step->outcome == ERR_OK;
@@ -182,7 +180,7 @@ static const char *find_violation(const struct series *series, bool has_slot_ord
         if (step->kind->writes && step->outcome == ERR_OK && counters[step->key]-- == 0)
             return "lost a write";
     for (const struct step *step = series->steps; step < end; step++) {
-        if (!step->kind->writes || step->exceeds_limit)
+        if (!step->kind->writes || step->is_out_of_space)
             continue;
         bool *gap = &has_gap[has_slot_order ? step->key : 0];
         bool is_late = step->outcome == ERR_UNKNOWN && counters[step->key] > 0;
