@@ -189,8 +189,8 @@ build/mutants/training.log:
 	@tools/install-deps run
 	$(call configure,mutants,-DBRUSIO_PROFILE=generate)
 	$(call compile,build/mutants,brusio-sim)
-	@for kind in run strong optimistic "epidemic run"; do \
-		build/mutants/brusio-sim $$kind --seeds 11..14 --jobs 1 || true; \
+	@for seeds in "run --seeds 11..30" {strong,optimistic,"epidemic run"}" --seeds 11..14"; do \
+		build/mutants/brusio-sim $$seeds --jobs 1 || true; \
 	done >$@
 
 .PHONY: bench
