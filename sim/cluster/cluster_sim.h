@@ -58,10 +58,6 @@ struct cluster_sim {
     uint64_t *map_hashes;      // of each epoch; 0: not seen
     struct cluster_map newest; // that any node ever learned
     uint64_t creation_epoch;   // of the last map that created a keyspace
-    // Nodes that have been asked for their last confirmation of a proposal for the map after
-    // `newest`, which may still be decided (rule 36).
-    node_set confirmed;
-    bool is_accepting; // voters were asked to accept such a proposal
     // A node was admitted as an in-sync replica without writes that it had made durable (rule 53).
     bool has_missed_rollback;
     bool has_bit_rot; // the run damages records silently; otherwise no node may report damage

@@ -1,7 +1,6 @@
 #include "sim/cluster/ledger.h"
 
 #include "base/check.h"
-#include "core/strong/storage/lost_table.h"
 #include "sim/cluster/cluster_sim.h"
 
 enum { SYNC_INTERVAL_US = 1000 * 1000 };
@@ -16,22 +15,211 @@ const char *excuse_row(enum excuse excuse)
     return rows[excuse];
 }
 
-void ledger_on_blackout(struct ledger *ledger, uint64_t now_us)
+// Returns the member that has the node's disk as a set, which is empty if there is none.
+static node_set member_of(const struct cluster_map *map, const struct sim_node *node)
 {
-    CHECK(ledger->blackout_count < LEDGER_BLACKOUTS_MAX);
-    ledger->blackouts_us[ledger->blackout_count++] = now_us;
+    const struct map_node *member = cluster_map_node_of_store(map, node->store_id);
+    return member != NULL ? node_bit(member->id) : 0;
 }
 
-void ledger_on_last_copy(struct ledger *ledger, unsigned slot)
+static bool has_quorum(const struct cluster_map *map, node_set members)
 {
-    slot_set_add(&ledger->unrepairable, slot);
+    return 2 * node_set_count(map->voters & members) > node_set_count(map->voters);
 }
 
-bool ledger_is_unreadable(const struct pair *pair)
+// Returns whether some slot has an in-sync replica among `any`, and none among `others`.
+static bool has_slot_without(const struct cluster_map *map, node_set any, node_set others)
 {
-    struct record record;
-    return store_sim_is_corrupt(pair) ||
-           (record_decode(pair->value, &record) == ERR_OK && version_is_lost(record.stamp));
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            node_set in_sync = map->keyspaces[i].sets[j].in_sync;
+            if ((in_sync & any) != 0 && (in_sync & others) == 0)
+                return true;
+        }
+    return false;
+}
+
+// --- what a fault may do
+
+// Returns whether the node runs, and has all acknowledged writes of the slots for which the newest
+// map lists it. A member that is down does not count, because a map may remove it from those slots
+// without a confirmation (rule 36).
+static bool is_complete(const struct sim_node *node)
+{
+    const struct cluster_sim *cluster = node->cluster;
+    const struct map_node *member = cluster_map_node_of_store(&cluster->newest, node->store_id);
+    return member != NULL && member->state == NODE_UP && node->state == SIM_NODE_RUNS &&
+           cluster->ledger.rolled_back[member->id] == 0 && !store_sim_is_suspect(node->data);
+}
+
+bool ledger_has_other_copies(const struct sim_node *node)
+{
+    const struct cluster_sim *cluster = node->cluster;
+    node_set own = member_of(&cluster->newest, node);
+    node_set others = 0;
+    for (const struct sim_node *other = cluster->nodes;
+         other < cluster->nodes + cluster->node_count; other++)
+        if (other != node && is_complete(other) && !disks_has_bit_rot(other))
+            others |= member_of(&cluster->newest, other);
+    return node->roams || (own != 0 && !has_slot_without(&cluster->newest, own, others));
+}
+
+bool ledger_has_other_quorum(const struct sim_node *node)
+{
+    const struct cluster_sim *cluster = node->cluster;
+    node_set others = 0;
+    for (const struct sim_node *other = cluster->nodes;
+         other < cluster->nodes + cluster->node_count; other++)
+        if (other != node && other->state == SIM_NODE_RUNS && !other->disk_fails)
+            others |= member_of(&cluster->newest, other);
+    return has_quorum(&cluster->newest, others);
+}
+
+bool ledger_permits_disk_loss(const struct sim_node *node)
+{
+    return ledger_has_other_copies(node) && ledger_has_other_quorum(node);
+}
+
+bool ledger_has_everything(const struct sim_node *node)
+{
+    const struct cluster_map *map = &node->cluster->newest;
+    return is_complete(node) && !has_slot_without(map, ~(node_set)0, member_of(map, node));
+}
+
+// The remaining nodes must include a quorum of voters. Each key also needs an in-sync replica, and
+// a node that holds the data that clients have seen. These can be different nodes, because an
+// unacknowledged write can remove a node from the in-sync set.
+static bool serves_without(const struct cluster_sim *cluster, const struct cluster_map *map,
+                           uint32_t away)
+{
+    node_set voters = 0;
+    node_set replicas = 0;
+    uint32_t holders = 0;
+    for (const struct sim_node *node = cluster->nodes; node < cluster->nodes + cluster->node_count;
+         node++) {
+        node_set member = member_of(map, node);
+        if ((away >> node->index & 1) != 0 || store_sim_is_suspect(node->data))
+            continue;
+        // A node that was handed the only vote cannot use it unless it has learned that (rule 52).
+        if (node_set_count(map->voters) > 1 || disks_epoch(node) == cluster->newest.epoch)
+            voters |= member;
+        if ((member & ~cluster_map_in_state(map, NODE_FAILED)) == 0)
+            continue;
+        replicas |= member;
+        holders |= UINT32_C(1) << node->index;
+    }
+    for (unsigned i = 0; i < cluster->watched_count; i++)
+        if ((cluster->holders[i] != 0 && (cluster->holders[i] & holders) == 0) ||
+            (map_keyspace_slot(&map->keyspaces[0], cluster->watched[i])->in_sync & replicas) == 0)
+            return false;
+    return has_quorum(map, voters);
+}
+
+// A map that any disk has accepted may be decided after the restart.
+bool ledger_permits_absence(const struct cluster_sim *cluster, uint32_t away)
+{
+    bool is_permitted = serves_without(cluster, &cluster->newest, away);
+    for (unsigned i = 0; i < cluster->node_count && is_permitted; i++) {
+        struct acceptor_state vote = disks_vote(&cluster->nodes[i]);
+        struct cluster_map accepted;
+        if (vote.accepted.counter == 0)
+            continue;
+        cluster_map_init(&accepted);
+        CHECK(cluster_map_decode(vote.accepted_map, &accepted) == ERR_OK);
+        is_permitted = serves_without(cluster, &accepted, away);
+        cluster_map_release(&accepted);
+    }
+    return is_permitted;
+}
+
+// Returns the members other than `node` whose disks have the same record. A node that is asked to
+// leave, or whose disk is being replaced, is about to lose it.
+static node_set find_copies(const struct sim_node *node, const struct pair *pair)
+{
+    const struct cluster_sim *cluster = node->cluster;
+    node_set copies = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct sim_node *other = &cluster->nodes[i];
+        const struct pair *copy =
+            pairs_find(store_sim_durable(other->data, STORE_RECORDS), pair->key);
+        if (other != node && !other->leaves && !other->removed && copy != NULL &&
+            slice_equal(copy->value, pair->value))
+            copies |= member_of(&cluster->newest, other);
+    }
+    return copies;
+}
+
+static const struct replica_set *replicas_of(const struct sim_node *node, const struct pair *pair)
+{
+    return map_keyspace_slot(&node->cluster->newest.keyspaces[0], store_key_slot(pair->key));
+}
+
+bool ledger_has_other_record(const struct sim_node *node, const struct pair *pair)
+{
+    return (find_copies(node, pair) & replicas_of(node, pair)->in_sync) != 0;
+}
+
+// --- what has happened
+
+void ledger_on_vote(const struct sim_node *node)
+{
+    struct recent_losses *recent = &node->cluster->ledger.recent;
+    if (recent->data == 0)
+        return;
+    struct ballot accepted = disks_vote(node).accepted;
+    for (node_id id = node_set_first(recent->data); id != NODE_NONE;
+         id = node_set_after(recent->data, id))
+        if (accepted.counter != 0 && ballot_compare(&accepted, &recent->promised[id]) <= 0)
+            recent->late |= node_bit(id);
+}
+
+// Rule 36. A proposer asks for the last confirmations only after a quorum has synced its promises.
+// No node can therefore have confirmed a higher ballot than the one that is noted here.
+void ledger_on_loss(const struct sim_node *node, enum loss loss)
+{
+    struct cluster_sim *cluster = node->cluster;
+    struct recent_losses *recent = &cluster->ledger.recent;
+    const struct map_node *member = cluster_map_node_of_store(&cluster->newest, node->store_id);
+    if (member == NULL)
+        return;
+    if (!node_set_has(recent->data, member->id))
+        recent->promised[member->id] =
+            disks_promised(cluster, node_set_count(cluster->newest.voters) / 2 + 1);
+    recent->data |= node_bit(member->id);
+    if (loss != LOSS_POWER)
+        recent->votes |= node_bit(member->id);
+    if (loss == LOSS_ROLLBACK && disks_incarnation(node) > cluster->ledger.rolled_back[member->id])
+        cluster->ledger.rolled_back[member->id] = disks_incarnation(node);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        ledger_on_vote(&cluster->nodes[i]);
+}
+
+// Returns whether `next` relies on a member that has lost data after its last chance to object.
+static bool relies_on_late_loss(const struct cluster_sim *cluster, const struct cluster_map *next)
+{
+    const struct recent_losses *recent = &cluster->ledger.recent;
+    node_set disks = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        disks |= member_of(next, &cluster->nodes[i]);
+    return has_slot_without(next, recent->late, disks & ~recent->data) ||
+           ((recent->late & recent->votes & next->voters) != 0 &&
+            !has_quorum(next, disks & ~recent->votes));
+}
+
+void ledger_on_map(struct cluster_sim *cluster, const struct cluster_map *next)
+{
+    struct ledger *ledger = &cluster->ledger;
+    if (ledger->recent.late != 0 && cluster->violation == NULL &&
+        relies_on_late_loss(cluster, next)) {
+        cluster_sim_loss(cluster, "a map relies on a node that has just lost data");
+        ledger->has_ended_run = true;
+    }
+    ledger->recent = (struct recent_losses){0};
+    for (unsigned id = 1; id <= NODES_MAX; id++) {
+        const struct map_node *member = cluster_map_node(next, (node_id)id);
+        if (member == NULL || member->incarnation > ledger->rolled_back[id])
+            ledger->rolled_back[id] = 0;
+    }
 }
 
 // Returns whether another disk has lost the record, and no other has this copy of it.
@@ -45,17 +233,46 @@ static bool is_last_copy(const struct sim_node *node, const struct pair *pair)
             continue;
         if (slice_equal(other->value, pair->value))
             return false;
-        is_needed |= ledger_is_unreadable(other);
+        is_needed |= disks_is_unreadable(other);
     }
     return is_needed;
 }
 
-void ledger_on_disk_loss(struct ledger *ledger, const struct sim_node *node)
+void ledger_on_disk_replaced(const struct sim_node *node)
 {
     const struct pairs *records = store_sim_durable(node->data, STORE_RECORDS);
     for (size_t i = 0; node->cluster->has_bit_rot && i < records->count; i++)
-        if (!ledger_is_unreadable(records->items[i]) && is_last_copy(node, records->items[i]))
-            ledger_on_last_copy(ledger, store_key_slot(records->items[i]->key));
+        if (!disks_is_unreadable(records->items[i]) && is_last_copy(node, records->items[i]))
+            slot_set_add(&node->cluster->ledger.unrepairable,
+                         store_key_slot(records->items[i]->key));
+}
+
+void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
+{
+    struct cluster_sim *cluster = node->cluster;
+    const struct replica_set *set = replicas_of(node, pair);
+    // A running node to which the slot is not assigned may already be deleting it.
+    node_set copies = find_copies(node, pair) & (set->in_sync | set->joining | set->target |
+                                                 ~cluster_map_live(&cluster->newest));
+    if (copies == 0)
+        slot_set_add(&cluster->ledger.unrepairable, store_key_slot(pair->key));
+    cluster_sim_trace(cluster, "node %u: a record of kind %d in slot %u rots; its copies are %llx",
+                      node->index + 1, (int)store_key_kind(pair->key), store_key_slot(pair->key),
+                      (unsigned long long)copies);
+}
+
+void ledger_on_blackout(struct ledger *ledger, uint64_t now_us)
+{
+    CHECK(ledger->blackout_count < LEDGER_BLACKOUTS_MAX);
+    ledger->blackouts_us[ledger->blackout_count++] = now_us;
+}
+
+// --- excuses
+
+static bool count(struct ledger *ledger, enum excuse excuse, bool is_granted)
+{
+    ledger->was_used[excuse] |= is_granted;
+    return is_granted;
 }
 
 bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t acknowledged_us)
@@ -64,13 +281,29 @@ bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t ackn
     for (unsigned i = 0; i < ledger->blackout_count; i++)
         is_excused |= sent_us <= ledger->blackouts_us[i] &&
                       ledger->blackouts_us[i] <= acknowledged_us + SYNC_INTERVAL_US;
-    ledger->was_used[EXCUSE_POWER_LOSS] |= is_excused;
-    return is_excused;
+    return count(ledger, EXCUSE_POWER_LOSS, is_excused);
 }
 
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot)
 {
-    bool is_excused = slot_set_has(&ledger->unrepairable, slot);
-    ledger->was_used[EXCUSE_LAST_COPY] |= is_excused;
-    return is_excused;
+    return count(ledger, EXCUSE_LAST_COPY, slot_set_has(&ledger->unrepairable, slot));
+}
+
+// Returns whether the status of every member reports a halt (rule 53).
+static bool has_halted(const struct cluster_sim *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        struct node_status status = sim_node_status(&cluster->nodes[i]);
+        if (status.self != NODE_NONE && status.witness == NODE_NONE)
+            return false;
+    }
+    return cluster_sim_halted_count(cluster) > 0;
+}
+
+bool ledger_excuses_failure(struct cluster_sim *cluster)
+{
+    struct ledger *ledger = &cluster->ledger;
+    return count(ledger, EXCUSE_LATE_LOSS, ledger->has_ended_run) ||
+           count(ledger, EXCUSE_ROLLBACK,
+                 cluster->has_missed_rollback && cluster->violation_is_loss && has_halted(cluster));
 }

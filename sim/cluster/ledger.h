@@ -1,9 +1,10 @@
-// Decides what a run may lose. It knows what the faults did to the disks, and nothing of the nodes'
+// Decides what a fault may destroy, and what a run may lose. It knows the replies, the decided
+// cluster maps, the contents of the disks and what the faults did, and nothing of the nodes'
 // private state. Every excuse is a row of "What can lose a write" in docs/start/guarantees.md.
 #ifndef BRUSIO_SIM_CLUSTER_LEDGER_H
 #define BRUSIO_SIM_CLUSTER_LEDGER_H
 
-#include "sim/cluster/sim_node.h"
+#include "sim/cluster/disks.h"
 #include "wire/slot_set.h"
 
 #define LEDGER_BLACKOUTS_MAX 512u
@@ -12,7 +13,8 @@
 #define EXCUSE_TABLE(X)                                                                            \
     X(ROLLBACK, "Data directories are rolled back")                                                \
     X(POWER_LOSS, "All in-sync replicas lose power")                                               \
-    X(LAST_COPY, "The stores of all in-sync replicas are destroyed or damaged")
+    X(LAST_COPY, "The stores of all in-sync replicas are destroyed or damaged")                    \
+    X(LATE_LOSS, "A node loses data just as the other replicas are removed")
 
 enum excuse {
 #define X(id, row) EXCUSE_##id,
@@ -21,32 +23,88 @@ enum excuse {
         EXCUSE_COUNT
 };
 
+enum loss {
+    LOSS_POWER,    // of the writes that the data store has not synced
+    LOSS_ROLLBACK, // both stores are replaced by older copies
+    LOSS_DISK      // both stores are destroyed
+};
+
+// The members that have lost data since the newest map was decided.
+struct recent_losses {
+    node_set data;
+    node_set votes;
+    // For each of them, the highest ballot that a quorum had promised at that moment.
+    struct ballot promised[NODES_MAX + 1];
+    node_set late; // a proposal with such a ballot was accepted, which they may have confirmed
+};
+
 // A zeroed struct excuses nothing. The slots are those of the keyspace `default`.
 struct ledger {
     uint64_t blackouts_us[LEDGER_BLACKOUTS_MAX];
     unsigned blackout_count;
     struct slot_set unrepairable; // the last intact copy of a record was damaged
+    struct recent_losses recent;
+    // For a member that was rolled back, its last incarnation before that. It is 0 again once a map
+    // has admitted a later one.
+    uint64_t rolled_back[NODES_MAX + 1];
+    bool has_ended_run; // by a late loss
     bool was_used[EXCUSE_COUNT];
 };
 
 const char *excuse_row(enum excuse excuse);
 
+// --- what a fault may do
+
+// Returns whether each of the node's slots has a complete copy on another running member.
+bool ledger_has_other_copies(const struct sim_node *node);
+
+// Returns whether a quorum of the voters runs without the node.
+bool ledger_has_other_quorum(const struct sim_node *node);
+
+// Returns whether both hold, so that the node's disk may be destroyed or rolled back.
+bool ledger_permits_disk_loss(const struct sim_node *node);
+
+// Returns whether the node runs, and has a complete copy of every slot.
+bool ledger_has_everything(const struct sim_node *node);
+
+// Returns whether a cluster whose nodes have all stopped must serve again without the nodes in
+// `away`, which has one bit for each index.
+bool ledger_permits_absence(const struct cluster_sim *cluster, uint32_t away);
+
+// Returns whether another in-sync replica has the same record.
+bool ledger_has_other_record(const struct sim_node *node, const struct pair *pair);
+
+// --- what has happened
+
+// Must be called before a fault takes data from a node that has other copies.
+void ledger_on_loss(const struct sim_node *node, enum loss loss);
+
+// Must be called before any disk is replaced, which may have the last intact copy of a record.
+void ledger_on_disk_replaced(const struct sim_node *node);
+
+// Must be called before a record is corrupted.
+void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair);
+
 // Notes a power loss that may have hit all replicas of a slot.
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us);
 
-// Notes that the last intact copy of a record in the slot is gone.
-void ledger_on_last_copy(struct ledger *ledger, unsigned slot);
+// Must be called before `next` becomes the newest map. Ends the run with a violation, which
+// ledger_excuses_failure accepts, if a late loss has left the cluster in need of an operator.
+void ledger_on_map(struct cluster_sim *cluster, const struct cluster_map *next);
 
-// Must be called before a node's disk is replaced, which may have the last intact copy of a record.
-void ledger_on_disk_loss(struct ledger *ledger, const struct sim_node *node);
+// Must be called when the node's voter store has changed.
+void ledger_on_vote(const struct sim_node *node);
 
-// Returns whether a stored record is corrupt or a placeholder.
-bool ledger_is_unreadable(const struct pair *pair);
+// --- excuses, which are counted when they are granted
 
 // Returns whether a write may have been lost that was sent and acknowledged at these times.
 bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t acknowledged_us);
 
 // Returns whether records of the slot may stay unreadable.
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot);
+
+// Returns whether the run's violation is excused. After a missed rollback, the members need time
+// without faults to report it.
+bool ledger_excuses_failure(struct cluster_sim *cluster);
 
 #endif

@@ -238,6 +238,7 @@ void sim_node_report_stall(struct sim_node *node)
 static void on_voter_done(void *context, uint64_t batch, enum err error)
 {
     struct sim_node *node = context;
+    ledger_on_vote(node);
     if (node->state == SIM_NODE_STOPPED) {
         keep(node, &(struct kept){.kind = KEPT_VOTER_DONE, .number = batch, .error = error},
              slice_of(NULL, 0));
@@ -483,7 +484,7 @@ static void open_redis(struct sim_node *node)
 static void empty_stores(struct sim_node *node)
 {
     tell_loss(node);
-    ledger_on_disk_loss(&node->cluster->ledger, node);
+    ledger_on_disk_replaced(node);
     store_sim_free(node->data);
     store_sim_free(node->voter);
     make_stores(node);
@@ -499,7 +500,7 @@ void sim_node_put_back(struct sim_node *node, const struct pairs data[STORE_TABL
 {
     CHECK(node->state == SIM_NODE_DEAD);
     tell_loss(node);
-    ledger_on_disk_loss(&node->cluster->ledger, node);
+    ledger_on_disk_replaced(node);
     store_sim_put_back(node->data, data);
     store_sim_put_back(node->voter, voter);
     node->lacks_votes = true;

@@ -2,7 +2,13 @@
 // nodes must keep their quorum.
 #include "sim/faults/fault_parts.h"
 
-enum { MILLISECOND_US = 1000, LOSSES_MAX = 10, POLL_US = 200, RELEASE_WAIT_US = 1000 * 1000 };
+enum {
+    MILLISECOND_US = 1000,
+    LOSSES_MAX = 10,
+    POLL_US = 200,
+    DECISION_US = 4000,
+    PROMISE_WAIT_US = 1000 * 1000
+};
 
 static void lose_next(struct disk_loop *loop, uint64_t us);
 
@@ -17,39 +23,38 @@ static void on_loss(void *context, void *argument)
     bool is_member = cluster_map_node_of_store(map, node->store_id) != NULL;
     (void)argument;
     loop->event = TIMELINE_NO_EVENT;
-    if (!is_member ||
-        (fault_is_had_elsewhere(faults, node) && fault_most_vote_without(faults, node))) {
-        if (node->state != SIM_NODE_DEAD)
-            sim_node_crash(node);
-        node->removed = true;
+    if (!is_member || ledger_permits_disk_loss(node)) {
+        fault_destroy_disk(node);
         fault_start(faults, node);
     }
     if (--loop->left > 0)
         lose_next(loop, rng_below(&loop->rng, loop->gap_us_max));
 }
 
-// Destroys the disk as soon as the node has released its epoch, which may confirm a shrink.
-static void await_release(void *context, void *argument)
+// Destroys the disk when any disk has a promise for the next map, or a few message delays later. If
+// that map is a shrink, the node has released its epoch by then, and may or may not have sent its
+// last confirmation.
+static void await_promise(void *context, void *argument)
 {
     struct disk_loop *loop = context;
     struct cluster_sim *cluster = loop->faults->cluster;
-    const struct sim_node *node = &cluster->nodes[loop->node];
     uint64_t now_us = timeline_now_us(cluster->timeline);
-    bool has_released =
-        fault_runs(node) && host_map(node->host) != NULL && host_agreement(node->host)->releasing;
-    if (has_released || now_us >= loop->release_due_us)
+    if (disks_promised(cluster, 1).counter == 0 && now_us < loop->promise_due_us)
+        loop->event = timeline_add(cluster->timeline, now_us + POLL_US, await_promise, loop, NULL);
+    else if (rng_one_in(&loop->rng, 2))
         on_loss(loop, argument);
     else
-        loop->event = timeline_add(cluster->timeline, now_us + POLL_US, await_release, loop, NULL);
+        loop->event = timeline_add(cluster->timeline, now_us + rng_below(&loop->rng, DECISION_US),
+                                   on_loss, loop, NULL);
 }
 
 // Rule 36: a change of the strategy can leave the node as the only replica of some slots.
 static void on_loss_during_shrink(void *context, void *argument)
 {
     struct disk_loop *loop = context;
-    loop->release_due_us = timeline_now_us(loop->faults->cluster->timeline) + RELEASE_WAIT_US;
+    loop->promise_due_us = timeline_now_us(loop->faults->cluster->timeline) + PROMISE_WAIT_US;
     fault_strategy(loop->faults, &loop->rng);
-    await_release(loop, argument);
+    await_promise(loop, argument);
 }
 
 static void lose_next(struct disk_loop *loop, uint64_t us)
@@ -72,7 +77,7 @@ bool fault_lose_disks(struct faults *faults, const struct fault *fault, struct r
     const struct sim_node *node = cluster->node_count < faults->nodes_max
                                       ? cluster_sim_add_node(cluster)
                                       : fault_node(faults, fault, rng);
-    if (!fault_most_vote_without(faults, node))
+    if (!ledger_has_other_quorum(node))
         return false;
     *loop = (struct disk_loop){
         .faults = faults, .node = node->index, .left = 1 + rng_below(rng, LOSSES_MAX)};

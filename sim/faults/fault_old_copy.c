@@ -44,26 +44,10 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
     return true;
 }
 
-static enum err get_pair(void *pairs, enum store_table table, struct slice key, struct slice *out)
-{
-    const struct pair *pair = pairs_find(pairs, key);
-    (void)table;
-    if (pair == NULL)
-        return ERR_NOT_FOUND;
-    *out = pair->value;
-    return ERR_OK;
-}
-
-struct store faults_metadata_store(struct pairs *meta)
-{
-    static const struct store_ops ops = {.get = get_pair};
-    return (struct store){.ops = &ops, .self = meta};
-}
-
 // Returns the watermarks that a process would load from this metadata table.
 static struct watermarks saved_watermarks(struct pairs meta)
 {
-    struct store store = faults_metadata_store(&meta);
+    struct store store = disks_metadata_store(&meta);
     struct watermarks watermarks;
     watermarks_init(&watermarks, &store);
     return watermarks;
@@ -90,13 +74,13 @@ void fault_put_back_copy(struct fault_event *event)
     struct sim_node *node = &faults->cluster->nodes[__builtin_ctz(event->from)];
     struct rng rng;
     rng_init(&rng, event->fault->seed + 1);
-    if (node->store_id == copy->store_id && fault_is_had_elsewhere(faults, node) &&
-        fault_most_vote_without(faults, node)) {
+    if (node->store_id == copy->store_id && ledger_permits_disk_loss(node)) {
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
             notifier_sim_crash_at_random(node);
         struct watermark lost = saved_watermarks(*store_sim_durable(node->data, STORE_META)).own;
         node->rolled_back_from = watermark_position(&lost);
+        ledger_on_loss(node, LOSS_ROLLBACK);
         sim_node_put_back(node, copy->data, copy->voter);
         faults->must_serve = true;
         fault_start_later(faults, node, rng_below(&rng, START_SPREAD_US));
@@ -104,20 +88,13 @@ void fault_put_back_copy(struct fault_event *event)
     old_copy_release(copy);
 }
 
-bool faults_is_reported_loss(struct faults *faults)
+bool faults_is_excused(struct faults *faults)
 {
     struct cluster_sim *cluster = faults->cluster;
-    if (!cluster->has_missed_rollback || !cluster->violation_is_loss)
-        return false;
-    faults_stop(faults);
-    faults_end_absence(faults);
-    timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + REPORT_US);
-    bool is_reported = cluster_sim_halted_count(cluster) > 0;
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        struct node_status status = sim_node_status(&cluster->nodes[i]);
-        is_reported &= status.self == NODE_NONE || status.witness != NODE_NONE;
+    if (cluster->has_missed_rollback && cluster->violation_is_loss) {
+        faults_stop(faults);
+        faults_end_absence(faults);
+        timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + REPORT_US);
     }
-    cluster_sim_trace(cluster, "a rollback was missed, and is %sreported",
-                      is_reported ? "" : "not ");
-    return is_reported;
+    return ledger_excuses_failure(cluster);
 }

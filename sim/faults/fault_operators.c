@@ -14,9 +14,11 @@ static struct sim_node *draw_door(struct faults *faults, struct rng *rng, node_i
     struct cluster_sim *cluster = faults->cluster;
     unsigned first = (unsigned)rng_below(rng, cluster->node_count);
     bool anywhere = rng_one_in(rng, 4);
+    const struct sim_node *subject =
+        fault_node_named(faults, cluster_map_node(cluster_sim_map(cluster), about));
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct sim_node *node = &cluster->nodes[(first + i) % cluster->node_count];
-        if (fault_runs(node) && (anywhere || sim_node_status(node).self != about))
+        if (fault_runs(node) && (anywhere || node != subject))
             return node;
     }
     return &cluster->nodes[first];
@@ -38,6 +40,7 @@ void faults_change(struct faults *faults, struct rng *rng, const struct change *
     ask(faults, draw_door(faults, rng, change->node), change);
 }
 
+// The operator reads the status of each node, which reports whether it has a lease.
 void faults_change_surely(struct faults *faults, struct rng *rng, const struct change *change)
 {
     struct cluster_sim *cluster = faults->cluster;
@@ -138,5 +141,5 @@ bool fault_settings(struct faults *faults, struct rng *rng)
 bool fault_scrub(struct faults *faults, const struct fault *fault, struct rng *rng)
 {
     const struct sim_node *node = fault_node(faults, fault, rng);
-    return fault_runs(node) && host_is_serving(node->host) && host_scrub(node->host) == ERR_OK;
+    return fault_runs(node) && host_scrub(node->host) == ERR_OK;
 }

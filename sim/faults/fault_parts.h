@@ -24,17 +24,8 @@ void fault_replace_damaged(struct faults *faults, struct fault_event *event);
 // Mostly a majority stays up: a cluster that is down teaches little.
 bool fault_may_end(const struct faults *faults, struct rng *rng);
 
-// Whether another node that runs and serves has all that this one has of strong keyspaces, and has
-// not lost power itself.
-bool fault_is_had_elsewhere(const struct faults *faults, const struct sim_node *node);
-
-// Returns whether the node's disk has a corrupt record or a placeholder.
-bool fault_has_bit_rot(const struct sim_node *node);
-
-// Whether most voters run, on the stores by which the map knows them, without this one: else nobody
-// could agree that another comes in its place. Returns false for a node that has been asked for its
-// last confirmation of a proposal, because that proposal may make it the only voter or replica.
-bool fault_most_vote_without(const struct faults *faults, const struct sim_node *node);
+// Kills the node if it runs, and lets it start next with an empty disk.
+void fault_destroy_disk(struct sim_node *node);
 
 // Starts a dead node's process now, unless it is to stay away.
 void fault_start(struct faults *faults, struct sim_node *node);

@@ -28,39 +28,6 @@ static void mix_order(struct stop_all *stop)
     }
 }
 
-// Returns whether the cluster can serve without the nodes in `away`. The remaining nodes must
-// include a quorum of voters. Each key also needs an in-sync replica, and a node that holds the
-// data that clients have seen. These can be different nodes, because an unacknowledged write can
-// remove a node from the in-sync set. No node may stay away while a map is partly accepted, because
-// that map is decided after the restart and may depend on any node.
-static bool may_stay_away(const struct faults *faults, uint32_t away)
-{
-    const struct cluster_sim *cluster = faults->cluster;
-    const struct cluster_map *map = cluster_sim_map(cluster);
-    unsigned votes = 0;
-    uint32_t able = 0;
-    node_set able_ids = 0;
-    if (cluster->is_accepting)
-        return false;
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        const struct map_node *known = cluster_map_node_of_store(map, cluster->nodes[i].store_id);
-        if ((away >> i & 1) != 0 || known == NULL || store_sim_is_suspect(cluster->nodes[i].data))
-            continue;
-        // A node that was handed the only vote cannot use it unless it has learned that (rule 52).
-        if (node_set_count(map->voters) > 1 || cluster->nodes[i].epoch_seen == map->epoch)
-            votes += node_set_has(map->voters, known->id);
-        if (known->state == NODE_FAILED)
-            continue;
-        able |= UINT32_C(1) << i;
-        able_ids |= node_bit(known->id);
-    }
-    for (unsigned i = 0; i < cluster->watched_count; i++)
-        if ((cluster->holders[i] != 0 && (cluster->holders[i] & able) == 0) ||
-            (map_keyspace_slot(&map->keyspaces[0], cluster->watched[i])->in_sync & able_ids) == 0)
-            return false;
-    return 2 * votes > node_set_count(map->voters);
-}
-
 // Selects the nodes that stay down after the whole cluster was stopped: a possibly empty minority.
 // Half of the time it includes the node that stopped last.
 static uint32_t draw_away(struct stop_all *stop)
@@ -68,11 +35,12 @@ static uint32_t draw_away(struct stop_all *stop)
     uint32_t last = UINT32_C(1) << stop->order[stop->count - 1];
     uint32_t away = 0;
     uint64_t left = rng_below(&stop->rng, (stop->count + 1) / 2);
-    if (left > 0 && rng_one_in(&stop->rng, 2) && may_stay_away(stop->faults, last))
+    if (left > 0 && rng_one_in(&stop->rng, 2) &&
+        ledger_permits_absence(stop->faults->cluster, last))
         away = last;
     for (; left > 0; left--) {
         uint32_t more = away | UINT32_C(1) << stop->order[rng_below(&stop->rng, stop->count)];
-        if (may_stay_away(stop->faults, more))
+        if (ledger_permits_absence(stop->faults->cluster, more))
             away = more;
     }
     return away;

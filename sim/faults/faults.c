@@ -527,7 +527,8 @@ void faults_end_absence(struct faults *faults)
         struct sim_node *node = &faults->cluster->nodes[i];
         if ((away >> i & 1) == 0)
             continue;
-        node->removed |= rng_one_in(&rng, 2) && fault_is_had_elsewhere(faults, node);
+        if (rng_one_in(&rng, 2) && ledger_permits_disk_loss(node))
+            fault_destroy_disk(node);
         fault_start(faults, node);
     }
 }

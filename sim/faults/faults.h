@@ -55,7 +55,7 @@ struct disk_loop {
     uint64_t event; // while it goes on
     struct rng rng;
     uint64_t gap_us_max;
-    uint64_t release_due_us; // until then, the next loss waits for the node's release
+    uint64_t promise_due_us; // until then, the next loss waits for a promise on some disk
     unsigned node;
     uint64_t left;
 };
@@ -100,10 +100,9 @@ bool faults_go_on(const struct faults *faults);
 // Lets those start again who were to stay away: some on empty disks, if others have what they had.
 void faults_end_absence(struct faults *faults);
 
-// Call this after a run has failed. Returns whether the failure is lost or stale data after a
-// missed rollback, and all members report that rollback by halting once the faults have ended (rule
-// 53).
-bool faults_is_reported_loss(struct faults *faults);
+// Call this after a run has failed. Returns whether the ledger excuses the failure. After a missed
+// rollback, it first ends the faults, so that the members can halt (rule 53).
+bool faults_is_excused(struct faults *faults);
 
 // Returns a node with an unreadable record that the ledger does not excuse, and its slot, or NULL.
 const struct sim_node *faults_find_unrepaired(const struct faults *faults, unsigned *slot);
@@ -111,9 +110,6 @@ const struct sim_node *faults_find_unrepaired(const struct faults *faults, unsig
 // Copies the stores of a node into `copy`, which must be empty, and frees such a copy.
 void old_copy_take(struct old_copy *copy, const struct sim_node *node);
 void old_copy_release(struct old_copy *copy);
-
-// Returns a read-only store with the metadata table `meta`, which it borrows.
-struct store faults_metadata_store(struct pairs *meta);
 
 // Adds a delay to all links of a node, in both directions. 0 removes it.
 void faults_delay_links(const struct sim_node *node, uint64_t extra_us);

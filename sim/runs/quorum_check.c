@@ -48,7 +48,7 @@ static bool must_progress(const struct quorum_check *check)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct map_node *member =
             cluster_map_node_of_store(&cluster->newest, cluster->nodes[i].store_id);
-        if (member != NULL && fault_has_bit_rot(&cluster->nodes[i]))
+        if (member != NULL && disks_has_bit_rot(&cluster->nodes[i]))
             healed &= ~node_bit(member->id);
     }
     for (unsigned i = 0; i < keyspace->set_count; i++)

@@ -226,7 +226,7 @@ static void read_survivor(const struct sim_node *node, struct buf *copy_ages,
                           struct recovery_survivor *out)
 {
     struct pairs meta = *store_sim_durable(node->voter, STORE_META);
-    struct store store = faults_metadata_store(&meta);
+    struct store store = disks_metadata_store(&meta);
     CHECK(voter_store_identity(&store, &out->identity) == ERR_OK);
     CHECK(voter_store_map(&store, &out->map) == ERR_OK);
     CHECK(voter_store_acceptor(&store, &out->acceptor) == ERR_OK);

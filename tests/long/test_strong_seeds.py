@@ -34,6 +34,10 @@ class OrdinaryOperation(Strong):
     def test_a_node_loses_its_disk_again_and_again(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
+    def test_a_disk_that_is_lost_after_its_last_confirmation_is_excused(self):
+        printed = self.run_all(seeds.FAST, 1, 100, "--only", "disk-lost-in-a-loop", "--nodes", "3")
+        self.assertRegex(printed, r'excused: [1-9]\d* seeds lost data by the row "A node loses data just as')
+
     def test_a_disk_is_lost_during_a_shrink_in_a_cluster_with_an_older_member(self):
         self.run_all(seeds.FAST, 11, 16, "--only", "disk-lost-in-a-loop", "--with", "upgrade")
 
