@@ -40,7 +40,8 @@ static const struct {
     uint64_t excluded;
 } conflicts[] = {
     // The optimistic workload has its own phases, and its roaming peers serve no strong keyspace.
-    {CHOICE_OPTIMISTIC, ~(STORAGE | BIT(RANDOM_FAULTS) | BIT(ZONES) | BIT(SLOW_FETCHES))},
+    {CHOICE_OPTIMISTIC,
+     ~(STORAGE | BIT(RANDOM_FAULTS) | BIT(ZONES) | BIT(SLOW_FETCHES) | BIT(MERGES))},
     // These scripts revert, give up or evict any key of the keyspace, and end the run.
     {CHOICE_DAMAGE, ~(STORAGE | BIT(ONE_PRIMARY))},
     {CHOICE_RECOVERY, ~(STORAGE | BIT(ONE_PRIMARY))},
@@ -127,4 +128,7 @@ void choices_draw(struct choices *choices, uint64_t seed)
     }
     while (find_conflict(choices, 1, pair) || find_conflict(choices, 0, pair))
         choices->of[pair[choices->is_pinned[pair[1]] ? 0 : 1]] = 0;
+    // These clients need an optimistic keyspace.
+    if (choices->of[CHOICE_GOSSIP] == 0 && choices->of[CHOICE_OPTIMISTIC] == 0)
+        choices->of[CHOICE_MERGES] = 0;
 }

@@ -50,6 +50,7 @@
     X(SENTINELS, "sentinels", 15, 1, 1)                                                            \
     X(ACCOUNT_KIB, "account-kib", 25, 4, 256)                                                      \
     X(GOSSIP, "gossip", 12, 1, 1)                                                                  \
+    X(MERGES, "merges", 75, 1, 1)                                                                  \
     X(HANG_UPS, "hang-ups", 30, 1, 1)                                                              \
     X(SLOW_LINKS, "slow-links", 20, 1, 1)                                                          \
     X(HEAL_QUORUM, "heal-quorum", 40, 1, 1)                                                        \

@@ -5,6 +5,8 @@
 
 enum { SYNC_INTERVAL_US = 1000 * 1000 };
 
+#define TAG_PREFIX "<tag>#"
+
 const char *excuse_row(enum excuse excuse)
 {
     static const char *const rows[EXCUSE_COUNT] = {
@@ -267,6 +269,52 @@ void ledger_on_blackout(struct ledger *ledger, uint64_t now_us)
     ledger->blackouts_us[ledger->blackout_count++] = now_us;
 }
 
+// --- tags
+
+void ledger_append_tag(struct buf *out, unsigned tag)
+{
+    buf_append_slice(out, slice_of_text(TAG_PREFIX));
+    buf_append_varint(out, tag);
+}
+
+unsigned ledger_read_tag(struct cursor *in)
+{
+    bool has_prefix = slice_equal(cursor_bytes(in, strlen(TAG_PREFIX)), slice_of_text(TAG_PREFIX));
+    uint64_t tag = cursor_varint_max(in, LEDGER_TAGS_MAX - 1);
+    return has_prefix && !in->failed ? (unsigned)tag : 0;
+}
+
+void ledger_on_tag_acknowledged(struct ledger *ledger, unsigned tag)
+{
+    ledger->tags[tag] = TAG_ACKNOWLEDGED;
+}
+
+// The tags of a value are consecutive.
+static void find_tags(struct slice stored, bool is_found[LEDGER_TAGS_MAX])
+{
+    const uint8_t *first = memmem(stored.bytes, stored.length, TAG_PREFIX, strlen(TAG_PREFIX));
+    if (first == NULL)
+        return;
+    struct cursor in = cursor_of(slice_of(first, stored.length - (size_t)(first - stored.bytes)));
+    for (unsigned tag; (tag = ledger_read_tag(&in)) != 0;)
+        is_found[tag] = true;
+}
+
+void ledger_search_tags(struct cluster_sim *cluster, uint32_t leaving)
+{
+    bool is_found[LEDGER_TAGS_MAX] = {false};
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct pairs *stored = store_sim_durable(cluster->nodes[i].data, STORE_OPERATIONS);
+        for (size_t j = 0; (leaving >> i & 1) == 0 && j < stored->count; j++)
+            find_tags(stored->items[j]->value, is_found);
+    }
+    for (unsigned tag = 1; tag < LEDGER_TAGS_MAX; tag++)
+        if (cluster->ledger.tags[tag] == TAG_ACKNOWLEDGED && !is_found[tag]) {
+            cluster->ledger.tags[tag] = TAG_DESTROYED;
+            cluster_sim_trace(cluster, "no disk has tag %u", tag);
+        }
+}
+
 // --- excuses
 
 static bool count(struct ledger *ledger, enum excuse excuse, bool is_granted)
@@ -287,6 +335,16 @@ bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t ackn
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot)
 {
     return count(ledger, EXCUSE_LAST_COPY, slot_set_has(&ledger->unrepairable, slot));
+}
+
+bool ledger_excuses_tag(struct ledger *ledger, unsigned tag)
+{
+    return count(ledger, EXCUSE_UNSPREAD, ledger->tags[tag] == TAG_DESTROYED);
+}
+
+bool ledger_excuses_operation(struct ledger *ledger, const struct oracle_operation *operation)
+{
+    return count(ledger, EXCUSE_UNSPREAD, operation->may_be_lost);
 }
 
 // Returns whether the status of every member reports a halt (rule 53).

@@ -4,17 +4,20 @@
 #ifndef BRUSIO_SIM_CLUSTER_LEDGER_H
 #define BRUSIO_SIM_CLUSTER_LEDGER_H
 
+#include "sim/check/epidemic_oracle.h"
 #include "sim/cluster/disks.h"
 #include "wire/slot_set.h"
 
 #define LEDGER_BLACKOUTS_MAX 512u
+#define LEDGER_TAGS_MAX 2048u
 
 // Each row has the identifier, and the beginning of the manual's row.
 #define EXCUSE_TABLE(X)                                                                            \
     X(ROLLBACK, "Data directories are rolled back")                                                \
     X(POWER_LOSS, "All in-sync replicas lose power")                                               \
     X(LAST_COPY, "The stores of all in-sync replicas are destroyed or damaged")                    \
-    X(LATE_LOSS, "A node loses data just as the other replicas are removed")
+    X(LATE_LOSS, "A node loses data just as the other replicas are removed")                       \
+    X(UNSPREAD, "Every node that has received an optimistic write loses it")
 
 enum excuse {
 #define X(id, row) EXCUSE_##id,
@@ -38,6 +41,12 @@ struct recent_losses {
     node_set late; // a proposal with such a ballot was accepted, which they may have confirmed
 };
 
+enum tag_state {
+    TAG_UNACKNOWLEDGED,
+    TAG_ACKNOWLEDGED,
+    TAG_DESTROYED // after its acknowledgement and a loss of data, no disk had it
+};
+
 // A zeroed struct excuses nothing. The slots are those of the keyspace `default`.
 struct ledger {
     uint64_t blackouts_us[LEDGER_BLACKOUTS_MAX];
@@ -47,6 +56,7 @@ struct ledger {
     // For a member that was rolled back, its last incarnation before that. It is 0 again once a map
     // has admitted a later one.
     uint64_t rolled_back[NODES_MAX + 1];
+    enum tag_state tags[LEDGER_TAGS_MAX];
     bool has_ended_run; // by a late loss
     bool was_used[EXCUSE_COUNT];
 };
@@ -95,6 +105,20 @@ void ledger_on_map(struct cluster_sim *cluster, const struct cluster_map *next);
 // Must be called when the node's voter store has changed.
 void ledger_on_vote(const struct sim_node *node);
 
+// --- tags, by which the ledger finds the parts of an optimistic value on the disks
+
+// Encodes a number from 1 to below LEDGER_TAGS_MAX.
+void ledger_append_tag(struct buf *out, unsigned tag);
+
+// Returns 0 if the next bytes are no tag.
+unsigned ledger_read_tag(struct cursor *in);
+
+void ledger_on_tag_acknowledged(struct ledger *ledger, unsigned tag);
+
+// Must be called after a node has lost data. It searches the disks of all nodes but those in
+// `leaving`, which has a bit for each index, because they may be deleting their replicas.
+void ledger_search_tags(struct cluster_sim *cluster, uint32_t leaving);
+
 // --- excuses, which are counted when they are granted
 
 // Returns whether a write may have been lost that was sent and acknowledged at these times.
@@ -102,6 +126,12 @@ bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t ackn
 
 // Returns whether records of the slot may stay unreadable.
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot);
+
+// Returns whether an acknowledged tag may be missing.
+bool ledger_excuses_tag(struct ledger *ledger, unsigned tag);
+
+// Does the same for an acknowledged operation. The oracle knows which disks had stored it.
+bool ledger_excuses_operation(struct ledger *ledger, const struct oracle_operation *operation);
 
 // Returns whether the run's violation is excused. After a missed rollback, the members need time
 // without faults to report it.

@@ -77,11 +77,22 @@ static void look(struct optimistic_load *load, const struct sim_node *node, stru
         epidemic_witness_on_durable(witness, space);
 }
 
+static void search_tags(void *context, void *argument)
+{
+    struct optimistic_load *load = context;
+    (void)argument;
+    ledger_search_tags(load->cluster, load->leaving);
+}
+
 // Resets the state observed at a node that has lost or dropped its replica. If no disk has been
 // lost in this run, a cluster member must still have the node's writes. Otherwise, writes that no
 // other node has stored durably are allowed to be lost.
 static void forget(struct optimistic_load *load, uint32_t node)
 {
+    struct timeline *timeline = load->cluster->timeline;
+    // The disk changes only after this call.
+    if (load->merges != NULL && load->disks_lost > 0)
+        (void)timeline_add(timeline, timeline_now_us(timeline), search_tags, load, NULL);
     if (load->disks_lost > 0 && load->starts[node] != 0)
         epidemic_witness_on_loss(&load->court, node);
     else
@@ -104,7 +115,8 @@ static void watch(void *context, struct sim_node *node, bool even)
     if (replica == NULL || load->cluster->violation != NULL)
         return;
     if (replica->leaving) {
-        forget(load, node->index);
+        if (load->starts[node->index] != 0)
+            forget(load, node->index);
         return;
     }
     // Suspend injected read errors and corruption while the checker reads the node's store.
@@ -169,7 +181,8 @@ static void draw_keyspace(struct optimistic_load *load)
     load->channel = slice_of_text(keyspace->is_family ? "linux" : "");
 }
 
-void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed)
+void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed,
+                          bool has_merges)
 {
     memset(load, 0, sizeof *load);
     load->cluster = cluster;
@@ -180,7 +193,10 @@ void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *clus
     load->carries = rng_one_in(&load->rng, 3);
     for (unsigned i = 0; i < OPTIMISTIC_LOAD_BUNDLES_MAX; i++)
         buf_init(&load->bundles[i], BUNDLE_BYTES);
-    epidemic_oracle_init(&load->oracle, (uint32_t)(1 + rng_below(&load->rng, KEYS_MOST)));
+    load->plain_keys = (uint32_t)(1 + rng_below(&load->rng, KEYS_MOST));
+    epidemic_oracle_init(&load->oracle, load->plain_keys + (has_merges ? MERGES_KEYS : 0));
+    if (has_merges)
+        load->merges = merges_new(cluster, rng_u64(&load->rng), load->channel, load->plain_keys);
     load->court = (struct epidemic_court){.oracle = &load->oracle,
                                           .peers = CLUSTER_SIM_NODES_MAX,
                                           .witness_of = witness_of,
@@ -202,6 +218,7 @@ void optimistic_load_release(struct optimistic_load *load)
     for (unsigned i = 0; i < OPTIMISTIC_LOAD_BUNDLES_MAX; i++)
         buf_release(&load->bundles[i]);
     epidemic_oracle_release(&load->oracle);
+    free(load->merges);
 }
 
 // --- requests
@@ -221,6 +238,8 @@ static void set_subscription(struct optimistic_load *load, struct sim_node *node
                                     .channel = load->channel};
     cluster_sim_trace(load->cluster, "node %u is asked to %s", node->index + 1,
                       keep ? "subscribe" : "unsubscribe");
+    load->leaving &= ~(UINT32_C(1) << node->index);
+    load->leaving |= (uint32_t)!keep << node->index;
     load->waiting++;
     cluster_sim_request(node, &request, on_done, load);
 }
@@ -346,7 +365,9 @@ static void write_key(struct optimistic_load *load, uint32_t node, uint32_t key,
 void optimistic_load_act(struct optimistic_load *load)
 {
     uint32_t node = (uint32_t)rng_below(&load->rng, load->cluster->node_count);
-    uint32_t key = (uint32_t)rng_below(&load->rng, load->oracle.keys);
+    uint32_t key = (uint32_t)rng_below(&load->rng, load->plain_keys);
+    if (load->merges != NULL)
+        merges_act(load->merges);
     if (load->cluster->nodes[node].roams && rng_one_in(&load->rng, RESUBSCRIBE_ONE_IN)) {
         set_subscription(load, &load->cluster->nodes[node], rng_one_in(&load->rng, 2));
         return;
@@ -361,7 +382,9 @@ void optimistic_load_act(struct optimistic_load *load)
 void optimistic_load_put_everywhere(struct optimistic_load *load)
 {
     for (uint32_t i = 0; i < load->cluster->node_count; i++)
-        write_key(load, i, i % load->oracle.keys, false, true);
+        write_key(load, i, i % load->plain_keys, false, true);
+    if (load->merges != NULL)
+        merges_resolve(load->merges);
 }
 
 // --- final checks
@@ -381,7 +404,7 @@ bool optimistic_load_is_settled(const struct optimistic_load *load)
             !knowledge_contains(&space->stable, &space->known))
             return false;
     }
-    return load->waiting == 0;
+    return load->waiting == 0 && (load->merges == NULL || merges_are_idle(load->merges));
 }
 
 // Reports, as a violation, why optimistic_load_is_settled returned false.
@@ -416,11 +439,13 @@ void optimistic_load_check(struct optimistic_load *load)
                                      &replica_of(load, &load->cluster->nodes[i])->space);
     for (uint32_t i = 0; i < load->oracle.count && load->cluster->violation == NULL; i++) {
         const struct oracle_operation *operation = load->oracle.list[i];
-        if (operation->acknowledged && !operation->may_be_lost &&
-            !knowledge_has(&space_of(load, 0)->known, operation->dot))
+        if (operation->acknowledged && !knowledge_has(&space_of(load, 0)->known, operation->dot) &&
+            !ledger_excuses_operation(&load->cluster->ledger, operation))
             cluster_sim_violation(load->cluster,
                                   "operation %" PRIu32 " of node %" PRIu32
                                   " was acknowledged but is lost",
                                   operation->number, operation->writer + 1);
     }
+    if (load->merges != NULL)
+        merges_check(load->merges);
 }

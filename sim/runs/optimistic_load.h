@@ -10,6 +10,7 @@
 
 #include "sim/cluster/cluster_sim.h"
 #include "sim/check/epidemic_witness.h"
+#include "sim/workloads/merges.h"
 
 #define OPTIMISTIC_LOAD_BUNDLES_MAX 8u
 
@@ -32,11 +33,15 @@ struct optimistic_load {
     uint64_t disks_lost;                    // includes disks that were rolled back
     uint64_t waiting;                       // requests without a reply
     uint64_t next_value;
+    uint32_t plain_keys;   // the oracle's other keys belong to `merges`
+    struct merges *merges; // owned; may be NULL
+    uint32_t leaving;      // a bit for each node whose last request was to unsubscribe
 };
 
 // Chooses random settings for the simulated clients and for the optimistic (eventually consistent)
-// keyspace under test. The caller creates the keyspace.
-void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed);
+// keyspace under test. The caller creates the keyspace. `has_merges` adds the clients of merges.h.
+void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed,
+                          bool has_merges);
 // Must be called after the simulated cluster is released, because releasing the cluster runs the
 // callbacks of pending requests, which use `load`.
 void optimistic_load_release(struct optimistic_load *load);
@@ -48,7 +53,7 @@ bool optimistic_load_is_kept(struct optimistic_load *load);
 // Performs one random action: a put, a delete, a bundle export or import, or a change of a
 // non-member peer's subscription.
 void optimistic_load_act(struct optimistic_load *load);
-// Sends a put to every node. Each put must succeed.
+// Sends a put to every node, and merges each set. Each write must succeed.
 void optimistic_load_put_everywhere(struct optimistic_load *load);
 
 // Returns whether all nodes have converged and all operations are stable, that is, confirmed by the

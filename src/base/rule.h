@@ -82,6 +82,9 @@
     X(LOG_BASE, "log-base")               /* the WAL has a whole value before its deltas */        \
     X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
     X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
+    X(CHECK_SIBLINGS, "check-siblings")   /* a merge fails if a version has arrived since */       \
+    X(KEEP_UNSEEN, "keep-unseen")         /* a write with one version's ETag spares the others */  \
+    X(MERGE_ALL, "merge-all")             /* a merge replaces all versions that it has read */     \
     X(TIDY_CONTEXT, "tidy-context")       /* a header goes only if others cover all it covers */   \
     X(HORIZON, "horizon")                 /* garbage is dropped under the horizon only */          \
     X(CLOSE_LAST, "close-last")           /* knowledge is taken over when a session ends well */   \

@@ -15,6 +15,9 @@ PLANS = [
     ("check-successor", "had an intact copy", "unguarded,counters", "strategy,bit-rot"),
     ("keep-copy", "had an intact copy", "unguarded,counters", "drill,bit-rot,strategy"),
     ("prove-copy", "older version", "unguarded,counters", "drill,bit-rot"),
+    ("check-siblings", "has lost the acknowledged element", "gossip,merges", "split"),
+    ("keep-unseen", "has lost the acknowledged element", "optimistic,merges", "split"),
+    ("merge-all", "has left a sibling", "gossip,merges", "crash"),
 ]
 
 

@@ -446,7 +446,7 @@ static enum err check_versions(const struct space *space, const struct space_wri
                                const struct version *winner, struct space_written *out)
 {
     enum err error = check_condition(write, winner);
-    if (write->versions_hash != 0 && !space->setting.is_first_wins &&
+    if (RULE(CHECK_SIBLINGS) && write->versions_hash != 0 && !space->setting.is_first_wins &&
         write->versions_hash != versions_hash(&space->versions, space->utc_ms))
         error = ERR_MISMATCH;
     out->existed = winner != NULL;
@@ -541,8 +541,9 @@ static enum err write_key(struct space *space, struct effects *effects,
     }
     if (!is_fit(space, &operation))
         return ERR_INVALID;
+    bool has_seen_one = write->keeps_conflicts ? RULE(KEEP_UNSEEN) : !RULE(MERGE_ALL);
     bool keeps_conflicts =
-        write->keeps_conflicts && winner != NULL && versions_live_count(&space->versions) > 1;
+        has_seen_one && winner != NULL && versions_live_count(&space->versions) > 1;
     if (!is_tentative && keeps_conflicts) {
         versions_context_of_value(&space->versions, winner, &operation.context);
         spare_own_versions(space, &operation.context);
