@@ -12,11 +12,12 @@
 #define STORAGE (BIT(INTERVAL) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
-     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(PUBSUB))
+     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB))
 
 _Static_assert(CHOICE_FIRST_LIMIT <= 64, "a set of choices is one word");
 
-enum { LIMIT_PERCENT = 20 };
+// Without a shorter patience, a run with restores ends with ten idle minutes.
+#define LIMIT_PERCENT(limit) ((limit) == LIMIT_STAGING_PATIENCE_MS ? 90 : 20)
 
 static const struct {
     const char *name;
@@ -28,7 +29,7 @@ static const struct {
     CHOICE_TABLE(X)
 #undef X
 #ifdef BRUSIO_MUTANTS
-#define X(id, name, least, most) {name, LIMIT_PERCENT, least, most},
+#define X(id, name, least, most) {name, LIMIT_PERCENT(LIMIT_##id), least, most},
         LIMIT_TABLE(X)
 #undef X
 #endif

@@ -46,6 +46,7 @@
     X(LIFETIMES, "lifetimes", 30, 1, 1)                                                            \
     X(LISTINGS, "listings", 30, 1, 1)                                                              \
     X(BACKUPS, "backups", 30, 1, 1)                                                                \
+    X(RESTORES, "restores", 15, 1, 1)                                                              \
     X(CROWDS, "crowds", 12, 1, 1)                                                                  \
     X(SENTINELS, "sentinels", 15, 1, 1)                                                            \
     X(ACCOUNT_KIB, "account-kib", 25, 4, 256)                                                      \

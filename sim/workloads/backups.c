@@ -3,8 +3,7 @@
 // transactions that were acknowledged before it began and none that was sent later. The collections
 // of all other workloads must be complete in it too.
 
-#include "base/check.h"
-#include "model/snapshot_entry.h"
+#include "sim/workloads/snapshot_client.h"
 #include "sim/workloads/workload.h"
 #include <inttypes.h>
 
@@ -13,10 +12,8 @@ enum { PAGE_GAP_US_MAX = 20 * 1000 };
 enum part { FIRST_COUNTER, LIST, LAST_COUNTER, PART_COUNT };
 
 struct backup {
-    struct sim_node *node; // NULL if no backup is running
-    uint64_t starts;       // of the node
-    uint64_t id;
-    uint64_t pages;
+    struct cluster_sim *cluster;
+    struct snapshot_client snapshot;
     bool has_slot;
     uint64_t least;
     uint64_t most;
@@ -42,7 +39,7 @@ static void on_written(const struct pipeline *pipeline, struct cursor replies)
 }
 
 // Returns the number of elements in a chunk, or the value of a counter.
-static uint64_t take_entry(struct backup *backup, const struct snapshot_entry *entry)
+static uint64_t measure_entry(struct backup *backup, const struct snapshot_entry *entry)
 {
     struct cursor in = cursor_of(entry->value);
     struct chunk_header header = {.is_last = true};
@@ -53,7 +50,7 @@ static uint64_t take_entry(struct backup *backup, const struct snapshot_entry *e
         while (cursor_left(&in) > 0)
             value = 10 * value + cursor_u8(&in) - '0';
     if (header.position != backup->position)
-        cluster_sim_violation(backup->node->cluster, "a snapshot lacks a part of a collection");
+        cluster_sim_violation(backup->cluster, "a snapshot lacks a part of a collection");
     for (struct chunk_item item; chunk_next_item(&in, &item); backup->position++)
         value += item.part != CHUNK_METADATA;
     if (header.is_last)
@@ -61,15 +58,12 @@ static uint64_t take_entry(struct backup *backup, const struct snapshot_entry *e
     return value;
 }
 
-static void take_page(struct backup *backup, struct cursor in)
+static void take_entry(void *context, const struct snapshot_entry *entry)
 {
-    for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);) {
-        uint64_t value = take_entry(backup, &entry);
-        if (slice_begins(entry.key, slice_of_text("{b}")))
-            backup->values[entry.key.bytes[3] - '0'] += value;
-    }
-    CHECK(!in.failed);
-    backup->pages++;
+    struct backup *backup = context;
+    uint64_t value = measure_entry(backup, entry);
+    if (slice_begins(entry->key, slice_of_text("{b}")))
+        backup->values[entry->key.bytes[3] - '0'] += value;
 }
 
 static void check_values(const struct backup *backup)
@@ -78,72 +72,39 @@ static void check_values(const struct backup *backup)
     if (values[FIRST_COUNTER] != values[LIST] || values[LAST_COUNTER] != values[LIST] ||
         (backup->has_slot && values[LIST] < backup->least) || values[LIST] > backup->most ||
         backup->position != 0)
-        cluster_sim_loss(backup->node->cluster,
+        cluster_sim_loss(backup->cluster,
                          "a snapshot has the values %" PRIu64 ", %" PRIu64 " and %" PRIu64
                          " after %" PRIu64 " to %" PRIu64 " transactions",
                          values[FIRST_COUNTER], values[LIST], values[LAST_COUNTER], backup->least,
                          backup->most);
 }
 
-// Returns whether the backup continues.
-static bool read_page(struct backups *backups)
-{
-    struct backup *backup = &backups->current;
-    struct sim_node *node = backup->node;
-    struct buf page;
-    bool is_last = false;
-    buf_init(&page, SNAPSHOT_ANSWER_BYTES_MAX);
-    enum err error =
-        host_snapshot_read(node->host, backup->id, backup->pages + 1, true, &page, &is_last);
-    if (error == ERR_OK)
-        take_page(backup, cursor_of(buf_slice(&page)));
-    buf_release(&page);
-    bool continues = error == ERR_BUSY || (error == ERR_OK && !is_last);
-    if (!continues) {
-        cluster_sim_trace(node->cluster, "the backup ends: %s", err_name(error));
-        host_snapshot_end(node->host, backup->id);
-    }
-    if (!continues && error == ERR_OK) {
-        check_values(backup);
-        backups->completed++;
-    }
-    sim_node_after_call(node);
-    return continues;
-}
-
 static void continue_backup(struct workload *workload, unsigned item)
 {
     struct backups *backups = workload->state;
-    const struct sim_node *node = backups->current.node;
-    if (node->state != SIM_NODE_DEAD && node->starts == backups->current.starts &&
-        (node->state == SIM_NODE_STOPPED || read_page(backups)))
+    struct backup *backup = &backups->current;
+    enum err error = snapshot_client_read(&backup->snapshot, take_entry, backup);
+    if (error == ERR_BUSY)
         workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, item);
-    else
-        backups->current.node = NULL;
+    if (error == ERR_OK) {
+        check_values(backup);
+        backups->completed++;
+    }
 }
 
 static void begin_backup(struct workload *workload)
 {
     struct backups *backups = workload->state;
     struct sim_node *node = workload_any_node(workload);
-    const uint32_t keyspace = 0;
-    uint64_t id;
-    if (backups->current.node != NULL || node->state != SIM_NODE_RUNS ||
-        !host_is_serving(node->host))
+    struct snapshot_client snapshot = {.node = NULL};
+    if (backups->current.snapshot.node != NULL || !snapshot_client_begin(&snapshot, node))
         return;
-    if (host_snapshot_begin(node->host, &keyspace, 1, 0, &id) == ERR_OK) {
-        cluster_sim_trace(node->cluster, "a backup begins at node %u", node->index + 1);
-        backups->current =
-            (struct backup){.node = node,
-                            .starts = node->starts,
-                            .id = id,
-                            .has_slot = snapshot_covers(host_snapshot(node->host, id), 0,
-                                                        slot_of_key(slice_of_text("b"))),
-                            .least = backups->acknowledged,
-                            .most = backups->attempts};
-        workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, 0);
-    }
-    sim_node_after_call(node);
+    backups->current = (struct backup){.cluster = workload->cluster,
+                                       .snapshot = snapshot,
+                                       .has_slot = snapshot_client_covers(&snapshot, "b"),
+                                       .least = backups->acknowledged,
+                                       .most = backups->attempts};
+    workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, 0);
 }
 
 static void act(struct workload *workload)

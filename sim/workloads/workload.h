@@ -47,6 +47,7 @@ struct pipeline {
 typedef void workload_step(struct workload *workload, unsigned item);
 
 extern const struct workload_kind backup_workload;
+extern const struct workload_kind restore_workload;
 extern const struct workload_kind crowd_workload;
 extern const struct workload_kind sentinel_workload;
 extern const struct workload_kind lifetime_workload;

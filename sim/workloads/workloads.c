@@ -7,19 +7,13 @@
 
 enum { REPLY_BYTES_MAX = 1 << 20, ROUND_ACTS_MAX = 120 };
 
-static const struct workload_kind *const kinds[] = {&counter_workload,
-                                                    &job_workload,
-                                                    &rename_workload,
-                                                    &expiry_workload,
-                                                    &pipeline_workload,
-                                                    &worker_workload,
-                                                    &lifetime_workload,
-                                                    &listing_workload,
-                                                    &backup_workload,
-                                                    &crowd_workload,
-                                                    &sentinel_workload,
-                                                    &pubsub_workload,
-                                                    NULL};
+static const struct workload_kind *const kinds[] = {&counter_workload,  &job_workload,
+                                                    &rename_workload,   &expiry_workload,
+                                                    &pipeline_workload, &worker_workload,
+                                                    &lifetime_workload, &listing_workload,
+                                                    &backup_workload,   &restore_workload,
+                                                    &crowd_workload,    &sentinel_workload,
+                                                    &pubsub_workload,   NULL};
 
 void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
                     const struct choices *choices, uint64_t seed)

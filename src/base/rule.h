@@ -80,6 +80,9 @@
     X(DELTA_IN_SYNC, "delta-in-sync")     /* learners receive whole records */                     \
     X(FETCH_BASE, "fetch-base")           /* an uncached base is read in the background */         \
     X(LOG_BASE, "log-base")               /* the WAL has a whole value before its deltas */        \
+    X(DISCARD_STAGED, "discard-staged")   /* an abandoned restore's pages are deleted */           \
+    X(STAGE_ONCE, "stage-once")           /* a restore skips a chunk that it already has */        \
+    X(STAGE_EXPIRY, "stage-expiry")       /* a restored collection keeps its TTL */                \
     X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
     X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
     X(CHECK_SIBLINGS, "check-siblings")   /* a merge fails if a version has arrived since */       \

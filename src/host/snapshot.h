@@ -31,8 +31,9 @@ typedef bool snapshot_has(void *context, uint32_t keyspace, uint16_t slot);
 // Creates a snapshot of `count` keyspaces, given by ID. All queued writes must have been applied to
 // the store. `bytes_max` limits the memory for the old record versions that copy-on-write saves,
 // and is at most SNAPSHOT_BYTES_MAX.
+// `page_entries_max` is as in struct txn, and makes the chunks small in tests.
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
-                              void *context, size_t bytes_max);
+                              void *context, size_t bytes_max, unsigned page_entries_max);
 // Frees the snapshot. `snapshot` may be NULL.
 void snapshot_free(struct snapshot *snapshot);
 

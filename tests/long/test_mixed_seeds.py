@@ -18,6 +18,9 @@ PLANS = [
     ("check-siblings", "has lost the acknowledged element", "gossip,merges", "split"),
     ("keep-unseen", "has lost the acknowledged element", "optimistic,merges", "split"),
     ("merge-all", "has left a sibling", "gossip,merges", "crash"),
+    ("stage-once", "is invalid", "restores", "crash"),
+    ("stage-expiry", "differs from its snapshot", "restores", "crash"),
+    ("discard-staged", "have leaked records", "restores", "crash"),
 ]
 
 

@@ -28,10 +28,13 @@ static bool read_tree(struct chunk_reader *reader, struct tree *tree, uint64_t f
     return true;
 }
 
+// The simulator's tiny pages shrink the threshold for long strings and their pieces in proportion.
 uint8_t chunk_reader_type(struct slice key, uint8_t stored_type, struct slice head)
 {
-    bool is_long = stored_type == VALUE_PAGED_STRING &&
-                   paged_string_is_long(key, paged_string_listed_bytes(stored_type, head));
+    struct paged_string string;
+    bool is_long = stored_type == VALUE_PAGED_STRING && paged_string_decode(head, &string) &&
+                   paged_string_is_long(key, (uint64_t)string.length * PAGED_STRING_PAGE_BYTES /
+                                                 string.page_bytes);
     return is_long ? VALUE_LONG_STRING : value_type_visible(stored_type);
 }
 
@@ -41,16 +44,18 @@ static bool read_piece(struct chunk_reader *reader, struct txn *txn, struct slic
     struct paged_string string;
     struct txn_mark mark = txn_mark(txn);
     uint8_t key[8];
-    uint64_t offset = reader->position * CHUNK_PIECE_BYTES;
-    if (!paged_string_decode(head, &string) || offset >= string.length) {
+    bool is_valid = paged_string_decode(head, &string);
+    size_t piece_bytes = CHUNK_PIECE_BYTES / PAGED_STRING_PAGE_BYTES * string.page_bytes;
+    uint64_t offset = reader->position * piece_bytes;
+    if (!is_valid || offset >= string.length) {
         txn_fail(txn, ERR_INVALID);
         return true;
     }
-    const struct chunk_header header = {.is_last = string.length - offset <= CHUNK_PIECE_BYTES,
+    const struct chunk_header header = {.is_last = string.length - offset <= piece_bytes,
                                         .position = reader->position++,
                                         .series = hash64(head, 0)};
-    struct slice piece = paged_string_read(
-        txn, &string, offset, header.is_last ? string.length - offset : CHUNK_PIECE_BYTES);
+    struct slice piece = paged_string_read(txn, &string, offset,
+                                           header.is_last ? string.length - offset : piece_bytes);
     if (txn->error != ERR_OK)
         return true;
     const struct chunk_item item = chunk_piece(piece, offset, header.is_last, key);

@@ -1,6 +1,8 @@
 #include "core/tree/staging.h"
 
 #include "base/hash.h"
+#include "base/limit.h"
+#include "base/rule.h"
 #include "base/score.h"
 #include "core/tree/hash.h"
 #include "core/tree/sorted_set.h"
@@ -31,7 +33,7 @@ void staging_discard(struct txn *txn, struct slice name)
     if (!read_staging(txn, name, &staging))
         return;
     struct extent extent = extent_of_value(staging.type, staging.head);
-    if (extent.end != 0)
+    if (extent.end != 0 && RULE(DISCARD_STAGED))
         extent_discard(txn, &extent);
     txn_remove(txn, name, slice_of(NULL, 0));
 }
@@ -73,7 +75,7 @@ static void write_staging(const struct arrival *arrival, struct slice name)
     txn_put(txn, name,
             &(struct record){.value = buf_slice(&value),
                              .expiry_ms = txn->setting.now_ms + txn->setting.doubt_ms +
-                                          STAGING_PATIENCE_MS});
+                                          LIMIT(STAGING_PATIENCE_MS, STAGING_PATIENCE_MS)});
     buf_release(&value);
 }
 
@@ -150,7 +152,7 @@ static void add_to_collection(struct arrival *arrival)
     struct collection collection;
     struct chunk_item item;
     collection_open_new(arrival->txn, arrival->key, arrival->type, &collection);
-    collection.expiry_ms = arrival->expiry_ms;
+    collection.expiry_ms = RULE(STAGE_EXPIRY) ? arrival->expiry_ms : 0;
     // Reuse the hash seed of the source collection. The items then arrive in the order of the new
     // tree, which makes inserting them much faster.
     if (arrival->header.seed != 0)
@@ -191,7 +193,8 @@ static bool resume(struct arrival *arrival, struct slice name)
 {
     struct staging staging;
     bool exists = read_staging(arrival->txn, name, &staging);
-    if (exists && arrival->header.position < staging.position)
+    if (exists && arrival->header.position < staging.position &&
+        (RULE(STAGE_ONCE) || staging.head.length == 0))
         return false;
     if (!exists || arrival->header.position > staging.position || staging.head.length == 0 ||
         staging.type != arrival->type) {

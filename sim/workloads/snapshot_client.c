@@ -1,0 +1,58 @@
+#include "sim/workloads/snapshot_client.h"
+
+#include "base/check.h"
+
+bool snapshot_client_begin(struct snapshot_client *client, struct sim_node *node)
+{
+    const uint32_t keyspace = 0;
+    uint64_t id;
+    if (node->state != SIM_NODE_RUNS || !host_is_serving(node->host))
+        return false;
+    if (host_snapshot_begin(node->host, &keyspace, 1, 0, &id) == ERR_OK) {
+        cluster_sim_trace(node->cluster, "a backup begins at node %u", node->index + 1);
+        *client = (struct snapshot_client){.node = node, .starts = node->starts, .id = id};
+    }
+    sim_node_after_call(node);
+    return client->node != NULL;
+}
+
+bool snapshot_client_covers(const struct snapshot_client *client, const char *key)
+{
+    return snapshot_covers(host_snapshot(client->node->host, client->id), 0,
+                           slot_of_key(slice_of_text(key)));
+}
+
+static enum err read_page(struct snapshot_client *client, snapshot_visit *visit, void *context)
+{
+    struct host *host = client->node->host;
+    struct buf page;
+    bool is_last = false;
+    buf_init(&page, SNAPSHOT_ANSWER_BYTES_MAX);
+    enum err error = host_snapshot_read(host, client->id, client->pages + 1, true, &page, &is_last);
+    if (error == ERR_OK) {
+        struct cursor in = cursor_of(buf_slice(&page));
+        for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);)
+            visit(context, &entry);
+        CHECK(!in.failed);
+        client->pages++;
+        error = is_last ? ERR_OK : ERR_BUSY;
+    }
+    buf_release(&page);
+    if (error != ERR_BUSY) {
+        cluster_sim_trace(client->node->cluster, "the backup ends: %s", err_name(error));
+        host_snapshot_end(host, client->id);
+    }
+    sim_node_after_call(client->node);
+    return error;
+}
+
+enum err snapshot_client_read(struct snapshot_client *client, snapshot_visit *visit, void *context)
+{
+    const struct sim_node *node = client->node;
+    enum err error = ERR_NETWORK;
+    if (node->state != SIM_NODE_DEAD && node->starts == client->starts)
+        error = node->state == SIM_NODE_STOPPED ? ERR_BUSY : read_page(client, visit, context);
+    if (error != ERR_BUSY)
+        client->node = NULL;
+    return error;
+}

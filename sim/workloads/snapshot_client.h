@@ -1,0 +1,30 @@
+// Reads a snapshot of the keyspace `default` from one node, page by page, as `brusio backup` does.
+#ifndef BRUSIO_SIM_WORKLOADS_SNAPSHOT_CLIENT_H
+#define BRUSIO_SIM_WORKLOADS_SNAPSHOT_CLIENT_H
+
+#include "model/snapshot_entry.h"
+#include "sim/cluster/cluster_sim.h"
+
+// A zeroed struct is idle.
+struct snapshot_client {
+    struct sim_node *node; // borrowed; NULL while the client is idle
+    uint64_t starts;       // of the node
+    uint64_t id;
+    uint64_t pages;
+};
+
+// Receives an entry, which is borrowed.
+typedef void snapshot_visit(void *context, const struct snapshot_entry *entry);
+
+// Makes an idle client begin a snapshot. Returns false if the node refuses.
+bool snapshot_client_begin(struct snapshot_client *client, struct sim_node *node);
+
+// Returns whether the snapshot that has just begun includes the key's slot.
+bool snapshot_client_covers(const struct snapshot_client *client, const char *key);
+
+// Tries to read the next page. Returns ERR_BUSY while pages remain. After any other result, the
+// client is idle, and after ERR_OK it has visited all entries.
+WARN_UNUSED enum err snapshot_client_read(struct snapshot_client *client, snapshot_visit *visit,
+                                          void *context);
+
+#endif
