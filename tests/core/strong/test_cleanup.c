@@ -2,6 +2,7 @@
 // keyspaces.
 
 #include "broken_rule.h"
+#include "damage_bench.h"
 #include "scenario.h"
 #include "testing.h"
 
@@ -80,6 +81,21 @@ TEST(test_cleanup__a_sweep_removes_a_record_that_was_still_queued)
     bench_durable(bench, B);
     assert_true(bench_holds(bench, B, KEY, "value"));
     finish_sweeps(bench);
+    assert_int_equal(count_data(bench, B), 0);
+    bench_free(bench);
+}
+
+// The sweep itself finds the damage, and a placeholder then replaces the record behind its scan.
+TEST(test_cleanup__a_sweep_removes_a_corrupt_record)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    (void)scenario_put(bench, KEY, "1");
+    (void)scenario_put(bench, OTHER, "2");
+    finish_sweeps(bench);
+    damage_corrupt(bench, B, KEY);
+    map_slot(bench, WITHOUT(B), WITHOUT(B));
+    finish_sweeps(bench);
+    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS), 0);
     assert_int_equal(count_data(bench, B), 0);
     bench_free(bench);
 }

@@ -7,11 +7,20 @@
 enum { FOUND_BYTES = 32 << 10, PENDING_REMOVALS_MAX = 16384 };
 
 struct step {
-    const struct cleanup *cleanup;
+    struct cleanup *cleanup;
     // The length-prefixed store keys to remove. Each is followed by the tombstone that is stored
     // under it, or by an empty value if all records of its slot are being removed.
     struct buf found;
 };
+
+// A damaged record becomes a placeholder, which no scan can remove before the store has it. A moved
+// slot therefore leaves this sweep, and stays due for the next one.
+static void postpone_slot(void *context, struct slice name)
+{
+    const struct step *step = context;
+    if (!local_holds(step->cleanup->local, store_key_keyspace(name), store_key_slot(name)))
+        slot_set_remove(&step->cleanup->swept.slots, store_key_slot(name));
+}
 
 static bool visit(void *context, struct slice name, const struct record *record, struct slice bytes)
 {
@@ -23,6 +32,8 @@ static bool visit(void *context, struct slice name, const struct record *record,
     if ((!is_held || record->dead) && tail_find(&step->cleanup->storage->tail, name) == NULL) {
         buf_append_counted(&step->found, name);
         buf_append_counted(&step->found, is_held ? bytes : slice_of(NULL, 0));
+    } else if (version_is_lost(record->stamp)) {
+        postpone_slot(step, name);
     }
     return true;
 }
@@ -49,8 +60,10 @@ bool leftovers_remove(struct cleanup *cleanup, struct effects *effects)
 {
     const struct tail *tail = &cleanup->storage->tail;
     struct step step = {.cleanup = cleanup};
-    const struct record_visitor visitor = {
-        .slots = &cleanup->swept.slots, .stored = visit, .context = &step};
+    const struct record_visitor visitor = {.slots = &cleanup->swept.slots,
+                                           .stored = visit,
+                                           .damaged = postpone_slot,
+                                           .context = &step};
     if (tail->entries.count - tail->uncommitted >= PENDING_REMOVALS_MAX)
         return false;
     struct budget budget = budget_begin(cleanup->local->progress);

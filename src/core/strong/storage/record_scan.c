@@ -31,7 +31,10 @@ static bool is_wanted(const struct record_visitor *visitor, struct slice name)
 static bool visit_damaged(void *context, struct slice name)
 {
     const struct step *step = context;
+    const struct record_visitor *visitor = step->visitor;
     damage_note_pair(step->storage, name);
+    if (visitor->damaged != NULL && store_key_is_valid(name) && is_wanted(visitor, name))
+        visitor->damaged(visitor->context, name);
     return true;
 }
 

@@ -24,6 +24,8 @@ struct record_visitor {
     // once the store has applied all queued writes. A caller that also applies each later write
     // behind the scan's position thus has an exact result.
     void (*queued)(void *context, struct slice name, const struct txn_former *version);
+    // Receives the name of each damaged record in the slots. May be NULL.
+    void (*damaged)(void *context, struct slice name);
     bool skips_values; // large values are neither read nor checked
     void *context;
 };
