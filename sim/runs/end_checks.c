@@ -213,10 +213,14 @@ static void wait_until_clean(struct workload_sim *workload)
     const struct sim_node *node = first_unclean(workload);
     const struct pairs *records =
         node != NULL ? store_sim_durable(node->data, STORE_RECORDS) : NULL;
-    for (size_t i = 0; records != NULL && i < records->count; i++)
-        cluster_sim_trace(workload->cluster, "a record of kind %d remains in slot %u",
-                          (int)store_key_kind(records->items[i]->key),
-                          store_key_slot(records->items[i]->key));
+    for (size_t i = 0; records != NULL && i < records->count; i++) {
+        struct slice key = records->items[i]->key;
+        struct slice name = store_key_name(key);
+        cluster_sim_trace(workload->cluster, "a record of kind %d remains in slot %u: %.*s",
+                          (int)store_key_kind(key), store_key_slot(key),
+                          store_key_kind(key) == RECORD_KEY ? (int)name.length : 0,
+                          (const char *)name.bytes);
+    }
     if (node != NULL)
         cluster_sim_violation(workload->cluster,
                               "garbage remains: node %u has %zu write intents, %zu expiry entries "

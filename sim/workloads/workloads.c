@@ -83,8 +83,22 @@ void workloads_review(struct workloads *workloads)
             each->kind->review(each);
 }
 
+// The command of a client that has hung up can still be on its way to the primary.
+static void await_abandoned_commands(struct workload *workload)
+{
+    enum { POLL_US = 20 * 1000, POLLS_MAX = 250 };
+    struct cluster_sim *cluster = workload->cluster;
+    unsigned polls = 0;
+    for (const struct sim_node *node = cluster->nodes; node < cluster->nodes + cluster->node_count;
+         node++)
+        while (node->host != NULL && !host_is_idle(node->host) && polls++ < POLLS_MAX)
+            workload_wait(workload, POLL_US);
+}
+
 void workloads_check(struct workloads *workloads)
 {
+    if (workloads->count > 0)
+        await_abandoned_commands(workloads->all);
     workloads_review(workloads);
     for (unsigned i = 0; i < workloads->count; i++)
         if (workloads->all[i].kind->check != NULL)
