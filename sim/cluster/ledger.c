@@ -1,6 +1,9 @@
 #include "sim/cluster/ledger.h"
 
 #include "base/check.h"
+#include "base/hash.h"
+#include "core/strong/storage/digests.h"
+#include "core/strong/storage/lost_table.h"
 #include "sim/cluster/cluster_sim.h"
 
 enum { SYNC_INTERVAL_US = 1000 * 1000 };
@@ -249,6 +252,16 @@ void ledger_on_disk_replaced(const struct sim_node *node)
                          store_key_slot(records->items[i]->key));
 }
 
+static void note_rotten(struct ledger *ledger, const struct pair *pair)
+{
+    struct record record;
+    CHECK(record_decode(pair->value, &record) == ERR_OK &&
+          ledger->rotten_count < LEDGER_ROTTEN_MAX);
+    uint64_t name_hash = hash64(pair->key, 0);
+    ledger->rotten[ledger->rotten_count++] = (struct rotten_record){
+        store_key_slot(pair->key), name_hash, digest_term(name_hash, record.stamp)};
+}
+
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
 {
     struct cluster_sim *cluster = node->cluster;
@@ -256,6 +269,7 @@ void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
     // A running node to which the slot is not assigned may already be deleting it.
     node_set copies = find_copies(node, pair) & (set->in_sync | set->joining | set->target |
                                                  ~cluster_map_live(&cluster->newest));
+    note_rotten(&cluster->ledger, pair);
     if (copies == 0)
         slot_set_add(&cluster->ledger.unrepairable, store_key_slot(pair->key));
     cluster_sim_trace(cluster, "node %u: a record of kind %d in slot %u rots; its copies are %llx",
@@ -334,7 +348,51 @@ bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t ackn
 
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot)
 {
-    return count(ledger, EXCUSE_LAST_COPY, slot_set_has(&ledger->unrepairable, slot));
+    return slot_set_has(&ledger->outdated, slot) ||
+           count(ledger, EXCUSE_LAST_COPY, slot_set_has(&ledger->unrepairable, slot));
+}
+
+static bool has_placeholder(const struct pairs *records, uint64_t name_hash, struct stamp version)
+{
+    struct record record;
+    for (size_t i = 0; i < records->count; i++)
+        if (hash64(records->items[i]->key, 0) == name_hash)
+            return record_decode(records->items[i]->value, &record) == ERR_OK &&
+                   stamp_compare(record.stamp, version) == 0;
+    return false;
+}
+
+// The placeholder's fingerprint names the versions that were lost together (rule 75). If a write
+// has replaced one of them, no copy is current for all.
+bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *pair)
+{
+    enum { CANDIDATES_MAX = 24 };
+    struct ledger *ledger = &node->cluster->ledger;
+    const struct pairs *records = store_sim_durable(node->data, STORE_RECORDS);
+    uint64_t terms[CANDIDATES_MAX];
+    unsigned term_count = 0;
+    uint32_t replaced = 0;
+    struct record record;
+    if (record_decode(pair->value, &record) != ERR_OK || !version_is_lost(record.stamp))
+        return false;
+    for (unsigned i = 0; i < ledger->rotten_count && term_count < CANDIDATES_MAX; i++) {
+        const struct rotten_record *rotten = &ledger->rotten[i];
+        if (rotten->slot != store_key_slot(pair->key))
+            continue;
+        if (!has_placeholder(records, rotten->name_hash, record.stamp))
+            replaced |= UINT32_C(1) << term_count;
+        terms[term_count++] = rotten->term;
+    }
+    for (uint32_t subset = 1; subset < UINT32_C(1) << term_count; subset++) {
+        uint64_t sum = 0;
+        for (unsigned i = 0; i < term_count; i++)
+            sum += (subset >> i & 1) != 0 ? terms[i] : 0;
+        if (sum == record.stamp.id && (subset & replaced) != 0) {
+            slot_set_add(&ledger->outdated, store_key_slot(pair->key));
+            return count(ledger, EXCUSE_OUTDATED_COPY, true);
+        }
+    }
+    return false;
 }
 
 bool ledger_excuses_tag(struct ledger *ledger, unsigned tag)

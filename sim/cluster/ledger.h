@@ -9,6 +9,7 @@
 #include "wire/slot_set.h"
 
 #define LEDGER_BLACKOUTS_MAX 512u
+#define LEDGER_ROTTEN_MAX 256u
 #define LEDGER_TAGS_MAX 2048u
 
 // Each row has the identifier, and the beginning of the manual's row.
@@ -16,6 +17,7 @@
     X(ROLLBACK, "Data directories are rolled back")                                                \
     X(POWER_LOSS, "All in-sync replicas lose power")                                               \
     X(LAST_COPY, "The stores of all in-sync replicas are destroyed or damaged")                    \
+    X(OUTDATED_COPY, "A record is damaged on the only in-sync replica")                            \
     X(LATE_LOSS, "A node loses data just as the other replicas are removed")                       \
     X(UNSPREAD, "Every node that has received an optimistic write loses it")
 
@@ -47,11 +49,21 @@ enum tag_state {
     TAG_DESTROYED // after its acknowledgement and a loss of data, no disk had it
 };
 
+// A version of a record that bit rot has hit on some disk.
+struct rotten_record {
+    uint16_t slot;
+    uint64_t name_hash;
+    uint64_t term; // its part of the slot's digest
+};
+
 // A zeroed struct excuses nothing. The slots are those of the keyspace `default`.
 struct ledger {
     uint64_t blackouts_us[LEDGER_BLACKOUTS_MAX];
     unsigned blackout_count;
     struct slot_set unrepairable; // the last intact copy of a record was damaged
+    struct slot_set outdated;     // ledger_excuses_placeholder has excused a record
+    struct rotten_record rotten[LEDGER_ROTTEN_MAX];
+    unsigned rotten_count;
     struct recent_losses recent;
     // For a member that was rolled back, its last incarnation before that. It is 0 again once a map
     // has admitted a later one.
@@ -126,6 +138,15 @@ bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t ackn
 
 // Returns whether records of the slot may stay unreadable.
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot);
+
+// Returns whether this unreadable record of the node's disk may stay so, although a copy exists.
+bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *pair);
+
+// Returns whether records have been allowed to stay unreadable.
+static inline bool ledger_has_lost_records(const struct ledger *ledger)
+{
+    return ledger->was_used[EXCUSE_LAST_COPY] || ledger->was_used[EXCUSE_OUTDATED_COPY];
+}
 
 // Returns whether an acknowledged tag may be missing.
 bool ledger_excuses_tag(struct ledger *ledger, unsigned tag);

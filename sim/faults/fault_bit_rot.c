@@ -36,7 +36,8 @@ const struct sim_node *faults_find_unrepaired(const struct faults *faults, unsig
         for (size_t i = 0; i < records->count; i++) {
             *slot = store_key_slot(records->items[i]->key);
             if (disks_is_unreadable(records->items[i]) &&
-                !ledger_excuses_damage(&cluster->ledger, *slot))
+                !ledger_excuses_damage(&cluster->ledger, *slot) &&
+                !ledger_excuses_placeholder(node, records->items[i]))
                 return node;
         }
     }

@@ -123,7 +123,7 @@ static void check(struct workload *workload)
     enum { POLLS_MAX = 1000, POLL_US = 100 * 1000 };
     struct backups *backups = workload->state;
     if (workload->cluster->violation != NULL ||
-        workload->cluster->ledger.was_used[EXCUSE_LAST_COPY])
+        ledger_has_lost_records(&workload->cluster->ledger))
         return;
     backups->completed = 0;
     for (unsigned i = 0; i < POLLS_MAX && backups->completed == 0; i++) {

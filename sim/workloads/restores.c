@@ -407,7 +407,7 @@ static void check(struct workload *workload)
     struct cluster_sim *cluster = workload->cluster;
     char source[NAME_BYTES];
     char target[NAME_BYTES];
-    if (cluster->violation != NULL || cluster->ledger.was_used[EXCUSE_LAST_COPY])
+    if (cluster->violation != NULL || ledger_has_lost_records(&cluster->ledger))
         return;
     for (unsigned key = 0; key < KEYS; key++)
         write_source(workload, key);
