@@ -8,7 +8,7 @@
 //     pcall therefore cannot keep the script alive.
 //  2. A script is always stopped with a memory error. Lua calls no xpcall handler for such an
 //     error. A handler that was called from the hook would run without the hook, and could loop.
-//  3. An interpreter whose script was stopped is closed and never used again.
+//  3. An interpreter whose script has exceeded its budget is closed and never used again.
 #ifndef BRUSIO_ADAPTER_LUA_METER_H
 #define BRUSIO_ADAPTER_LUA_METER_H
 

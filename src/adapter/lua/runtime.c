@@ -179,6 +179,10 @@ enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *
     int status = lua_pcall(lua, 1, 0, 0);
     enum script_outcome verdict = meter_finish(&interpreter->meter);
     lua_settop(lua, STACK_HANDLER);
+    // A transaction that must wait, as for the disk, is canceled and runs again. Only a library is
+    // then loaded again, because the attempt may have changed its variables.
+    if (verdict == SCRIPT_CANCELED && !runtime->has_libraries)
+        interpreter->meter.verdict = SCRIPT_DONE;
     if (verdict != SCRIPT_DONE)
         return verdict;
     if (status != 0 || reply->overflown)

@@ -26,6 +26,20 @@ SCRIPT_TEST(test_script_lua__a_stopped_script_affects_only_its_owner)
     assert_true(is_cached(0, "return 1"));
 }
 
+SCRIPT_TEST(test_script_lua__keeps_the_cache_after_a_canceled_script)
+{
+    static const char *const sources[] = {
+        "redis.call('cancel')", "coroutine.wrap(function() pcall(redis.call, 'cancel') end)()",
+        "table.sort({1, 2}, function() return redis.call('cancel') end)"};
+    EXPECT("return 1", ":1|");
+    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {
+        assert_int_equal(run_script(sources[i], NULL, 0), SCRIPT_CANCELED);
+        assert_true(is_cached(0, "return 1") && is_cached(0, sources[i]));
+        EXPECT("return #('x'):rep(1000)", ":1000|");
+    }
+    assert_int_equal(run_script("while true do end", NULL, 0), SCRIPT_OUT_OF_TIME);
+}
+
 SCRIPT_TEST(test_script_lua__evicts_the_least_recently_used_owner)
 {
     for (fixture.owner = 0; fixture.owner < 40; fixture.owner++) {
