@@ -25,6 +25,8 @@ SOURCES = pathlib.Path(__file__).resolve().parent
 INSTALLED = pathlib.Path(cluster.ROOT) / "build/clients"
 START_SECONDS = 240
 RECOVERY_SECONDS = 45
+LAST_OUTPUT_SECONDS = 2
+RUNNING_LOG_LINES = 60
 
 Success = collections.namedtuple("Success", "time value")
 
@@ -45,10 +47,11 @@ def all_commands(setups):
 class Applications:
     def __init__(self):
         self.processes = []
+        self.readers = {}  # by process
         self.ready = []
         self.successes = {}  # by workload
         self.errors = []  # pairs of workload and text
-        self.log = collections.deque(maxlen=60)
+        self.logs = {}  # all other output, by process
 
     def start(self, commands, token):
         for command in commands:
@@ -56,8 +59,12 @@ class Applications:
                 command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                 env={**os.environ, "TOKEN": token}, text=True, start_new_session=True)
             self.processes.append(process)
-            for stream in process.stdout, process.stderr:
-                threading.Thread(target=self.follow, args=[stream], daemon=True).start()
+            self.logs[process] = []
+            self.readers[process] = [
+                threading.Thread(target=self.follow, args=[stream, self.logs[process]], daemon=True)
+                for stream in (process.stdout, process.stderr)]
+            for reader in self.readers[process]:
+                reader.start()
             self.wait_until_none(lambda: [] if process.stdout in self.ready else ["a program's start"], START_SECONDS)
         self.await_progress(seconds=START_SECONDS)
 
@@ -67,7 +74,7 @@ class Applications:
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
 
-    def follow(self, stream):
+    def follow(self, stream, log):
         with stream:
             for line in stream:
                 match line.rstrip().split(" ", 2):
@@ -80,7 +87,15 @@ class Applications:
                     case ["error", name, text]:
                         self.errors.append((name, text))
                     case _:
-                        self.log.append(line)
+                        log.append(line)
+
+    def output_of(self, process):
+        """Returns all that an exited program has logged, or the last lines of a running one."""
+        if process.poll() is None:
+            return "".join(self.logs[process][-RUNNING_LOG_LINES:])
+        for reader in self.readers[process]:
+            reader.join(LAST_OUTPUT_SECONDS)  # a child process may keep the pipe open
+        return "".join(self.logs[process])
 
     def wait_until_none(self, find_missing, seconds):
         def is_complete():
@@ -92,7 +107,9 @@ class Applications:
             cluster.wait_for("the applications make progress", is_complete, seconds)
         except AssertionError as error:
             last_errors = {name: dict(self.errors).get(name) for name in find_missing()}
-            raise AssertionError(f"{''.join(self.log.copy())}{error}; waiting for {last_errors}") from None
+            exited = [process for process in self.processes if process.poll() is not None]
+            output = "".join(map(self.output_of, exited or self.processes))
+            raise AssertionError(f"{output}{error}; waiting for {last_errors}") from None
 
     def await_progress(self, except_mode=None, seconds=RECOVERY_SECONDS):
         """Waits for several successes of each workload, because the first may have begun earlier."""
