@@ -9,6 +9,7 @@ import socket
 import sys
 
 import celery
+import kombu.transport.redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
@@ -18,6 +19,8 @@ token = os.environ["TOKEN"]
 mode, addresses = read_setup(sys.argv[2])
 app = celery.Celery("tasks")
 app.conf.task_default_queue = mode
+# Do not try to requeue messages through a connection that Celery has already discarded.
+kombu.transport.redis.Channel.do_restore = property(lambda channel: channel.connection.client is not None)
 if mode == "sentinel":
     app.conf.broker_url = ";".join(f"sentinel://:{token}@{host}:{port}" for host, port in addresses)
     keepalive = {
@@ -43,9 +46,20 @@ def job(number):
     jobs.succeed(number)
 
 
+@app.task(name="reminder")
+def reminder():
+    pass
+
+
+def send_jobs(number):
+    """The delayed job makes the worker hold unacknowledged messages at all times, as a backlog does."""
+    job.delay(number)
+    reminder.apply_async(countdown=1)
+
+
 report("ready")
 if sys.argv[1] == "worker":
     app.worker_main(["--quiet", "worker", "--concurrency=1", f"--hostname={mode}@test"])
 else:
-    jobs.drive(job.delay)
+    jobs.drive(send_jobs)
     signal.pause()
