@@ -40,11 +40,13 @@ void faults_change(struct faults *faults, struct rng *rng, const struct change *
     ask(faults, draw_door(faults, rng, change->node), change);
 }
 
-// The operator reads the status of each node, which reports whether it has a lease.
+// The operator reads the status of each node, and prefers a member that has a lease.
 void faults_change_surely(struct faults *faults, struct rng *rng, const struct change *change)
 {
     struct cluster_sim *cluster = faults->cluster;
     struct sim_node *door = draw_door(faults, rng, change->node);
+    for (unsigned i = 0; i < cluster->node_count && sim_node_status(door).self == NODE_NONE; i++)
+        door = &cluster->nodes[(door->index + 1) % cluster->node_count];
     for (unsigned i = 0; i < cluster->node_count && !sim_node_status(door).lease_held; i++)
         door = &cluster->nodes[(door->index + 1) % cluster->node_count];
     ask(faults, door, change);
