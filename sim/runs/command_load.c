@@ -331,9 +331,10 @@ static void on_scripts_flushed(void *context, struct cursor replies)
 // The Redis server stores the scripts that it runs, but no reply waits for that write.
 static void flush_scripts(struct command_load *load)
 {
-    if (load->cluster->has_redis)
-        timeline_run_until(load->cluster->timeline, now_us(load) + RELAY_AGE_MAX_US);
-    for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && load->cluster->has_redis; i++) {
+    if (!load->cluster->has_redis)
+        return;
+    timeline_run_until(load->cluster->timeline, now_us(load) + RELAY_AGE_MAX_US);
+    for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX; i++) {
         struct final_reply reply = {0};
         struct redis_client *client =
             redis_client_temporary(&load->cluster->nodes[0], on_scripts_flushed, &reply);
@@ -342,6 +343,7 @@ static void flush_scripts(struct command_load *load)
         if (await_success(load, &reply))
             return;
     }
+    cluster_sim_violation(load->cluster, "SCRIPT FLUSH fails after the faults have ended");
 }
 
 static void delete_everything(struct command_load *load)

@@ -216,8 +216,8 @@ static void wait_until_clean(struct workload_sim *workload)
     for (size_t i = 0; records != NULL && i < records->count; i++) {
         struct slice key = records->items[i]->key;
         struct slice name = store_key_name(key);
-        cluster_sim_trace(workload->cluster, "a record of kind %d remains in slot %u: %.*s",
-                          (int)store_key_kind(key), store_key_slot(key),
+        cluster_sim_trace(workload->cluster, "a record of kind %d remains in slot %u: 0x%02x, %.*s",
+                          (int)store_key_kind(key), store_key_slot(key), name.bytes[0],
                           store_key_kind(key) == RECORD_KEY ? (int)name.length : 0,
                           (const char *)name.bytes);
     }

@@ -75,7 +75,7 @@ static void send_latency(struct health_reporter *reporter, struct effects *effec
     const struct cluster_map *map = &reporter->agreement->map;
     node_id self = agreement_self(reporter->agreement);
     node_set others = reporter->health->reporting & ~node_bit(self);
-    struct latency_report own = {.slow_links = link_monitor_slow(&reporter->links, map)};
+    struct latency_report own = {.slow_links = link_monitor_slow(&reporter->links, map, self)};
     for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id))
         if (reporter->own_ack_us[id] > own.ack_us)
             own.ack_us = reporter->own_ack_us[id];

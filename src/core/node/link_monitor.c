@@ -25,9 +25,11 @@ static void judge(struct link_state *link, uint64_t round_trip_us, uint64_t now_
         link->fastest_us = round_trip_us;
     if (round_trip_us < LINK_SLOW_US || round_trip_us < LINK_SLOWER_TIMES * link->fastest_us) {
         link->slow_samples = 0;
+        link->fast_samples += link->fast_samples < LINK_SLOW_SAMPLES;
         slowness_note_fast(&link->slowness, now_us);
         return;
     }
+    link->fast_samples = 0;
     if (link->slow_samples++ == 0)
         link->slow_since_us = now_us;
     if (link->slow_samples >= LINK_SLOW_SAMPLES &&
@@ -51,12 +53,16 @@ void link_monitor_on_message(struct link_monitor *monitor, const struct map_node
     judge(link, elapsed_us > message->held_us ? elapsed_us - message->held_us : 1, now_us);
 }
 
-node_set link_monitor_slow(const struct link_monitor *monitor, const struct cluster_map *map)
+node_set link_monitor_slow(const struct link_monitor *monitor, const struct cluster_map *map,
+                           node_id self)
 {
+    node_set down = cluster_map_in_state(map, NODE_DOWN);
     node_set slow = 0;
     for (unsigned i = 0; i < map->node_count; i++) {
         const struct link_state *link = &monitor->links[map->nodes[i].id];
-        if (link->slowness.is_slow && leads_to(link, &map->nodes[i]))
+        bool matters = link->fast_samples < LINK_SLOW_SAMPLES ||
+                       (down & (node_bit(self) | node_bit(map->nodes[i].id))) != 0;
+        if (link->slowness.is_slow && matters && leads_to(link, &map->nodes[i]))
             slow |= node_bit(map->nodes[i].id);
     }
     return slow;

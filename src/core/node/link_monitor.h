@@ -26,6 +26,7 @@ struct link_state {
     uint64_t fastest_us;    // 0 before the first measurement
     uint64_t slow_since_us; // the first of `slow_samples`
     unsigned slow_samples;  // consecutive ones
+    unsigned fast_samples;  // consecutive ones, up to LINK_SLOW_SAMPLES
     struct slowness slowness;
 };
 
@@ -42,6 +43,9 @@ void link_monitor_on_message(struct link_monitor *monitor, const struct map_node
                              const struct message_latency *message, uint64_t busy_us,
                              uint64_t now_us);
 
-node_set link_monitor_slow(const struct link_monitor *monitor, const struct cluster_map *map);
+// Returns the members whose links `self` reports as slow. A link that has recovered is reported
+// only to keep one of its ends down for a while, and never to mark a live node as down.
+node_set link_monitor_slow(const struct link_monitor *monitor, const struct cluster_map *map,
+                           node_id self);
 
 #endif

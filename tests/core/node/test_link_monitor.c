@@ -26,7 +26,7 @@ static bool is_slow_after(unsigned seconds, uint64_t round_trip_us)
         now_us += SECOND_US;
         link_monitor_on_message(&monitor, &map.nodes[0], &echo, is_busy ? now_us : 0, now_us);
     }
-    return link_monitor_slow(&monitor, &map) == node_bit(2);
+    return link_monitor_slow(&monitor, &map, 1) == node_bit(2);
 }
 
 TEST(test_link_monitor__reports_a_lasting_delay_until_the_link_has_been_fast_for_a_while)
@@ -37,8 +37,19 @@ TEST(test_link_monitor__reports_a_lasting_delay_until_the_link_has_been_fast_for
     assert_false(is_slow_after(1, FAST_US));
     assert_false(is_slow_after(5, SLOW_US));
     assert_true(is_slow_after(1, SLOW_US));
+    map.nodes[0].state = NODE_DOWN;
     assert_true(is_slow_after(9, FAST_US));
     assert_false(is_slow_after(1, FAST_US));
+}
+
+TEST(test_link_monitor__does_not_report_a_recovered_link_between_live_nodes)
+{
+    begin();
+    assert_false(is_slow_after(1, FAST_US));
+    assert_true(is_slow_after(6, SLOW_US));
+    assert_true(is_slow_after(LINK_SLOW_SAMPLES - 1, FAST_US));
+    assert_false(is_slow_after(1, FAST_US));
+    assert_true(is_slow_after(1, SLOW_US));
 }
 
 TEST(test_link_monitor__accepts_the_distance_at_which_a_process_starts)
