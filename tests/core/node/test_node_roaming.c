@@ -94,6 +94,17 @@ static void beacon(struct node_bench *bench, unsigned number, unsigned said)
 
 // --- keyspaces
 
+TEST(test_node_roaming__a_peer_that_reaches_no_member_gets_the_map_from_another_peer)
+{
+    struct node_bench *bench = bench_of_three();
+    bench->cut[2][MEMBER] = bench->cut[MEMBER][2] = true;
+    const struct request request = creation("links");
+    assert_int_equal(node_bench_await(bench, node_bench_ask(bench, MEMBER, &request)), ERR_OK);
+    node_bench_run(bench, SILENT_US + MEETS_US);
+    assert_int_equal(node_map(bench->nodes[2].node)->optimistic_count, 2);
+    node_bench_free(bench);
+}
+
 TEST(test_node_roaming__a_peer_may_ask_for_a_keyspace)
 {
     struct node_bench *bench = node_bench_new(1);
