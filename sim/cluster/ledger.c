@@ -4,9 +4,10 @@
 #include "base/hash.h"
 #include "core/strong/storage/digests.h"
 #include "core/strong/storage/lost_table.h"
+#include "core/strong/storage/tail.h"
 #include "sim/cluster/cluster_sim.h"
 
-enum { SYNC_INTERVAL_US = 1000 * 1000 };
+enum { SYNC_INTERVAL_US = 1000 * 1000, TERMS_MAX = 24 };
 
 #define TAG_PREFIX "<tag>#"
 
@@ -259,7 +260,7 @@ static void note_rotten(struct ledger *ledger, const struct pair *pair)
           ledger->rotten_count < LEDGER_ROTTEN_MAX);
     uint64_t name_hash = hash64(pair->key, 0);
     ledger->rotten[ledger->rotten_count++] = (struct rotten_record){
-        store_key_slot(pair->key), name_hash, digest_term(name_hash, record.stamp)};
+        store_key_slot(pair->key), name_hash, digest_term(name_hash, record.stamp), false};
 }
 
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
@@ -275,6 +276,21 @@ void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
     cluster_sim_trace(cluster, "node %u: a record of kind %d in slot %u rots; its copies are %llx",
                       node->index + 1, (int)store_key_kind(pair->key), store_key_slot(pair->key),
                       (unsigned long long)copies);
+}
+
+void ledger_on_batch(struct ledger *ledger, struct slice writes)
+{
+    struct store_key previous = {.length = 0};
+    struct txn_write write;
+    struct slice delta;
+    for (struct cursor in = cursor_of(writes);
+         cursor_left(&in) > 0 && tail_decode_change(&in, &previous, &write, &delta);) {
+        uint64_t name_hash = hash64(write.name, 0);
+        for (struct rotten_record *rotten = ledger->rotten;
+             rotten < ledger->rotten + ledger->rotten_count; rotten++)
+            rotten->was_written |= rotten->name_hash == name_hash &&
+                                   rotten->term != digest_term(name_hash, write.record.stamp);
+    }
 }
 
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us)
@@ -362,37 +378,63 @@ static bool has_placeholder(const struct pairs *records, uint64_t name_hash, str
     return false;
 }
 
-// The placeholder's fingerprint names the versions that were lost together (rule 75). If a write
-// has replaced one of them, no copy is current for all.
+// The terms of which a fingerprint can consist, and those that prove an outdated copy.
+struct fingerprint_terms {
+    uint64_t terms[TERMS_MAX];
+    bool is_outdated[TERMS_MAX];
+    unsigned count;
+};
+
+static void add_term(struct fingerprint_terms *all, uint64_t term, bool is_outdated)
+{
+    for (unsigned i = 0; i < all->count; i++)
+        if (all->terms[i] == term)
+            return;
+    if (all->count == TERMS_MAX)
+        return;
+    all->terms[all->count] = term;
+    all->is_outdated[all->count++] = is_outdated;
+}
+
+static bool has_outdated_term(const struct fingerprint_terms *all, uint64_t fingerprint)
+{
+    for (uint32_t subset = 1; subset < UINT32_C(1) << all->count; subset++) {
+        uint64_t sum = 0;
+        bool is_outdated = false;
+        for (unsigned i = 0; i < all->count; i++) {
+            sum += (subset >> i & 1) != 0 ? all->terms[i] : 0;
+            is_outdated |= (subset >> i & 1) != 0 && all->is_outdated[i];
+        }
+        if (sum == fingerprint && is_outdated)
+            return true;
+    }
+    return false;
+}
+
+// The placeholder's fingerprint names the versions that were lost together (rule 75). No node has
+// all of them if a write has replaced one, even a write that was never committed.
 bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *pair)
 {
-    enum { CANDIDATES_MAX = 24 };
     struct ledger *ledger = &node->cluster->ledger;
     const struct pairs *records = store_sim_durable(node->data, STORE_RECORDS);
-    uint64_t terms[CANDIDATES_MAX];
-    unsigned term_count = 0;
-    uint32_t replaced = 0;
+    struct fingerprint_terms all = {.count = 0};
     struct record record;
     if (record_decode(pair->value, &record) != ERR_OK || !version_is_lost(record.stamp))
         return false;
-    for (unsigned i = 0; i < ledger->rotten_count && term_count < CANDIDATES_MAX; i++) {
+    for (unsigned i = 0; i < ledger->rotten_count; i++) {
         const struct rotten_record *rotten = &ledger->rotten[i];
         if (rotten->slot != store_key_slot(pair->key))
             continue;
-        if (!has_placeholder(records, rotten->name_hash, record.stamp))
-            replaced |= UINT32_C(1) << term_count;
-        terms[term_count++] = rotten->term;
+        bool is_replaced = !has_placeholder(records, rotten->name_hash, record.stamp);
+        add_term(&all, rotten->term, is_replaced || rotten->was_written);
+        // A write before the loss was accepted has subtracted the placeholder from the digest.
+        if (is_replaced)
+            add_term(&all, -digest_term(rotten->name_hash, lost_version(0)), true);
     }
-    for (uint32_t subset = 1; subset < UINT32_C(1) << term_count; subset++) {
-        uint64_t sum = 0;
-        for (unsigned i = 0; i < term_count; i++)
-            sum += (subset >> i & 1) != 0 ? terms[i] : 0;
-        if (sum == record.stamp.id && (subset & replaced) != 0) {
-            slot_set_add(&ledger->outdated, store_key_slot(pair->key));
-            return count(ledger, EXCUSE_OUTDATED_COPY, true);
-        }
-    }
-    return false;
+    if (!has_outdated_term(&all, record.stamp.id))
+        return false;
+    slot_set_add(&ledger->outdated, store_key_slot(pair->key));
+    return count(ledger, EXCUSE_OUTDATED_COPY, true);
 }
 
 bool ledger_excuses_tag(struct ledger *ledger, unsigned tag)

@@ -53,7 +53,8 @@ enum tag_state {
 struct rotten_record {
     uint16_t slot;
     uint64_t name_hash;
-    uint64_t term; // its part of the slot's digest
+    uint64_t term;    // its part of the slot's digest
+    bool was_written; // a primary has sent a later write of the record
 };
 
 // A zeroed struct excuses nothing. The slots are those of the keyspace `default`.
@@ -106,6 +107,9 @@ void ledger_on_disk_replaced(const struct sim_node *node);
 
 // Must be called before a record is corrupted.
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair);
+
+// Takes the writes of a replication batch that was sent, whether or not it arrives.
+void ledger_on_batch(struct ledger *ledger, struct slice writes);
 
 // Notes a power loss that may have hit all replicas of a slot.
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us);
