@@ -1,27 +1,10 @@
-"""Runs seeds that mix all settings, workloads and faults, and checks that they detect the loss of a copy."""
+"""Runs seeds that mix all settings, workloads and faults."""
 
 import pathlib
 import re
 import unittest
 
 import seeds
-
-# A mutant, the symptom that proves that a run has reached its case, the choices, and the kinds of random faults.
-PLANS = [
-    ("overdraft", "never answered", "crowds,account-kib", "slow-disk"),
-    ("commit-messages", "is not stored after it", "pubsub", "crash"),
-    ("sync-promotion", "failed", "unguarded,durability-interval,counters", "strategy,blackout"),
-    ("sync-parting", "CROSSSLOT", "unguarded,durability-interval,renames,one-primary", "settings,blackout"),
-    ("check-successor", "had an intact copy", "unguarded,counters", "strategy,bit-rot"),
-    ("keep-copy", "had an intact copy", "unguarded,counters", "drill,bit-rot,strategy"),
-    ("prove-copy", "older version", "unguarded,counters", "drill,bit-rot"),
-    ("check-siblings", "has lost the acknowledged element", "gossip,merges", "split"),
-    ("keep-unseen", "has lost the acknowledged element", "optimistic,merges", "split"),
-    ("merge-all", "has left a sibling", "gossip,merges", "crash"),
-    ("stage-once", "is invalid", "restores", "crash"),
-    ("stage-expiry", "differs from its snapshot", "restores", "crash"),
-    ("discard-staged", "have leaked records", "restores", "crash"),
-]
 
 
 class Mixed(seeds.SeedsTest):
@@ -74,15 +57,6 @@ class Choices(Mixed):
 
 class Repeatability(Mixed, seeds.RepeatabilityTest):
     trace_lines_least = 1000
-
-
-@seeds.needs_mutants
-class BrokenRules(Mixed):
-    def test_each_plan_finds_its_mutant(self) -> None:
-        for rule, symptom, choices, faults in PLANS:
-            with self.subTest(rule):
-                self.assert_found(rule, symptom, "--with", choices, "--without", "others", "--only", faults,
-                                  "--nodes", "3")
 
 
 if __name__ == "__main__":

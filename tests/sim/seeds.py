@@ -43,9 +43,9 @@ class SeedsTest(unittest.TestCase):
             run = self.simulate(FAST, "--seeds", seeds)
             self.assertEqual(run.returncode, 0, run.stdout)
 
-    def assert_found(self, rule: str, symptom: str = "failed with", *plan: str) -> None:
+    def assert_found(self, rule: str, symptom: str = "failed with", *plan: str, first: int = 1) -> None:
         """Searches for a seed that reports the symptom without the rule, and passes with it."""
-        for seed in range(1, SEARCHED_SEEDS + 1):
+        for seed in range(first, first + SEARCHED_SEEDS):
             run = self.simulate(FAST, "--seeds", str(seed), "--break", rule, *plan)
             if run.returncode == 1 and symptom in run.stdout:
                 intact = self.simulate(FAST, "--seeds", str(seed), *plan)
