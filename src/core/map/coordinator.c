@@ -297,7 +297,7 @@ static node_set lapsed_at_most(const struct coordinator *coordinator,
 static bool is_back(const struct coordinator *coordinator, const struct agreement *agreement,
                     node_id id, uint64_t now_us)
 {
-    return now_us <= contacts_deadline_us(&agreement->contacts, &agreement->map, id,
+    return now_us < contacts_deadline_us(&agreement->contacts, &agreement->map, id,
                                           SILENCE_NOT_ASKING) &&
            now_us >= coordinator->held_until_us[id];
 }
