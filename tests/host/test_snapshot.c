@@ -86,7 +86,7 @@ TEST(test_snapshot__gives_what_was_there_at_the_beginning)
     struct memory_disk disk;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX, 0);
     unsigned count = 0;
     unsigned changed = 0;
     bool over = false;
@@ -110,7 +110,7 @@ TEST(test_snapshot__gives_the_slots_that_it_was_made_for)
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
     struct snapshot *snapshot =
-        snapshot_new(keyspaces, 2, has_even_slots, NULL, SNAPSHOT_BYTES_MAX);
+        snapshot_new(keyspaces, 2, has_even_slots, NULL, SNAPSHOT_BYTES_MAX, 0);
     unsigned expected = 0;
     unsigned count = 0;
     bool over = false;
@@ -133,7 +133,7 @@ TEST(test_snapshot__reads_pages_in_turn)
     bool over;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX, 0);
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
     assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 0, &out, &over), ERR_INVALID);
     assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 2, &out, &over), ERR_INVALID);
@@ -153,7 +153,7 @@ TEST(test_snapshot__ends_when_it_would_keep_too_much)
     bool over;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, MANY_BYTES);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, MANY_BYTES, 0);
     for (unsigned i = 0; i < KEYS; i++)
         change(snapshot, &store, &disk, i);
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);

@@ -89,7 +89,7 @@ static bool has_all(void *context, uint32_t keyspace, uint16_t slot)
 static void begin_snapshot(size_t bytes_max)
 {
     static const uint32_t keyspaces[] = {KEYSPACE + 1, KEYSPACE};
-    snapshot = snapshot_new(keyspaces, 2, has_all, NULL, bytes_max);
+    snapshot = snapshot_new(keyspaces, 2, has_all, NULL, bytes_max, 0);
 }
 
 // Appends elements that start with their number, and removes the first `popped` elements.

@@ -38,7 +38,7 @@ static int set_up(void **state)
     enum err error = ERR_COUNT;
     (void)state;
     cluster_sim_init(&cluster, 5, &calm);
-    optimistic_load_init(&load, &cluster, 7);
+    optimistic_load_init(&load, &cluster, 7, false);
     struct sim_node *member = cluster_sim_add_node(&cluster);
     run_for(5 * SECOND_US);
     const struct request request = {
