@@ -27,6 +27,13 @@ static node_set healed_members(const struct quorum_check *check, const struct cl
     return members;
 }
 
+// A damaged system record leaves no placeholder, so only the node's report shows that loss.
+static bool is_damaged(const struct sim_node *node)
+{
+    return disks_has_bit_rot(node) || (node->cluster->has_bit_rot && node->host != NULL &&
+                                       host_integrity(node->host)->damaged_slots > 0);
+}
+
 // Returns whether the manual promises progress, by the maps that the healed nodes know and the
 // newest one. A node that has lost power may have to wait for all replicas (rule 28).
 static bool must_progress(const struct quorum_check *check)
@@ -48,7 +55,7 @@ static bool must_progress(const struct quorum_check *check)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct map_node *member =
             cluster_map_node_of_store(&cluster->newest, cluster->nodes[i].store_id);
-        if (member != NULL && disks_has_bit_rot(&cluster->nodes[i]))
+        if (member != NULL && is_damaged(&cluster->nodes[i]))
             healed &= ~node_bit(member->id);
     }
     for (unsigned i = 0; i < keyspace->set_count; i++)
