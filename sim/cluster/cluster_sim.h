@@ -48,7 +48,10 @@ struct cluster_sim {
     bool has_drift;            // a fault has changed the rate of a clock
     bool may_expire_late;      // all nodes have restarted while a clock was wrong (rule 54)
     bool has_slot_order;       // some map has ordered pipelines only by slot (rule 72)
-    uint64_t account_bytes;    // the size of each node's memory account; 0: the maximum
+    // When a shard last split while an in-sync replica was absent. Its parts can then recover
+    // different halves of a request (rule 72).
+    uint64_t uneven_split_us;
+    uint64_t account_bytes; // the size of each node's memory account; 0: the maximum
     enum disturbance disturbance;
     struct delay sync;
     unsigned miss_one_in;      // so often a read of a data store misses the page cache; 0: never

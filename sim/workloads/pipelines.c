@@ -7,6 +7,7 @@
 //  5. A crash alone makes no command wait for a timeout.
 
 #include "sim/workloads/workload.h"
+#include <inttypes.h>
 #include <stdio.h>
 
 enum {
@@ -52,6 +53,7 @@ struct series {
     unsigned keys[KEYS];
     struct step steps[STEPS_MAX];
     unsigned step_count;
+    uint64_t sent_us;
     // The server cannot know that bytes in transit belong to the same pipeline.
     bool is_one_segment;
 };
@@ -60,7 +62,6 @@ struct sender {
     struct workload *workload;
     struct redis_client client;
     struct series *series; // NULL while the connection is idle
-    uint64_t sent_us;
 };
 
 struct pipelines {
@@ -104,8 +105,8 @@ static void on_replies(void *context, struct cursor replies)
     struct workload *workload = sender->workload;
     struct cluster_sim *cluster = workload->cluster;
     const struct sim_node *node = sender->client.node;
-    bool is_stale = sender->sent_us > node->lapsed_from_us &&
-                    sender->sent_us + TRANSIT_US < node->lapsed_until_us;
+    bool is_stale = sender->series->sent_us > node->lapsed_from_us &&
+                    sender->series->sent_us + TRANSIT_US < node->lapsed_until_us;
     uint64_t least[KEYS] = {0};
     uint64_t most[KEYS] = {0};
     for (unsigned i = 0; i < sender->series->step_count; i++) {
@@ -129,7 +130,7 @@ static void on_replies(void *context, struct cursor replies)
                              REDIS_REPLY_TEXT(reply));
     }
     if (cluster->disturbance == DISTURBANCE_CRASH &&
-        workload_now_us(workload) > sender->sent_us + FAILOVER_US_MAX)
+        workload_now_us(workload) > sender->series->sent_us + FAILOVER_US_MAX)
         cluster_sim_violation(cluster, "a pipeline has waited for longer than a failover");
     sender->series = NULL;
     workload->pending--;
@@ -150,7 +151,7 @@ static void send_series(struct workload *workload, unsigned index)
             .node = workload_any_node(workload), .on_replies = on_replies, .context = sender};
     struct series *series = sender->series = &pipelines->all[pipelines->count++];
     sender->workload = workload;
-    sender->sent_us = workload_now_us(workload);
+    series->sent_us = workload_now_us(workload);
     series->is_one_segment = sender->client.sends_one_segment = workload_draw(workload, 4) != 0;
     series->step_count = 1 + workload_draw(workload, STEPS_MAX);
     choose_keys(workload, series);
@@ -161,6 +162,8 @@ static void send_series(struct workload *workload, unsigned index)
         redis_client_add(&sender->client, "%s p%u%s", step->kind->before_key,
                          series->keys[step->key], step->kind->after_key);
     }
+    cluster_sim_trace(workload->cluster, "the pipeline of p%u goes to node %u", series->keys[0],
+                      sender->client.node->index + 1);
     workload->pending++;
     redis_client_send(&sender->client);
 }
@@ -171,24 +174,30 @@ static void act(struct workload *workload)
 }
 
 // Returns why the final counters contradict the replies, or NULL. Consumes `counters`.
-static const char *find_violation(const struct series *series, bool has_slot_order,
+static const char *find_violation(const struct series *series, const struct cluster_sim *cluster,
                                   uint64_t counters[KEYS])
 {
     const struct step *end = series->steps + series->step_count;
     bool has_gap[KEYS] = {false};
+    bool has_any_gap = false;
+    bool has_refusal = false;
     for (const struct step *step = series->steps; step < end; step++)
         if (step->kind->writes && step->outcome == ERR_OK && counters[step->key]-- == 0)
             return "lost a write";
     for (const struct step *step = series->steps; step < end; step++) {
         if (!step->kind->writes || step->is_out_of_space)
             continue;
-        bool *gap = &has_gap[has_slot_order ? step->key : 0];
         bool is_late = step->outcome == ERR_UNKNOWN && counters[step->key] > 0;
         bool is_applied = is_late || step->outcome == ERR_OK;
-        if (is_applied && *gap && series->is_one_segment)
+        // After an uneven split, writes with unknown outcomes keep only each slot's order.
+        bool may_pass = is_late && !has_refusal && cluster->uneven_split_us > series->sent_us;
+        bool is_behind = cluster->has_slot_order || may_pass ? has_gap[step->key] : has_any_gap;
+        if (is_applied && is_behind && series->is_one_segment)
             return "applied a write behind a failed one";
         counters[step->key] -= is_late;
-        *gap |= !is_applied;
+        has_gap[step->key] |= !is_applied;
+        has_any_gap |= !is_applied;
+        has_refusal |= !is_applied && step->outcome != ERR_UNKNOWN;
     }
     for (unsigned i = 0; i < KEYS; i++)
         if (counters[i] > 0)
@@ -213,7 +222,11 @@ static void review(struct workload *workload)
             continue;
         for (unsigned key = 0; key < KEYS; key++)
             counters[key] = redis_reply_number(redis_reply_next(&values));
-        const char *violation = find_violation(series, workload->cluster->has_slot_order, counters);
+        cluster_sim_trace(workload->cluster,
+                          "p%u and the other counters of its pipeline are %" PRIu64 ", %" PRIu64
+                          ", %" PRIu64 " and %" PRIu64,
+                          series->keys[0], counters[0], counters[1], counters[2], counters[3]);
+        const char *violation = find_violation(series, workload->cluster, counters);
         if (violation != NULL)
             cluster_sim_loss(workload->cluster, "the pipeline of p%u p%u p%u p%u %s",
                              series->keys[0], series->keys[1], series->keys[2], series->keys[3],
