@@ -8,7 +8,8 @@ import cluster
 import daemons
 
 FIND_SECONDS = 40
-LINES_MAX = 45
+LINES_MAX = 45  # for a node that has started once or twice
+LINES_PER_FURTHER_START = 22
 
 
 class Movers(daemons.Daemons):
@@ -64,7 +65,9 @@ class AddressesTest(cluster.ClusterTest):
                 for node in movers.client(1).ask("GET", "/v1/nodes").json()["nodes"]}
         self.assertEqual(told, {node: movers.address(node, movers.peer_port(node)) for node in movers.numbers()})
         for node in movers.numbers():
-            self.assertLess(len(movers.log(node).splitlines()), LINES_MAX, movers.log(node))
+            log = movers.log(node)
+            further_starts = max(0, log.count("opening the store") - 2)
+            self.assertLess(len(log.splitlines()), LINES_MAX + further_starts * LINES_PER_FURTHER_START, log)
 
     def test_addresses_that_went_round(self) -> None:
         """As containers get theirs in the order of their start; nobody is told of any."""
