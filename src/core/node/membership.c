@@ -160,7 +160,7 @@ void membership_on_map(struct membership *membership, struct effects *effects)
             membership->candidates[kept++] = membership->candidates[i];
     membership->candidate_count = kept;
     membership->dirty = true;
-    membership->attempt = 0;
+    membership->tried_us = 0;
     membership->pings = 0;
     membership->released_us = 0;
     membership->leases_asked_us = 0;
@@ -303,7 +303,7 @@ void membership_tell(struct membership *membership, struct effects *effects,
                      struct coordinator *coordinator)
 {
     const struct cluster_map *map = &membership->agreement->map;
-    bool due = effects->now_us >= membership->told_us + TELL_INTERVAL_US;
+    uint64_t gap_us = effects->now_us - membership->told_us;
     membership->told_us = effects->now_us;
     membership->dirty = false;
     if (map->epoch == 0)
@@ -314,10 +314,9 @@ void membership_tell(struct membership *membership, struct effects *effects,
     struct buf bytes;
     buf_init(&bytes, MESSAGE_BYTES_MAX);
     wants_encode(&bytes, &membership->outgoing);
-    uint64_t tried_us = (uint64_t)membership->attempt * TELL_INTERVAL_US;
-    unsigned before = (unsigned)(tried_us / paced(membership, VOTER_TRIED_US));
+    unsigned before = (unsigned)(membership->tried_us / paced(membership, VOTER_TRIED_US));
     node_id to = coordinator_rank(map, before);
-    membership->attempt += due;
+    membership->tried_us += gap_us < TELL_INTERVAL_US ? gap_us : TELL_INTERVAL_US;
     struct message message = {.kind = MESSAGE_WANTS, .wants = {.wants = buf_slice(&bytes)}};
     if (to == agreement_self(membership->agreement))
         coordinator_on_wants(coordinator, buf_slice(&bytes));

@@ -47,7 +47,7 @@ struct membership {
     bool dirty;            // there is something new to tell
     uint64_t told_us;
     uint64_t told_epoch;
-    unsigned attempt; // since told_epoch
+    uint64_t tried_us; // for how long it has sent requests in this epoch
     uint64_t ping_us;
     uint32_t pings; // sent by a roaming peer since it received its current map
     uint64_t join_us;
