@@ -79,7 +79,8 @@ static node_id choose_for_links(const struct health *health, const struct cluste
     unsigned chosen_rank = 0;
     for (node_id id = node_set_first(live); id != NODE_NONE; id = node_set_after(live, id)) {
         node_set conflicts = conflicts_of(health, map, id);
-        if (!reaches_quorum(health, map, id))
+        bool can_serve = reaches_quorum(health, map, id);
+        if (!can_serve)
             conflicts = ~UINT64_C(0);
         if (conflicts == 0)
             continue;
@@ -87,7 +88,7 @@ static node_id choose_for_links(const struct health *health, const struct cluste
         unsigned rank = 2 * node_set_count(conflicts) + !node_set_has(primaries, id);
         // Writes do not use a link between two nodes of which neither is a primary.
         bool delays_writes = ((conflicts | node_bit(id)) & primaries) != 0;
-        if (delays_writes && rank >= chosen_rank && !has_only_copy(map, id)) {
+        if (delays_writes && rank >= chosen_rank && !(can_serve && has_only_copy(map, id))) {
             chosen = id;
             chosen_rank = rank;
         }
@@ -116,9 +117,8 @@ static bool is_held_for_links(const struct health *health, const struct cluster_
     // the reports of both ends to know that the link works again.
     node_set ends = (cluster_map_live(map) & health_running(health, map)) | node_bit(node->id);
     bool lacks_reports = node->down_reason == DOWN_BROKEN_LINK && (ends & ~health->reporting) != 0;
-    bool is_broken =
-        !reaches_quorum(health, map, node->id) || conflicts_of(health, map, node->id) != 0;
-    return (lacks_reports || is_broken) && !has_only_copy(map, node->id);
+    bool is_broken = lacks_reports || conflicts_of(health, map, node->id) != 0;
+    return !reaches_quorum(health, map, node->id) || (is_broken && !has_only_copy(map, node->id));
 }
 
 // --- slow disks

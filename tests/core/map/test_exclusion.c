@@ -137,6 +137,19 @@ TEST(test_exclusion__never_takes_the_only_copy_of_a_slot)
     cluster_map_release(&map);
 }
 
+// It cannot serve that slot, and would only delay the writes of all others.
+TEST(test_exclusion__takes_a_node_without_a_quorum_although_it_has_the_only_copy)
+{
+    begin(3);
+    struct replica_set alone = fixture_settled(node_bit(3));
+    fixture_set_slot(&map, 0, 7, &alone);
+    report_unheard(3, node_bit(1) | node_bit(2));
+    assert_int_equal(excluded(), 3);
+    mark_down(3, DOWN_BROKEN_LINK);
+    assert_true(holds(3));
+    cluster_map_release(&map);
+}
+
 TEST(test_exclusion__takes_a_slow_disk_out_only_while_enough_copies_remain)
 {
     begin(3);
