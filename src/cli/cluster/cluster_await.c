@@ -64,8 +64,8 @@ static enum err check_voters(const struct cluster_file *file, const struct node_
     if (missing == 0 || 2 * (voters - missing) > voters)
         return ERR_OK;
     return errmsg_set(detail, ERR_CUT_OFF,
-                      "a majority of the %zu voters must be running, but node %s %s not", voters,
-                      stopped, missing > 1 ? "are" : "is");
+                      "a majority of the %zu voters must be running, but %s %s %s not", voters,
+                      missing > 1 ? "nodes" : "node", stopped, missing > 1 ? "are" : "is");
 }
 
 // Returns ERR_OK if the node meets the conditions of cluster_await. Otherwise `detail` describes

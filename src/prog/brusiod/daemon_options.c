@@ -592,7 +592,9 @@ static bool is_whole(const struct daemon_options *options)
         return option_refuse("missing option",
                              "--redis-tls requires --redis and --https-certificate");
     if (options->init && options->rebuild)
-        return option_refuse("conflicting options", "--init and --rebuild");
+        return option_refuse("conflicting options",
+                             "--init and --rebuild; remove --init, or the line `init` of the "
+                             "configuration file");
     if (options->roams && (options->init || options->rebuild || options->trust_store))
         return option_refuse("conflicting options",
                              "--peer cannot be used with --init, --rebuild or --trust-store");
