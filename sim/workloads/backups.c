@@ -122,8 +122,7 @@ static void check(struct workload *workload)
 {
     enum { POLLS_MAX = 1000, POLL_US = 100 * 1000 };
     struct backups *backups = workload->state;
-    if (workload->cluster->violation != NULL ||
-        ledger_has_lost_records(&workload->cluster->ledger))
+    if (workload->cluster->violation != NULL || ledger_has_lost_records(&workload->cluster->ledger))
         return;
     backups->completed = 0;
     for (unsigned i = 0; i < POLLS_MAX && backups->completed == 0; i++) {

@@ -298,7 +298,7 @@ static bool is_back(const struct coordinator *coordinator, const struct agreemen
                     node_id id, uint64_t now_us)
 {
     return now_us < contacts_deadline_us(&agreement->contacts, &agreement->map, id,
-                                          SILENCE_NOT_ASKING) &&
+                                         SILENCE_NOT_ASKING) &&
            now_us >= coordinator->held_until_us[id];
 }
 
