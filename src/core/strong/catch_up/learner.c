@@ -28,6 +28,7 @@ struct learner {
     struct slot_set remaining; // those that are not complete
     struct slot_set copied;    // those that have been reconciled with the primary
     unsigned copies;
+    unsigned waits; // checks that have found the primary waiting for an absent replica
     enum salvage salvage;
     uint64_t width; // of the current comparison's groups
     uint64_t resume_us;
@@ -138,7 +139,7 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     learner->source_incarnation = incarnation_of(learner, set->primary);
     learner->remaining = learner->slots;
     slot_set_clear(&learner->copied);
-    learner->copies = 0;
+    learner->copies = learner->waits = 0;
     learner->salvage = TAKE_NEWER;
     learner->resume_us = 0;
     bool has_data = select_occupied(learner);
@@ -184,6 +185,14 @@ static void begin_check(struct learner *learner, struct effects *effects)
     sync_peer_ask_check(&learner->peer, effects, learner->salvage == GIVE_UP);
 }
 
+// A replica can be absent for hours, and the slots would be reconciled in vain every second. The
+// gaps between those copies therefore double.
+static bool skips_copy(struct learner *learner)
+{
+    learner->waits++;
+    return learner->waits > QUICK_COPIES_MAX && (learner->waits & (learner->waits - 1)) != 0;
+}
+
 static void on_checked(struct learner *learner, struct effects *effects,
                        const struct check_result *result)
 {
@@ -192,6 +201,9 @@ static void on_checked(struct learner *learner, struct effects *effects,
     slot_set_unite(&usable, &result->intact);
     if (!slot_set_is_empty(&usable)) {
         copy(learner, effects, &usable, FETCH_EXACT);
+    } else if (result->awaits_replica && skips_copy(learner)) {
+        learner->resume_us = effects->now_us + PAUSE_US;
+        learner->phase = SETTLING;
     } else if (learner->salvage == TAKE_NEWER || result->awaits_replica) {
         copy(learner, effects, &learner->remaining, FETCH_NEWER);
         learner->salvage = TAKE_READABLE;
