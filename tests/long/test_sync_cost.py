@@ -5,7 +5,8 @@ import os
 import subprocess
 import unittest
 
-BUILD = os.environ.get("BRUSIO_MUTANTS_DIR") or os.environ.get("BRUSIO_BUILD_DIR") or "build"
+ALL_SLOTS_BUILD = os.environ.get("BRUSIO_BUILD_DIR") or "build"
+BUILD = os.environ.get("BRUSIO_MUTANTS_DIR") or ALL_SLOTS_BUILD  # faster, but with fewer slots
 SECONDS_MAX = 600
 CONTROL_BYTES_MAX = 80  # for each record that changed
 DIGEST_BYTES_MAX = 10   # for each slot of the shard, if the digests must find the changes
@@ -14,8 +15,8 @@ REQUESTS_MAX = 15       # for a thousand changes; up to eight are in flight toge
 
 
 class SyncCost(unittest.TestCase):
-    def run_sync(self, records, changed, *options):
-        ran = subprocess.run([os.path.join(BUILD, "brusio-sim"), "sync", "--records", str(records), "--changed",
+    def run_sync(self, records, changed, *options, build=BUILD):
+        ran = subprocess.run([os.path.join(build, "brusio-sim"), "sync", "--records", str(records), "--changed",
                               str(changed), *options], capture_output=True, timeout=SECONDS_MAX, check=False)
         self.assertEqual(ran.returncode, 0, ran)
         result = json.loads(ran.stdout)
@@ -30,7 +31,7 @@ class SyncCost(unittest.TestCase):
         self.assertEqual((result["sent"], result["batches"]), (1000, 0))
 
     def test_without_a_journal(self):
-        result = self.run_sync(100000, 1000, "--no-journal")
+        result = self.run_sync(100000, 1000, "--no-journal", build=ALL_SLOTS_BUILD)
         self.assertLess(result["control_bytes"], 1000 * CONTROL_BYTES_MAX + SLOTS * DIGEST_BYTES_MAX)
         self.assertLessEqual(result["requests"], 2 * REQUESTS_MAX)
         self.assertEqual(result["sent"], 1000)
