@@ -139,7 +139,7 @@ void agreement_on_message(struct agreement *agreement, struct effects *effects, 
             on_confirm_want(agreement, effects, peer, message);
         } else if (message->kind == MESSAGE_PREPARE || message->kind == MESSAGE_ACCEPT) {
             acceptor_on_message(agreement, effects, peer, message);
-        } else if (message->from_incarnation >= agreement->heard[from->id]) {
+        } else if (message->from_incarnation >= agreement->contacts.of[from->id].incarnation) {
             proposer_on_message(agreement, effects, from->id, message);
         }
     }

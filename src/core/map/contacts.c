@@ -35,6 +35,17 @@ void contacts_on_map(struct contacts *contacts, const struct cluster_map *before
     }
 }
 
+bool contacts_on_process(struct contacts *contacts, node_id id, uint64_t incarnation,
+                         uint64_t now_us)
+{
+    struct contact *contact = &contacts->of[id];
+    if (incarnation <= contact->incarnation)
+        return false;
+    contact->incarnation = incarnation;
+    contact->first_heard_us = now_us;
+    return true;
+}
+
 void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign sign,
                       uint64_t now_us)
 {

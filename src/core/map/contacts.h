@@ -29,7 +29,9 @@ enum silence {
 
 // A time of 0 means that the member counts as silent until its next sign.
 struct contact {
-    uint64_t heard_us; // when the last CONTACT_MESSAGE arrived
+    uint64_t incarnation;    // of the newest known process, which the map may not list yet
+    uint64_t first_heard_us; // when that process became known
+    uint64_t heard_us;       // when the last CONTACT_MESSAGE arrived
     // The start of each silence. A pause of this node moves them forward.
     uint64_t no_sign_since_us;
     uint64_t no_message_since_us;
@@ -47,6 +49,10 @@ void contacts_init(struct contacts *contacts, const struct cluster_map *map, uin
 // as down is back only after another lease request.
 void contacts_on_map(struct contacts *contacts, const struct cluster_map *before,
                      const struct cluster_map *after, uint64_t now_us);
+
+// Records that a process of the member exists. Returns whether it is newer than all known ones.
+bool contacts_on_process(struct contacts *contacts, node_id id, uint64_t incarnation,
+                         uint64_t now_us);
 
 void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign sign,
                       uint64_t now_us);

@@ -78,9 +78,7 @@ static void see_member(struct coordinator *coordinator, const struct map_node *n
     *seen = (struct member_seen){.store_id = node->store_id,
                                  .incarnation = node->incarnation,
                                  .state = node->state,
-                                 .since_us = same ? seen->since_us : now_us,
-                                 .heard_incarnation = same_store ? seen->heard_incarnation : 0,
-                                 .restarted_us = same_store ? seen->restarted_us : 0};
+                                 .since_us = same ? seen->since_us : now_us};
 }
 
 // Returns whether the verdict marks a running member as down (exclusion.h).
@@ -123,16 +121,6 @@ void coordinator_on_heard(struct coordinator *coordinator, node_id member)
     coordinator->look |= node_set_has(coordinator->spared, member);
 }
 
-void coordinator_on_restarted(struct coordinator *coordinator, node_id member, uint64_t incarnation,
-                              uint64_t now_us)
-{
-    struct member_seen *seen = &coordinator->seen[member];
-    if (incarnation <= seen->heard_incarnation)
-        return;
-    seen->heard_incarnation = incarnation;
-    seen->restarted_us = now_us;
-}
-
 // A crash says nothing about the member's links, so it does not prolong the delay of note_fall.
 void coordinator_on_exited(struct coordinator *coordinator, node_id member)
 {
@@ -148,9 +136,10 @@ void coordinator_on_lapsed(struct coordinator *coordinator, node_id voter, node_
 
 // From when on who is heard was not lost together with the suspects that ask to be named: what was
 // on its way when power was lost is read before, and so is the first word of who is back.
-static uint64_t sure_from_us(struct coordinator *coordinator, const struct cluster_map *map,
+static uint64_t sure_from_us(const struct coordinator *coordinator, struct agreement *agreement,
                              uint64_t now_us)
 {
+    const struct cluster_map *map = &agreement->map;
     const struct wants *wants = &coordinator->wants;
     uint64_t sure_after_us = cluster_map_paced_us(map, SURE_AFTER_US);
     uint64_t from_us = 0;
@@ -158,8 +147,8 @@ static uint64_t sure_from_us(struct coordinator *coordinator, const struct clust
         node_id id = suspects_who_asks(map, &wants->admits[i]);
         if (id == NODE_NONE)
             continue;
-        coordinator_on_restarted(coordinator, id, wants->admits[i].incarnation, now_us);
-        uint64_t sure_us = coordinator->seen[id].restarted_us + sure_after_us;
+        agreement_hear(agreement, now_us, id, wants->admits[i].incarnation);
+        uint64_t sure_us = agreement->contacts.of[id].first_heard_us + sure_after_us;
         from_us = sure_us > from_us ? sure_us : from_us;
     }
     return from_us;
@@ -172,13 +161,13 @@ static node_set out_of_hearing(struct coordinator *coordinator, struct agreement
 {
     node_set others = cluster_map_members(&agreement->map) & ~node_bit(agreement_self(agreement));
     node_set missed = agreement_take_missed(agreement);
-    uint64_t sure_us = sure_from_us(coordinator, &agreement->map, now_us);
+    uint64_t sure_us = sure_from_us(coordinator, agreement, now_us);
     for (node_id id = node_set_first(missed); id != NODE_NONE; id = node_set_after(missed, id))
         contacts_doubt(&agreement->contacts, id);
     node_set spared = agreement_silent(agreement, SILENCE_UNRESPONSIVE, now_us);
     for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id)) {
         if (agreement->contacts.of[id].heard_us < sure_us ||
-            coordinator->seen[id].heard_incarnation > coordinator->seen[id].incarnation)
+            agreement->contacts.of[id].incarnation > coordinator->seen[id].incarnation)
             spared |= node_bit(id);
     }
     // This node too, before a map names its process.

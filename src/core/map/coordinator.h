@@ -21,9 +21,7 @@ struct member_seen {
     uint64_t store_id;
     uint64_t incarnation;
     enum node_state state;
-    uint64_t since_us;          // that the map names it so, as far as this coordinator saw
-    uint64_t heard_incarnation; // of its newest process that was heard; maybe not named yet
-    uint64_t restarted_us;      // since when that is heard
+    uint64_t since_us; // that the map names it so, as far as this coordinator saw
 };
 
 struct coordinator {
@@ -64,11 +62,6 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
 
 // A message of this member came, from the process that the map names.
 void coordinator_on_heard(struct coordinator *coordinator, node_id member);
-
-// One came from a later process of this member: what the map says of the member holds no more, as
-// if it was out of hearing, until a map names that process.
-void coordinator_on_restarted(struct coordinator *coordinator, node_id member, uint64_t incarnation,
-                              uint64_t now_us);
 
 // The process that the map records for this member has died (rule 65).
 void coordinator_on_exited(struct coordinator *coordinator, node_id member);

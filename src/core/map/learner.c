@@ -105,9 +105,6 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
                           uint64_t now_us)
 {
     const struct cluster_map *before = &agreement->map;
-    for (unsigned i = 0; i < next->node_count; i++)
-        if (cluster_map_node_of_store(before, next->nodes[i].store_id) == NULL)
-            agreement->heard[next->nodes[i].id] = 0;
     lease_on_map(&agreement->lease, before, next);
     grants_on_map(&agreement->grants, before, next);
     contacts_on_map(&agreement->contacts, before, next, now_us);

@@ -49,10 +49,8 @@ static bool is_voided_by(const struct agreement *agreement, node_id member, uint
 void agreement_hear(struct agreement *agreement, uint64_t now_us, node_id member,
                     uint64_t incarnation)
 {
-    if (incarnation <= agreement->heard[member])
-        return;
-    agreement->heard[member] = incarnation;
-    if (is_voided_by(agreement, member, incarnation))
+    if (contacts_on_process(&agreement->contacts, member, incarnation, now_us) &&
+        is_voided_by(agreement, member, incarnation))
         give_up(agreement, now_us);
 }
 

@@ -254,7 +254,7 @@ TEST_WITH(test_coordinator__a_restarted_member_is_heard_once_it_is_named, open_b
     struct bench *bench = *state;
     hear_others(bench);
     assert_int_equal(bench->coordinator.spared, 0);
-    coordinator_on_restarted(&bench->coordinator, 2, 3, LONE_START_US);
+    agreement_hear(&bench->voter.agreement, LONE_START_US, 2, 3);
     hear_others(bench);
     assert_int_equal(bench->coordinator.spared, node_bit(2));
     bench->voter.agreement.map.nodes[1].incarnation = 2; // the map names one in between
