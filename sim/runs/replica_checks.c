@@ -176,13 +176,25 @@ static const struct sim_node *find_scrubbing(const struct cluster_sim *cluster)
     return NULL;
 }
 
+// A repair takes round trips for each range, and some seeds shrink a range to a single record.
+static size_t count_ranges(const struct cluster_sim *cluster)
+{
+    size_t records = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        size_t own = store_sim_durable(cluster->nodes[i].data, STORE_RECORDS)->count;
+        records = own > records ? own : records;
+    }
+    return cluster->sync_range_items != 0 ? records / cluster->sync_range_items : 0;
+}
+
 void replica_checks_scrub(struct cluster_sim *cluster)
 {
     const struct sim_node *node = NULL;
+    size_t attempts_max = count_ranges(cluster) + (size_t)3 * ATTEMPTS_MAX;
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
-    for (unsigned attempt = 0; node != NULL && attempt < 3 * ATTEMPTS_MAX; attempt++) {
+    for (unsigned attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
         node = find_scrubbing(cluster);
     }
