@@ -51,9 +51,9 @@ void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign s
 {
     struct contact *contact = &contacts->of[id];
     contact->no_sign_since_us = now_us;
-    if (sign == CONTACT_MESSAGE)
+    if (sign == CONTACT_MESSAGE || (sign == CONTACT_OUTDATED && contact->heard_us != 0))
         contact->heard_us = now_us;
-    if (sign == CONTACT_MESSAGE || sign == CONTACT_LONG_TURN)
+    if (sign == CONTACT_MESSAGE || sign == CONTACT_OUTDATED || sign == CONTACT_LONG_TURN)
         contact->no_message_since_us = now_us;
     if (sign == CONTACT_LEASE_REQUEST || sign == CONTACT_LONG_TURN)
         contact->no_request_since_us = now_us;

@@ -55,6 +55,16 @@ TEST_WITH(test_contacts__each_sign_ends_its_own_silences, open_contacts, close_c
     assert_int_equal(silences(3, NOW_US), BIT(NOT_ASKING) | BIT(LAPSED));
 }
 
+TEST_WITH(test_contacts__an_outdated_message_ends_no_doubt, open_contacts, close_contacts)
+{
+    request_lease(2);
+    contacts_on_sign(&contacts, 2, CONTACT_OUTDATED, NOW_US + LEASE_US);
+    assert_int_equal(silences(2, NOW_US + LEASE_US), BIT(NOT_ASKING));
+    contacts_doubt(&contacts, 2);
+    contacts_on_sign(&contacts, 2, CONTACT_OUTDATED, NOW_US + LEASE_US);
+    assert_int_equal(silences(2, NOW_US + LEASE_US), BIT(NOT_ASKING) | BIT(UNRESPONSIVE));
+}
+
 TEST_WITH(test_contacts__silences_begin_one_after_another, open_contacts, close_contacts)
 {
     request_lease(2);
