@@ -20,7 +20,7 @@ void handover_begin(struct gossip *gossip, bool for_good)
 
 static bool is_owed(const struct replica *replica)
 {
-    return !replica->leaving && replica->space.origin != 0 &&
+    return !replica->leaving && replica->space.issued != 0 &&
            !replica_gift_is_whole(replica, &replica->given);
 }
 

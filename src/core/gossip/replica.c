@@ -182,5 +182,5 @@ bool replica_gift_is_whole(const struct replica *replica, const struct replica_g
         return true;
     if (!gift->is_made || space->lost_count > 0)
         return false;
-    return space->origin == 0 || (space->origin == gift->origin && space->next == gift->next);
+    return space->issued == gift->issued;
 }

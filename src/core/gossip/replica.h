@@ -55,12 +55,11 @@ struct replica_primary {
     const struct optimistic_keyspace *keyspace; // in that map
 };
 
-// Somebody is known to have had all that was written here, but for what this run wrote under
-// another origin than this, or from this number on.
+// Another peer has all local writes of earlier processes, and the first `issued` of this one. A dot
+// cannot express that, because a process may change its origin at any write (rule R16).
 struct replica_gift {
     bool is_made;
-    uint64_t origin;
-    uint64_t next;
+    uint64_t issued;
 };
 
 // The state of the back-off while nothing changes (idle.h).

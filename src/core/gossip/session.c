@@ -65,7 +65,7 @@ struct session *session_open(struct space *space, struct session_world *world, u
     struct session *session = session_new(space, world, peer, id, salt, effects->now_us);
     struct space_summary summary;
     session->opener = true;
-    session->offered_next = space->next;
+    session->offered = space->issued;
     session->wants_audit = audit;
     session->stability = stability;
     space_summarise(space, salt, &summary);

@@ -154,7 +154,7 @@ struct session {
     uint64_t restored; // of the world when this began, and by this since
     uint64_t began_us;
     uint64_t touched_us;
-    uint64_t offered_next; // the space's next number when it was compared or closed
+    uint64_t offered; // the space's `issued` when it was compared or closed
     struct session_out out;
     struct session_in in;
     struct session_audit audit;

@@ -222,7 +222,7 @@ static void send_close(struct session *session, struct effects *effects)
                                                 .claims = may_claim(session),
                                                 .learned = buf_slice(&session->scratch)}};
     session->out.state = OUT_CLOSED;
-    session->offered_next = space->next;
+    session->offered = space->issued;
     session_send(session, effects, &message);
 }
 

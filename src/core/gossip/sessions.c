@@ -214,8 +214,7 @@ static void note_other(const struct gossip *gossip, struct replica *replica,
         return;
     replica_remember_known(replica, session->peer, told);
     // The other peer now durably has all local writes that the session offered.
-    replica->given = (struct replica_gift){
-        .is_made = true, .origin = replica->space.origin, .next = session->offered_next};
+    replica->given = (struct replica_gift){.is_made = true, .issued = session->offered};
     if (peer != NULL && peer->is_member)
         replica->entrusted = replica->given;
 }

@@ -114,6 +114,7 @@ struct space {
     uint64_t clock;
     uint64_t origin;      // of this run; 0 before its first write
     uint64_t next;        // the next number of `origin`
+    uint64_t issued;      // operations that this process has written, under any origin
     uint64_t last_origin; // as the store has them: of the last write, in whichever run
     uint64_t last_next;
     struct lost_origin lost[SPACE_LOST_MAX];

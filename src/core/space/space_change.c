@@ -376,6 +376,7 @@ static enum err issue(struct space *space, struct effects *effects, struct opera
     space_hand_store(space, effects, operation->key, operation);
     space->clock = operation->counter;
     space->next++;
+    space->issued++;
     space->last_origin = space->origin;
     space->last_next = space->next;
     space_put_state(space, effects);

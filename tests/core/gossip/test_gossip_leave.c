@@ -137,6 +137,26 @@ TEST(test_gossip_leave__takes_nothing_for_safe_that_is_in_memory_only)
     gossip_bench_free(bench);
 }
 
+TEST(test_gossip_leave__waits_for_writes_under_a_new_origin)
+{
+    struct gossip_bench *bench = bench_new();
+    bench->peers[B].holds = true;
+    gossip_bench_put(bench, A, "k", "v");
+    gossip_bench_run(bench, SECOND);
+    exchange(bench, A, B);
+    // The next write has the same sequence number as the one that the open session has offered.
+    gossip_bench_space(bench, A)->origin = 0;
+    gossip_bench_put(bench, A, "l", "w");
+    bench->peers[B].holds = false;
+    gossip_bench_sync(bench, B);
+    gossip_bench_run(bench, SECOND);
+    assert_string_equal(gossip_bench_read(bench, B, "l"), "-");
+    assert_int_equal(leave(bench, A), ERR_RETRY);
+    exchange(bench, A, B);
+    assert_int_equal(leave(bench, A), ERR_OK);
+    gossip_bench_free(bench);
+}
+
 TEST(test_gossip_leave__goes_at_once_when_there_is_nothing)
 {
     struct gossip_bench *bench = gossip_bench_new(1);
