@@ -188,16 +188,27 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
     parcel_queue_pump(queue, effects);
 }
 
+bool parcel_queue_is_optimistic(const struct parcel_queue *queue)
+{
+    for (struct list *link = queue->parcels.next; link != &queue->parcels; link = link->next)
+        if (!message_is_optimistic(parcel_of(link)->kind))
+            return false;
+    return true;
+}
+
 // A strong keyspace fails over instead of waiting for a slow peer. An optimistic one may have no
 // better link, so a queue that holds only its messages waits longer.
 static bool has_timed_out(const struct parcel_queue *queue, uint64_t now_us)
 {
-    if (now_us < queue->moved_us + PARCEL_PATIENCE_US)
-        return false;
-    for (struct list *link = queue->parcels.next; link != &queue->parcels; link = link->next)
-        if (!message_is_optimistic(parcel_of(link)->kind))
-            return true;
-    return queue->is_forgotten || now_us >= queue->moved_us + PARCEL_OPTIMISTIC_PATIENCE_US;
+    return now_us >= queue->moved_us + PARCEL_PATIENCE_US &&
+           (!parcel_queue_is_optimistic(queue) || queue->is_forgotten ||
+            now_us >= queue->moved_us + PARCEL_OPTIMISTIC_PATIENCE_US);
+}
+
+void parcel_queue_discard(struct parcel_queue *queue)
+{
+    take_to(queue, queue->end);
+    queue->reached = queue->end;
 }
 
 void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects)
@@ -205,8 +216,7 @@ void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects)
     if (list_empty(&queue->parcels))
         return;
     if (has_timed_out(queue, effects->now_us)) {
-        take_to(queue, queue->end);
-        queue->reached = queue->end;
+        parcel_queue_discard(queue);
         congestion_on_timeout(&queue->congestion);
     } else if (effects->now_us >= queue->again_us && queue->sent > queue->taken) {
         rewind_to_taken(queue);

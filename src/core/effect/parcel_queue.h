@@ -10,7 +10,7 @@
 //     contains `taken`. `next` is the message that contains `sent`, or the list head.
 //  3. The queue holds at most PARCEL_QUEUE_BYTES_MAX, or a single message. Further messages are
 //     dropped.
-//  4. A stream ends when it is fully acknowledged or times out. Its messages are never resent in
+//  4. A stream ends when it is fully acknowledged or discarded. Its messages are never resent in
 //     the next stream, because they may have been delivered.
 #ifndef BRUSIO_CORE_EFFECT_PARCEL_QUEUE_H
 #define BRUSIO_CORE_EFFECT_PARCEL_QUEUE_H
@@ -69,6 +69,10 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
                            const struct message_pieces_taken *taken);
 
 void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects);
+// Ends the stream, and drops its messages.
+void parcel_queue_discard(struct parcel_queue *queue);
+// Returns whether all queued messages belong to optimistic keyspaces.
+bool parcel_queue_is_optimistic(const struct parcel_queue *queue);
 // Restarts the timeouts, and discards the current measurement of the delay.
 void parcel_queue_excuse(struct parcel_queue *queue, uint64_t now_us);
 

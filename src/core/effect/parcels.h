@@ -53,6 +53,9 @@ struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *
 void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t peer,
                       const struct message_pieces_taken *taken);
 void parcels_tick(struct parcels *parcels, struct effects *effects);
+// Discards the send queue for a member that has restarted or is presumed dead (rule 38). In the
+// second case, a queue of optimistic keyspaces stays, because the link may only be slow.
+void parcels_on_failure(struct parcels *parcels, uint64_t peer, bool has_restarted);
 // Restarts the timeouts of the transfer to the peer, because one of the two nodes is busy (rule
 // 56).
 void parcels_excuse(struct parcels *parcels, uint64_t peer, uint64_t now_us);

@@ -114,6 +114,22 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
         grants_to_everybody(&agreement->grants, now_us, next->lease_ms);
 }
 
+// Rule 38. A new process cannot continue a stream of fragments, and its batches would wait behind
+// it. The queue for a dead one holds memory for which large requests wait (rule 90).
+static void end_transfers(const struct cluster_map *before, const struct cluster_map *next,
+                          struct effects *effects)
+{
+    for (unsigned i = 0; i < next->node_count && RULE(END_TRANSFERS); i++) {
+        const struct map_node *node = &next->nodes[i];
+        const struct map_node *known = cluster_map_node_of_store(before, node->store_id);
+        if (known == NULL)
+            continue;
+        bool has_restarted = known->incarnation != node->incarnation;
+        if (has_restarted || (known->state == NODE_UP && node->down_reason == DOWN_SILENT))
+            parcels_on_failure(effects->parcels, node->store_id, has_restarted);
+    }
+}
+
 // Stores the cluster map and discards the finished Paxos instance's acceptor state in one batch
 // (rule 3).
 static void store_map(struct agreement *agreement, struct effects *effects)
@@ -165,6 +181,7 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         return;
     }
     revise_leases(agreement, map, effects->now_us);
+    end_transfers(&agreement->map, map, effects);
     if (copy_ages_advance(&agreement->copy_ages, &agreement->map, map, &agreement->identity))
         agreement->overwrite_epoch = map->epoch;
     cluster_map_release(&agreement->map);
