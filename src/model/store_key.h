@@ -32,6 +32,7 @@ enum system_tag {
     SYSTEM_GARBAGE = 2,     // pages of a collection that are to be deleted
     SYSTEM_STAGING = 3,     // a collection that is being restored
     SYSTEM_SCRIPT = 4,      // the body of a Lua script
+    SYSTEM_ORPHANS = 5,     // a search for pages whose lost head was replaced
     SYSTEM_FIELD_TIMER = 8, // a hash whose fields expire
     SYSTEM_LIBRARY = 16,    // a library of Lua functions
     SYSTEM_FUNCTION = 17,   // the index entry of one function of a library

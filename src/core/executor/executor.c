@@ -9,6 +9,7 @@
 #include "core/executor/load.h"
 #include "core/executor/runner.h"
 #include "core/tree/garbage.h"
+#include "core/tree/orphans.h"
 #include "core/tree/relocation.h"
 #include "core/tree/staging.h"
 #include "core/txn/flush.h"
@@ -55,6 +56,8 @@ static void run_task(void *context, struct txn *txn, struct slice name)
         relocation_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_STAGING)
         staging_discard(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_ORPHANS)
+        orphans_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER)
         field_expiry_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_DONE ||

@@ -12,4 +12,9 @@
 // Moves the next pages of a renamed collection. `name` is the store key of the background task.
 void relocation_step(struct txn *txn, struct slice name);
 
+// Removes the relocation records of the slot's heads that were lost and then replaced, and
+// schedules searches for their pages (orphans.h). It examines the first `count_max` records of the
+// keyspace; relocation_step deals with any others.
+void relocation_end_replaced(struct txn *txn, uint16_t slot, unsigned count_max);
+
 #endif

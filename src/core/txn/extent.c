@@ -1,5 +1,6 @@
 #include "core/txn/extent.h"
 
+#include "base/level.h"
 #include "model/value_type.h"
 
 enum {
@@ -129,6 +130,15 @@ void extent_discard(struct txn *txn, const struct extent *extent)
     }
     extent_garbage_name(&name, txn->setting.keyspace, extent);
     txn_remove(txn, store_key_slice(&name), slice_of(NULL, 0));
+}
+
+void extent_search_orphans(struct txn *txn, uint16_t slot)
+{
+    static const uint8_t tag = SYSTEM_ORPHANS;
+    struct store_key name;
+    store_key_of(&name, txn->setting.keyspace, RECORD_SYSTEM, slot, slice_of(&tag, 1));
+    if (txn->setting.level >= LEVEL_0_4)
+        txn_put(txn, store_key_slice(&name), &(struct record){.expiry_ms = txn->setting.now_ms});
 }
 
 static bool spans_slots(const struct extent *extent, struct slice head)

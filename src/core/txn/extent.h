@@ -108,6 +108,9 @@ void extent_put_garbage(struct txn *txn, const struct extent *extent, uint64_t f
 // Deletes all pages in constant time: at once if there are few, and otherwise in the background.
 void extent_discard(struct txn *txn, const struct extent *extent);
 
+// Schedules a background task that frees the slot's pages without an owner (core/tree/orphans.h).
+void extent_search_orphans(struct txn *txn, uint16_t slot);
+
 // Called after a collection's key has moved from the store key `from` to `to`, or with an empty
 // `to` after it was deleted. If the pages are now in a different slot than the key, this writes the
 // background task that moves them, which holds the extent and `to`. Otherwise it removes any such
