@@ -271,6 +271,9 @@ void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
     node_set copies = find_copies(node, pair) & (set->in_sync | set->joining | set->target |
                                                  ~cluster_map_live(&cluster->newest));
     note_rotten(&cluster->ledger, pair);
+    if (node->store_id == cluster->ledger.survivor && store_sim_is_suspect(node->data) &&
+        copies == 0)
+        ledger_on_blackout(&cluster->ledger, cluster->ledger.survived_us);
     if (copies == 0)
         slot_set_add(&cluster->ledger.unrepairable, store_key_slot(pair->key));
     cluster_sim_trace(cluster, "node %u: a record of kind %d in slot %u rots; its copies are %llx",
@@ -297,6 +300,12 @@ void ledger_on_blackout(struct ledger *ledger, uint64_t now_us)
 {
     CHECK(ledger->blackout_count < LEDGER_BLACKOUTS_MAX);
     ledger->blackouts_us[ledger->blackout_count++] = now_us;
+}
+
+void ledger_on_sole_survivor(const struct sim_node *node)
+{
+    node->cluster->ledger.survivor = node->store_id;
+    node->cluster->ledger.survived_us = timeline_now_us(node->cluster->timeline);
 }
 
 // --- tags

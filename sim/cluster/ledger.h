@@ -61,6 +61,8 @@ struct rotten_record {
 struct ledger {
     uint64_t blackouts_us[LEDGER_BLACKOUTS_MAX];
     unsigned blackout_count;
+    uint64_t survivor; // the store that kept all writes in the last power loss of all nodes
+    uint64_t survived_us;
     struct slot_set unrepairable; // the last intact copy of a record was damaged
     struct slot_set outdated;     // ledger_excuses_placeholder has excused a record
     struct rotten_record rotten[LEDGER_ROTTEN_MAX];
@@ -113,6 +115,10 @@ void ledger_on_batch(struct ledger *ledger, struct slice writes);
 
 // Notes a power loss that may have hit all replicas of a slot.
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us);
+
+// Notes a power loss of all nodes in which only this one keeps its unsynced writes. It counts as a
+// blackout if that store is damaged before the cluster has compared it with the others (rule 28).
+void ledger_on_sole_survivor(const struct sim_node *node);
 
 // Must be called before `next` becomes the newest map. Ends the run with a violation, which
 // ledger_excuses_failure accepts, if a late loss has left the cluster in need of an operator.

@@ -39,14 +39,16 @@ static struct sim_node *find_complete(const struct faults *faults, struct rng *r
     return NULL;
 }
 
-// Who has lost power would wait for a member that never comes, and may have had more: until an
-// operator says whose store counts.
+// After a power loss, the other members would wait for this store until an operator chooses one of
+// theirs (rule 28). A destroyed disk is emptied only when its node starts again.
 static bool is_any_store_lost(const struct faults *faults)
 {
     const struct cluster_map *map = cluster_sim_map(faults->cluster);
-    for (unsigned i = 0; i < map->node_count; i++)
-        if (fault_node_named(faults, &map->nodes[i]) == NULL)
+    for (unsigned i = 0; i < map->node_count; i++) {
+        const struct sim_node *node = fault_node_named(faults, &map->nodes[i]);
+        if (node == NULL || node->removed)
             return true;
+    }
     return false;
 }
 
@@ -64,6 +66,8 @@ bool fault_power_of_all(struct faults *faults, const struct fault *fault, struct
             continue;
         if (node != lucky)
             ledger_on_loss(node, LOSS_POWER);
+        else
+            ledger_on_sole_survivor(node);
         sim_node_lose_power(node, node == lucky);
         fault_start_later(faults, node, fault->lasts_us + rng_below(rng, START_SPREAD_US));
     }
