@@ -259,8 +259,11 @@ static void note_rotten(struct ledger *ledger, const struct pair *pair)
     CHECK(record_decode(pair->value, &record) == ERR_OK &&
           ledger->rotten_count < LEDGER_ROTTEN_MAX);
     uint64_t name_hash = hash64(pair->key, 0);
-    ledger->rotten[ledger->rotten_count++] = (struct rotten_record){
-        store_key_slot(pair->key), name_hash, digest_term(name_hash, record.stamp), false};
+    struct rotten_record *rotten = &ledger->rotten[ledger->rotten_count++];
+    *rotten = (struct rotten_record){.slot = store_key_slot(pair->key),
+                                     .name_hash = name_hash,
+                                     .term = digest_term(name_hash, record.stamp)};
+    store_key_copy(&rotten->name, pair->key);
 }
 
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)

@@ -55,6 +55,8 @@ struct rotten_record {
     uint64_t name_hash;
     uint64_t term;    // its part of the slot's digest
     bool was_written; // a primary has sent a later write of the record
+    struct store_key name;
+    struct stamp traced[NODES_MAX]; // by node index: see rot_trace.h
 };
 
 // A zeroed struct excuses nothing. The slots are those of the keyspace `default`.

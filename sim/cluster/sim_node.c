@@ -8,6 +8,7 @@
 #include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
 #include "sim/cluster/pop_command.h"
+#include "sim/cluster/rot_trace.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -157,6 +158,8 @@ static void end_turn(void *context, void *argument)
         return;
     host_turn_end(node->host);
     check_integrity(node);
+    if (node->cluster->tracing)
+        rot_trace(node);
     // A failed host discards its writes, so its state in memory is ahead of its store.
     bool is_durable = host_failure(node->host) == ERR_OK && store_sim_is_even(node->data);
     if (node->cluster->watch != NULL && is_durable)

@@ -2,8 +2,6 @@
 
 #include "sim/runs/replica_checks.h"
 
-#include <inttypes.h>
-
 enum { WRITE_GAP_US = 25 * 1000, LINK_US = WRITE_GAP_US, POLL_US = 1000 * 1000, POLLS_MAX = 30 };
 
 struct background_writer {
@@ -34,28 +32,6 @@ static void delay_all_links(const struct cluster_sim *cluster, uint64_t extra_us
         faults_delay_links(&cluster->nodes[i], extra_us);
 }
 
-// Traces what each disk has of the slot's unreadable records.
-static void trace_copies(const struct sim_node *damaged, unsigned slot)
-{
-    struct cluster_sim *cluster = damaged->cluster;
-    const struct pairs *records = store_sim_durable(damaged->data, STORE_RECORDS);
-    for (size_t i = 0; i < records->count; i++) {
-        struct slice key = records->items[i]->key;
-        if (store_key_slot(key) != slot || !disks_is_unreadable(records->items[i]))
-            continue;
-        for (unsigned node = 0; node < cluster->node_count; node++) {
-            const struct pair *copy =
-                pairs_find(store_sim_durable(cluster->nodes[node].data, STORE_RECORDS), key);
-            struct record record = {0};
-            if (copy != NULL && record_decode(copy->value, &record) == ERR_OK)
-                cluster_sim_trace(
-                    cluster,
-                    "record %zu, of kind %d, has the version %" PRIx64 ".%" PRIx64 " at node %u", i,
-                    (int)store_key_kind(key), record.stamp.counter, record.stamp.id, node + 1);
-        }
-    }
-}
-
 void repair_check_run(const struct faults *faults)
 {
     struct cluster_sim *cluster = faults->cluster;
@@ -67,12 +43,10 @@ void repair_check_run(const struct faults *faults)
     for (unsigned i = 0; i < POLLS_MAX && faults_find_unrepaired(faults, &slot) != NULL; i++)
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + POLL_US);
     const struct sim_node *node = faults_find_unrepaired(faults, &slot);
-    if (node != NULL) {
-        trace_copies(node, slot);
+    if (node != NULL)
         cluster_sim_loss(cluster,
                          "a record that had an intact copy is unreadable: node %u, slot %u",
                          node->index + 1, slot);
-    }
     delay_all_links(cluster, 0);
     timeline_cancel(cluster->timeline, writer.event);
 }
