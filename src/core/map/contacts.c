@@ -1,8 +1,12 @@
 #include "core/map/contacts.h"
 
+#include "base/rule.h"
+
 // At the default lease: see cluster_map_paced_us.
 enum { NOT_ASKING_US = 450 * 1000, UNRESPONSIVE_US = 700 * 1000 };
 enum { MISSING_LEASES = 2 };
+// Together with one lease period, this covers the proposer's next attempt and its longest backoff.
+enum { MISSED_US = 1500 * 1000 };
 
 void contacts_init(struct contacts *contacts, const struct cluster_map *map, uint64_t now_us)
 {
@@ -17,6 +21,7 @@ void contacts_init(struct contacts *contacts, const struct cluster_map *map, uin
 void contacts_on_map(struct contacts *contacts, const struct cluster_map *before,
                      const struct cluster_map *after, uint64_t now_us)
 {
+    contacts->missed = 0;
     for (unsigned i = 0; i < after->node_count; i++) {
         const struct map_node *node = &after->nodes[i];
         const struct map_node *known = cluster_map_node(before, node->id);
@@ -50,6 +55,10 @@ void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign s
                       uint64_t now_us)
 {
     struct contact *contact = &contacts->of[id];
+    if (now_us >= contacts->missed_until_us)
+        contacts->missed = 0;
+    if (sign == CONTACT_MESSAGE && node_set_has(contacts->missed, id))
+        sign = CONTACT_OUTDATED;
     contact->no_sign_since_us = now_us;
     if (sign == CONTACT_MESSAGE || (sign == CONTACT_OUTDATED && contact->heard_us != 0))
         contact->heard_us = now_us;
@@ -62,6 +71,17 @@ void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign s
 void contacts_doubt(struct contacts *contacts, node_id id)
 {
     contacts->of[id].heard_us = 0;
+}
+
+void contacts_on_missed(struct contacts *contacts, const struct cluster_map *map, node_set members,
+                        uint64_t now_us)
+{
+    for (node_id id = node_set_first(members); id != NODE_NONE; id = node_set_after(members, id))
+        contacts_doubt(contacts, id);
+    if (members == 0 || !RULE(DOUBT_MISSED))
+        return;
+    contacts->missed |= members;
+    contacts->missed_until_us = now_us + MISSED_US + map->lease_ms * UINT64_C(1000);
 }
 
 static uint64_t later_us(uint64_t time_us, uint64_t by_us)

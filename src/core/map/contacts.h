@@ -41,6 +41,8 @@ struct contact {
 
 struct contacts {
     struct contact of[NODES_MAX + 1]; // by node ID
+    node_set missed;                  // the members that have missed an answer in this epoch
+    uint64_t missed_until_us;         // when their messages count again
 };
 
 // Gives each member that is not down one lease period to be heard from.
@@ -58,9 +60,13 @@ bool contacts_on_process(struct contacts *contacts, node_id id, uint64_t incarna
 void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign sign,
                       uint64_t now_us);
 
-// Makes a member unresponsive until its next message from the current epoch, because it has
-// exited or missed an answer.
+// Makes a member unresponsive until its next message from the current epoch.
 void contacts_doubt(struct contacts *contacts, node_id id);
+
+// Does the same for members that have not answered a proposer. They may be able only to send, so
+// their messages do not count while the coordinator tries to decide a map without them (rule 36).
+void contacts_on_missed(struct contacts *contacts, const struct cluster_map *map, node_set members,
+                        uint64_t now_us);
 
 // Records that this node has read no messages for `pause_us`.
 void contacts_on_pause(struct contacts *contacts, uint64_t pause_us);

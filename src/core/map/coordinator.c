@@ -160,10 +160,9 @@ static node_set out_of_hearing(struct coordinator *coordinator, struct agreement
                                uint64_t now_us)
 {
     node_set others = cluster_map_members(&agreement->map) & ~node_bit(agreement_self(agreement));
-    node_set missed = agreement_take_missed(agreement);
     uint64_t sure_us = sure_from_us(coordinator, agreement, now_us);
-    for (node_id id = node_set_first(missed); id != NODE_NONE; id = node_set_after(missed, id))
-        contacts_doubt(&agreement->contacts, id);
+    contacts_on_missed(&agreement->contacts, &agreement->map, agreement_take_missed(agreement),
+                       now_us);
     node_set spared = agreement_silent(agreement, SILENCE_UNRESPONSIVE, now_us);
     for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id)) {
         if (agreement->contacts.of[id].heard_us < sure_us ||
