@@ -253,6 +253,35 @@ void ledger_on_disk_replaced(const struct sim_node *node)
                          store_key_slot(records->items[i]->key));
 }
 
+// Returns the node's copy of the version that has rotted elsewhere, or NULL.
+static const struct pair *find_intact(const struct sim_node *node,
+                                      const struct rotten_record *rotten)
+{
+    const struct pair *pair =
+        pairs_find(store_sim_durable(node->data, STORE_RECORDS), store_key_slice(&rotten->name));
+    struct record record;
+    bool is_intact = pair != NULL && record_decode(pair->value, &record) == ERR_OK &&
+                     digest_term(rotten->name_hash, record.stamp) == rotten->term;
+    return is_intact ? pair : NULL;
+}
+
+void ledger_before_power_loss(const struct sim_node *node)
+{
+    struct ledger *ledger = &node->cluster->ledger;
+    for (unsigned i = 0; i < ledger->rotten_count; i++) {
+        const struct pair *pair = find_intact(node, &ledger->rotten[i]);
+        ledger->rotten[i].is_at_risk = pair != NULL && is_last_copy(node, pair);
+    }
+}
+
+void ledger_after_power_loss(const struct sim_node *node)
+{
+    struct ledger *ledger = &node->cluster->ledger;
+    for (unsigned i = 0; i < ledger->rotten_count; i++)
+        if (ledger->rotten[i].is_at_risk && find_intact(node, &ledger->rotten[i]) == NULL)
+            slot_set_add(&ledger->unrepairable, ledger->rotten[i].slot);
+}
+
 static void note_rotten(struct ledger *ledger, const struct pair *pair)
 {
     struct record record;

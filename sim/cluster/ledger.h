@@ -55,6 +55,7 @@ struct rotten_record {
     uint64_t name_hash;
     uint64_t term;    // its part of the slot's digest
     bool was_written; // a primary has sent a later write of the record
+    bool is_at_risk;  // a disk that is losing power has the last intact copy
     struct store_key name;
     struct stamp traced[NODES_MAX]; // by node index: see rot_trace.h
 };
@@ -108,6 +109,10 @@ void ledger_on_loss(const struct sim_node *node, enum loss loss);
 
 // Must be called before any disk is replaced, which may have the last intact copy of a record.
 void ledger_on_disk_replaced(const struct sim_node *node);
+
+// Must be called before and after a disk loses its unsynced writes, for the same reason.
+void ledger_before_power_loss(const struct sim_node *node);
+void ledger_after_power_loss(const struct sim_node *node);
 
 // Must be called before a record is corrupted.
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair);

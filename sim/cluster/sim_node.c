@@ -361,8 +361,10 @@ enum ending { ENDING_CRASH, ENDING_POWER, ENDING_POWER_LUCKY };
 static void lose_unsynced(struct sim_node *node, bool lucky)
 {
     uint64_t unsynced = store_sim_unsynced(node->data);
+    ledger_before_power_loss(node);
     store_sim_lose_power(node->data,
                          lucky ? unsynced : rng_below(&node->cluster->rng, unsynced + 1));
+    ledger_after_power_loss(node);
 }
 
 static void end_node(struct sim_node *node, enum ending ending)
