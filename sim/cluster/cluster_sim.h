@@ -47,7 +47,8 @@ struct cluster_sim {
     bool clients_hang_up;      // some clients disconnect before their replies
     bool has_drift;            // a fault has changed the rate of a clock
     bool may_expire_late;      // all nodes have restarted while a clock was wrong (rule 54)
-    bool has_slot_order;       // some map has ordered pipelines only by slot (rule 72)
+    bool has_had_size_limit;
+    bool has_slot_order; // some map has ordered pipelines only by slot (rule 72)
     // When a shard last split while an in-sync replica was absent. Its parts can then recover
     // different halves of a request (rule 72).
     uint64_t uneven_split_us;

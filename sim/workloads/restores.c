@@ -58,7 +58,8 @@ enum { KEYS = sizeof sources / sizeof *sources };
 // What a key holds, however it is divided into chunks. All zeros stand for a missing key.
 struct contents {
     struct hash128 sum;
-    bool may_vanish; // by expiry or eviction
+    bool has_ttl;
+    bool is_final; // from the final restore, which runs without a size limit
 };
 
 struct target {
@@ -147,19 +148,25 @@ static void send_request(struct workload *workload, const struct request *reques
 
 static void load_next(struct workload *workload, unsigned item);
 
-static bool explains(const struct contents *expected, struct hash128 found)
+// A key with a TTL can be evicted under a size limit that was set after its restore.
+static bool explains(const struct workload *workload, const struct contents *expected)
 {
+    const struct restores *restores = workload->state;
+    struct hash128 found = restores->exported.sum;
+    bool may_vanish =
+        sources[restores->key].queries[0] == NULL ||
+        (expected->has_ttl && workload->cluster->has_had_size_limit && !expected->is_final);
     return (found.low == expected->sum.low && found.high == expected->sum.high) ||
-           (found.low == 0 && found.high == 0 && expected->may_vanish);
+           (found.low == 0 && found.high == 0 && may_vanish);
 }
 
 static void judge_export(struct workload *workload)
 {
     const struct restores *restores = workload->state;
     const struct target *target = &restores->targets[restores->key];
-    bool is_explained = explains(&target->acknowledged, restores->exported.sum);
+    bool is_explained = explains(workload, &target->acknowledged);
     for (unsigned i = 0; i < target->unknown_count; i++)
-        is_explained |= explains(&target->unknown[i], restores->exported.sum);
+        is_explained |= explains(workload, &target->unknown[i]);
     if (!is_explained && !sources[restores->key].loses_fields)
         cluster_sim_loss(workload->cluster, "restored key %u differs from its snapshot",
                          restores->key);
@@ -273,7 +280,6 @@ static void take_entry(void *context, const struct snapshot_entry *entry)
 {
     struct workload *workload = context;
     struct restores *restores = workload->state;
-    const struct keyspace *keyspace = &cluster_sim_map(workload->cluster)->keyspaces[0].keyspace;
     if (!slice_begins(entry->key, slice_of_text(SOURCE_PREFIX)))
         return;
     unsigned key = entry->key.bytes[strlen(SOURCE_PREFIX)] - '0';
@@ -283,9 +289,8 @@ static void take_entry(void *context, const struct snapshot_entry *entry)
     struct buf bytes;
     renamed.key = slice_of_text(target_name(key, name));
     add_entry(&target->snapshot, &renamed);
-    target->snapshot.may_vanish =
-        sources[key].queries[0] == NULL ||
-        (entry->expiry_ms != 0 && keyspace->options.size_limit_bytes != 0);
+    target->snapshot.has_ttl = entry->expiry_ms != 0;
+    target->snapshot.is_final = restores->is_final;
     buf_init(&bytes, ENTRIES_BYTES_MAX - target->length);
     snapshot_entry_append(&bytes, &renamed);
     CHECK(!bytes.overflown);
