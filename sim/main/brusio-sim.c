@@ -459,6 +459,8 @@ static int run_seeds(const struct options *options)
     struct totals totals = {.options = options};
     strong_pool_run(&options->setting, options->last, options->jobs, take_result, &totals);
     if (totals.failed > 0) {
+        if (options->all && options->command == &run_command)
+            (void)print_mix(&totals);
         if (options->all)
             printf("%" PRIu64 " of %" PRIu64 " seeds failed\n", totals.failed, totals.seeds);
         printf("seed %" PRIu64 " failed: %s\nreproduce it: ", totals.failed_seed, totals.violation);
