@@ -57,6 +57,13 @@ bool store_key_is_valid(struct slice bytes)
            (key_is_valid(store_key_name(bytes)) || store_key_is_long(bytes));
 }
 
+bool store_key_tracks_pages(struct slice name)
+{
+    uint8_t tag = store_key_kind(name) == RECORD_SYSTEM ? store_key_name(name).bytes[0] : 0;
+    return tag == SYSTEM_GARBAGE || tag == SYSTEM_STAGING || tag == SYSTEM_ORPHANS ||
+           tag == SYSTEM_RELOCATION;
+}
+
 bool store_key_parse(struct slice bytes, uint32_t *keyspace, uint16_t *slot, struct slice *key)
 {
     struct cursor in = cursor_of(bytes);

@@ -109,4 +109,8 @@ static inline bool store_key_is_long(struct slice key)
 bool store_key_unpack(struct slice store_key, const struct record *record, struct slice *key,
                       struct slice *value);
 
+// Returns whether this is a system record that accounts for pages. If it is lost, it can be rebuilt
+// from the keys and pages themselves.
+bool store_key_tracks_pages(struct slice name);
+
 #endif

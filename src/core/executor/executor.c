@@ -1,6 +1,7 @@
 #include "core/executor/executor.h"
 
 #include "base/check.h"
+#include "base/level.h"
 #include "core/executor/collection_page.h"
 #include "core/executor/conditional.h"
 #include "core/executor/entry_page.h"
@@ -45,10 +46,25 @@ static void run(void *context, struct txn *txn, const struct request *request, s
         reply->value = buf_slice(&txn->output);
 }
 
+static void rebuild_task(struct txn *txn, struct slice name)
+{
+    if (txn->setting.level < LEVEL_0_4) {
+        txn_fail(txn, ERR_NOT_YET);
+    } else if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION) {
+        relocation_rebuild(txn, name);
+    } else {
+        txn_remove(txn, name, slice_of(NULL, 0));
+        extent_search_orphans(txn, store_key_slot(name));
+    }
+}
+
 static void run_task(void *context, struct txn *txn, struct slice name)
 {
+    struct record record;
     (void)context;
-    if (flush_is_name(name))
+    if (store_key_tracks_pages(name) && txn_stat(txn, name, &record) && record.type == VALUE_LOST)
+        rebuild_task(txn, name);
+    else if (flush_is_name(name))
         flush_collect(txn);
     else if (store_key_name(name).bytes[0] == SYSTEM_GARBAGE)
         (void)garbage_collect(txn, name);

@@ -1,19 +1,11 @@
 #include "core/tree/orphans.h"
 
+#include "core/tree/owners.h"
 #include "core/tree/relocation.h"
-#include "core/tree/staging.h"
 
 #include <stdlib.h>
 
 enum { RETRY_MS = 30 * 1000 };
-
-// The keys or staging records of a range that may own pages.
-struct owners {
-    struct buf names; // length-prefixed store keys
-    unsigned visits_left;
-    struct store_key next; // the first record that was not visited; empty at the end of the range
-    bool has_lost_key;
-};
 
 // --- sets of extent IDs, which are sorted arrays
 
@@ -28,9 +20,11 @@ static uint8_t *find_id(const struct buf *ids, const uint8_t *id)
     return count > 0 ? bsearch(id, ids->bytes, count, EXTENT_ID_BYTES, compare_ids) : NULL;
 }
 
-static void remove_id(struct buf *ids, const uint8_t *id)
+static void remove_id(void *context, struct slice owner, const struct extent *extent)
 {
-    uint8_t *found = find_id(ids, id);
+    struct buf *ids = context;
+    uint8_t *found = find_id(ids, extent->id);
+    (void)owner;
     if (found == NULL)
         return;
     ids->length -= EXTENT_ID_BYTES;
@@ -38,50 +32,6 @@ static void remove_id(struct buf *ids, const uint8_t *id)
 }
 
 // --- eliminating the extents that have owners
-
-static bool note_owner(void *context, struct slice name, const struct record *record)
-{
-    struct owners *owners = context;
-    if (owners->visits_left-- == 0) {
-        store_key_copy(&owners->next, name);
-        return false;
-    }
-    owners->has_lost_key |= record->type == VALUE_LOST;
-    if (store_key_kind(name) == RECORD_SYSTEM || value_type_has_pages(record->type))
-        buf_append_counted(&owners->names, name);
-    return true;
-}
-
-static struct extent read_extent(struct txn *txn, struct slice name)
-{
-    struct record record;
-    struct staging staging;
-    struct slice key;
-    struct slice head;
-    if (!txn_get(txn, name, &record))
-        return (struct extent){.end = 0};
-    if (store_key_kind(name) == RECORD_SYSTEM && staging_decode(record.value, &staging))
-        return extent_of_value(staging.type, staging.head);
-    if (store_key_kind(name) == RECORD_KEY && store_key_unpack(name, &record, &key, &head))
-        return extent_of_value(record.type, head);
-    txn_fail(txn, ERR_CORRUPT);
-    return (struct extent){.end = 0};
-}
-
-static void remove_owned(struct txn *txn, const struct store_key *first,
-                         const struct store_key *end, struct owners *owners, struct buf *ids)
-{
-    struct txn_mark mark = txn_mark(txn);
-    buf_init(&owners->names, TXN_READ_BYTES_MAX);
-    txn_scan(txn, store_key_slice(first), store_key_slice(end), note_owner, owners);
-    for (struct cursor in = cursor_of(buf_slice(&owners->names)); cursor_left(&in) > 0;) {
-        struct extent extent = read_extent(txn, cursor_counted(&in));
-        if (extent.end != 0)
-            remove_id(ids, extent.id);
-        (void)txn_evict(txn, mark);
-    }
-    buf_release(&owners->names);
-}
 
 static bool note_first_extent(void *context, struct slice name, const struct record *record)
 {
@@ -121,20 +71,20 @@ static bool list_unowned(struct txn *txn, uint16_t slot, struct buf *ids)
 {
     static const uint8_t tags[] = {SYSTEM_STAGING, SYSTEM_STAGING + 1};
     uint32_t keyspace = txn->setting.keyspace;
-    struct owners owners = {.visits_left = ORPHANS_SLOT_KEYS_MAX};
+    struct owner_scan owners = {remove_id, ids, .records_left = ORPHANS_SLOT_KEYS_MAX};
     struct store_key first;
     struct store_key end;
     list_extents(txn, slot, ids);
     store_key_of(&first, keyspace, RECORD_SYSTEM, slot, slice_of(&tags[0], 1));
     store_key_of(&end, keyspace, RECORD_SYSTEM, slot, slice_of(&tags[1], 1));
-    remove_owned(txn, &first, &end, &owners, ids);
+    owners_scan(txn, &first, &end, &owners);
     store_key_of(&first, keyspace, RECORD_KEY, slot, slice_of(NULL, 0));
     store_key_of(&end, keyspace, RECORD_KEY, slot + 1u, slice_of(NULL, 0));
-    if (ids->length > 0 && owners.next.length == 0)
-        remove_owned(txn, &first, &end, &owners, ids);
+    if (ids->length > 0)
+        owners_scan(txn, &first, &end, &owners);
     if (owners.next.length > 0)
         buf_clear(ids);
-    return ids->length == 0 || !owners.has_lost_key;
+    return ids->length == 0 || !owners.has_lost;
 }
 
 // --- the task
@@ -143,11 +93,9 @@ static bool list_unowned(struct txn *txn, uint16_t slot, struct buf *ids)
 // `next` is in its pages' slot or gets a relocation record, so the last step finds it.
 static void walk_keys(struct txn *txn, struct store_key *next, struct buf *candidates)
 {
-    struct owners owners = {.visits_left = extent_batch_limit(txn)};
-    struct store_key end;
-    store_key_make(&end, txn->setting.keyspace, SLOTS, slice_of(NULL, 0));
+    struct owner_scan owners = {.visit = remove_id, .context = candidates};
     if (txn->setting.reach == TXN_ALL_SLOTS && candidates->length > 0)
-        remove_owned(txn, next, &end, &owners, candidates);
+        owners_walk(txn, next, &owners);
     *next = owners.next;
 }
 

@@ -85,6 +85,37 @@ ORPHANS_TEST(test_orphans__only_the_pages_of_a_lost_head_are_freed)
     assert_false(fixture_step(&source, SYSTEM_ORPHANS));
 }
 
+static void lose_first_system_record(void)
+{
+    struct store_key name;
+    store_key_of(&name, 0, RECORD_SYSTEM, 0, slice_of(NULL, 0));
+    store_key_copy(&name, ordered_seek(&source.records, store_key_slice(&name))->key);
+    txn_put(&source.txn, store_key_slice(&name),
+            &(struct record){.type = VALUE_LOST, .expiry_ms = 1});
+    fixture_commit(&source);
+}
+
+ORPHANS_TEST(test_orphans__a_lost_garbage_record_is_rebuilt)
+{
+    create("deleted");
+    overwrite("deleted");
+    lose_first_system_record();
+    fixture_run_due(&source);
+    fixture_verify(&source);
+}
+
+ORPHANS_TEST(test_orphans__a_lost_relocation_record_is_rebuilt)
+{
+    create("{b}1");
+    create("{b}2");
+    create("{b}3");
+    create("{b}moved");
+    move("{b}moved", "{a}moved", true);
+    lose_first_system_record();
+    fixture_run_due(&source);
+    fixture_verify(&source);
+}
+
 ORPHANS_TEST(test_orphans__flushdb_frees_them)
 {
     create("lost");

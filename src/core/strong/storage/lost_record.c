@@ -6,13 +6,13 @@
 #include "model/value_type.h"
 #include "core/txn/extent.h"
 
-// A system record gets no placeholder, because no client could delete it. The exception is the
-// timer of a hash, which is deleted with the hash. A key that does not belong to its slot gets none
-// either, because its name is damaged.
+// A system record gets no placeholder, because no client could delete it. The exceptions are the
+// timer of a hash, which is deleted with the hash, and the records that the primary rebuilds. A key
+// that does not belong to its slot gets none either, because its name is damaged.
 static bool gets_placeholder(struct slice name)
 {
     if (store_key_kind(name) != RECORD_KEY)
-        return store_key_kind(name) == RECORD_PAGE ||
+        return store_key_kind(name) == RECORD_PAGE || store_key_tracks_pages(name) ||
                store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER;
     return store_key_is_long(name) || slot_of_key(store_key_name(name)) == store_key_slot(name);
 }
@@ -30,6 +30,8 @@ static void replace_record(struct storage *storage, struct effects *effects, str
     if (gets_placeholder(name))
         record = (struct record){
             .stamp = lost_version(fingerprint), .type = VALUE_LOST, .value = buf_slice(&value)};
+    if (fingerprint != 0 && store_key_tracks_pages(name))
+        record.expiry_ms = 1; // the loss is accepted, so the task that rebuilds the record is due
     if (fingerprint == 0)
         local_write_repair(storage, effects, name, &record);
     else
