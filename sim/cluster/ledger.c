@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "core/strong/storage/digests.h"
+#include "core/strong/storage/expiry.h"
 #include "core/strong/storage/lost_table.h"
 #include "core/strong/storage/tail.h"
 #include "sim/cluster/cluster_sim.h"
@@ -265,6 +266,17 @@ static const struct pair *find_intact(const struct sim_node *node,
     return is_intact ? pair : NULL;
 }
 
+// Nodes that lose power together share one entry.
+static struct power_loss *note_power_loss(struct ledger *ledger, uint64_t now_us)
+{
+    struct power_loss *next = ledger->power_losses + ledger->power_loss_count;
+    if (ledger->power_loss_count > 0 && next[-1].at_us == now_us)
+        return next - 1;
+    CHECK(ledger->power_loss_count++ < LEDGER_POWER_LOSSES_MAX);
+    next->at_us = now_us;
+    return next;
+}
+
 void ledger_before_power_loss(const struct sim_node *node)
 {
     struct ledger *ledger = &node->cluster->ledger;
@@ -277,19 +289,23 @@ void ledger_before_power_loss(const struct sim_node *node)
 void ledger_after_power_loss(const struct sim_node *node)
 {
     struct ledger *ledger = &node->cluster->ledger;
+    if (node->cluster->steady)
+        (void)note_power_loss(ledger, timeline_now_us(node->cluster->timeline));
     for (unsigned i = 0; i < ledger->rotten_count; i++)
         if (ledger->rotten[i].is_at_risk && find_intact(node, &ledger->rotten[i]) == NULL)
             slot_set_add(&ledger->unrepairable, ledger->rotten[i].slot);
 }
 
-static void note_rotten(struct ledger *ledger, const struct pair *pair)
+static void note_rotten(const struct sim_node *node, const struct pair *pair)
 {
+    struct ledger *ledger = &node->cluster->ledger;
     struct record record;
     CHECK(record_decode(pair->value, &record) == ERR_OK &&
           ledger->rotten_count < LEDGER_ROTTEN_MAX);
     uint64_t name_hash = hash64(pair->key, 0);
     struct rotten_record *rotten = &ledger->rotten[ledger->rotten_count++];
-    *rotten = (struct rotten_record){.slot = store_key_slot(pair->key),
+    *rotten = (struct rotten_record){.node = node,
+                                     .slot = store_key_slot(pair->key),
                                      .name_hash = name_hash,
                                      .term = digest_term(name_hash, record.stamp)};
     store_key_copy(&rotten->name, pair->key);
@@ -302,10 +318,7 @@ void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
     // A running node to which the slot is not assigned may already be deleting it.
     node_set copies = find_copies(node, pair) & (set->in_sync | set->joining | set->target |
                                                  ~cluster_map_live(&cluster->newest));
-    note_rotten(&cluster->ledger, pair);
-    if (node->store_id == cluster->ledger.survivor && store_sim_is_suspect(node->data) &&
-        copies == 0)
-        ledger_on_blackout(&cluster->ledger, cluster->ledger.survived_us);
+    note_rotten(node, pair);
     if (copies == 0)
         slot_set_add(&cluster->ledger.unrepairable, store_key_slot(pair->key));
     cluster_sim_trace(cluster, "node %u: a record of kind %d in slot %u rots; its copies are %llx",
@@ -330,14 +343,7 @@ void ledger_on_batch(struct ledger *ledger, struct slice writes)
 
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us)
 {
-    CHECK(ledger->blackout_count < LEDGER_BLACKOUTS_MAX);
-    ledger->blackouts_us[ledger->blackout_count++] = now_us;
-}
-
-void ledger_on_sole_survivor(const struct sim_node *node)
-{
-    node->cluster->ledger.survivor = node->store_id;
-    node->cluster->ledger.survived_us = timeline_now_us(node->cluster->timeline);
+    note_power_loss(ledger, now_us)->is_blackout = true;
 }
 
 // --- tags
@@ -397,9 +403,12 @@ static bool count(struct ledger *ledger, enum excuse excuse, bool is_granted)
 bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t acknowledged_us)
 {
     bool is_excused = false;
-    for (unsigned i = 0; i < ledger->blackout_count; i++)
-        is_excused |= sent_us <= ledger->blackouts_us[i] &&
-                      ledger->blackouts_us[i] <= acknowledged_us + SYNC_INTERVAL_US;
+    // Damage to the copy that has survived a power loss hides that it was the newest (rule 28).
+    bool has_lost_copy = !slot_set_is_empty(&ledger->unrepairable);
+    for (const struct power_loss *loss = ledger->power_losses;
+         loss < ledger->power_losses + ledger->power_loss_count; loss++)
+        is_excused |= (loss->is_blackout || has_lost_copy) && sent_us <= loss->at_us &&
+                      loss->at_us <= acknowledged_us + SYNC_INTERVAL_US;
     return count(ledger, EXCUSE_POWER_LOSS, is_excused);
 }
 
@@ -476,6 +485,21 @@ bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *
         return false;
     slot_set_add(&ledger->outdated, store_key_slot(pair->key));
     return count(ledger, EXCUSE_OUTDATED_COPY, true);
+}
+
+bool ledger_excuses_expiry(const struct sim_node *node, struct slice entry)
+{
+    const struct ledger *ledger = &node->cluster->ledger;
+    struct expiry expiry;
+    struct store_key name;
+    if (!expiry_parse(entry, &expiry) || expiry.at_ms < sim_node_wall_ms(node))
+        return false;
+    store_key_of(&name, expiry.keyspace, expiry.kind, expiry.slot, expiry.key);
+    for (unsigned i = 0; i < ledger->rotten_count; i++)
+        if (ledger->rotten[i].node == node &&
+            slice_equal(store_key_slice(&ledger->rotten[i].name), store_key_slice(&name)))
+            return true;
+    return false;
 }
 
 bool ledger_excuses_tag(struct ledger *ledger, unsigned tag)

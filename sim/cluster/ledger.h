@@ -8,7 +8,7 @@
 #include "sim/cluster/disks.h"
 #include "wire/slot_set.h"
 
-#define LEDGER_BLACKOUTS_MAX 512u
+#define LEDGER_POWER_LOSSES_MAX 1024u
 #define LEDGER_ROTTEN_MAX 256u
 #define LEDGER_TAGS_MAX 2048u
 
@@ -51,6 +51,7 @@ enum tag_state {
 
 // A version of a record that bit rot has hit on some disk.
 struct rotten_record {
+    const struct sim_node *node; // borrowed
     uint16_t slot;
     uint64_t name_hash;
     uint64_t term;    // its part of the slot's digest
@@ -60,12 +61,15 @@ struct rotten_record {
     struct stamp traced[NODES_MAX]; // by node index: see rot_trace.h
 };
 
+struct power_loss {
+    uint64_t at_us;
+    bool is_blackout; // otherwise some disk has kept all acknowledged writes
+};
+
 // A zeroed struct excuses nothing. The slots are those of the keyspace `default`.
 struct ledger {
-    uint64_t blackouts_us[LEDGER_BLACKOUTS_MAX];
-    unsigned blackout_count;
-    uint64_t survivor; // the store that kept all writes in the last power loss of all nodes
-    uint64_t survived_us;
+    struct power_loss power_losses[LEDGER_POWER_LOSSES_MAX];
+    unsigned power_loss_count;
     struct slot_set unrepairable; // the last intact copy of a record was damaged
     struct slot_set outdated;     // ledger_excuses_placeholder has excused a record
     struct rotten_record rotten[LEDGER_ROTTEN_MAX];
@@ -123,10 +127,6 @@ void ledger_on_batch(struct ledger *ledger, struct slice writes);
 // Notes a power loss that may have hit all replicas of a slot.
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us);
 
-// Notes a power loss of all nodes in which only this one keeps its unsynced writes. It counts as a
-// blackout if that store is damaged before the cluster has compared it with the others (rule 28).
-void ledger_on_sole_survivor(const struct sim_node *node);
-
 // Must be called before `next` becomes the newest map. Ends the run with a violation, which
 // ledger_excuses_failure accepts, if a late loss has left the cluster in need of an operator.
 void ledger_on_map(struct cluster_sim *cluster, const struct cluster_map *next);
@@ -164,6 +164,10 @@ static inline bool ledger_has_lost_records(const struct ledger *ledger)
 {
     return ledger->was_used[EXCUSE_LAST_COPY] || ledger->was_used[EXCUSE_OUTDATED_COPY];
 }
+
+// Returns whether an obsolete entry of the node's expiry index may remain, because its record has
+// rotted there and it is not due yet (rule 40). Nothing is lost, so this is not counted.
+bool ledger_excuses_expiry(const struct sim_node *node, struct slice entry);
 
 // Returns whether an acknowledged tag may be missing.
 bool ledger_excuses_tag(struct ledger *ledger, unsigned tag);

@@ -66,8 +66,6 @@ bool fault_power_of_all(struct faults *faults, const struct fault *fault, struct
             continue;
         if (node != lucky)
             ledger_on_loss(node, LOSS_POWER);
-        else
-            ledger_on_sole_survivor(node);
         sim_node_lose_power(node, node == lucky);
         fault_start_later(faults, node, fault->lasts_us + rng_below(rng, START_SPREAD_US));
     }

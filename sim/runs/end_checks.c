@@ -176,6 +176,15 @@ static size_t records_most(const struct workload_sim *workload, node_id self)
     return most;
 }
 
+static bool has_expiry_entries(const struct sim_node *node)
+{
+    const struct pairs *entries = store_sim_durable(node->data, STORE_EXPIRIES);
+    size_t excused = 0;
+    for (size_t i = 0; i < entries->count; i++)
+        excused += ledger_excuses_expiry(node, entries->items[i]->key);
+    return store_sim_pairs(node->data, STORE_EXPIRIES) > excused;
+}
+
 // Marks are cleared, certificates and moved data are gone, and what expires has: in the end only
 // what is alive is stored.
 // The first node where it is not so, or NULL.
@@ -183,8 +192,7 @@ static const struct sim_node *first_unclean(const struct workload_sim *workload)
 {
     for (unsigned i = 0; i < workload->cluster->node_count; i++) {
         const struct sim_node *node = &workload->cluster->nodes[i];
-        if (store_sim_pairs(node->data, STORE_MARKS) != 0 ||
-            store_sim_pairs(node->data, STORE_EXPIRIES) != 0 ||
+        if (store_sim_pairs(node->data, STORE_MARKS) != 0 || has_expiry_entries(node) ||
             store_sim_pairs(node->data, STORE_RECORDS) >
                 records_most(workload, sim_node_status(node).self))
             return node;
