@@ -26,7 +26,7 @@ const char *excuse_row(enum excuse excuse)
 static node_set member_of(const struct cluster_map *map, const struct sim_node *node)
 {
     const struct map_node *member = cluster_map_node_of_store(map, node->store_id);
-    return member != NULL ? node_bit(member->id) : 0;
+    return member != NULL && !node->removed ? node_bit(member->id) : 0;
 }
 
 static bool has_quorum(const struct cluster_map *map, node_set members)
