@@ -134,5 +134,5 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del {b}0 {b}1 {b}2");
 }
 
-const struct workload_kind backup_workload = {CHOICE_BACKUPS, sizeof(struct backups), act, check,
-                                              NULL};
+const struct workload_kind backup_workload = {
+    .choice = CHOICE_BACKUPS, .state_bytes = sizeof(struct backups), .act = act, .check = check};

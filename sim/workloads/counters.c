@@ -193,5 +193,8 @@ static void check(struct workload *workload)
         (void)workload_ask(workload, "del " NAME, NAME_OF(key));
 }
 
-const struct workload_kind counter_workload = {CHOICE_COUNTERS, sizeof(struct counters), act, check,
-                                               review};
+const struct workload_kind counter_workload = {.choice = CHOICE_COUNTERS,
+                                               .state_bytes = sizeof(struct counters),
+                                               .act = act,
+                                               .check = check,
+                                               .review = review};

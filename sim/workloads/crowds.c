@@ -43,4 +43,5 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del w0 w1 w2");
 }
 
-const struct workload_kind crowd_workload = {CHOICE_CROWDS, BYTES_MAX, act, check, NULL};
+const struct workload_kind crowd_workload = {
+    .choice = CHOICE_CROWDS, .state_bytes = BYTES_MAX, .act = act, .check = check};

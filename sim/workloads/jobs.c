@@ -56,4 +56,5 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del {j}new {j}done");
 }
 
-const struct workload_kind job_workload = {CHOICE_JOBS, sizeof(struct jobs), act, check, NULL};
+const struct workload_kind job_workload = {
+    .choice = CHOICE_JOBS, .state_bytes = sizeof(struct jobs), .act = act, .check = check};

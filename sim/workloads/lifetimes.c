@@ -212,5 +212,7 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del ts");
 }
 
-const struct workload_kind lifetime_workload = {CHOICE_LIFETIMES, sizeof(struct lifetimes), act,
-                                                check, NULL};
+const struct workload_kind lifetime_workload = {.choice = CHOICE_LIFETIMES,
+                                                .state_bytes = sizeof(struct lifetimes),
+                                                .act = act,
+                                                .check = check};

@@ -1,8 +1,9 @@
 // Keys are created once, rewritten, and deleted once, while a client lists them with KEYS, or with
-// SCAN through a different node for each page. A key that exists throughout a listing appears in it
-// exactly once, and a key that was deleted before it does not appear.
+// SCAN or in sorted order through a different node for each page. A key that exists throughout a
+// listing appears in it exactly once, and a key that was deleted before it does not appear.
 
 #include "base/check.h"
+#include "core/strong/listing/range_merge.h"
 #include "sim/workloads/workload.h"
 #include <inttypes.h>
 #include <stdlib.h>
@@ -21,6 +22,8 @@ struct listings {
     bool is_listing;
     uint64_t cursor;
     unsigned pages;
+    struct range_merge merge;
+    struct key_position previous; // of the last key of a sorted listing
 };
 
 static void on_written(const struct pipeline *pipeline, struct cursor replies)
@@ -60,6 +63,15 @@ static void finish_listing(const struct workload *workload)
     }
 }
 
+static void count_key(struct listings *listings, const uint8_t *name)
+{
+    unsigned long key = strtoul((const char *)name + 1, NULL, 10);
+    CHECK(key < KEYS);
+    listings->seen[key]++;
+}
+
+// --- SCAN and KEYS
+
 static void ask_page(struct workload *workload, unsigned scans);
 
 static void on_page(const struct pipeline *pipeline, struct cursor replies)
@@ -77,12 +89,8 @@ static void on_page(const struct pipeline *pipeline, struct cursor replies)
     }
     cluster_sim_trace(workload->cluster, "node %u lists up to %" PRIu64,
                       pipeline->client->node->index + 1, listings->cursor);
-    while (cursor_left(&names) > 0) {
-        const uint8_t *name = redis_reply_elements(redis_reply_next(&names)).next;
-        unsigned long key = strtoul((const char *)name + 1, NULL, 10);
-        CHECK(key < KEYS);
-        listings->seen[key]++;
-    }
+    while (cursor_left(&names) > 0)
+        count_key(listings, redis_reply_elements(redis_reply_next(&names)).next);
     listings->is_listing = listings->cursor != 0;
     if (++listings->pages > PAGES_MAX)
         cluster_sim_violation(workload->cluster, "a listing does not end");
@@ -105,6 +113,76 @@ static void ask_page(struct workload *workload, unsigned scans)
     redis_client_send(pipeline->client);
 }
 
+// --- sorted listings, as the HTTP server makes them
+
+static void release(struct workload *workload)
+{
+    range_merge_release(&((struct listings *)workload->state)->merge);
+}
+
+static void ask_replica(struct workload *workload, unsigned item);
+
+static void begin_sorted_page(struct workload *workload, struct key_position from)
+{
+    const struct range_query query = {.start = slice_of_text("l0"),
+                                      .end = slice_of_text("l:"),
+                                      .from = key_position_slice(&from),
+                                      .limit = 1 + workload_draw(workload, KEYS)};
+    release(workload);
+    range_merge_init(&((struct listings *)workload->state)->merge, &query);
+    workload_after(workload, 0, ask_replica, 0);
+}
+
+static void finish_sorted_page(struct workload *workload)
+{
+    struct listings *listings = workload->state;
+    struct cursor in = cursor_of(buf_slice(&listings->merge.entries));
+    for (struct range_entry entry; range_entry_next(&in, &entry);) {
+        if (slice_compare(entry.position, key_position_slice(&listings->previous)) <= 0)
+            cluster_sim_violation(workload->cluster, "a sorted listing is out of order");
+        key_position_set(&listings->previous, entry.position);
+        count_key(listings, entry.key.bytes);
+    }
+    listings->is_listing = !key_position_is_end(&listings->merge.next);
+    if (listings->is_listing)
+        begin_sorted_page(workload, listings->merge.next);
+    else
+        finish_listing(workload);
+}
+
+static void on_replica_page(void *context, const struct reply *reply)
+{
+    struct workload *workload = context;
+    struct listings *listings = workload->state;
+    workload->pending--;
+    cluster_sim_trace(workload->cluster, "a sorted listing receives a page: %s",
+                      err_name(reply->error));
+    if (reply->error != ERR_OK)
+        listings->is_listing = false;
+    else if (range_merge_add(&listings->merge, reply->value) != ERR_OK ||
+             ++listings->pages > PAGES_MAX)
+        cluster_sim_violation(workload->cluster, "a sorted listing is malformed or does not end");
+    else if (listings->merge.is_finished)
+        finish_sorted_page(workload);
+    else
+        workload_after(workload, 0, ask_replica, 0);
+}
+
+static void ask_replica(struct workload *workload, unsigned item)
+{
+    struct buf value;
+    (void)item;
+    buf_init(&value, RANGE_QUERY_BYTES_MAX);
+    struct request request =
+        range_merge_request(&((struct listings *)workload->state)->merge, &value);
+    workload->pending++;
+    workload->operations++;
+    cluster_sim_request(workload_any_node(workload), &request, on_replica_page, workload);
+    buf_release(&value);
+}
+
+// --- the workload
+
 static void act(struct workload *workload)
 {
     struct listings *listings = workload->state;
@@ -118,7 +196,11 @@ static void act(struct workload *workload)
     }
     listings->is_listing = true;
     listings->cursor = listings->pages = 0;
-    ask_page(workload, workload_draw(workload, 3));
+    listings->previous.length = 0;
+    if (workload_draw(workload, 3) == 0)
+        begin_sorted_page(workload, listings->previous);
+    else
+        ask_page(workload, workload_draw(workload, 3));
 }
 
 static void check(struct workload *workload)
@@ -127,5 +209,8 @@ static void check(struct workload *workload)
         (void)workload_ask(workload, "del " NAME, NAME_OF(key));
 }
 
-const struct workload_kind listing_workload = {CHOICE_LISTINGS, sizeof(struct listings), act, check,
-                                               NULL};
+const struct workload_kind listing_workload = {.choice = CHOICE_LISTINGS,
+                                               .state_bytes = sizeof(struct listings),
+                                               .act = act,
+                                               .check = check,
+                                               .release = release};

@@ -235,5 +235,7 @@ static void review(struct workload *workload)
     }
 }
 
-const struct workload_kind pipeline_workload = {CHOICE_PIPELINES, sizeof(struct pipelines), act,
-                                                NULL, review};
+const struct workload_kind pipeline_workload = {.choice = CHOICE_PIPELINES,
+                                                .state_bytes = sizeof(struct pipelines),
+                                                .act = act,
+                                                .review = review};

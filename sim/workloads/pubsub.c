@@ -185,5 +185,8 @@ static void check(struct workload *workload)
         (void)workload_ask(workload, "del feed%u", channel);
 }
 
-const struct workload_kind pubsub_workload = {CHOICE_PUBSUB, sizeof(struct pubsub), act, check,
-                                              review};
+const struct workload_kind pubsub_workload = {.choice = CHOICE_PUBSUB,
+                                              .state_bytes = sizeof(struct pubsub),
+                                              .act = act,
+                                              .check = check,
+                                              .review = review};

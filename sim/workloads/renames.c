@@ -81,5 +81,7 @@ static void check(struct workload *workload)
         check_hash(workload, index);
 }
 
-const struct workload_kind rename_workload = {CHOICE_RENAMES, HASHES * sizeof(struct hash), act,
-                                              check, NULL};
+const struct workload_kind rename_workload = {.choice = CHOICE_RENAMES,
+                                              .state_bytes = HASHES * sizeof(struct hash),
+                                              .act = act,
+                                              .check = check};

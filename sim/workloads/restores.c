@@ -437,5 +437,5 @@ static void check(struct workload *workload)
     check_leaks(workload);
 }
 
-const struct workload_kind restore_workload = {CHOICE_RESTORES, sizeof(struct restores), act, check,
-                                               NULL};
+const struct workload_kind restore_workload = {
+    .choice = CHOICE_RESTORES, .state_bytes = sizeof(struct restores), .act = act, .check = check};

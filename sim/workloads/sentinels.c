@@ -72,5 +72,7 @@ static void check(struct workload *workload)
                           sentinels->named, sentinels->writes);
 }
 
-const struct workload_kind sentinel_workload = {CHOICE_SENTINELS, sizeof(struct sentinels), act,
-                                                check, NULL};
+const struct workload_kind sentinel_workload = {.choice = CHOICE_SENTINELS,
+                                                .state_bytes = sizeof(struct sentinels),
+                                                .act = act,
+                                                .check = check};

@@ -32,6 +32,8 @@ struct workload_kind {
     // Runs whenever the cluster has healed and the workloads are idle, and so before `check`. May
     // be NULL.
     void (*review)(struct workload *workload);
+    // Frees what the state owns. May be NULL.
+    void (*release)(struct workload *workload);
 };
 
 // Commands that share a new connection to a random node.

@@ -35,6 +35,8 @@ void workloads_release(struct workloads *workloads)
 {
     for (unsigned i = 0; i < workloads->count; i++) {
         workload_release_timers(&workloads->all[i]);
+        if (workloads->all[i].kind->release != NULL)
+            workloads->all[i].kind->release(&workloads->all[i]);
         free(workloads->all[i].state);
         buf_release(&workloads->all[i].reply);
     }
