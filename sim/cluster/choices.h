@@ -54,6 +54,7 @@
     X(MERGES, "merges", 75, 1, 1)                                                                  \
     X(HANG_UPS, "hang-ups", 30, 1, 1)                                                              \
     X(SLOW_LINKS, "slow-links", 20, 1, 1)                                                          \
+    X(ANY_FAULTS, "any-faults", 25, 1, 4)                                                          \
     X(HEAL_QUORUM, "heal-quorum", 40, 1, 1)                                                        \
     X(FEW_NODES, "few-nodes", 8, 1, 2)                                                             \
     X(SINGLE_FAULTS, "single-faults", 8, 1, 4)                                                     \
