@@ -134,4 +134,7 @@ void scripted_run_play(struct scripted_run *run)
     scripted_run_repair(run);
     if (run->cluster->violation == NULL)
         run->kind->play(run);
+    // A power loss must not undo the deletes with which the script has cleaned up.
+    if (run->cluster->steady)
+        scripted_run_wait(run, 1100, 1100);
 }
