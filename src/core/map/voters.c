@@ -71,6 +71,19 @@ static node_set spread(const struct cluster_map *map, node_set voters, node_set 
     return voters;
 }
 
+// Rule 4. Only the new voters could undo a change, so a majority of them must be able. If no
+// exchange achieves that, the present voters stay, even those that are being removed.
+static node_set keep_quorum(const struct cluster_map *map, node_set voters, node_set able)
+{
+    unsigned count = node_set_count(voters);
+    while (voters != map->voters && 2 * node_set_count(voters & able) < count) {
+        if ((able & ~voters) == 0)
+            return map->voters;
+        voters = fill(voters & ~one_to_drop(voters, able, map->voters), able, count);
+    }
+    return voters;
+}
+
 node_set voters_choose(const struct cluster_map *map, node_set able)
 {
     unsigned wanted = wanted_count(map);
@@ -81,5 +94,5 @@ node_set voters_choose(const struct cluster_map *map, node_set able)
     CHECK(voters != 0);
     while (node_set_count(voters) > wanted || node_set_count(voters) % 2 == 0)
         voters &= ~one_to_drop(voters, able, map->voters);
-    return spread(map, voters, able);
+    return keep_quorum(map, spread(map, voters, able), able);
 }

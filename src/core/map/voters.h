@@ -2,7 +2,8 @@
 //
 // Promise: an odd number of nodes of the map, at most VOTERS_MAX. Who votes and can goes on voting;
 // voters that leave, or are replaced, give their vote to another, and keep it without another.
-// Votes also move to spread the voters across zones (rule 49).
+// Votes also move to spread the voters across zones (rule 49). If the voters change, a majority of
+// the new ones is able.
 //
 // It does not know who can be reached: the caller says who is able.
 #ifndef BRUSIO_CORE_MAP_VOTERS_H

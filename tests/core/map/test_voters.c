@@ -41,6 +41,20 @@ TEST(test_voters__are_odd_and_not_too_many)
     }
 }
 
+TEST(test_voters__no_change_loses_the_quorum)
+{
+    const node_set all = fixture_nodes(5);
+    assert_int_equal(choose(4, NODES(1, 2, 3), NODES(1, 2), NODES(4)), NODES(4));
+    assert_int_equal(choose(5, all, NODES(1, 2), NODES(3)), all);
+    for (node_set leaving = 0; leaving < all; leaving++) {
+        for (node_set able = 0; able <= all; able++) {
+            node_set voters = choose(5, NODES(1, 2, 3), leaving, able & ~leaving);
+            assert_true(voters == NODES(1, 2, 3) ||
+                        2 * node_set_count(voters & able) > node_set_count(voters));
+        }
+    }
+}
+
 TEST(test_voters__who_cannot_vote_gives_way_to_who_can)
 {
     // One that is down keeps its vote while there is no reason to change the number.
