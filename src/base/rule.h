@@ -70,10 +70,9 @@
     X(PROVE_COPY, "prove-copy")           /* only its own version restores a lost record */        \
     X(USE_LATE_ANSWER, "use-late-answer") /* writes to other keys do not delay a repair */         \
     X(DOUBT_TAIL, "doubt-tail")           /* a node with a damaged tail is a suspect */            \
-    X(DOUBT_OUTDATED, "doubt-outdated")   /* no map waits again for a node that gets none */       \
     X(END_TRANSFERS, "end-transfers")     /* the send queue for a dead process is dropped */       \
-    X(DOUBT_MISSED, "doubt-missed")       /* a missed answer blocks no other map */                \
     X(ABANDON_REMOVED, "abandon-removed") /* no repair waits for a removed dead member */          \
+    X(DOUBT_UNHEARING, "doubt-unhearing") /* no map waits for an answer over a broken link */      \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \

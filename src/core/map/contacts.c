@@ -1,7 +1,5 @@
 #include "core/map/contacts.h"
 
-#include "base/rule.h"
-
 // At the default lease: see cluster_map_paced_us.
 enum { NOT_ASKING_US = 450 * 1000, UNRESPONSIVE_US = 700 * 1000 };
 enum { MISSING_LEASES = 2 };
@@ -57,12 +55,10 @@ void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign s
     struct contact *contact = &contacts->of[id];
     if (now_us >= contacts->missed_until_us)
         contacts->missed = 0;
-    if (sign == CONTACT_MESSAGE && node_set_has(contacts->missed, id))
-        sign = CONTACT_OUTDATED;
     contact->no_sign_since_us = now_us;
-    if (sign == CONTACT_MESSAGE || (sign == CONTACT_OUTDATED && contact->heard_us != 0))
+    if (sign == CONTACT_MESSAGE && !node_set_has(contacts->missed, id))
         contact->heard_us = now_us;
-    if (sign == CONTACT_MESSAGE || sign == CONTACT_OUTDATED || sign == CONTACT_LONG_TURN)
+    if (sign == CONTACT_MESSAGE || sign == CONTACT_LONG_TURN)
         contact->no_message_since_us = now_us;
     if (sign == CONTACT_LEASE_REQUEST || sign == CONTACT_LONG_TURN)
         contact->no_request_since_us = now_us;
@@ -78,7 +74,7 @@ void contacts_on_missed(struct contacts *contacts, const struct cluster_map *map
 {
     for (node_id id = node_set_first(members); id != NODE_NONE; id = node_set_after(members, id))
         contacts_doubt(contacts, id);
-    if (members == 0 || !RULE(DOUBT_MISSED))
+    if (members == 0)
         return;
     contacts->missed |= members;
     contacts->missed_until_us = now_us + MISSED_US + map->lease_ms * UINT64_C(1000);

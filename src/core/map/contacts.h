@@ -15,7 +15,6 @@
 enum contact_sign {
     CONTACT_OTHER,     // a message of a later process, or the report of a backlog or a write stall
     CONTACT_LONG_TURN, // a BUSY message, which replaces messages and lease requests (rule 56)
-    CONTACT_OUTDATED,  // a message from an earlier epoch, whose sender may receive nothing
     CONTACT_MESSAGE,
     CONTACT_LEASE_REQUEST
 };
@@ -32,7 +31,7 @@ enum silence {
 struct contact {
     uint64_t incarnation;    // of the newest known process, which the map may not list yet
     uint64_t first_heard_us; // when that process became known
-    uint64_t heard_us;       // when the last message arrived
+    uint64_t heard_us;       // when the last CONTACT_MESSAGE arrived
     // The start of each silence. A pause of this node moves them forward.
     uint64_t no_sign_since_us;
     uint64_t no_message_since_us;
@@ -60,7 +59,7 @@ bool contacts_on_process(struct contacts *contacts, node_id id, uint64_t incarna
 void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign sign,
                       uint64_t now_us);
 
-// Makes a member unresponsive until its next message from the current epoch.
+// Makes a member unresponsive until its next message.
 void contacts_doubt(struct contacts *contacts, node_id id);
 
 // Does the same for members that have not answered a proposer. They may be able only to send, so

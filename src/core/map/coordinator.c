@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/rule.h"
 #include "core/map/crash_loop.h"
 #include "core/map/exclusion.h"
 #include "core/map/map_step.h"
@@ -172,6 +173,8 @@ static node_set out_of_hearing(struct coordinator *coordinator, struct agreement
     // This node too, before a map names its process.
     if (!agreement_is_named(agreement))
         spared |= node_bit(agreement_self(agreement));
+    else if (RULE(DOUBT_UNHEARING)) // they may get the maps from a third node, but no question
+        spared |= health_unheard_by(&coordinator->health, agreement_self(agreement)) & others;
     return spared;
 }
 
@@ -461,6 +464,10 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     coordinator->spared = out_of_hearing(coordinator, agreement, effects->now_us);
     wants->spared = coordinator->spared;
     wants->unproven = unproven(coordinator, &agreement->map, effects->now_us);
+    // Before its own admission, a voter cannot tell who hears it, so it asks no new voter to
+    // release.
+    if (!agreement_is_named(agreement) && RULE(DOUBT_UNHEARING))
+        wants->unproven = ~agreement->map.voters;
     if (coordinator->proven_us != 0)
         effects_wake(effects, coordinator->proven_us);
     wants->fate = fate_with_requests(coordinator, &agreement->map);

@@ -55,14 +55,23 @@ TEST_WITH(test_contacts__each_sign_ends_its_own_silences, open_contacts, close_c
     assert_int_equal(silences(3, NOW_US), BIT(NOT_ASKING) | BIT(LAPSED));
 }
 
-TEST_WITH(test_contacts__an_outdated_message_ends_no_doubt, open_contacts, close_contacts)
+static bool responds_at(node_id id, uint64_t now_us)
 {
-    request_lease(2);
-    contacts_on_sign(&contacts, 2, CONTACT_OUTDATED, NOW_US + LEASE_US);
-    assert_int_equal(silences(2, NOW_US + LEASE_US), BIT(NOT_ASKING));
-    contacts_doubt(&contacts, 2);
-    contacts_on_sign(&contacts, 2, CONTACT_OUTDATED, NOW_US + LEASE_US);
-    assert_int_equal(silences(2, NOW_US + LEASE_US), BIT(NOT_ASKING) | BIT(UNRESPONSIVE));
+    contacts_on_sign(&contacts, id, CONTACT_MESSAGE, now_us);
+    return (silences(id, now_us) & BIT(UNRESPONSIVE)) == 0;
+}
+
+TEST_WITH(test_contacts__a_missed_answer_outweighs_later_messages, open_contacts, close_contacts)
+{
+    contacts_on_missed(&contacts, &map, node_bit(2), NOW_US);
+    assert_false(responds_at(2, NOW_US + LEASE_US));
+    // Two such members must not take turns.
+    contacts_on_missed(&contacts, &map, node_bit(3), NOW_US + 2 * LEASE_US);
+    assert_false(responds_at(2, NOW_US + 4 * LEASE_US));
+    assert_true(responds_at(2, NOW_US + 5 * LEASE_US));
+    contacts_on_missed(&contacts, &map, node_bit(2), NOW_US + 6 * LEASE_US);
+    contacts_on_map(&contacts, &map, &map, NOW_US + 6 * LEASE_US);
+    assert_true(responds_at(2, NOW_US + 6 * LEASE_US));
 }
 
 TEST_WITH(test_contacts__silences_begin_one_after_another, open_contacts, close_contacts)
