@@ -120,11 +120,11 @@ TEST_WITH(test_lost_copies__a_moved_slot_stays_until_the_primary_has_it, NULL, b
 TEST(test_lost_copies__a_moved_slot_stays_during_an_upgrade)
 {
     struct strong_bench *bench = damage_bench_new();
-    bench->map.level = LEVEL_OLDEST;
+    bench->is_upgrading = true;
     damage_corrupt(bench, P, KEY);
     let_the_others_sweep(bench);
     assert_true(bench_holds(bench, B, KEY, "1"));
-    bench->map.level = LEVEL_KNOWN;
+    bench->is_upgrading = false;
     let_the_others_sweep(bench);
     assert_true(shard_reads(bench, P, KEY, "1"));
     assert_int_equal(scenario_stored(bench, B, STORE_RECORDS), 0);
