@@ -73,6 +73,9 @@
     X(END_TRANSFERS, "end-transfers")     /* the send queue for a dead process is dropped */       \
     X(ABANDON_REMOVED, "abandon-removed") /* no repair waits for a removed dead member */          \
     X(DOUBT_UNHEARING, "doubt-unhearing") /* no map waits for an answer over a broken link */      \
+    X(FOLLOW_MAPS, "follow-maps")         /* a removed node learns who the members are */          \
+    X(KEEP_CONTACT, "keep-contact")       /* a change of voters is no loss of contact */           \
+    X(KEEP_UNREAD, "keep-unread")         /* a failed store removes no optimistic key */           \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \
