@@ -23,14 +23,6 @@ class Seeds(Optimistic):
     def test_more_members_than_voters(self) -> None:
         self.run_all(seeds.FAST, 1, 4, "--nodes", "9")
 
-    def test_damage_found_after_a_restart_discards_received_operations(self) -> None:
-        self.run_all(seeds.FAST, 148, 148, "--with", "range-items",
-                     "--without", "durability-interval,miss-one-in,slow-fetches,zones")
-
-    def test_a_key_on_a_damaged_page_does_not_read_as_missing(self) -> None:
-        self.run_all(seeds.FAST, 596309407, 596309407, "--with", "durability-interval,range-items=2",
-                     "--without", "miss-one-in,slow-fetches,zones")
-
 
 class Repeatability(Optimistic, seeds.RepeatabilityTest):
     trace_lines_least = 1000

@@ -27,7 +27,7 @@ void router_look_at_time(struct router *router, uint64_t now_us)
     uint64_t held_us = held_until_us < now_us ? held_until_us : now_us;
     router->now_us = now_us;
     // A change of the voters can end a lease early, although no contact was lost.
-    if (held_until_us > router->granted_us)
+    if (held_until_us > router->granted_us || !RULE(KEEP_CONTACT))
         router->granted_us = held_until_us;
     if (router->granted_us < now_us)
         router->expired_us = now_us;

@@ -1,6 +1,7 @@
 // What is done now and then: garbage, recounts, and forgetting everything.
 
 #include "core/space/changes.h"
+#include "base/rule.h"
 #include "core/space/space_change.h"
 
 #include "base/check.h"
@@ -287,7 +288,7 @@ static bool is_torn_key(struct space *space, struct slice key)
 {
     const struct store *store = space->store->base;
     return space_hand_load(space, key) == ERR_CORRUPT &&
-           store->ops->room(store->self) != STORE_ROOM_NONE;
+           (store->ops->room(store->self) != STORE_ROOM_NONE || !RULE(KEEP_UNREAD));
 }
 
 // A key that has lost one of its operations can be neither read nor written. It is removed whole,
