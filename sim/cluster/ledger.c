@@ -29,6 +29,14 @@ static node_set member_of(const struct cluster_map *map, const struct sim_node *
     return member != NULL && !node->removed ? node_bit(member->id) : 0;
 }
 
+// Like member_of, but a member that was rolled back needs all other voters before it votes (rule
+// 33).
+static node_set voter_of(const struct cluster_map *map, const struct sim_node *node)
+{
+    node_set member = member_of(map, node);
+    return node->cluster->ledger.rolled_back[node_set_first(member)] == 0 ? member : 0;
+}
+
 static bool has_quorum(const struct cluster_map *map, node_set members)
 {
     return 2 * node_set_count(map->voters & members) > node_set_count(map->voters);
@@ -78,7 +86,7 @@ bool ledger_has_other_quorum(const struct sim_node *node)
     for (const struct sim_node *other = cluster->nodes;
          other < cluster->nodes + cluster->node_count; other++)
         if (other != node && other->state == SIM_NODE_RUNS && !other->disk_fails)
-            others |= member_of(&cluster->newest, other);
+            others |= voter_of(&cluster->newest, other);
     return has_quorum(&cluster->newest, others);
 }
 
@@ -109,7 +117,7 @@ static bool serves_without(const struct cluster_sim *cluster, const struct clust
             continue;
         // A node that was handed the only vote cannot use it unless it has learned that (rule 52).
         if (node_set_count(map->voters) > 1 || disks_epoch(node) == cluster->newest.epoch)
-            voters |= member;
+            voters |= voter_of(map, node);
         if ((member & ~cluster_map_in_state(map, NODE_FAILED)) == 0)
             continue;
         replicas |= member;
