@@ -56,6 +56,28 @@ TEST_WITH(test_proposer__decides_with_a_majority, lone_voter_open, lone_voter_cl
     assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_MAP), 1);
 }
 
+// Rule 72: all replicas must have the same batches before the parts of a shard can diverge.
+TEST_WITH(test_proposer__a_primary_drains_before_its_shard_splits, lone_voter_open,
+          lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    struct replica_set set = fixture_settled(node_bit(2) | node_bit(3));
+    struct cluster_map next;
+    fixture_add_keyspace(&voter->agreement.map, &set);
+    cluster_map_init(&next);
+    cluster_map_copy(&next, &voter->agreement.map);
+    next.epoch++;
+    set.primary = set.target_primary = 3;
+    fixture_set_slot(&next, next.keyspace_count - 1u, 0, &set);
+    agreement_propose(&voter->agreement, &voter->effects, &next, 0, 0);
+    assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_RELEASE_WANT), 1);
+    assert_true(voter->last.release_want.leaves);
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_PREPARE), 0);
+    lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_PREPARE), 1);
+    cluster_map_release(&next);
+}
+
 TEST_WITH(test_proposer__proposes_the_highest_acceptance, lone_voter_open, lone_voter_close)
 {
     struct lone_voter *voter = *state;
