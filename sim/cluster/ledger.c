@@ -481,7 +481,7 @@ bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *
         return false;
     for (unsigned i = 0; i < ledger->rotten_count; i++) {
         const struct rotten_record *rotten = &ledger->rotten[i];
-        if (rotten->slot != store_key_slot(pair->key))
+        if (rotten->slot != store_key_slot(pair->key) || find_intact(node, rotten) != NULL)
             continue;
         bool is_replaced = !has_placeholder(records, rotten->name_hash, record.stamp);
         add_term(&all, rotten->term, is_replaced || rotten->was_written);
