@@ -1,6 +1,7 @@
 #include "core/node/membership.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/map/next_members.h"
 
 // A lease is renewed five times while it lasts; one that is not held is asked for more often.
@@ -438,8 +439,8 @@ static void send_ping(struct membership *membership, struct effects *effects, no
     membership->ping_us = effects->now_us;
 }
 
-// A restored cluster has new members, which may be at the addresses of the old ones. Only a node of
-// another cluster answers this JOIN, with its map.
+// New members, such as those of a restored cluster, may be at the addresses of the old ones. They
+// answer this JOIN with their map if they belong to another cluster, or have removed this node.
 static void seek_successor(struct membership *membership, struct effects *effects)
 {
     const struct cluster_map *map = &membership->agreement->map;
@@ -454,7 +455,7 @@ static void seek_successor(struct membership *membership, struct effects *effect
         if (strstr(membership->join_addresses, map->nodes[i].peer_address) == NULL)
             buf_append_format(&seeds, "%s%s", count++ > 0 ? "," : "", map->nodes[i].peer_address);
     buf_append_u8(&seeds, 0);
-    message.join.asks = true;
+    message.join.asks = membership->roams;
     effects_route(effects, PEER_SEED, (const char *)seeds.bytes);
     effects_send(effects, PEER_SEED, 0, &message);
     buf_release(&seeds);
@@ -532,12 +533,24 @@ static void renew_lease(struct membership *membership, struct effects *effects)
                                                   membership->leases_asked_us, pause_us));
 }
 
+// A removed node runs until a member has its operations, and all members that it knows may have
+// been replaced by then (rule R17).
+static void follow_as_removed(struct membership *membership, struct effects *effects)
+{
+    if (effects->now_us >= membership->ping_us + ROAMING_PING_INTERVAL_US && RULE(FOLLOW_MAPS)) {
+        membership->ping_us = effects->now_us;
+        seek_successor(membership, effects);
+    }
+}
+
 void membership_tick(struct membership *membership, struct effects *effects, bool full)
 {
     if (membership->begun_us == 0)
         membership->begun_us = effects->now_us;
-    if (membership_is_removed(membership))
+    if (membership_is_removed(membership)) {
+        follow_as_removed(membership, effects);
         return;
+    }
     if (membership->roams) {
         if (!membership->looks_around && is_joining(membership))
             look_around(membership, effects);
