@@ -76,6 +76,7 @@
     X(FOLLOW_MAPS, "follow-maps")         /* a removed node learns who the members are */          \
     X(KEEP_CONTACT, "keep-contact")       /* a change of voters is no loss of contact */           \
     X(KEEP_UNREAD, "keep-unread")         /* a failed store removes no optimistic key */           \
+    X(RESTORE_UNDONE, "restore-undone")   /* an unchecked source deletes only on trial */          \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \

@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/strong/catch_up/transfer.h"
 #include "core/strong/storage/damage.h"
+#include "core/strong/storage/local_write.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/slot_check.h"
 
@@ -40,6 +41,7 @@ struct learner *learner_new(struct catch_up *catch_up)
     struct learner *learner = memory_zeroed(1, sizeof *learner);
     learner->catch_up = learner->peer.catch_up = catch_up;
     learner->peer.purpose = PURPOSE_CATCH_UP;
+    buf_init(&learner->peer.undone, MEMBER_MESSAGE_BYTES_MAX);
     transfer_init(&learner->transfer, &learner->peer);
     return learner;
 }
@@ -47,6 +49,7 @@ struct learner *learner_new(struct catch_up *catch_up)
 void learner_free(struct learner *learner)
 {
     transfer_release(&learner->transfer);
+    buf_release(&learner->peer.undone);
     free(learner);
 }
 
@@ -94,6 +97,26 @@ static void persist(struct learner *learner, struct effects *effects, struct sta
         RULE(SYNC_PROMOTION) ? effects_barrier(effects) : effects_token(effects, EFFECT_DATA);
 }
 
+// Restores the records that the learner has taken for uncommitted, in the slots where the digests
+// have not confirmed that. An outdated one does no harm, because those slots are copied again.
+static void restore_undone(struct learner *learner, struct effects *effects)
+{
+    struct storage *storage = learner->catch_up->storage;
+    struct txn_write write;
+    for (struct cursor in = cursor_of(buf_slice(&learner->peer.undone));
+         RULE(RESTORE_UNDONE) && tail_decode_write(&in, &write);) {
+        const struct tail_entry *entry = tail_find(&storage->tail, write.name);
+        struct stamp current = tail_former(&storage->tail, entry, write.name).stamp;
+        if (slot_set_has(&learner->remaining, store_key_slot(write.name)) &&
+            (entry == NULL || entry->is_committed) &&
+            stamp_compare(write.record.stamp, current) > 0)
+            local_write_committed(storage, effects, write.name, &write.record);
+    }
+    if (learner->peer.undone.length > 0)
+        (void)effects_token(effects, EFFECT_DATA);
+    buf_release(&learner->peer.undone);
+}
+
 // --- choosing the slots
 
 static uint64_t incarnation_of(const struct learner *learner, node_id id)
@@ -125,6 +148,7 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     const struct cluster_map *map = &catch_up->local->agreement->map;
     const struct replica_set *set = NULL;
     transfer_release(&learner->transfer);
+    restore_undone(learner, effects);
     learner->phase = IDLE;
     for (unsigned i = 0; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
          i++) {
@@ -171,6 +195,7 @@ void learner_on_map(struct learner *learner, struct effects *effects)
 // This node's own records are then in doubt too.
 static void begin_check(struct learner *learner, struct effects *effects)
 {
+    restore_undone(learner, effects);
     if (learner->copies == 0 && !select_occupied(learner)) {
         copy(learner, effects, &learner->remaining, FETCH_EXACT);
         return;

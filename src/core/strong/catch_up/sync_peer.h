@@ -15,6 +15,9 @@ struct sync_peer {
     uint64_t session;    // identifies the current exchange
     uint64_t sent_us;
     unsigned resends;
+    // The encoded records that a learner has deleted or downgraded before the peer's check (rule
+    // 64).
+    struct buf undone;
 };
 
 // A peer's answer to sync_peer_ask_check.
