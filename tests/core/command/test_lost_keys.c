@@ -167,3 +167,28 @@ COMMAND_TEST(test_lost_keys__only_unconditional_writes_replace_the_key)
     EXPECT("incr lost", DAMAGED "...");
     EXPECT("rpush lost a", DAMAGED "...");
 }
+
+static bool always(void *source, struct slice name)
+{
+    (void)source;
+    (void)name;
+    return true;
+}
+
+COMMAND_TEST(test_lost_keys__a_flush_hides_no_key_that_awaits_repair)
+{
+    EXPECT("flushdb", "+OK");
+    fixture.source.txn.setting.awaits_copy = always;
+    struct stamp next = fixture.source.txn.setting.stamp;
+    struct store_key name;
+    fixture.source.txn.setting.stamp = (struct stamp){.counter = 0};
+    struct txn *txn = memory_source_begin(&fixture.source);
+    txn_put(txn, lost_name(&name), &(struct record){.type = VALUE_LOST});
+    assert_int_equal(txn_commit(txn), ERR_OK);
+    fixture.source.txn.setting.stamp = next;
+    EXPECT("strlen lost", DAMAGED "...");
+    EXPECT("setnx lost 1", DAMAGED "...");
+    EXPECT("rpush lost a", DAMAGED "...");
+    fixture.source.txn.setting.awaits_copy = NULL;
+    EXPECT("exists lost", ":0");
+}

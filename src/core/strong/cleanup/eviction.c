@@ -1,6 +1,7 @@
 #include "core/strong/cleanup/eviction.h"
 
 #include "base/check.h"
+#include "core/strong/cleanup/housekeeping.h"
 #include "core/strong/cleanup/victim_scan.h"
 #include "core/strong/execution/shard_view.h"
 #include "core/strong/storage/record_header.h"
@@ -123,7 +124,7 @@ static bool run_task(const struct step *step)
     struct shard *shard;
     enum err error = check_shard(step, name, &shard);
     bool must_retry = error == ERR_BUSY;
-    if (error == ERR_OK) {
+    if (error == ERR_OK && !housekeeping_awaits_repair(execution->storage, name)) {
         struct txn *txn =
             shard_view_begin(&view, execution, shard, store_key_slot(name), true, false);
         view.ticket = evictor->has_fetched ? NULL : &evictor->ticket;

@@ -17,6 +17,9 @@ void housekeeping_tick(struct cleanup *cleanup, struct effects *effects);
 // Sets the timer for the next scan for expired keys and background tasks.
 void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effects);
 
+// Returns whether `name` is a task that needs every key, and must wait for a stalled repair.
+bool housekeeping_awaits_repair(const struct storage *storage, struct slice name);
+
 // Runs one step of the background task `name` now, if the shard can take a write.
 void housekeeping_run_task(struct cleanup *cleanup, struct shard *shard, struct slice name);
 
