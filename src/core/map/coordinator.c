@@ -170,6 +170,11 @@ static node_set out_of_hearing(struct coordinator *coordinator, struct agreement
             agreement->contacts.of[id].incarnation > coordinator->seen[id].incarnation)
             spared |= node_bit(id);
     }
+    // A member in a failure drill is never marked as down, even if it has stopped following the
+    // maps.
+    if (RULE(DOUBT_UNHEARING))
+        spared |= agreement_lapsed(agreement, now_us) & others &
+                  cluster_map_in_state(&agreement->map, NODE_FAILED);
     // This node too, before a map names its process.
     if (!agreement_is_named(agreement))
         spared |= node_bit(agreement_self(agreement));
@@ -326,7 +331,8 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
                  now_us >= coordinator->down_us[node->id] + coordinator->repair_delay_us)
             fate.repair |= bit;
     }
-    if (fate.down == 0) {
+    // For the same reason, a voter that awaits its own admission excludes no member.
+    if (fate.down == 0 && (agreement_is_named(agreement) || !RULE(EXCLUDE_ADMITTED))) {
         struct exclusion exclusion =
             exclusion_next(&coordinator->health, &agreement->contacts, &agreement->map,
                            agreement_self(agreement), now_us);
