@@ -72,11 +72,12 @@ static node_set spread(const struct cluster_map *map, node_set voters, node_set 
 }
 
 // Rule 4. Only the new voters could undo a change, so a majority of them must be able. If no
-// exchange achieves that, the present voters stay, even those that are being removed.
+// exchange achieves that, the present voters stay, even those that are being removed. Adding able
+// voters never endangers the quorum.
 static node_set keep_quorum(const struct cluster_map *map, node_set voters, node_set able)
 {
     unsigned count = node_set_count(voters);
-    while (voters != map->voters && 2 * node_set_count(voters & able) < count) {
+    while ((map->voters & ~voters) != 0 && 2 * node_set_count(voters & able) < count) {
         if ((able & ~voters) == 0)
             return map->voters;
         voters = fill(voters & ~one_to_drop(voters, able, map->voters), able, count);

@@ -49,7 +49,7 @@ TEST(test_voters__no_change_loses_the_quorum)
     for (node_set leaving = 0; leaving < all; leaving++) {
         for (node_set able = 0; able <= all; able++) {
             node_set voters = choose(5, NODES(1, 2, 3), leaving, able & ~leaving);
-            assert_true(voters == NODES(1, 2, 3) ||
+            assert_true((NODES(1, 2, 3) & ~voters) == 0 ||
                         2 * node_set_count(voters & able) > node_set_count(voters));
         }
     }
