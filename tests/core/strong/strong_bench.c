@@ -83,6 +83,11 @@ static void run_request(void *context, struct txn *txn, const struct request *re
 static void run_task(void *context, struct txn *txn, struct slice name)
 {
     (void)context;
+    // The bench has no collections, so a search for orphans has nothing to find.
+    if (store_key_name(name).bytes[0] == SYSTEM_ORPHANS) {
+        txn_remove(txn, name, slice_of(NULL, 0));
+        return;
+    }
     assert_true(flush_is_name(name));
     flush_collect(txn);
 }
