@@ -214,6 +214,7 @@ TEST(test_repair__a_key_without_a_current_copy_fails_alone_and_can_be_deleted)
     (void)scenario_delete(bench, OTHER);
     assert_true(shard_reads(bench, B, OTHER, NULL));
     (void)scenario_put(bench, OTHER, "2");
+    damage_settle(bench); // until the search for orphans has removed its task
     expect_intact(bench);
 }
 
