@@ -211,9 +211,11 @@ TEST(test_repair__a_key_without_a_current_copy_fails_alone_and_can_be_deleted)
     damage_map(bench, ALL, ALL, 0, P);
     assert_int_equal(scenario_result(bench, bench_read(bench, B, OTHER)), ERR_CORRUPT);
     assert_int_equal(damage_of(bench, B)->lost.count, 1);
+    scenario_set_clocks(bench, ALL, 10000);
     (void)scenario_delete(bench, OTHER);
     assert_true(shard_reads(bench, B, OTHER, NULL));
     (void)scenario_put(bench, OTHER, "2");
+    scenario_set_clocks(bench, ALL, 20000);
     damage_settle(bench); // until the search for orphans has removed its task
     expect_intact(bench);
 }
