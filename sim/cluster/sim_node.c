@@ -417,6 +417,7 @@ static enum err open_host(struct sim_node *node)
     const char *join = cluster_sim_other(cluster, node->index)->peer_address;
     static const char *const zones[] = {"a", "b", "c", "d"};
     CHECK(cluster->zone_count <= sizeof zones / sizeof *zones);
+    enum claim doubted = node->is_trusted ? CLAIM_TRUSTED : CLAIM_SUSPECT;
     struct node_config config = {
         .init = first,
         .join_address = first ? NULL : join,
@@ -432,7 +433,8 @@ static enum err open_host(struct sim_node *node)
         .sync_range_items = cluster->sync_range_items,
         .page_entries_max = cluster->page_entries_max,
         .repair_delay_ms = cluster->repair_delay_ms,
-        .claim = store_sim_is_suspect(node->data) ? CLAIM_SUSPECT : CLAIM_WHOLE,
+        .claim = store_sim_is_suspect(node->data) ? doubted : CLAIM_WHOLE,
+        .trusts = node->is_trusted,
         .seed = rng_u64(&cluster->rng),
         .account_bytes = cluster->account_bytes,
         .fibers = &fiber_os_ops,

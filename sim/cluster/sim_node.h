@@ -73,6 +73,7 @@ struct sim_node {
     bool removed;     // the same, or its disk is lost: its stores are emptied before it starts
     bool let_go;      // the cluster has let it end: nothing is lost with its disk
     bool disk_fails;  // a batch of it is to fail: a failure of the host is no violation
+    bool is_trusted;  // it starts as with --trust-store
     struct list kept;
     uint32_t kept_count;
     struct list requests; // of clients, not answered yet
