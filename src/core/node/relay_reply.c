@@ -1,5 +1,6 @@
 #include "core/node/relay_reply.h"
 
+#include "base/rule.h"
 #include "core/node/split_write.h"
 #include "model/request_codec.h"
 
@@ -44,8 +45,16 @@ static void on_page(struct router *router, struct effects *effects, struct relay
 }
 
 // The primary has data for a blocking command, and asks whether its client still waits (rule 55).
+// It also asks for a request that it has had to postpone. Each confirmation renews the deadline, so
+// their number is limited once the command's own wait is over.
 static void confirm(struct router *router, struct effects *effects, struct relay *relay)
 {
+    enum { LATE_CONFIRMATIONS_MAX = 50 };
+    if (router->now_us >= relay->wait_end_us &&
+        ++relay->late_confirmations > LATE_CONFIRMATIONS_MAX && RULE(BOUND_CONFIRMATIONS)) {
+        relay_finish_error(router, effects, relay, relay_write_error(relay, ERR_BUSY));
+        return;
+    }
     relay->since_us = router->now_us;
     relay_try(router, effects, relay);
 }

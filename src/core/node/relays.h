@@ -42,10 +42,11 @@ struct relay {
     enum relay_state state; // changed only by relay_move
     enum relay_demand demand;
     node_id sent_to;
-    uint64_t sent_incarnation; // of `sent_to`
-    bool was_holder_up;        // the map listed `sent_to` as up when the request was sent
-    unsigned crashes;          // of the primaries that had this write
-    bool for_primary;          // a replica could not serve this read, so it goes to the primary
+    uint64_t sent_incarnation;   // of `sent_to`
+    bool was_holder_up;          // the map listed `sent_to` as up when the request was sent
+    unsigned crashes;            // of the primaries that had this write
+    unsigned late_confirmations; // those after `wait_end_us`
+    bool for_primary;            // a replica could not serve this read, so it goes to the primary
     // this node is repairing its copy, so the next attempt goes to another replica
     bool avoids_self;
     uint64_t sent_sequence; // sequence number of the FORWARD message
