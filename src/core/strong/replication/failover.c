@@ -133,9 +133,11 @@ static void merge_write(struct replication *replication, struct effects *effects
         own_shard(replication, store_key_keyspace(write->name), store_key_slot(write->name));
     if (shard == NULL)
         return;
-    struct tail_entry *old = tail_find(&replication->storage->tail, write->name);
-    write->former = tail_former(&replication->storage->tail, old, write->name);
-    struct stamp own = old != NULL ? old->write.record.stamp : write->former.stamp;
+    struct tail *tail = &replication->storage->tail;
+    struct tail_entry *old = tail_find(tail, write->name);
+    write->former = tail_replaced_by(tail, old, write);
+    struct stamp own =
+        old != NULL ? old->write.record.stamp : tail_former(tail, NULL, write->name).stamp;
     if (stamp_compare(write->record.stamp, own) > 0 &&
         (RULE(GREATEST_RECORD) || stamp_is_zero(own)))
         shard_store(replication, effects, shard, shard_add(replication, shard, old, write, 1));

@@ -107,6 +107,11 @@ static inline struct txn_former tail_queued_version(const struct tail_entry *ent
 struct txn_former tail_former(const struct tail *tail, const struct tail_entry *entry,
                               struct slice name);
 
+// Returns what another replica's write replaces on this in-sync replica. The digest still counts
+// the version of a damaged record, which only the sender can name (rule 75).
+struct txn_former tail_replaced_by(const struct tail *tail, const struct tail_entry *entry,
+                                   const struct txn_write *write);
+
 // Visits the newest live records with first <= name < end.
 WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, struct slice end,
                                txn_visit *visit, void *context);
