@@ -182,6 +182,9 @@ class Client:
     def replicas(self, key):
         return self.ask("GET", "/nodes_for_key/" + encoded(key)).json()["nodes"]
 
+    def primary(self, key):
+        return self.ask("GET", "/nodes_for_key/" + encoded(key)).json()["primary"]
+
     def set_strategy(self, strategy, factor=None):
         fields = {"strategy": strategy}
         if factor is not None:

@@ -27,7 +27,7 @@ class RoutineEventsCase(cluster.ClusterTest):
             and sum(member["slots_in_sync"] for member in state["nodes"]) == count * 16384 for node in (1, 2, 3)))
 
     def primary(self, asked=3):
-        return self.nodes.client(asked).ask("GET", "/nodes_for_key/k").json()["primary"]
+        return self.nodes.client(asked).primary("k")
 
     def await_master(self, master):
         port = b"$%d" % self.nodes.redis_ports[master - 1]

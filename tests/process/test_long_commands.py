@@ -21,7 +21,7 @@ class LongCommandsTest(cluster.ClusterTest):
 
     def setUp(self):
         super().setUp()
-        self.primary = self.cluster.client(1).replicas("runs")[0]
+        self.primary = self.cluster.client(1).primary("runs")
         self.gateway, self.other = (node for node in self.cluster.numbers() if node != self.primary)
         self.connect(1).flushall()
 

@@ -28,7 +28,7 @@ class QueueTest(cluster.ClusterTest):
         self.addCleanup(self.nodes.end)
         self.nodes.start()
         self.nodes.settle()
-        self.primary = self.nodes.client(1).replicas("jobs")[0]
+        self.primary = self.nodes.client(1).primary("jobs")
         self.survivors = [node for node in self.nodes.numbers() if node != self.primary]
 
     def client(self, node: int) -> redis.Redis:
