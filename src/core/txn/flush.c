@@ -51,7 +51,7 @@ void flush_keyspace(struct txn *txn)
     struct store_key first;
     struct buf written;
     if (txn->setting.reach != TXN_ALL_SLOTS)
-        txn_fail(txn, txn->setting.reach == TXN_GATHERING ? ERR_BUSY : ERR_ILLEGAL);
+        txn_fail_out_of_reach(txn);
     // Delete the keys that this transaction has already written. A flush hides only lower versions,
     // and those keys have the same version as the flush.
     buf_init(&written, TXN_WRITTEN_BYTES_MAX);

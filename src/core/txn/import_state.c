@@ -25,7 +25,7 @@ void import_state_write(struct txn *txn, struct import_state state)
     struct store_key name;
     uint8_t value[sizeof state.id + sizeof state.applied];
     if (txn->setting.reach != TXN_ALL_SLOTS)
-        txn_fail(txn, txn->setting.reach == TXN_GATHERING ? ERR_BUSY : ERR_ILLEGAL);
+        txn_fail_out_of_reach(txn);
     put_be(value, sizeof state.id, state.id);
     put_be(value + sizeof state.id, sizeof state.applied, state.applied);
     txn_put(txn, import_state_name(txn->setting.keyspace, &name),

@@ -17,6 +17,10 @@
 #define MEMORY_POLL_US 1000
 // They wait for at most this many of the longest turns, which is less than their gateways do.
 #define STARVED_TURNS_MAX 2
+// A read of several slots waits this long for them to merge, which may need a node that is down.
+// Its gateway soon resends it and ignores the earlier attempt, so it would never see a later
+// refusal.
+#define MERGE_WAIT_US (100 * 1000)
 
 // A blocking command that another node has forwarded counts as confirmed for this long while it is
 // parked, and not at all once it has blocked (rule 55).
@@ -45,6 +49,7 @@ struct call {
     struct shard *shard;
     uint16_t slot;
     unsigned restarts; // of a read
+    uint64_t waited_us;
     struct prefetch *prefetch;
 };
 
@@ -261,12 +266,15 @@ static enum outcome park_read(const struct call *call)
                                                                           : PARKED;
 }
 
-static enum outcome finish_read(const struct call *call, const struct reply *reply,
-                                const struct shard_view *view)
+static enum outcome finish_read(const struct call *call, const struct txn *txn,
+                                const struct reply *reply, const struct shard_view *view)
 {
     uint64_t batch = view->batch;
     if (reply->error == ERR_BUSY && view->claim.is_refused)
         return STARVED;
+    if (reply->error == ERR_BUSY && txn->awaits_merge && call->waited_us >= MERGE_WAIT_US &&
+        RULE(REFUSE_GATHERING))
+        return refuse(call, ERR_BUSY);
     if (call->request->consistency == CONSISTENCY_LOCAL)
         return reply->error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, reply);
     if (reply->error == ERR_RETRY) {
@@ -319,14 +327,14 @@ static enum outcome try_read(const struct call *call)
     if (read == NULL) {
         struct reply reply;
         const struct shard_view view = run(call, false, &reply);
-        return finish_read(call, &reply, &view);
+        return finish_read(call, &execution->txn, &reply, &view);
     }
     read_start(read, call->shard, call->slot, call->has_priority, call->effects->now_us);
     if (!read->has_ended) {
         watch_delay(execution, call->effects, read->prefetch.pending == 0);
         return SUSPENDED;
     }
-    enum outcome outcome = finish_read(call, &read->reply, &read->view);
+    enum outcome outcome = finish_read(call, &read->txn, &read->reply, &read->view);
     reads_return(execution, read);
     return outcome;
 }
@@ -406,6 +414,7 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                                 .rounds = waiter->fetch_rounds};
     struct call call = {.execution = execution,
                         .restarts = waiter->restarts,
+                        .waited_us = effects->now_us - waiter->since_us,
                         .has_priority = waiter->state == WAITER_STARVED,
                         .prefetch = &prefetch,
                         .effects = effects,
@@ -596,7 +605,7 @@ static void end_read(struct execution *execution, struct effects *effects, struc
                               .slot = read->txn.setting.slot,
                               .prefetch = &prefetch};
     enum outcome outcome =
-        read->is_abandoned ? PARKED : finish_read(&call, &read->reply, &read->view);
+        read->is_abandoned ? PARKED : finish_read(&call, &read->txn, &read->reply, &read->view);
     if (must_wait(outcome)) {
         struct queued_request *waiter =
             waiting_add(&execution->waiting, call.handle, call.request, effects->now_us, 0);
