@@ -93,6 +93,9 @@ enum result_kind {
     RESULT_KIND_COUNT
 };
 
+// Begins the body of a RESULT_STOPPED whose transaction needs a damaged key.
+#define RESULT_DAMAGED_KEY "ERR the value of the key '"
+
 struct result {
     enum result_kind kind;
     struct slice body;
