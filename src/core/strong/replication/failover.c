@@ -135,7 +135,7 @@ static void merge_write(struct replication *replication, struct effects *effects
         return;
     struct tail *tail = &replication->storage->tail;
     struct tail_entry *old = tail_find(tail, write->name);
-    write->former = tail_replaced_by(tail, old, write);
+    write->former = tail_replaced_by(tail, old, write, replication->local->self);
     struct stamp own =
         old != NULL ? old->write.record.stamp : tail_former(tail, NULL, write->name).stamp;
     if (stamp_compare(write->record.stamp, own) > 0 &&
