@@ -15,6 +15,7 @@ import subprocess
 import threading
 import time
 import unittest
+import unittest.mock
 
 import cluster
 import daemons
@@ -125,7 +126,9 @@ class BurstTest(unittest.TestCase):
         options = ["--io-threads", "2"] if rng.random() < 0.5 else []
         if not all(prefixes):
             options += ["--memory", f"{self.mib // 4}MiB", "--request-memory", f"{self.mib * 5 // 8 - 16}MiB"]
-        self.nodes = Nodes(3, *options, prefixes=prefixes, redis_ports=ports.free(3))
+        # The usual temporary directory can be a tmpfs, whose files would count against the nodes' memory limit.
+        with unittest.mock.patch("tempfile.tempdir", "/var/tmp"):
+            self.nodes = Nodes(3, *options, prefixes=prefixes, redis_ports=ports.free(3))
         self.addCleanup(self.nodes.end)
         self.nodes.programs = dict.fromkeys(self.nodes.numbers(), PROGRAM)
         if rng.random() < 0.5:
