@@ -156,8 +156,8 @@ static enum err verify_node(struct session *session, const struct node_list *lis
     if (error == ERR_OK)
         error = await_end(session, &client, start, &status, detail);
     const char *directory = session->options.text[OPTION_SAVE_COPIES];
-    const json_t *copies = directory != NULL ? json_object_get(status, "copies") : NULL;
-    for (size_t i = 0; error == ERR_OK && i < json_array_size(copies); i++)
+    const json_t *copies = json_object_get(status, "copies");
+    for (size_t i = 0; directory != NULL && error == ERR_OK && i < json_array_size(copies); i++)
         error = save_copy(&client, directory, entry->id, json_array_get(copies, i), detail);
     if (error == ERR_OK)
         report(session, entry->id, start, status, findings);
