@@ -32,7 +32,7 @@ class HandoverTest(cluster.ClusterTest):
 
     def await_primary(self, node: int) -> None:
         cluster.wait_for(f"node {node} is the primary", lambda: all(
-            self.nodes.client(each).ask("GET", "/nodes_for_key/k").json()["primary"] == node for each in (1, 2, 3)))
+            self.nodes.client(each).primary("k") == node for each in (1, 2, 3)))
 
     def count(self, node: int, stop: threading.Event) -> None:
         client = self.connect(self.nodes.redis_ports[node - 1], self.nodes.token)

@@ -24,7 +24,7 @@ FIELDS = 20000
 
 class LongReadsTest(test_redis.RedisTest):
     def replica(self) -> int:
-        primary = self.cluster.client(1).ask("GET", "/nodes_for_key/key").json()["primary"]
+        primary = self.cluster.client(1).primary("key")
         return next(node for node in self.cluster.numbers() if self.cluster.described[node - 1]["node_id"] != primary)
 
     def test_writes_commit_while_a_script_reads_a_snapshot_at_a_replica(self) -> None:

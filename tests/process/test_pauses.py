@@ -63,7 +63,7 @@ class PauseTest(cluster.ClusterTest):
         keys: list[str] = []
         for number in range(1000):
             key = f"key-{number}"
-            if self.nodes.client(1).ask("GET", f"/nodes_for_key/{key}").json()["primary"] == primary:
+            if self.nodes.client(1).primary(key) == primary:
                 keys.append(key)
             if len(keys) == KEYS:
                 return keys

@@ -333,7 +333,7 @@ class Failures(SourceTest):
         threads.start(count)
         for _ in range(2):
             self.cluster.settle()
-            primary = self.cluster.client(1).ask("GET", "/nodes_for_key/counter").json()["primary"]
+            primary = self.cluster.client(1).primary("counter")
             self.cluster.kill(primary)
             self.source.client_kill_filter(_type="slave")
             self.cluster.restart(primary)
