@@ -489,6 +489,16 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     cluster_map_release(&next);
 }
 
+// Rule 5. A voter that awaits its admission sends no heartbeats, but it answers a proposal.
+static bool may_reach_quorum(const struct coordinator *coordinator,
+                             const struct agreement *agreement, uint64_t now_us)
+{
+    node_set voters = agreement->map.voters;
+    node_set heard = voters & ~agreement_silent(agreement, SILENCE_MISSING, now_us);
+    return 2 * node_set_count(heard) > node_set_count(voters) ||
+           coordinator->wants.admit_count > 0 || !RULE(HEAR_QUORUM);
+}
+
 void coordinator_tick(struct coordinator *coordinator, struct agreement *agreement,
                       struct effects *effects)
 {
@@ -497,7 +507,8 @@ void coordinator_tick(struct coordinator *coordinator, struct agreement *agreeme
     again |= coordinator->proven_us != 0 && effects->now_us >= coordinator->proven_us;
     again |=
         coordinator->looked_us < coordinator->split_us && effects->now_us >= coordinator->split_us;
-    if ((!coordinator->look && !again) || !agreement_is_voter(agreement))
+    if ((!coordinator->look && !again) || !agreement_is_voter(agreement) ||
+        !may_reach_quorum(coordinator, agreement, effects->now_us))
         return;
     ask_suspects(coordinator, agreement, effects);
     unsigned before = voters_before(agreement, effects->now_us);
