@@ -113,12 +113,48 @@ static struct caller *older_of(struct caller *a, struct caller *b)
     return a->since_us <= b->since_us ? a : b;
 }
 
-static struct caller *slowest(const struct callers *callers)
+static struct tcp_info look_at_socket(const struct caller *caller)
 {
-    struct caller *oldest =
-        older_of(first_in(callers, CALLER_RECEIVING), first_in(callers, CALLER_SENDING));
-    bool slow = oldest != NULL && callers->now_us >= oldest->since_us + SLOW_MS * 1000;
-    return slow ? oldest : NULL;
+    struct tcp_info info;
+    socklen_t length = sizeof info;
+    memset(&info, 0, sizeof info);
+    (void)getsockopt(caller->socket, IPPROTO_TCP, TCP_INFO, &info, &length);
+    return info;
+}
+
+static bool has_unread_bytes(const struct caller *caller)
+{
+    int unread = 0;
+    return ioctl(caller->socket, FIONREAD, &unread) == 0 && unread > 0;
+}
+
+// Restarts the caller's timeout if it has received at least `bytes_min` more bytes of responses.
+static bool renew_sending(struct caller *caller, uint64_t bytes_min)
+{
+    uint64_t taken = look_at_socket(caller).tcpi_bytes_acked;
+    if (taken < caller->progress + bytes_min)
+        return false;
+    caller->progress = taken;
+    caller->progress_is_known = true;
+    stand_last(caller);
+    return true;
+}
+
+static struct caller *first_slow(const struct callers *callers, enum caller_state state)
+{
+    struct caller *first = first_in(callers, state);
+    return first != NULL && callers->now_us >= first->since_us + SLOW_MS * 1000 ? first : NULL;
+}
+
+static struct caller *slowest(struct callers *callers)
+{
+    struct caller *receiving = first_slow(callers, CALLER_RECEIVING);
+    struct caller *sending = first_slow(callers, CALLER_SENDING);
+    while (sending != NULL && renew_sending(sending, PROGRESS_BYTES_MIN))
+        sending = first_slow(callers, CALLER_SENDING);
+    // Unread bytes show that the node is slow, and not the client.
+    return receiving != NULL && has_unread_bytes(receiving) ? sending
+                                                            : older_of(receiving, sending);
 }
 
 static void make_room(struct callers *callers, struct caller *newcomer)
@@ -178,22 +214,12 @@ void caller_received(struct caller *caller, uint64_t bytes)
     stand_last(caller);
 }
 
-static struct tcp_info look_at_socket(const struct caller *caller)
-{
-    struct tcp_info info;
-    socklen_t length = sizeof info;
-    memset(&info, 0, sizeof info);
-    (void)getsockopt(caller->socket, IPPROTO_TCP, TCP_INFO, &info, &length);
-    return info;
-}
-
 // Does it wait for an answer, or has it sent some of a request? The library may have read that.
 static bool has_asked(const struct caller *caller, uint64_t now)
 {
-    int unread = 0;
     if (caller->state != CALLER_NEW && caller->state != CALLER_IDLE)
         return true;
-    if (ioctl(caller->socket, FIONREAD, &unread) == 0 && unread > 0)
+    if (has_unread_bytes(caller))
         return true;
     struct tcp_info info = look_at_socket(caller);
     uint64_t silent_us = info.tcpi_last_data_recv * UINT64_C(1000);
@@ -217,15 +243,8 @@ void callers_outdate(struct callers *callers, unsigned newcomers)
 // answers that take long: once when the time is over for the first time, and each time after that.
 static void expire_sending(struct caller *caller)
 {
-    // Bytes that the other end's system has taken, ever.
-    uint64_t taken = look_at_socket(caller).tcpi_bytes_acked;
-    if (caller->progress_is_known && taken < caller->progress + PROGRESS_BYTES_MIN) {
+    if (!renew_sending(caller, caller->progress_is_known ? PROGRESS_BYTES_MIN : 0))
         cut(caller);
-        return;
-    }
-    caller->progress = taken;
-    caller->progress_is_known = true;
-    stand_last(caller);
 }
 
 static bool is_over(const struct callers *callers, const struct caller *caller, uint64_t now)

@@ -95,7 +95,7 @@ void callers_expire(struct callers *callers);
 // Milliseconds until callers_expire has something to do, rounded up; UINT64_MAX for never.
 uint64_t callers_expiry_ms(struct callers *callers);
 
-// Memory is short: cuts whoever has been receiving or sending for the longest, if that is long.
+// Memory is short: disconnects the caller whose transfer has been stalled for the longest, if any.
 void callers_relieve(struct callers *callers);
 
 #endif

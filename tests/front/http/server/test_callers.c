@@ -1,6 +1,7 @@
 #include "front/http/server/callers.h"
 #include "testing.h"
 
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,6 +161,55 @@ TEST_WITH(test_callers__let_the_slow_give_way, setup, teardown)
     callers_relieve(&f->callers);
     assert_int_equal(f->made[2]->state, CALLER_CUT);
     callers_relieve(&f->callers);
+}
+
+// Replaces the caller's connection, because only TCP reports how much the client has received.
+static void connect_over_tcp(const struct caller *caller, int end)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t length = sizeof address;
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    int client = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, length), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &length), 0);
+    assert_int_equal(connect(client, (struct sockaddr *)&address, length), 0);
+    int server = accept(listener, NULL, NULL);
+    assert_int_equal(dup2(server, caller->socket), caller->socket);
+    assert_int_equal(dup2(client, end), end);
+    close(listener);
+    close(client);
+    close(server);
+}
+
+TEST_WITH(test_callers__keep_a_client_that_reads_a_long_response, setup, teardown)
+{
+    struct fixture *f = *state;
+    struct caller *caller = come_to(f, CALLER_SENDING);
+    char bytes[4096] = {0};
+    connect_over_tcp(caller, f->ends[0]);
+    for (int round = 0; round < 4; round++) {
+        for (int i = 0; i < 32; i++) {
+            assert_int_equal(send(caller->socket, bytes, sizeof bytes, 0), sizeof bytes);
+            assert_int_equal(recv(f->ends[0], bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+        }
+        pass(f, 2 * SECOND_US);
+        callers_relieve(&f->callers);
+        assert_int_equal(caller->state, CALLER_SENDING);
+    }
+    pass(f, 2 * SECOND_US);
+    callers_relieve(&f->callers);
+    assert_int_equal(caller->state, CALLER_CUT);
+}
+
+TEST_WITH(test_callers__keep_a_client_whose_body_the_node_has_not_read, setup, teardown)
+{
+    struct fixture *f = *state;
+    struct caller *caller = come_to(f, CALLER_RECEIVING);
+    assert_int_equal(send(f->ends[0], "body", 4, 0), 4);
+    pass(f, 2 * SECOND_US);
+    callers_relieve(&f->callers);
+    assert_int_equal(caller->state, CALLER_RECEIVING);
 }
 
 // Only whoever still has something to send, and only when there was time to read what it did.
