@@ -69,6 +69,15 @@ class Https(unittest.TestCase):
         self.assertEqual(self.run_brusio("get", "key", authorities=self.certificate).output, value)
         self.assertEqual(self.run_brusio("get", "key", authorities="").status, 5)
 
+    def test_the_command_line_waits_for_the_handshake_of_its_only_node(self) -> None:
+        self.start()
+        os.kill(self.nodes.pid(1), signal.SIGSTOP)
+        resumption = threading.Timer(4, os.kill, (self.nodes.pid(1), signal.SIGCONT))
+        resumption.start()
+        self.addCleanup(resumption.join)
+        ran = self.run_brusio("nodes", authorities=self.certificate)
+        self.assertEqual(ran.status, 0, ran)
+
     def test_successive_writes_share_a_connection_and_are_never_resent(self) -> None:
         """The server answers one write on each connection, and closes it during the next."""
         writes, dropped, connections = [], [], set()

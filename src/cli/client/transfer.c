@@ -12,7 +12,9 @@
 #include <strings.h>
 
 enum {
+    // These include the TLS handshake, which a busy node delays.
     CONNECT_TIMEOUT_MS = 3000,
+    SOLE_ENDPOINT_CONNECT_TIMEOUT_MS = 10000,
     HEADER_BYTES_MAX = SECRET_BYTES_MAX + EVENT_ID_BYTES_MAX,
     REUSE_IDLE_S_MAX = 1,
     SILENCE_MS = 500,
@@ -159,12 +161,14 @@ void transfer_set_transport(void *curl)
         curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
 }
 
-static void set_options(CURL *curl, const struct request *request, long timeout_ms)
+static void set_options(CURL *curl, const struct request *request, size_t endpoint_count,
+                        long timeout_ms)
 {
+    long connect_ms = endpoint_count > 1 ? CONNECT_TIMEOUT_MS : SOLE_ENDPOINT_CONNECT_TIMEOUT_MS;
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
     transfer_set_transport(curl);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS,
-                     timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
+                     timeout_ms < connect_ms ? timeout_ms : connect_ms);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, is_stream(request) ? 0L : timeout_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, request->take != NULL ? 1L : 0L);
     set_body(curl, request);
@@ -268,7 +272,7 @@ enum transfer_end transfer_run(struct transfer *transfer, const struct target *t
     answer->expires[0] = '\0';
     answer->conflicts = 0;
     struct curl_slist *headers = make_headers(target, request);
-    set_options(curl, request, transfer->timeout_ms);
+    set_options(curl, request, target->endpoint_count, transfer->timeout_ms);
     if (request->method != METHOD_GET)
         set_write_options(&exchange, url);
     curl_easy_setopt(curl, CURLOPT_URL, url);
