@@ -89,6 +89,8 @@
     X(STOP_AT_DAMAGE, "stop-at-damage") /* no write passes a pipelined write to a damaged key */   \
     X(SAME_FORMER, "same-former")       /* a takeover may repeat the write of a damaged record */  \
     X(HEAR_QUORUM, "hear-quorum")       /* a voter that hears no quorum proposes nothing */        \
+    X(DELETE_BEFORE_REVERT,                                                                        \
+      "delete-before-revert")             /* a learner tries deletes before older versions */      \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \

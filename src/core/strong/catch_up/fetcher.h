@@ -21,7 +21,9 @@ enum fetch_mode {
     FETCH_JOURNALED,   // takes a record only in the version that the peer's journal lists
     FETCH_UNCOMMITTED, // as FETCH_READABLE, for what this node had not seen committed when it left
     FETCH_NEWER,       // takes only missing records and newer versions, so the peer may be damaged
-    FETCH_READABLE,    // takes everything except a placeholder of a record that this node has
+    FETCH_SYSTEM_DELETES, // also takes the deletes of system records
+    FETCH_DELETES,        // also takes all other deletes
+    FETCH_READABLE,       // takes everything except a placeholder of a record that this node has
     FETCH_EXACT
 };
 

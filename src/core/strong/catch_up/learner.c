@@ -11,13 +11,9 @@
 #include <stdlib.h>
 
 // After this many copies that have not ended the catch-up, each further one follows a pause.
-enum { QUICK_COPIES_MAX = 5, PAUSE_US = 1000 * 1000 };
+enum { QUICK_COPIES_MAX = 7, PAUSE_US = 1000 * 1000 };
 
 enum phase { IDLE, COPYING, SETTLING, COMPARING, CHECKING, PERSISTING };
-
-// What the learner does next with the slots that are damaged on the primary. Its own copy may be
-// the only good one, and it is proven if it matches the primary's digest after one of these steps.
-enum salvage { TAKE_NEWER, TAKE_READABLE, GIVE_UP };
 
 struct learner {
     struct catch_up *catch_up;
@@ -30,7 +26,10 @@ struct learner {
     struct slot_set copied;    // those that have been reconciled with the primary
     unsigned copies;
     unsigned waits; // checks that have found the primary waiting for an absent replica
-    enum salvage salvage;
+    // The next mode for the slots that are damaged on the primary. The learner's copy may be the
+    // only good one, so each mode replaces more of it, until the digests match. At FETCH_EXACT, the
+    // learner gives up.
+    enum fetch_mode salvage;
     uint64_t width; // of the current comparison's groups
     uint64_t resume_us;
     uint64_t token;
@@ -164,7 +163,7 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     learner->remaining = learner->slots;
     slot_set_clear(&learner->copied);
     learner->copies = learner->waits = 0;
-    learner->salvage = TAKE_NEWER;
+    learner->salvage = FETCH_NEWER;
     learner->resume_us = 0;
     bool has_data = select_occupied(learner);
     copy(learner, effects, &learner->slots, has_data ? FETCH_JOURNALED : FETCH_EXACT);
@@ -207,7 +206,7 @@ static void begin_check(struct learner *learner, struct effects *effects)
     }
     learner->phase = CHECKING;
     sync_peer_begin(&learner->peer);
-    sync_peer_ask_check(&learner->peer, effects, learner->salvage == GIVE_UP);
+    sync_peer_ask_check(&learner->peer, effects, learner->salvage == FETCH_EXACT);
 }
 
 // A replica can be absent for hours, and the slots would be reconciled in vain every second. The
@@ -229,12 +228,12 @@ static void on_checked(struct learner *learner, struct effects *effects,
     } else if (result->awaits_replica && skips_copy(learner)) {
         learner->resume_us = effects->now_us + PAUSE_US;
         learner->phase = SETTLING;
-    } else if (learner->salvage == TAKE_NEWER || result->awaits_replica) {
-        copy(learner, effects, &learner->remaining, FETCH_NEWER);
-        learner->salvage = TAKE_READABLE;
     } else {
-        copy(learner, effects, &learner->remaining, FETCH_READABLE);
-        learner->salvage = GIVE_UP;
+        enum fetch_mode mode = learner->salvage < FETCH_EXACT ? learner->salvage : FETCH_READABLE;
+        if (result->awaits_replica)
+            mode = FETCH_NEWER;
+        copy(learner, effects, &learner->remaining, mode);
+        learner->salvage = mode + 1;
     }
 }
 
@@ -332,7 +331,7 @@ void learner_continue(struct learner *learner, struct effects *effects)
     } else if (learner->phase == COMPARING && sync_peer_is_overdue(peer, effects)) {
         ask_digests(learner, effects);
     } else if (learner->phase == CHECKING && sync_peer_is_overdue(peer, effects)) {
-        sync_peer_ask_check(peer, effects, learner->salvage == GIVE_UP);
+        sync_peer_ask_check(peer, effects, learner->salvage == FETCH_EXACT);
     } else if (learner->phase == PERSISTING &&
                learner->catch_up->storage->durable_token >= learner->token) {
         promotion_on_synced(learner->catch_up, peer->keyspace, &learner->slots, peer->join_epoch);
