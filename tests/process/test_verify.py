@@ -63,6 +63,16 @@ class VerifyTest(damaged_nodes.DamagedNodesTest):
         self.assertIn(self.values["key-20"], pathlib.Path(path).read_bytes())
         self.expect_all_values(1)
 
+    def test_a_backup_that_every_node_refuses_names_the_cause(self) -> None:
+        self.nodes.kill(3)
+        self.put(1, "missed", b"by node 3")
+        for node in (1, 2):
+            self.corrupt(node, "key-13")
+        self.assertIn("is unreadable", self.brusio("verify").output)
+        ran = self.brusio("backup", self.nodes.home(3, "backup"))
+        self.assertNotEqual(ran.status, 0)
+        self.assertIn("brusio verify", ran.errors)
+
     def test_an_optimistic_keyspace_is_repaired_in_place(self) -> None:
         def has_note(node: int, key: str) -> bool:
             return bool(self.nodes.client(node).kv("GET", key, keyspace="notes").body == self.values[key])

@@ -119,9 +119,12 @@ static enum err add_share(struct cut *cut, struct client *client, struct errmsg 
                             .slots = memory_zeroed(cut->count + 1, sizeof *share->slots)};
     enum err error =
         client_ask_json(&share->client, METHOD_POST, "/v1/snapshots", body, &answer, detail);
-    cut->share_count++;
-    if (error == ERR_OK)
+    if (error == ERR_OK) {
+        cut->share_count++;
         error = read_slots(cut, share, answer, detail);
+    } else {
+        end_share(share);
+    }
     json_decref(body);
     json_decref(answer);
     return error;
