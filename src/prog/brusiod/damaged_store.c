@@ -135,8 +135,8 @@ static enum err check_current(const struct daemon_options *options,
     return errmsg_set(
         detail, ERR_ILLEGAL,
         "it has the last in-sync copy of %u slots, and the damage hides which of their keys "
-        "are missing or outdated; restore a backup, or start the node once with --force to "
-        "continue with what is readable",
+        "are missing or outdated; start the node once with --force to continue with what is "
+        "readable, or to restore a backup afterwards",
         plan->outdated_slots);
 }
 

@@ -20,8 +20,8 @@
 
 // What to do about a damaged directory, to end a sentence with.
 #define STORE_REMEDY                                                                               \
-    "run `brusiod --rebuild` to fetch the data from the other nodes, or restore a copy of the "    \
-    "whole data directory (an older copy catches up from the other nodes)"
+    "unless the node rebuilds the store itself or logs another remedy, run `brusiod --rebuild` "   \
+    "to fetch the data from the other nodes, or restore a copy of the whole data directory"
 
 #define STORE_LOCK_FILE "brusio.lock"
 #define STORE_FORMAT_FILE "brusio.format"

@@ -104,8 +104,8 @@ static const struct outcome OUTCOMES[ERR_COUNT] = {
     [ERR_UNAVAILABLE] = {503, RETRY_AFTER_S, "retry later; /v1/nodes shows which nodes are down"},
     [ERR_CUT_OFF] = {503, RETRY_AFTER_S,
                      "try another node, or read with consistency=local; the node recovers when it "
-                     "can reach the others again; if a majority of voters is permanently lost, run "
-                     "`brusio recover-voters`"},
+                     "can reach the others again; after a power loss, see its log; if a majority "
+                     "of voters is permanently lost, run `brusio recover-voters`"},
     [ERR_HALTED] = {503, 0, "`brusio nodes` explains how to continue"},
     [ERR_ROAMING] = {503, 0,
                      "/v1/nodes lists the members; this node serves only optimistic keyspaces"},
