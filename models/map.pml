@@ -185,9 +185,10 @@ byte released;   // the epochs that it released
 #define IS_FREE(base, b)                                                                           \
     (b == 1 ||                                                                                     \
      MAJORITY(promised[AT(base, b)] & ~(ADOPTS -> LOWER(base, b) : 0), VOTERS(decided[base])))
+// Rule 33: a promise may report the vote of any other voter.
 #define MUST_ADOPT(base, b, from)                                                                  \
     (MAJORITY(promised[AT(base, b)] & ~HIGHER(base, b, from), VOTERS(decided[base])) &&            \
-     (promised[AT(base, b)] & ~HIGHER(base, b, from) & accepted[AT(base, from)]))
+     accepted[AT(base, from)])
 
 #define IN_OPEN(v) (IS_OPEN(epoch[v]) && IS_VOTER(v))
 #define PROMISE(v, b)                                                                              \
@@ -357,6 +358,7 @@ active proctype cluster()
 #if BALLOTS == 3
     ANY_VOTER_AND(PROMISE, 3)
     ANY_VOTER_AND(ACCEPT_ANY, 3)
+    ANY_VOTER_AND_TWO(ACCEPT_ADOPTED, 2, 3)
     ANY_VOTER_AND_TWO(ACCEPT_ADOPTED, 3, 1)
     ANY_VOTER_AND_TWO(ACCEPT_ADOPTED, 3, 2)
 #endif

@@ -90,7 +90,11 @@
     X(SAME_FORMER, "same-former")       /* a takeover may repeat the write of a damaged record */  \
     X(HEAR_QUORUM, "hear-quorum")       /* a voter that hears no quorum proposes nothing */        \
     X(DELETE_BEFORE_REVERT,                                                                        \
-      "delete-before-revert")             /* a learner tries deletes before older versions */      \
+      "delete-before-revert")   /* a learner tries deletes before older versions */                \
+    X(RELAY_VOTE, "relay-vote") /* a restarted voter's promises report the others' votes */        \
+    X(ADMIT_BEFORE_SHRINK,                                                                         \
+      "admit-before-shrink") /* no shrink relies on a process that the same map admits */          \
+    X(END_RELOCATION, "end-relocation") /* a deleted collection's relocation record is removed */  \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
     X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \

@@ -149,6 +149,37 @@ void acceptor_on_message(struct agreement *agreement, struct effects *effects, u
     }
 }
 
+void agreement_relay_vote(struct agreement *agreement, uint64_t base_epoch,
+                          const struct message_past_vote *vote)
+{
+    const struct ballot ballot = {.counter = vote->accepted_counter,
+                                  .store_id = vote->accepted_store_id,
+                                  .incarnation = vote->accepted_incarnation};
+    if (!RULE(RELAY_VOTE) || base_epoch < agreement->relayed.base_epoch ||
+        (base_epoch == agreement->relayed.base_epoch &&
+         ballot_compare(&ballot, &agreement->relayed.ballot) <= 0))
+        return;
+    agreement->relayed.base_epoch = base_epoch;
+    agreement->relayed.ballot = ballot;
+    buf_clear(&agreement->relayed.map);
+    buf_append_slice(&agreement->relayed.map, vote->accepted);
+}
+
+static struct message_promise make_promise(const struct agreement *agreement)
+{
+    bool relays = agreement->relayed.base_epoch == agreement->map.epoch &&
+                  ballot_compare(&agreement->relayed.ballot, &agreement->accepted) > 0;
+    const struct ballot *accepted = relays ? &agreement->relayed.ballot : &agreement->accepted;
+    return (struct message_promise){
+        .counter = agreement->promised.counter,
+        .store_id = agreement->promised.store_id,
+        .incarnation = agreement->promised.incarnation,
+        .accepted_counter = accepted->counter,
+        .accepted_store_id = accepted->store_id,
+        .accepted_incarnation = accepted->incarnation,
+        .accepted = buf_slice(relays ? &agreement->relayed.map : &agreement->accepted_map)};
+}
+
 static void send_answer(const struct agreement *agreement, struct effects *effects,
                         const struct deferred_answer *answer)
 {
@@ -158,14 +189,7 @@ static void send_answer(const struct agreement *agreement, struct effects *effec
         // Promised higher since: this promise is void.
         if (!ballot_equal(ballot, &agreement->promised))
             return;
-        message.promise =
-            (struct message_promise){.counter = ballot->counter,
-                                     .store_id = ballot->store_id,
-                                     .incarnation = ballot->incarnation,
-                                     .accepted_counter = agreement->accepted.counter,
-                                     .accepted_store_id = agreement->accepted.store_id,
-                                     .accepted_incarnation = agreement->accepted.incarnation,
-                                     .accepted = buf_slice(&agreement->accepted_map)};
+        message.promise = make_promise(agreement);
     } else {
         message.accepted = (struct message_accepted){.counter = ballot->counter,
                                                      .store_id = ballot->store_id,

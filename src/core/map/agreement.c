@@ -24,6 +24,7 @@ void agreement_init(struct agreement *agreement, const struct identity *identity
     grants_init(&agreement->grants, &agreement->map, now_us);
     contacts_init(&agreement->contacts, &agreement->map, now_us);
     buf_init(&agreement->accepted_map, CLUSTER_MAP_BYTES_MAX);
+    buf_init(&agreement->relayed.map, CLUSTER_MAP_BYTES_MAX);
     buf_init(&agreement->copy_ages, CLUSTER_MAP_BYTES_MAX);
     buf_init(&agreement->value, CLUSTER_MAP_BYTES_MAX);
     if (acceptor == NULL || acceptor->base_epoch != agreement->map.epoch)
@@ -39,6 +40,7 @@ void agreement_release(struct agreement *agreement)
 {
     cluster_map_release(&agreement->map);
     buf_release(&agreement->accepted_map);
+    buf_release(&agreement->relayed.map);
     buf_release(&agreement->copy_ages);
     buf_release(&agreement->value);
 }

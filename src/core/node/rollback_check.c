@@ -115,13 +115,20 @@ void rollback_check_tick(struct rollback_check *check, struct agreement *agreeme
         look_for_end(check, agreement, effects);
 }
 
-void rollback_check_answer(const struct watermarks *watermarks, struct effects *effects,
-                           const struct map_node *from)
+void rollback_check_answer(const struct watermarks *watermarks, const struct agreement *agreement,
+                           struct effects *effects, const struct map_node *from)
 {
     struct watermark heard = watermarks_of(watermarks, from);
     struct message past = {
         .kind = MESSAGE_PAST,
         .past = {.incarnation = heard.incarnation, .token = heard.token, .kept = heard.epoch}};
+    const struct ballot *vote = &agreement->accepted;
+    if (vote->counter != 0 && node_set_has(agreement->map.voters, from->id) &&
+        cluster_map_speaks(&agreement->map, LEVEL_0_4))
+        past = (struct message){.kind = MESSAGE_PAST_VOTE,
+                                .past_vote = {heard.incarnation, heard.token, heard.epoch,
+                                              vote->counter, vote->store_id, vote->incarnation,
+                                              buf_slice(&agreement->accepted_map)}};
     effects_send(effects, from->store_id, 0, &past);
 }
 

@@ -56,8 +56,8 @@ void rollback_check_tick(struct rollback_check *check, struct agreement *agreeme
 
 // Sends member `from` its own watermark: the highest durable position that `from` has ever reported
 // to this node. This is the reply to a JOIN, or to a PING that reports a lower position.
-void rollback_check_answer(const struct watermarks *watermarks, struct effects *effects,
-                           const struct map_node *from);
+void rollback_check_answer(const struct watermarks *watermarks, const struct agreement *agreement,
+                           struct effects *effects, const struct map_node *from);
 
 // Handles a PAST message, which is member `from`'s reply to the rollback check.
 void rollback_check_on_past(struct rollback_check *check, struct agreement *agreement,
