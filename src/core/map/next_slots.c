@@ -154,6 +154,8 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
     // heard: who was just started again, unknown to the map, may lack what it had. Who falls with
     // this very map is not whom a shrink was asked for; it may be one that asked.
     node_set stays = in_sync_before & live & (step->holders | step->suspects);
+    if (RULE(ADMIT_BEFORE_SHRINK)) // a process that this map admits cannot confirm it (rule 36)
+        stays &= ~step->restarted;
     node_set down = set->in_sync & ~live;
     if (shrink != SHRINK_NONE && stays != 0)
         set->in_sync &= shrink == SHRINK_ALL ? live : live | step->was_live;
