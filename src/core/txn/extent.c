@@ -1,6 +1,7 @@
 #include "core/txn/extent.h"
 
 #include "base/level.h"
+#include "base/rule.h"
 #include "model/value_type.h"
 
 enum {
@@ -162,7 +163,10 @@ void extent_follow_head(struct txn *txn, const struct extent *extent, struct sli
     buf_init(&value, VALUE_BYTES_MAX);
     extent_encode(&value, extent);
     buf_append_slice(&value, to);
-    txn_put(txn, store_key_slice(&name), &(struct record){.value = buf_slice(&value)});
+    // No later command removes the record of a deleted collection, so it is due at once.
+    uint64_t due_ms = to.length == 0 && RULE(END_RELOCATION) ? txn->setting.now_ms : 0;
+    txn_put(txn, store_key_slice(&name),
+            &(struct record){.value = buf_slice(&value), .expiry_ms = due_ms});
     buf_release(&value);
 }
 
