@@ -24,8 +24,10 @@ static int close_bench(void **state)
     return 0;
 }
 
+// The voter hears a quorum, without which it would propose nothing.
 static void tick(struct bench *bench, uint64_t now_us)
 {
+    contacts_on_sign(&bench->voter.agreement.contacts, 3, CONTACT_OTHER, now_us);
     coordinator_tick(&bench->coordinator, &bench->voter.agreement,
                      effects_at(&bench->voter.effects, now_us));
 }
@@ -173,6 +175,17 @@ TEST_WITH(test_coordinator__any_voter_acts_when_asked, open_bench, close_bench)
     struct bench *bench = *state;
     lead_by_another(bench);
     wish_bump(bench);
+    tick(bench, LONE_START_US);
+    assert_true(proposes(bench));
+}
+
+TEST_WITH(test_coordinator__waits_until_it_hears_a_quorum, open_bench, close_bench)
+{
+    struct bench *bench = *state;
+    wish_bump(bench);
+    coordinator_tick(&bench->coordinator, &bench->voter.agreement,
+                     effects_at(&bench->voter.effects, LONE_START_US));
+    assert_false(proposes(bench));
     tick(bench, LONE_START_US);
     assert_true(proposes(bench));
 }
