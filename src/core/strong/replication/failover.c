@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/strong/replication/primary.h"
 #include "core/strong/replication/replica.h"
+#include "core/strong/storage/damage.h"
 
 enum { ASK_AGAIN_US = 30 * 1000 };
 
@@ -135,7 +136,7 @@ static void merge_write(struct replication *replication, struct effects *effects
         return;
     struct tail *tail = &replication->storage->tail;
     struct tail_entry *old = tail_find(tail, write->name);
-    write->former = tail_replaced_by(tail, old, write, replication->local->self);
+    write->former = damage_replaced_by(replication->storage, old, write);
     struct stamp own =
         old != NULL ? old->write.record.stamp : tail_former(tail, NULL, write->name).stamp;
     if (stamp_compare(write->record.stamp, own) > 0 &&

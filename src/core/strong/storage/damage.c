@@ -15,6 +15,26 @@ static void count_slot(struct storage *storage, const struct digests *digests, u
         storage->integrity.stalled_slots += (unsigned)sign;
 }
 
+struct txn_former damage_replaced_by(struct storage *storage, const struct tail_entry *entry,
+                                     const struct txn_write *write)
+{
+    struct record record;
+    enum err error = tail_read(&storage->tail, entry, write->name, &record);
+    if (error == ERR_CORRUPT ||
+        (error == ERR_OK && stamp_compare(record.stamp, lost_version(0)) == 0)) {
+        struct digests *digests = digests_find(storage, store_key_keyspace(write->name));
+        if (digests != NULL && RULE(RECOUNT_INFERRED))
+            slot_set_add(&digests->inferred, store_key_slot(write->name));
+        // A takeover also sends writes that this replica has already committed.
+        bool is_repeated = write->record.stamp.id == storage->local->self || !write->former.exists;
+        if (is_repeated && RULE(SAME_FORMER))
+            return txn_former_of(&write->record);
+        if (RULE(SENT_FORMER))
+            return write->former;
+    }
+    return error == ERR_OK ? txn_former_of(&record) : (struct txn_former){.exists = false};
+}
+
 void damage_count(struct storage *storage)
 {
     storage->integrity.damaged_slots = storage->integrity.stalled_slots = 0;

@@ -34,6 +34,8 @@ struct digests {
     struct slot_set unconfirmed;
     struct slot_states health; // after a restart, every damaged slot is SLOT_REPAIRING
 
+    struct slot_set inferred; // their sums depend on a version that damage_replaced_by has inferred
+
     // The work queues.
     struct slot_set to_check;   // slot_check.h
     struct slot_set to_compare; // repair/comparison.h

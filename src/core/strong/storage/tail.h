@@ -107,12 +107,6 @@ static inline struct txn_former tail_queued_version(const struct tail_entry *ent
 struct txn_former tail_former(const struct tail *tail, const struct tail_entry *entry,
                               struct slice name);
 
-// Returns what another replica's write replaces on this in-sync replica. The digest still counts
-// the version of a damaged record, so this infers it from the write. If that is wrong, the
-// digest matches no copy (rule 75).
-struct txn_former tail_replaced_by(const struct tail *tail, const struct tail_entry *entry,
-                                   const struct txn_write *write, node_id self);
-
 // Visits the newest live records with first <= name < end.
 WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, struct slice end,
                                txn_visit *visit, void *context);
