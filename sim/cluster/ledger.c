@@ -317,6 +317,9 @@ static void note_rotten(const struct sim_node *node, const struct pair *pair)
                                      .name_hash = name_hash,
                                      .term = digest_term(name_hash, record.stamp)};
     store_key_copy(&rotten->name, pair->key);
+    for (unsigned i = 0; i < node->cluster->node_count; i++)
+        if (i != node->index && find_intact(&node->cluster->nodes[i], rotten) != NULL)
+            rotten->intact_disks |= UINT32_C(1) << i;
 }
 
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair)
@@ -346,6 +349,38 @@ void ledger_on_batch(struct ledger *ledger, struct slice writes)
              rotten < ledger->rotten + ledger->rotten_count; rotten++)
             rotten->was_written |= rotten->name_hash == name_hash &&
                                    rotten->term != digest_term(name_hash, write.record.stamp);
+    }
+}
+
+// A write intent holds length-prefixed names, and its chunks can end anywhere.
+static bool has_write_intent(const struct sim_node *node, struct slice name)
+{
+    const struct pairs *chunks = store_sim_durable(node->data, STORE_MARKS);
+    struct buf bytes;
+    buf_init(&bytes, UINT32_MAX);
+    buf_append_counted(&bytes, name);
+    size_t sought = bytes.length;
+    for (size_t i = 0; i < chunks->count; i++)
+        buf_append_slice(&bytes, chunks->items[i]->value);
+    bool is_found =
+        memmem(bytes.bytes + sought, bytes.length - sought, bytes.bytes, sought) != NULL;
+    buf_release(&bytes);
+    return is_found;
+}
+
+void ledger_on_stored(const struct sim_node *node)
+{
+    struct ledger *ledger = &node->cluster->ledger;
+    uint32_t disk = UINT32_C(1) << node->index;
+    for (struct rotten_record *rotten = ledger->rotten;
+         rotten < ledger->rotten + ledger->rotten_count; rotten++) {
+        if ((rotten->intact_disks & disk) == 0 || find_intact(node, rotten) != NULL)
+            continue;
+        struct slice name = store_key_slice(&rotten->name);
+        const struct pair *pair = pairs_find(store_sim_durable(node->data, STORE_RECORDS), name);
+        rotten->intact_disks &= ~disk;
+        rotten->was_written |=
+            (pair == NULL || !disks_is_unreadable(pair)) && has_write_intent(node, name);
     }
 }
 

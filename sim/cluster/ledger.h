@@ -54,9 +54,10 @@ struct rotten_record {
     const struct sim_node *node; // borrowed
     uint16_t slot;
     uint64_t name_hash;
-    uint64_t term;    // its part of the slot's digest
-    bool was_written; // a primary has sent a later write of the record
-    bool is_at_risk;  // a disk that is losing power has the last intact copy
+    uint64_t term;         // its part of the slot's digest
+    uint32_t intact_disks; // the indexes of the nodes that have had this version since the damage
+    bool was_written;      // a primary has sent or stored a later write of the record
+    bool is_at_risk;       // a disk that is losing power has the last intact copy
     struct store_key name;
     struct stamp traced[NODES_MAX]; // by node index: see rot_trace.h
 };
@@ -123,6 +124,9 @@ void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair);
 
 // Takes the writes of a replication batch that was sent, whether or not it arrives.
 void ledger_on_batch(struct ledger *ledger, struct slice writes);
+
+// Takes the uncommitted writes on a disk, because a primary can be replaced before it sends them.
+void ledger_on_stored(const struct sim_node *node);
 
 // Notes a power loss that may have hit all replicas of a slot.
 void ledger_on_blackout(struct ledger *ledger, uint64_t now_us);

@@ -206,6 +206,7 @@ static void on_message(void *context, uint64_t peer, struct slice message)
 static void on_data_done(void *context, uint64_t batch, enum err error)
 {
     struct sim_node *node = context;
+    ledger_on_stored(node);
     if (node->state == SIM_NODE_STOPPED) {
         keep(node, &(struct kept){.kind = KEPT_DATA_DONE, .number = batch, .error = error},
              slice_of(NULL, 0));
