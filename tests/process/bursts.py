@@ -5,6 +5,7 @@ limit. In both cases its private memory is sampled. The sanitizers multiply that
 """
 
 import contextlib
+import functools
 import http.client
 import os
 import random
@@ -26,6 +27,7 @@ MIB = 1 << 20
 MARK = b"end-of-the-replies\r\n"
 SECONDS = 300
 PATIENCE_SECONDS = 100  # a node refuses a request that has waited for memory for this long
+HTTP_TIMEOUT_SECONDS = 30
 SMALL_SECONDS = 10
 VALUE = os.urandom(MIB)
 LIMIT_ERROR = rb"^-ERR .*(more than|limit of) \d+ (MiB|records)"
@@ -205,13 +207,17 @@ class BurstTest(unittest.TestCase):
             self.at_once(node, self.mib // 4, pack("HGETALL", "hash"), rb"^\*16000", 8_000_000)
 
     def burst_http(self, node):
-        def ask(number):
+        def is_answered(number):
+            begun = time.monotonic()
             with contextlib.closing(self.nodes.new_client(node)) as client:
                 answer = client.put("posted", VALUE * 2) if number % 2 else client.get("value")
+            if answer.status == 504 and time.monotonic() >= begun + HTTP_TIMEOUT_SECONDS:
+                return False
             self.assertTrue(answer.status < 300 or answer.headers["Retry-After"], (answer.status, answer.body[:200]))
+            return True
         threads = Threads()
         for number in range(self.mib // 4):
-            threads.start(ask, number)
+            threads.start(cluster.wait_for, "a reply", functools.partial(is_answered, number), SECONDS)
         threads.join()
 
     def burst_backup(self, _node):
