@@ -1,13 +1,17 @@
 """Three nodes with 256 MiB each survive a mix of bursts. tests/release tries all bursts, fresh seeds and 1 GiB."""
 
+import glob
+import os
 import re
 import unittest
+import unittest.mock
 
 import bursts
 import cluster
 import ports
 
 STRING_MIB = 90
+FETCH_THREADS = 32
 
 
 class Bursts(bursts.BurstTest):
@@ -15,8 +19,36 @@ class Bursts(bursts.BurstTest):
         self.run_seed(3, 256, together=7, groups=1)
 
 
-def used_bytes(nodes):
-    return float(re.search(rb"(?m)^brusio_store_used_bytes\S* (\S+)", nodes.client(1).ask("GET", "/metrics").body)[1])
+def store_metric(nodes, name):
+    text = nodes.client(1).ask("GET", "/metrics").body.decode()
+    return float(re.search(rf"(?m)^brusio_store_{name}\S* (\S+)", text)[1])
+
+
+class UncachedValues(unittest.TestCase):
+    def test_worker_threads_keep_no_copies(self):
+        with unittest.mock.patch("tempfile.tempdir", "/var/tmp"):  # a tmpfs evicts nothing
+            nodes = bursts.Nodes(1, "--memory", "64MiB", "--request-memory", "1GiB", redis_ports=ports.free(1),
+                                 lease_ms=cluster.DEFAULT_LEASE_MS)
+        self.addCleanup(nodes.end)
+        nodes.programs = {1: bursts.PROGRAM}
+        nodes.start()
+        with nodes.connect(1) as link:
+            for key in range(FETCH_THREADS):
+                bursts.exchange(link, bursts.pack("SET", key, bursts.VALUE * 4))
+        cluster.wait_for("the flush to LMDB", lambda: store_metric(nodes, "backlog_bytes") == 0)
+        nodes.kill(1)
+        for path in glob.glob(nodes.path("**/data.mdb"), recursive=True):
+            with open(path, "rb") as stream:
+                os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        nodes.spawn(1)
+        cluster.wait_for("the node serves again", lambda: nodes.serves(1))
+        links = [self.enterContext(nodes.connect(1)) for _ in range(FETCH_THREADS)]
+        for key, link in enumerate(links):
+            link.sendall(bursts.pack("GETRANGE", key, -1, -1))
+        for link in links:
+            self.assertEqual(link.recv(100), b"$1\r\n%s\r\n" % bursts.VALUE[-1:])
+        self.assertGreater(store_metric(nodes, "fetches_total"), 0)
+        self.assertLess(bursts.private_mib(nodes.pid(1)), 100)
 
 
 class Replay(unittest.TestCase):
@@ -34,7 +66,7 @@ class Replay(unittest.TestCase):
         with nodes.connect(1) as link:
             link.sendall(bursts.pack("SETBIT", "bits", 8 * length - 1, 1) + bursts.pack("BITOP", "NOT", "not", "bits"))
             # The flush starts after the WAL is synced, and the kill then interrupts it.
-            cluster.wait_for("the flush has begun", lambda: within_limit(used_bytes(nodes) > 4 << 20))
+            cluster.wait_for("the flush has begun", lambda: within_limit(store_metric(nodes, "used_bytes") > 4 << 20))
             nodes.kill(1)
         nodes.spawn(1)
         cluster.wait_for("the node serves again", lambda: within_limit(nodes.serves(1)))

@@ -83,6 +83,7 @@ static void read_span(struct store_env *env, const struct store_span *span)
     uint32_t left = span->count;
     if (page_guard_run(open_reader, &opening) && opening.result == MDB_SUCCESS) {
         reader->limit = span->limit;
+        reader->only_prefetches = true;
         reader->visit_damaged = count_damaged;
         if (left == 0)
             (void)!store_reader_get(reader, span->table, span->first, &value);

@@ -5,6 +5,7 @@
 //  1. store_fetcher_poll reports every submitted fetch exactly once, unless the fetcher is freed.
 //  2. A fetch holds a read transaction only while it runs.
 //  3. Threads are started on demand, so a store that fits into memory has none.
+//  4. A thread's memory does not depend on the size of the values, because no limit counts it.
 //
 // All functions must be called on the event loop's thread.
 #ifndef BRUSIO_STORE_LMDB_STORE_FETCHER_H

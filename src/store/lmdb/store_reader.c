@@ -4,6 +4,8 @@
 #include "store/lmdb/store_pair.h"
 #include "base/check.h"
 
+enum { PAGE_BYTES_MIN = 4096 };
+
 // The state of a get or a scan, which is passed through page_guard_run.
 struct reading {
     struct store_reader *reader;
@@ -57,23 +59,52 @@ static struct slice current_value(struct store_tree *tree)
     return store_tree_value(tree, store_tree_leaf(tree)->index);
 }
 
+static void touch_pages(struct slice mapped)
+{
+    const volatile uint8_t *bytes = mapped.bytes;
+    for (size_t at = 0; at < mapped.length; at += PAGE_BYTES_MIN)
+        (void)bytes[at];
+    if (mapped.length > 0)
+        (void)bytes[mapped.length - 1];
+}
+
+// Returns an empty slice if the chunk is missing.
+static struct slice find_chunk(struct store_reader *reader, enum store_table table,
+                               const struct store_pair *pair, uint32_t number)
+{
+    struct store_tree *chunks = tree_of(reader, STORE_ENV_PIECES);
+    struct store_chunk_key key = store_chunk_key_of(table, pair->name, number);
+    struct store_place place;
+    store_pair_seek(chunks, STORE_ENV_PIECES, slice_of(key.bytes, key.length), &place);
+    return place.is_found ? current_value(chunks) : slice_of(NULL, 0);
+}
+
+static void touch_value(struct store_reader *reader, enum store_table table,
+                        const struct store_pair *pair, size_t wanted_bytes)
+{
+    bool is_chunked = pair->state == PAIR_HEAD;
+    uint32_t count = is_chunked ? store_chunks_count(pair->head.length) : 1;
+    for (uint32_t number = 0; number < count && wanted_bytes > 0; number++) {
+        struct slice part = is_chunked ? find_chunk(reader, table, pair, number)
+                                       : current_value(tree_of(reader, (int)table));
+        if (part.length > wanted_bytes)
+            part.length = wanted_bytes;
+        touch_pages(part);
+        wanted_bytes -= part.length;
+    }
+}
+
 // The chunks after `wanted_bytes` are not read, and the checksum then cannot be verified.
 static bool copy_chunks(struct store_reader *reader, enum store_table table,
                         const struct store_pair *pair, size_t wanted_bytes)
 {
-    struct store_tree *chunks = tree_of(reader, STORE_ENV_PIECES);
     struct buf *value = &reader->value;
-    struct store_place place;
     for (uint32_t number = 0; number < store_chunks_count(pair->head.length); number++) {
         size_t missing = pair->head.length - value->length;
         if (value->length >= wanted_bytes)
             return buf_extend(value, missing) != NULL;
-        struct store_chunk_key key = store_chunk_key_of(table, pair->name, number);
-        store_pair_seek(chunks, STORE_ENV_PIECES, slice_of(key.bytes, key.length), &place);
-        if (!place.is_found)
-            return false;
-        struct slice chunk = current_value(chunks);
-        if (chunk.length > missing)
+        struct slice chunk = find_chunk(reader, table, pair, number);
+        if (chunk.length == 0 || chunk.length > missing)
             return false;
         buf_append_slice(value, chunk);
     }
@@ -106,6 +137,10 @@ static enum err copy_value(const struct reading *reading, const struct store_pai
     }
     if (pair->state == PAIR_HEAD || pair->state == PAIR_UNCHECKED) {
         size_t wanted_bytes = reader->limit != NULL ? reader->limit(pair->name) : SIZE_MAX;
+        if (reader->only_prefetches) {
+            touch_value(reader, reading->table, pair, wanted_bytes);
+            return ERR_OK;
+        }
         if (pair->state == PAIR_HEAD
                 ? copy_chunks(reader, reading->table, pair, wanted_bytes)
                 : copy_unchunked(reader, reading->table, pair->name, wanted_bytes))

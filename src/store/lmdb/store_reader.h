@@ -22,6 +22,8 @@ struct store_reader {
     void *context;
     store_value_limit *limit;           // see `limit_values` in port/store.h; may be NULL
     store_visit_damaged *visit_damaged; // see port/store.h; may be NULL
+    // Large values are loaded into the page cache, but not copied or verified, and appear empty.
+    bool only_prefetches;
     MDB_txn *txn;
     bool live; // if false, `txn` must be renewed before use
     struct store_tree trees[STORE_ENV_TABLES];
