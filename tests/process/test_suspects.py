@@ -1,6 +1,8 @@
 """Nodes that lost power under durability `interval`: what they may lack is never served."""
 
 import os
+import shutil
+import signal
 import unittest
 
 import cluster
@@ -82,6 +84,35 @@ class Suspects(unittest.TestCase):
         cluster.wait_for("all serve", lambda: all(self.serves(node) for node in (1, 2, 3)))
         for node in (1, 2, 3):
             self.expect_all(node)
+
+    def recover_without_node_3(self, older):
+        self.begin()
+        data = self.fleet.home(older, "data")
+        os.kill(self.fleet.pid(older), signal.SIGSTOP)
+        os.waitid(os.P_PID, self.fleet.pid(older), os.WSTOPPED)
+        shutil.copytree(data, data + ".older")
+        os.kill(self.fleet.pid(older), signal.SIGCONT)
+        self.fleet.settle()
+        self.assertEqual(self.fleet.client(1).put("last", b"kept").status, 201)
+        for node in (1, 2, 3):
+            self.lose_power(node)
+        shutil.move(self.note(older), data + ".older")
+        shutil.rmtree(data)
+        os.rename(data + ".older", data)
+        ran = self.fleet.recover([3], [1, 2], "--yes")
+        self.assertEqual(ran.status, 0, ran)
+        for node in (1, 2):
+            self.fleet.launch(node, "--durability", "interval")
+        cluster.wait_for("both serve", lambda: all(self.serves(node) for node in (1, 2)))
+        for node in (1, 2):
+            self.expect_all(node)
+            self.assertEqual(self.fleet.client(node).get("last").body, b"kept")
+
+    def test_survivors_keep_a_write_that_the_primary_has_lost(self):
+        self.recover_without_node_3(older=1)
+
+    def test_survivors_keep_a_write_that_a_follower_has_lost(self):
+        self.recover_without_node_3(older=2)
 
     def serves(self, node):
         """Since its last start."""

@@ -515,7 +515,8 @@ static const struct command nodes[] = {
      .operands = "--destroyed NODE,... DATA_DIRECTORY...",
      .summary = "recover from a permanent loss of quorum",
      .detail = "Use this command when a majority of the voters, or the only copies of some\n"
-               "keys, are permanently lost. Stop all surviving nodes and pass the data\n"
+               "keys, are permanently lost, or when the nodes wait after a power loss for one\n"
+               "that will never return. Stop all surviving nodes and pass the data\n"
                "directories of all of them: the state of an omitted survivor is lost. For a\n"
                "local cluster, use --dir.\n"
                "If the survivors are on several machines, copy the small 'voter' directory of\n"
