@@ -176,6 +176,12 @@ node_set cluster_map_in_state(const struct cluster_map *map, enum node_state sta
 node_set cluster_map_live(const struct cluster_map *map);
 struct store_set cluster_map_voter_stores(const struct cluster_map *map);
 
+// Returns whether `nodes` include a majority of the voters.
+static inline bool cluster_map_is_quorum(const struct cluster_map *map, node_set nodes)
+{
+    return 2 * node_set_count(nodes & map->voters) > node_set_count(map->voters);
+}
+
 // Returns the cluster ID from which the IDs of optimistic replicas derive.
 static inline struct cluster_id cluster_map_root(const struct cluster_map *map)
 {

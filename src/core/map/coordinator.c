@@ -493,10 +493,9 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
 static bool may_reach_quorum(const struct coordinator *coordinator,
                              const struct agreement *agreement, uint64_t now_us)
 {
-    node_set voters = agreement->map.voters;
-    node_set heard = voters & ~agreement_silent(agreement, SILENCE_MISSING, now_us);
-    return 2 * node_set_count(heard) > node_set_count(voters) ||
-           coordinator->wants.admit_count > 0 || !RULE(HEAR_QUORUM);
+    node_set heard = ~agreement_silent(agreement, SILENCE_MISSING, now_us);
+    return cluster_map_is_quorum(&agreement->map, heard) || coordinator->wants.admit_count > 0 ||
+           !RULE(HEAR_QUORUM);
 }
 
 void coordinator_tick(struct coordinator *coordinator, struct agreement *agreement,

@@ -41,8 +41,7 @@ static bool has_only_copy(const struct cluster_map *map, node_id id)
 
 static bool reaches_quorum(const struct health *health, const struct cluster_map *map, node_id id)
 {
-    node_set reached = map->voters & ~health_unreachable(health, id);
-    return 2 * node_set_count(reached) > node_set_count(map->voters);
+    return cluster_map_is_quorum(map, ~health_unreachable(health, id));
 }
 
 // Returns the live members that `id` cannot reach. Members that cannot reach a quorum are left out:

@@ -17,12 +17,6 @@ enum {
     DOUBLINGS_INSISTING_MAX = 2
 };
 
-static bool is_majority(const struct agreement *agreement, node_set voters)
-{
-    node_set all = agreement->map.voters;
-    return 2 * node_set_count(voters & all) > node_set_count(all);
-}
-
 static void give_up(struct agreement *agreement, uint64_t now_us)
 {
     unsigned doublings =
@@ -243,7 +237,7 @@ static void on_promise(struct agreement *agreement, struct effects *effects, nod
     }
     agreement->answered |= node_bit(from);
     agreement->relied_votes |= node_bit(from);
-    if (is_majority(agreement, agreement->answered))
+    if (cluster_map_is_quorum(&agreement->map, agreement->answered))
         confirm_or_accept(agreement, effects);
 }
 
@@ -267,7 +261,7 @@ static void on_accepted(struct agreement *agreement, struct effects *effects, no
         return;
     agreement->answered |= node_bit(from);
     agreement->relied_votes |= node_bit(from);
-    if (!is_majority(agreement, agreement->answered))
+    if (!cluster_map_is_quorum(&agreement->map, agreement->answered))
         return;
     struct cluster_map map;
     cluster_map_init(&map);

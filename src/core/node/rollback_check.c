@@ -58,10 +58,8 @@ static uint64_t forgot_epoch(const struct rollback_check *check, const struct ag
 static void look_for_end(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects)
 {
-    node_set voters = agreement->map.voters;
     node_set told = check->told | node_bit(agreement_self(agreement));
-    if (2 * node_set_count(voters & told) <= node_set_count(voters) ||
-        agreement->renamed_token != 0)
+    if (!cluster_map_is_quorum(&agreement->map, told) || agreement->renamed_token != 0)
         return;
     if (check->enough_us == 0)
         check->enough_us = effects->now_us;

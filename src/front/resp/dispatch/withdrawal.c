@@ -18,11 +18,6 @@ enum {
 
 // --- the decision
 
-static bool is_quorum(const struct cluster_map *map, node_set nodes)
-{
-    return 2 * node_set_count(nodes & map->voters) > node_set_count(map->voters);
-}
-
 static bool is_rejoining(const struct map_node *self)
 {
     return self->state == NODE_DOWN && self->down_reason != DOWN_BROKEN_LINK &&
@@ -40,12 +35,12 @@ static bool others_serve_sooner(const struct resp *resp, uint64_t stall_us)
     node_set unreachable =
         agreement_silent(host_agreement(resp->host), SILENCE_UNHEARD, resp->run_us) |
         health_unreachable(host_health(resp->host), self->id);
-    if (is_quorum(map, running & unreachable))
+    if (cluster_map_is_quorum(map, running & unreachable))
         return true;
     if (is_rejoining(self) && !resp->is_withdrawn &&
         stall_us < cluster_map_paced_us(map, REJOINING_US))
         return false;
-    return self->state != NODE_UP && is_quorum(map, running);
+    return self->state != NODE_UP && cluster_map_is_quorum(map, running);
 }
 
 static bool must_withdraw(struct resp *resp)
@@ -73,7 +68,7 @@ static bool must_withdraw(struct resp *resp)
     }
     // The node hears from the others again before it has their map and a lease.
     return resp->is_withdrawn && RULE(STAY_WITHDRAWN) &&
-           is_quorum(map, resp_possibly_running(resp)) &&
+           cluster_map_is_quorum(map, resp_possibly_running(resp)) &&
            resp->run_us - withdrawal->needed_us < cluster_map_paced_us(map, REJOINING_US);
 }
 
