@@ -21,6 +21,15 @@ import cluster
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD_SECONDS = 1800
+# systemd does not run in the test system. This substitute keeps the state of the backup timer in a file.
+SYSTEMCTL = """#!/bin/sh
+case "$*" in
+*is-enabled*backup.timer) test -e /run/timer-enabled && echo enabled ;;
+*is-active*backup.timer) test -e /run/timer-active ;;
+*start*backup.timer) touch /run/timer-active ;;
+*stop*backup.timer) rm -f /run/timer-active ;;
+esac
+"""
 
 
 def mirror() -> tuple[str, str]:
@@ -163,6 +172,18 @@ class Packages(unittest.TestCase):
                                "-not", "-path", "./tmp/*"], cwd=self.root,
                               check=True, capture_output=True, text=True).stdout
         self.assertEqual(left, "")
+
+    def test_the_backup_timer_runs_after_an_upgrade_if_it_is_enabled(self) -> None:
+        self.run_inside("mkdir", "-p", "/run/systemd/system")
+        self.run_inside("sh", "-c", 'echo "$1" >"$0" && chmod +x "$0"', "/usr/sbin/systemctl", SYSTEMCTL)
+        self.addCleanup(self.run_inside, "rm", "-r", "/run/systemd/system", "/usr/sbin/systemctl")
+        self.install()
+        self.assertFalse(os.path.exists(self.path("run/timer-active")))
+        self.run_inside("touch", "/run/timer-enabled", "/run/timer-active")
+        self.install()
+        self.assertTrue(os.path.exists(self.path("run/timer-active")))
+        self.run_inside("dpkg", "--purge", "brusiod", "brusio")
+        self.assertFalse(os.path.exists(self.path("run/timer-active")))
 
     def test_the_container_serves(self) -> None:
         """Runs the final stage of packaging/Containerfile and its entry point, without a container engine."""
