@@ -69,6 +69,13 @@ class Https(unittest.TestCase):
         self.assertEqual(self.run_brusio("get", "key", authorities=self.certificate).output, value)
         self.assertEqual(self.run_brusio("get", "key", authorities="").status, 5)
 
+    def test_the_command_line_suggests_https(self) -> None:
+        self.start()
+        endpoint = self.address().replace("https:", "http:")
+        for words in (["nodes"], ["put", "key", "value"]):
+            ran = self.run_brusio(*words, "--endpoint", endpoint, authorities="")
+            self.assertIn("if the node uses HTTPS", ran.errors)
+
     def test_the_command_line_waits_for_the_handshake_of_its_only_node(self) -> None:
         self.start()
         os.kill(self.nodes.pid(1), signal.SIGSTOP)

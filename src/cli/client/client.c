@@ -132,7 +132,8 @@ static enum err explain_end(const struct client *client, const struct transfer *
             "cannot connect to %s: %s (check that the node is running, or use --endpoint or --dir)",
             endpoint, transfer->reason);
     return errmsg_set(detail, transfer->timed_out ? ERR_TIMEOUT : ERR_NETWORK,
-                      "no reply from %s: %s", endpoint, transfer->reason);
+                      "no reply from %s: %s%s", endpoint, transfer->reason,
+                      transfer->timed_out ? "" : probe_https_advice(endpoint));
 }
 
 enum err client_send(struct client *client, const struct request *request, struct answer *answer,

@@ -2,6 +2,7 @@
 #include "cli/client/transfer.h"
 
 #include "base/check.h"
+#include "base/slice.h"
 #include "cli/util/interrupt.h"
 
 #include <curl/curl.h>
@@ -66,6 +67,13 @@ static size_t collect_results(struct probe *probe)
     return probe->asked;
 }
 
+const char *probe_https_advice(const char *endpoint)
+{
+    return slice_begins(slice_of_text(endpoint), slice_of_text("https:"))
+               ? ""
+               : "; if the node uses HTTPS, pass --endpoint https://HOST:PORT";
+}
+
 static enum err explain_failure(const struct probe *probe, struct errmsg *detail)
 {
     size_t count = probe->target->endpoint_count;
@@ -76,6 +84,9 @@ static enum err explain_failure(const struct probe *probe, struct errmsg *detail
     if (count > 1)
         return errmsg_set(detail, ERR_NETWORK, "none of %zu endpoints responds (last tried %s: %s)",
                           count, last, reason);
+    if (probe->reason == CURLE_GOT_NOTHING || probe->reason == CURLE_RECV_ERROR)
+        return errmsg_set(detail, ERR_NETWORK, "no reply from %s: %s%s", last, reason,
+                          probe_https_advice(last));
     return errmsg_set(
         detail, ERR_NETWORK,
         "no reply from %s: %s (check that the node is running, or use --endpoint or --dir)", last,

@@ -16,4 +16,8 @@ WARN_UNUSED enum err probe_endpoints(void *multi, const struct target *target, s
                                      uint64_t patience_ms, long timeout_ms, size_t *found,
                                      struct errmsg *detail);
 
+// Returns advice to append to an error about a connection that `endpoint` has closed without a
+// reply, or "". An HTTPS port closes a connection that does not begin with a TLS handshake.
+const char *probe_https_advice(const char *endpoint);
+
 #endif
