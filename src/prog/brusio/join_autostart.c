@@ -36,6 +36,7 @@ static void append_command(struct buf *out, const char *setting, const char *pro
 }
 
 // The unit runs the same commands as the user, so that those keep working while it is active.
+// systemd watches the one process that `join` leaves. There is none if the peer already runs.
 static enum err write_unit(const char *path, const char *directory, struct errmsg *detail)
 {
     char program[FILE_PATH_BYTES_MAX] = "";
@@ -45,7 +46,8 @@ static enum err write_unit(const char *path, const char *directory, struct errms
     buf_init(&text, UNIT_BYTES_MAX);
     buf_append_format(&text, "# Written by `brusio join --autostart on`.\n"
                              "[Unit]\nDescription=Brusio guest peer\n\n"
-                             "[Service]\nType=oneshot\nRemainAfterExit=yes\n");
+                             "[Service]\nType=forking\nRemainAfterExit=yes\n"
+                             "Restart=on-abnormal\nRestartSec=1\nTimeoutStartSec=infinity\n");
     append_command(&text, "ExecStart", program, "join", directory);
     append_command(&text, "ExecStop", program, "cluster stop", directory);
     buf_append_format(&text, "\n[Install]\nWantedBy=default.target\n");
