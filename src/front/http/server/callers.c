@@ -19,6 +19,7 @@ enum {
     // Whoever has made no progress for so long gives way when there is no room.
     SLOW_MS = 2000,
     HUNG_UP_MS = 200,
+    BUSY_MS = 1000, // between two runs, of which one is due every HUNG_UP_MS
     // As exactly as the system knows when bytes came.
     ARRIVAL_MS = 20,
 };
@@ -284,9 +285,26 @@ static void cut_hung_up(struct callers *callers, uint64_t now)
     }
 }
 
+// Restarts the timeouts of callers whose input has waited for this node. A TLS handshake takes
+// several turns, so a few long ones would otherwise disconnect a client that replies at once.
+static void renew_unread(struct callers *callers, enum caller_state state)
+{
+    struct list *at = callers->lines[state].next;
+    for (unsigned left = callers->counts[state]; left > 0; left--) {
+        struct caller *caller = LIST_ITEM(at, struct caller, in_line);
+        at = at->next;
+        if (has_unread_bytes(caller))
+            stand_last(caller);
+    }
+}
+
 void callers_expire(struct callers *callers)
 {
     uint64_t now = look_at_clock(callers);
+    if (now >= callers->looked_us + BUSY_MS * 1000) {
+        renew_unread(callers, CALLER_NEW);
+        renew_unread(callers, CALLER_RECEIVING);
+    }
     cut_hung_up(callers, now);
     for (int i = 0; i < CALLER_STATE_COUNT; i++) {
         struct caller *first = first_in(callers, (enum caller_state)i);

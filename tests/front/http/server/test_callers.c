@@ -163,6 +163,24 @@ TEST_WITH(test_callers__let_the_slow_give_way, setup, teardown)
     callers_relieve(&f->callers);
 }
 
+TEST_WITH(test_callers__a_busy_node_does_not_time_out_a_client_that_waits_for_it, setup, teardown)
+{
+    struct fixture *f = *state;
+    come(f);
+    come_to(f, CALLER_RECEIVING);
+    struct caller *silent = come(f);
+    for (unsigned i = 0; i < 2; i++)
+        assert_int_equal(send(f->ends[i], "x", 1, 0), 1);
+    for (unsigned turn = 0; turn < 4; turn++)
+        pass(f, 4 * SECOND_US);
+    assert_false(caller_is_refused(f->made[0]) || caller_is_refused(f->made[1]));
+    assert_true(caller_is_refused(silent));
+    // Once the node keeps up, single bytes are not enough.
+    for (unsigned turn = 0; turn < 50; turn++)
+        pass(f, SECOND_US / 5);
+    assert_true(caller_is_refused(f->made[0]) && caller_is_refused(f->made[1]));
+}
+
 // Replaces the caller's connection, because only TCP reports how much the client has received.
 static void connect_over_tcp(const struct caller *caller, int end)
 {
