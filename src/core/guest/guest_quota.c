@@ -1,9 +1,12 @@
 #include "core/guest/guest_quota.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/gossip/stability.h"
 #include "core/guest/guest_dots.h"
 #include "core/space/space_change.h"
+
+#include <stdlib.h>
 
 enum {
     OPERATIONS = 50000,
@@ -177,11 +180,36 @@ bool guest_quota_allows_claim(const struct guest_quota *quota, const struct know
     return fits || !RULE(GUEST_QUOTA);
 }
 
+void guest_quotas_release(struct guest_quotas *quotas)
+{
+    for (struct table_node *node = table_first(&quotas->copies), *next; node != NULL; node = next) {
+        next = table_next(&quotas->copies, node);
+        free(node);
+    }
+    table_release(&quotas->copies);
+}
+
+static bool has_same_owner(const struct table_node *node, const void *context)
+{
+    const struct guest_copies *copies = (const struct guest_copies *)node;
+    const struct guest_copies *wanted = context;
+    return copies->space == wanted->space &&
+           memcmp(&copies->author, &wanted->author, sizeof wanted->author) == 0;
+}
+
 struct guest_copies *guest_quota_copies(struct guest_quotas *quotas, const struct space *space,
                                         const struct signing_key *author)
 {
     uint64_t hash = hash64(slice_of(author, sizeof *author), quotas->hash_seed + space->id);
-    return &quotas->copies[hash % GUEST_USAGES_MAX];
+    const struct guest_copies wanted = {.space = space->id, .author = *author};
+    struct guest_copies *copies =
+        (struct guest_copies *)table_find(&quotas->copies, hash, has_same_owner, &wanted);
+    if (copies == NULL) {
+        copies = memory_new(sizeof *copies);
+        *copies = wanted;
+        table_add(&quotas->copies, &copies->link, hash);
+    }
+    return copies;
 }
 
 bool guest_quota_charge_copy(struct guest_quotas *quotas, struct space *space,

@@ -6,6 +6,7 @@
 #ifndef BRUSIO_CORE_GUEST_GUEST_QUOTA_H
 #define BRUSIO_CORE_GUEST_GUEST_QUOTA_H
 
+#include "base/table.h"
 #include "core/space/space.h"
 
 // The highest sequence number that a guest may give an operation. It bounds the encoded size of a
@@ -37,6 +38,9 @@ struct guest_usage {
 
 // What this process has signed again for one person in one channel (guest_copy.h).
 struct guest_copies {
+    struct table_node link; // must be first
+    uint64_t space;
+    struct signing_key author;
     uint64_t bytes;
     uint32_t operations;
     uint32_t origins;
@@ -45,9 +49,11 @@ struct guest_copies {
 struct guest_quotas {
     struct guest_limits limits;
     uint64_t hash_seed;
-    struct guest_usage usages[GUEST_USAGES_MAX];  // a direct-mapped cache
-    struct guest_copies copies[GUEST_USAGES_MAX]; // persons with the same hash share an entry
+    struct guest_usage usages[GUEST_USAGES_MAX]; // a direct-mapped cache
+    struct table copies;                         // owns its struct guest_copies
 };
+
+void guest_quotas_release(struct guest_quotas *quotas);
 
 // The quota usage of one person during one upload. It is valid only while the current event is
 // processed.

@@ -129,3 +129,18 @@ TEST(test_guest_quota__a_full_key_accepts_only_what_replaces_a_header)
     assert_int_equal(upload(&scene, 3, 1, 0, 1), GUEST_ACCEPTED);
     guest_bench_free(scene.world);
 }
+
+TEST(test_guest_quota__no_two_persons_share_a_quota_for_copies)
+{
+    static struct guest_quotas quotas;
+    static struct space space;
+    for (uint32_t round = 0; round < 2; round++)
+        for (uint32_t i = 0; i < 4 * GUEST_USAGES_MAX; i++) {
+            struct signing_key author = {0};
+            uint32_t person = i / 2;
+            memcpy(&author, &person, sizeof person);
+            space.id = i % 2;
+            assert_int_equal(guest_quota_copies(&quotas, &space, &author)->operations++, round);
+        }
+    guest_quotas_release(&quotas);
+}
