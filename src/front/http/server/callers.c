@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 
+#include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -129,11 +130,18 @@ static bool has_unread_bytes(const struct caller *caller)
     return ioctl(caller->socket, FIONREAD, &unread) == 0 && unread > 0;
 }
 
-// Restarts the caller's timeout if it has received at least `bytes_min` more bytes of responses.
+static bool has_sent_all_written(const struct caller *caller)
+{
+    int unsent = 0;
+    return ioctl(caller->socket, SIOCOUTQNSD, &unsent) == 0 && unsent == 0;
+}
+
+// Restarts the caller's timeout if it has received at least `bytes_min` more bytes of responses, or
+// if it waits for this node. The library may write only one TLS record in each turn.
 static bool renew_sending(struct caller *caller, uint64_t bytes_min)
 {
     uint64_t taken = look_at_socket(caller).tcpi_bytes_acked;
-    if (taken < caller->progress + bytes_min)
+    if (taken < caller->progress + bytes_min && !has_sent_all_written(caller))
         return false;
     caller->progress = taken;
     caller->progress_is_known = true;

@@ -215,9 +215,29 @@ TEST_WITH(test_callers__keep_a_client_that_reads_a_long_response, setup, teardow
         callers_relieve(&f->callers);
         assert_int_equal(caller->state, CALLER_SENDING);
     }
-    pass(f, 2 * SECOND_US);
-    callers_relieve(&f->callers);
+    // The client stops reading. The bytes that still fit into its socket count as progress.
+    while (send(caller->socket, bytes, sizeof bytes, MSG_DONTWAIT) > 0)
+        continue;
+    for (int round = 0; round < 4; round++) {
+        pass(f, 2 * SECOND_US);
+        callers_relieve(&f->callers);
+    }
     assert_int_equal(caller->state, CALLER_CUT);
+}
+
+TEST_WITH(test_callers__keep_a_client_to_which_the_node_sends_slowly, setup, teardown)
+{
+    struct fixture *f = *state;
+    struct caller *caller = come_to(f, CALLER_SENDING);
+    char bytes[4096] = {0};
+    connect_over_tcp(caller, f->ends[0]);
+    for (uint64_t seconds = 2; seconds < 8; seconds++) {
+        assert_int_equal(send(caller->socket, bytes, sizeof bytes, 0), sizeof bytes);
+        assert_int_equal(recv(f->ends[0], bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+        pass(f, seconds * SECOND_US);
+        callers_relieve(&f->callers);
+        assert_int_equal(caller->state, CALLER_SENDING);
+    }
 }
 
 TEST_WITH(test_callers__keep_a_client_whose_body_the_node_has_not_read, setup, teardown)
