@@ -96,6 +96,7 @@
       "admit-before-shrink") /* no shrink relies on a process that the same map admits */          \
     X(END_RELOCATION, "end-relocation") /* a deleted collection's relocation record is removed */  \
     X(RECOUNT_INFERRED, "recount-inferred") /* a check corrects a wrongly inferred digest */       \
+    X(INTACT_WITNESS, "intact-witness")     /* a halt recommends no known older copy */            \
     X(EVICT_BY_POLICY, "evict-by-policy")   /* volatile-lru spares the keys without a TTL */       \
     X(RECLAIM_FIRST, "reclaim-first")       /* deleted pages are freed before a key is evicted */  \
     X(ESTIMATE_SIZES, "estimate-sizes")     /* a missing size report frees no space */             \

@@ -75,8 +75,8 @@ bool rollback_halt_permits(struct rollback_halt *halt, struct effects *effects, 
 void rollback_halt_on_map(struct rollback_halt *halt, struct effects *effects)
 {
     if (rollback_halt_is_active(halt) && halt->agreement->map.generation > halt->generation) {
-        *halt =
-            (struct rollback_halt){.agreement = halt->agreement, .watermarks = halt->watermarks};
+        *halt = (struct rollback_halt){
+            .agreement = halt->agreement, .watermarks = halt->watermarks, .check = halt->check};
         effects_wake(effects, effects->now_us);
     }
     if (takes_part(halt))
@@ -110,6 +110,8 @@ static void on_halt(struct rollback_halt *halt, struct effects *effects, uint64_
     halt->heard.running |= node_bit(from->id);
     halt->heard.incarnations[from->id] = message->from_incarnation;
     halt->epochs[from->id] = message->epoch;
+    halt->abstaining &= ~node_bit(from->id);
+    halt->abstaining |= node_bit(from->id) & ~report->witnesses;
 }
 
 static enum err resolve(struct rollback_halt *halt, struct effects *effects)
@@ -152,9 +154,21 @@ enum err rollback_halt_choose(struct rollback_halt *halt, struct effects *effect
     return ERR_OK;
 }
 
+// A copy can be new enough to prove another node's rollback, and still lack later writes. Its epoch
+// does not show that, because the node may have adopted newer maps since it started.
+static node_set reported_witnesses(const struct rollback_halt *halt)
+{
+    node_set others = halt->witnesses & ~node_bit(agreement_self(halt->agreement));
+    bool is_outdated = halt->check->is_old_copy && !halt->check->ended && RULE(INTACT_WITNESS);
+    return is_outdated && others != 0 ? others : halt->witnesses;
+}
+
 node_id rollback_halt_best_witness(const struct rollback_halt *halt)
 {
     node_set intact = halt->witnesses & ~halt->heard.rolled_back;
+    node_set preferred = intact & reported_witnesses(halt) & ~halt->abstaining;
+    if (preferred != 0)
+        intact = preferred;
     node_id best = node_set_first(halt->witnesses);
     uint64_t best_epoch = 0;
     for (node_id id = node_set_first(intact); id != NODE_NONE; id = node_set_after(intact, id)) {
@@ -178,7 +192,7 @@ void rollback_halt_tick(struct rollback_halt *halt, struct effects *effects)
                                           .generation = map->generation,
                                           .next_keyspace_id = map->next_keyspace_id,
                                           .rolled_back = halt->heard.rolled_back,
-                                          .witnesses = halt->witnesses}};
+                                          .witnesses = reported_witnesses(halt)}};
         agreement_send_all(halt->agreement, effects, cluster_map_members(map), &report);
         halt->sent_us = effects->now_us;
     }

@@ -14,12 +14,15 @@
 
 #include "core/map/agreement.h"
 #include "core/map/rollback.h"
+#include "core/node/rollback_check.h"
 #include "core/node/watermark.h"
 
 struct rollback_halt {
     struct agreement *agreement;         // borrowed
     const struct watermarks *watermarks; // borrowed
+    const struct rollback_check *check;  // borrowed
     node_set witnesses;                  // the nodes that have proof; 0 unless halted
+    node_set abstaining; // the other nodes whose last HALT did not name them as witnesses
     uint64_t generation;
     struct rollback_choice heard;
     uint64_t epochs[NODES_MAX + 1]; // of the other halted nodes' maps
@@ -49,7 +52,8 @@ void rollback_halt_on_message(struct rollback_halt *halt, struct effects *effect
 WARN_UNUSED enum err rollback_halt_choose(struct rollback_halt *halt, struct effects *effects,
                                           node_id kept);
 
-// Returns the witness with the newest map, or NODE_NONE if this node is not halted.
+// Returns the witness with the newest map, or NODE_NONE if this node is not halted. A witness that
+// has itself started from an older copy comes last.
 node_id rollback_halt_best_witness(const struct rollback_halt *halt);
 
 // Call this while the node is halted.
