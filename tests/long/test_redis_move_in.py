@@ -112,7 +112,8 @@ class MoveIn(cluster.ClusterTest):
         self.assertEqual(added, list(range(1, len(added) + 1)))
         self.assertEqual(ran, added)
         self.assertEqual(source.zcard("bull:orders:completed"), len(added))
-        self.assertEqual(source.dbsize() - len(source.keys("bull:*")), KEYS)
+        others = {key for key in source.keys() if not key.startswith(b"bull:")}
+        self.assertEqual(others, {b"filler:%d" % number for number in range(KEYS)})
 
 
 if __name__ == "__main__":
