@@ -2,7 +2,6 @@
 #include "cli/client/transfer.h"
 
 #include "base/check.h"
-#include "base/slice.h"
 #include "cli/util/interrupt.h"
 
 #include <curl/curl.h>
@@ -69,7 +68,7 @@ static size_t collect_results(struct probe *probe)
 
 const char *probe_https_advice(const char *endpoint)
 {
-    return slice_begins(slice_of_text(endpoint), slice_of_text("https:"))
+    return transfer_has_tls(endpoint)
                ? ""
                : "; if the node uses HTTPS, pass --endpoint https://HOST:PORT";
 }
