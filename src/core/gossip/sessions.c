@@ -171,8 +171,9 @@ void sessions_tick(struct gossip *gossip, struct effects *effects, struct replic
         replica->next_session_us = pace_jittered_us(gossip, PAUSE_MS);
         return;
     }
-    bool audit = gossip->now_us >= replica->next_audit_us;
-    bool skips = !audit && idle_skips_session(gossip, effects, replica);
+    bool is_audit_due = gossip->now_us >= replica->next_audit_us;
+    bool audit = is_audit_due && !replica->has_audit_failed;
+    bool skips = !is_audit_due && idle_skips_session(gossip, effects, replica);
     if (!skips && sessions_open(gossip, effects, replica, 0, audit) == ERR_OK && audit)
         replica->next_audit_us = pace_jittered_us(gossip, replica->setting.audit_ms / AUDIT_TRIES);
     replica->next_session_us = pace_jittered_us(gossip, replica->setting.anti_entropy_ms);
@@ -239,6 +240,10 @@ static void conclude(struct gossip *gossip, struct effects *effects, struct sess
         if (session->audit.clean)
             replica->clean_audit_us = session->began_us;
     }
+    if (applied || session->verdict == SESSION_EQUAL)
+        replica->has_audit_failed = false;
+    else if (session->opener && session->wants_audit && session->known_seen)
+        replica->has_audit_failed = true;
     note_other(gossip, replica, session);
     record_member_sync(replica, session);
     // The data changed during the session (SESSION_AGAIN), so schedule the next session early.

@@ -249,6 +249,29 @@ TEST(test_sessions__of_all_are_tried_again_until_one_succeeds)
     gossip_bench_free(bench);
 }
 
+TEST(test_sessions__merge_version_vectors_while_all_audits_are_refused)
+{
+    struct gossip_bench *bench = gossip_bench_new_down(2);
+    bench->setting.rumor_ms = bench->setting.anti_entropy_ms = NEVER_MS;
+    gossip_bench_start(bench, B);
+    bench->setting.audit_ms = bench->setting.anti_entropy_ms = 1000;
+    gossip_bench_start(bench, A);
+    gossip_bench_meet_all(bench);
+    struct space *busy = gossip_bench_space(bench, B);
+    busy->watched = &busy->horizon; // as during an audit with a third peer
+    gossip_bench_run(bench, 10 * SECOND);
+    gossip_bench_put(bench, B, "k", "replaced");
+    gossip_bench_put(bench, B, "k", "v");
+    gossip_bench_run(bench, 10 * SECOND);
+    assert_true(gossip_bench_all_equal(bench));
+    const struct replica *replica = gossip_bench_replica(bench, A);
+    assert_int_equal(replica->clean_audit_us, 0);
+    busy->watched = NULL;
+    gossip_bench_run(bench, 10 * SECOND);
+    assert_true(replica->clean_audit_us > 0);
+    gossip_bench_free(bench);
+}
+
 // --- any bytes
 
 TEST(test_sessions__survive_whatever_comes)
