@@ -6,6 +6,7 @@ of it that is left after that fails the test. What the nodes logged is printed w
 
 import atexit
 import functools
+import glob
 import http.client
 import json
 import os
@@ -96,6 +97,13 @@ def end_by_force(pids):
             os.kill(pid, signal.SIGKILL)
         except ProcessLookupError:
             pass
+
+
+def evict_stores(directory):
+    """Removes the stores below `directory` from the page cache."""
+    for path in glob.glob(os.path.join(directory, "**", "data.mdb"), recursive=True):
+        with open(path, "rb") as stream:
+            os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def encoded(key):

@@ -1,8 +1,6 @@
 """Reads that take long or wait for the disk do not hold up other clients."""
 
 import concurrent.futures
-import glob
-import os
 import re
 
 import cluster
@@ -55,9 +53,7 @@ class LongReadsTest(test_redis.RedisTest):
         cluster.wait_for("the flush to LMDB", lambda: re.search(
             rb"^brusio_store_backlog_bytes 0$", self.cluster.client(node).ask("GET", "/metrics").body, re.M))
         self.cluster.kill(node)
-        for path in glob.glob(os.path.join(self.cluster.directory, "**", "data.mdb"), recursive=True):
-            with open(path, "rb") as stream:
-                os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        cluster.evict_stores(self.cluster.directory)
         self.cluster.restart(node)
         self.cluster.settle()
         faults = self.major_faults(node)
