@@ -1,7 +1,7 @@
 """Three nodes with 256 MiB each survive a mix of bursts. tests/release tries all bursts, fresh seeds and 1 GiB."""
 
-import glob
-import os
+import itertools
+import random
 import re
 import unittest
 import unittest.mock
@@ -12,11 +12,28 @@ import ports
 
 STRING_MIB = 90
 FETCH_THREADS = 32
+QUEUED = 128
 
 
 class Bursts(bursts.BurstTest):
     def test_small_nodes(self):
         self.run_seed(3, 256, together=7, groups=1)
+
+    def test_a_burst_through_one_node_does_not_hold_up_the_clients_of_another(self):
+        self.mib = 1024
+        self.start(random.Random(0))
+        queued = bursts.pack("EVAL", "redis.call('INCR', 'count') return redis.call('GET', 'value')", 0)
+        other = bursts.pack("EVAL", "redis.call('SET', 'copy', ARGV[1]) return redis.call('INCRBY', 'count', 0)", 0,
+                            bursts.VALUE)
+        threads = bursts.Threads()
+        with self.nodes.connect(3) as link:
+            def count(request):
+                return int(bursts.exchange(link, request)[0].split()[0][1:])
+            threads.start(self.at_once, 2, self.mib // QUEUED, queued, rb"^\$4194304")
+            cluster.wait_for("the queue has formed", lambda: count(bursts.pack("INCRBY", "count", 0)) >= QUEUED // 8)
+            counts = [count(bursts.pack("INCRBY", "count", 0)), *(count(other) for _ in range(5))]
+        threads.join()
+        self.assertLess(max(after - before for before, after in itertools.pairwise(counts)), QUEUED // 3, counts)
 
 
 def store_metric(nodes, name):
@@ -37,9 +54,7 @@ class UncachedValues(unittest.TestCase):
                 bursts.exchange(link, bursts.pack("SET", key, bursts.VALUE * 4))
         cluster.wait_for("the flush to LMDB", lambda: store_metric(nodes, "backlog_bytes") == 0)
         nodes.kill(1)
-        for path in glob.glob(nodes.path("**/data.mdb"), recursive=True):
-            with open(path, "rb") as stream:
-                os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        cluster.evict_stores(nodes.path(""))
         nodes.spawn(1)
         cluster.wait_for("the node serves again", lambda: nodes.serves(1))
         links = [self.enterContext(nodes.connect(1)) for _ in range(FETCH_THREADS)]

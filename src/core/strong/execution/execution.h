@@ -25,6 +25,7 @@ struct read_pool {
 struct memory_claims {
     size_t bytes;
     bool is_priority_taken;
+    uint64_t last_gateway;         // the gateway's store ID in the request that left the queue last
     const struct effects *effects; // borrowed for the step in which a request runs
 };
 

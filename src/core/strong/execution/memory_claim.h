@@ -21,8 +21,9 @@ void memory_claim_begin(struct shard_view *view, struct txn *txn, const struct r
                         bool has_priority);
 void memory_claim_end(struct shard_view *view);
 
-// Returns the request in the queue that can run with priority now, or NULL.
-struct queued_request *memory_claim_next(const struct execution *execution);
+// Chooses the request in the queue that runs with priority now, or returns NULL. The gateways take
+// turns, and the requests of one gateway keep their order.
+struct queued_request *memory_claim_next(struct execution *execution);
 
 // Returns whether a large value may be returned at once, without a transaction.
 bool memory_claim_allows_fast_read(const struct execution *execution,
