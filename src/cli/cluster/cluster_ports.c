@@ -42,10 +42,12 @@ enum err cluster_ports_lay_out(struct cluster_file *file, unsigned http_port, un
 // Linux lets sockets with SO_REUSEADDR share a port as long as none of them listens. The returned
 // socket always has that option, so a node can bind its port while the socket stays open. An
 // `exclusive` call binds before it sets the option, and therefore fails if any other socket uses
-// the port, including another reservation.
+// the port, including another reservation. It also connects the socket to itself, so that closing
+// it leaves the port in TIME_WAIT. For a minute, no other command then picks the port, even while
+// its node is stopped.
 static int bind_loopback(unsigned port, bool exclusive)
 {
-    int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (descriptor < 0)
         return -1;
     int on = 1;
@@ -54,8 +56,11 @@ static int bind_loopback(unsigned port, bool exclusive)
     if (!exclusive)
         setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (bind(descriptor, (const struct sockaddr *)&address, sizeof address) == 0 &&
-        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0)
+        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0) {
+        if (exclusive)
+            (void)connect(descriptor, (const struct sockaddr *)&address, sizeof address);
         return descriptor;
+    }
     int reason = errno;
     close(descriptor);
     errno = reason;
@@ -113,9 +118,9 @@ static bool reserve(struct cluster_file *file, size_t at, unsigned http_port, un
     return true;
 }
 
-// Nothing holds the ports of a stopped node of another cluster. The search therefore starts at a
-// port that advances with the machine's monotonic clock, so that a port is not picked again until
-// the whole range has had its turn.
+// After their first minute, nothing holds the ports of a stopped node of another cluster. The
+// search therefore starts at a port that advances with the machine's monotonic clock, so that a
+// port is not picked again until the whole range has had its turn.
 static enum err pick_one(struct cluster_file *file, size_t at, struct port_reservation *reservation,
                          struct errmsg *detail)
 {

@@ -96,3 +96,12 @@ TEST(test_cluster_ports__concurrent_starts_leave_room_for_added_nodes)
     assert_not_in_range(files[1].nodes[0].http_port, first, first + 7);
     cluster_ports_release(&reservation);
 }
+
+TEST(test_cluster_ports__stay_reserved_while_a_new_node_restarts)
+{
+    struct cluster_file file = {.node_count = 1};
+    struct port_reservation reservation = {0};
+    assert_int_equal(cluster_ports_pick(&file, &reservation, NULL), ERR_OK);
+    cluster_ports_release(&reservation);
+    expect_reserved(&file.nodes[0]);
+}
