@@ -6,6 +6,7 @@ import contextlib
 import http.server
 import os
 import re
+import shutil
 import signal
 import socket
 import ssl
@@ -22,6 +23,7 @@ import ports
 import tls_client
 
 NAMES = "subjectAltName=DNS:localhost,IP:127.0.0.1"
+SYSTEM_AUTHORITIES = "/etc/ssl/certs"
 
 
 class Https(unittest.TestCase):
@@ -69,6 +71,22 @@ class Https(unittest.TestCase):
         self.assertEqual(self.run_brusio("get", "key", authorities=self.certificate).output, value)
         self.assertEqual(self.run_brusio("get", "key", authorities="").status, 5)
 
+    def test_a_ca_file_replaces_the_authorities_of_the_system(self) -> None:
+        if cluster.run_program("unshare", "--mount", "test", "-d", SYSTEM_AUTHORITIES).status != 0:
+            self.skipTest(f"the test needs a mount namespace and {SYSTEM_AUTHORITIES}")
+        unrelated = shutil.copy(self.certificate, self.nodes.path("unrelated.pem"))
+        self.make("ec", "-pkeyopt", "ec_paramgen_curve:P-256", name="public")
+        self.start()
+        system = self.nodes.path("system")
+        os.mkdir(system)
+        shutil.copy(self.certificate, os.path.join(system, "ca-certificates.crt"))
+        for authorities, status in (("", 0), (unrelated, 5)):
+            ran = cluster.run_program(
+                "unshare", "--mount", "sh", "-c", f'mount --bind "$0" {SYSTEM_AUTHORITIES} && exec "$@"', system,
+                cluster.BRUSIO, "nodes", "--endpoint", self.address(),
+                environment={"BRUSIO_TOKEN": self.nodes.token, "BRUSIO_CA_FILE": authorities})
+            self.assertEqual(ran.status, status, ran)
+
     def test_the_command_line_suggests_https(self) -> None:
         self.start()
         endpoint = self.address().replace("https:", "http:")
@@ -79,7 +97,7 @@ class Https(unittest.TestCase):
     def test_the_command_line_waits_for_the_handshake_of_its_only_node(self) -> None:
         self.start()
         os.kill(self.nodes.pid(1), signal.SIGSTOP)
-        resumption = threading.Timer(4, os.kill, (self.nodes.pid(1), signal.SIGCONT))
+        resumption = threading.Timer(11, os.kill, (self.nodes.pid(1), signal.SIGCONT))
         resumption.start()
         self.addCleanup(resumption.join)
         ran = self.run_brusio("nodes", authorities=self.certificate)

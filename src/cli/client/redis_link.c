@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/integer.h"
+#include "cli/client/transfer.h"
 #include "cli/util/interrupt.h"
 #include "redis_format/resp.h"
 
@@ -64,8 +65,7 @@ static enum err connect_to_server(struct redis_link *link)
     curl_easy_setopt(link->curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_TIMEOUT_S);
     curl_easy_setopt(link->curl, CURLOPT_SSLCERT, url->certificate_file);
     curl_easy_setopt(link->curl, CURLOPT_SSLKEY, url->key_file);
-    if (authorities != NULL)
-        curl_easy_setopt(link->curl, CURLOPT_CAINFO, authorities);
+    transfer_trust_only(link->curl, authorities);
     CURLcode code = curl_easy_perform(link->curl);
     return code == CURLE_OK ? ERR_OK : redis_link_fail(link, ERR_NETWORK, curl_easy_strerror(code));
 }

@@ -12,9 +12,9 @@
 #include <strings.h>
 
 enum {
-    // These include the TLS handshake, which a busy node delays.
+    // This includes the TLS handshake, which a busy node delays. It therefore applies only if there
+    // is another endpoint to try.
     CONNECT_TIMEOUT_MS = 3000,
-    SOLE_ENDPOINT_CONNECT_TIMEOUT_MS = 10000,
     HEADER_BYTES_MAX = SECRET_BYTES_MAX + EVENT_ID_BYTES_MAX,
     REUSE_IDLE_S_MAX = 1,
     SILENCE_MS = 500,
@@ -151,20 +151,27 @@ void transfer_allow_only_http(void *curl)
 #endif
 }
 
+void transfer_trust_only(void *curl, const char *ca_file)
+{
+    if (ca_file == NULL || ca_file[0] == '\0')
+        return;
+    curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
+    // libcurl would also trust the system's directory, and parse all of it for each connection.
+    curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+}
+
 void transfer_set_transport(void *curl)
 {
-    const char *authorities = getenv("BRUSIO_CA_FILE");
     transfer_allow_only_http(curl);
     curl_easy_setopt(curl, CURLOPT_PROXY, "");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    if (authorities != NULL && authorities[0] != '\0')
-        curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
+    transfer_trust_only(curl, getenv("BRUSIO_CA_FILE"));
 }
 
 static void set_options(CURL *curl, const struct request *request, size_t endpoint_count,
                         long timeout_ms)
 {
-    long connect_ms = endpoint_count > 1 ? CONNECT_TIMEOUT_MS : SOLE_ENDPOINT_CONNECT_TIMEOUT_MS;
+    long connect_ms = endpoint_count > 1 ? CONNECT_TIMEOUT_MS : timeout_ms;
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
     transfer_set_transport(curl);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS,

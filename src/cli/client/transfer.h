@@ -33,6 +33,10 @@ bool transfer_has_tls(const char *url);
 // Restricts a libcurl easy handle to HTTP and HTTPS, also after a redirect.
 void transfer_allow_only_http(void *curl);
 
+// Makes a libcurl easy handle trust the authorities in `ca_file` instead of those of the system.
+// Does nothing if `ca_file` is NULL or empty.
+void transfer_trust_only(void *curl, const char *ca_file);
+
 // Sets the options that every request to a node needs: no proxy, and TLS certificates verified
 // against BRUSIO_CA_FILE or else the system's store. `curl` is a libcurl easy handle.
 void transfer_set_transport(void *curl);
