@@ -46,3 +46,24 @@ bool chunk_next_item(struct cursor *in, struct chunk_item *out)
     out->value = cursor_counted(in);
     return !in->failed;
 }
+
+bool chunk_merge(struct buf *out, struct slice first, struct slice second)
+{
+    struct cursor earlier = cursor_of(first);
+    struct cursor later = cursor_of(second);
+    struct chunk_header header = chunk_read_header(&earlier);
+    struct chunk_header next = chunk_read_header(&later);
+    struct cursor items = earlier;
+    struct chunk_item item;
+    uint64_t end = header.position;
+    while (chunk_next_item(&items, &item))
+        end++;
+    if (items.failed || later.failed || header.is_last || next.series != header.series ||
+        next.position != end)
+        return false;
+    header.is_last = next.is_last;
+    chunk_append_header(out, &header);
+    buf_append_slice(out, cursor_bytes(&earlier, cursor_left(&earlier)));
+    buf_append_slice(out, cursor_bytes(&later, cursor_left(&later)));
+    return true;
+}

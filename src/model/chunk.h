@@ -52,4 +52,8 @@ struct chunk_header chunk_read_header(struct cursor *in);
 // slices in `out` point into the input.
 bool chunk_next_item(struct cursor *in, struct chunk_item *out);
 
+// Appends one chunk with the items of both. Returns false, and appends nothing, unless `second`
+// directly follows `first` in the same series.
+bool chunk_merge(struct buf *out, struct slice first, struct slice second);
+
 #endif

@@ -1,6 +1,7 @@
 """Collections and long keys in `brusio backup`, `restore` and `digest`."""
 
 import os
+import re
 import shutil
 import tempfile
 import typing
@@ -103,6 +104,22 @@ class CollectionBackupTest(test_redis.RedisTest):
                 self.assertEqual(self.digest(self.cluster), digest)
         self.assertTrue(self.client.get("moved") == (bytes(511_999) + dense).ljust(9_000_000, b"\0"))
         self.assertEqual(self.client.bitpos(LONG_KEY, 1), 2 ** 26 - 1)
+
+    def request_count(self) -> int:
+        pages = [self.cluster.client(node).ask("GET", "/metrics").body for node in self.cluster.ids]
+        return sum(map(int, re.findall(rb"(?m)^brusio_requests_total.* (\d+)$", b"".join(pages))))
+
+    def test_sparse_bitmaps_are_restored_with_few_requests(self) -> None:
+        for key, last in ("first", 2 ** 32 - 1), ("second", 2 ** 27):
+            for offset in 7, last // 2, last:
+                self.client.setbit(key, offset, 1)
+        digest = self.digest(self.cluster)
+        self.cluster.succeed("backup", self.path, "--keyspace", "default")
+        self.client.flushdb()
+        before = self.request_count()
+        self.assertIn("restored 2 keys", self.cluster.succeed("restore", self.path, "--keyspace", "default").output)
+        self.assertIn(self.request_count() - before, range(1, 100))
+        self.assertEqual(self.digest(self.cluster), digest)
 
     def test_replace_deletes_collections_and_long_keys_that_the_backup_lacks(self) -> None:
         fill(self.client, 20)

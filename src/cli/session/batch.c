@@ -30,7 +30,33 @@ static bool submit(struct batch *batch)
     return !has_entries || worker_pool_submit(batch->pool, &job);
 }
 
-bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
+// Adds the items of a long string's chunk to the pending chunk before it, if both are small. A
+// sparse bitmap has up to a thousand such chunks, and each would need a round trip of its own.
+static bool merge_chunk(struct batch *batch, const struct snapshot_entry *entry)
+{
+    if (entry->type != VALUE_LONG_STRING || batch->count == 0 ||
+        batch->entries.length + entry->value.length >= FULL_BYTES)
+        return false;
+    struct cursor in = cursor_of(buf_slice(&batch->entries));
+    struct snapshot_entry last;
+    (void)cursor_bytes(&in, batch->last_offset);
+    CHECK(snapshot_entry_next(&in, &last));
+    if (last.type != entry->type || !slice_equal(last.key, entry->key))
+        return false;
+    struct buf chunk;
+    buf_init(&chunk, CHUNK_BYTES_MAX);
+    bool is_merged = chunk_merge(&chunk, last.value, entry->value);
+    if (is_merged) {
+        struct snapshot_entry merged = *entry;
+        merged.value = buf_slice(&chunk);
+        batch->entries.length = batch->last_offset;
+        snapshot_entry_append(&batch->entries, &merged);
+    }
+    buf_release(&chunk);
+    return is_merged;
+}
+
+static bool append(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
 {
     bool is_large = entry->value.length > ALONE_BYTES;
     bool continues = snapshot_entry_chunk(entry).position > 0;
@@ -39,8 +65,17 @@ bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry
     if (continues)
         worker_pool_wait(batch->pool);
     batch->number = number;
-    batch->count++;
+    batch->last_offset = batch->entries.length;
     snapshot_entry_append(&batch->entries, entry);
+    return true;
+}
+
+bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
+{
+    bool is_merged = number == batch->number && merge_chunk(batch, entry);
+    if (!is_merged && !append(batch, number, entry))
+        return false;
+    batch->count++;
     CHECK(!batch->entries.overflown);
     return (batch->count < ENTRIES_MAX && batch->entries.length < FULL_BYTES) || submit(batch);
 }

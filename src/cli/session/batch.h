@@ -14,8 +14,9 @@
 struct batch {
     struct worker_pool *pool; // not owned
     struct buf entries;
-    unsigned count;
-    uint64_t number; // the pending job's `number`; an entry with another number starts a new job
+    size_t last_offset; // where the last entry starts
+    unsigned count;     // includes the chunks that were merged into an entry
+    uint64_t number;    // the pending job's `number`; an entry with another number starts a new job
 };
 
 void batch_init(struct batch *batch, struct worker_pool *pool);
