@@ -51,6 +51,9 @@ class Liveness(seeds.SeedsTest):
     def test_writes_continue_during_lasting_faults(self):
         self.assert_pass("1..20")
 
+    def test_an_excluded_node_loses_its_lease_during_a_write(self):
+        self.assert_pass("481634723")
+
     def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
         self.run_all(seeds.FAST, 21, 24, "--with", "liveness=4")
 

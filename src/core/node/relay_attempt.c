@@ -243,11 +243,15 @@ enum err relay_write_error(const struct relay *relay, enum err error)
                                                                                   : error;
 }
 
+// A node that is excluded for broken links does not expect a lost lease to come back soon.
+static bool is_excluded(const struct router *router)
+{
+    return router->unreachable != 0 && !lease_is_held(&router->agreement->lease);
+}
+
 static bool is_cut_off(const struct router *router, const struct relay *relay)
 {
-    // A node that is excluded for broken links does not expect a lost lease to come back soon.
-    bool is_excluded = router->unreachable != 0 && !lease_is_held(&router->agreement->lease);
-    return (is_excluded || router_cut_off_us(router) > 0) &&
+    return (is_excluded(router) || router_cut_off_us(router) > 0) &&
            router->now_us >= relay->since_us + CUT_OFF_AFTER_US;
 }
 
@@ -311,13 +315,16 @@ bool relay_allow_only_lookups(struct relay *relay)
     return relay->request.identity.is_lookup;
 }
 
-// A node that has handed over gets no lease any more, but must still learn the outcomes of its
-// clients' writes. A lookup executes nothing, so it needs no lease (rule 55).
-static bool prepare_forward(const struct router *router, struct relay *relay)
+// A node that has handed over or is excluded gets no lease any more, but must still learn the
+// outcomes of its clients' writes. A lookup executes nothing, so it needs no lease (rule 55). An
+// excluded node may return, so it gives up its retries only for a write that the primary has.
+static bool prepare_forward(const struct router *router, struct relay *relay, node_id to)
 {
+    bool has_handed_over = router->is_stopping && router->agreement->abstains;
+    bool looks_up = has_handed_over ||
+                    (relay->undecided_at == to && is_excluded(router) && is_cut_off(router, relay));
     return lease_is_held(&router->agreement->lease) ||
-           (router->is_stopping && router->agreement->abstains && relay_may_be_applied(relay) &&
-            relay_allow_only_lookups(relay));
+           (looks_up && relay_may_be_applied(relay) && relay_allow_only_lookups(relay));
 }
 
 // Handles a request whose slots no longer form one shard (rule 72). Returns false if it has had no
@@ -392,7 +399,7 @@ void relay_try(struct router *router, struct effects *effects, struct relay *rel
         relay_finish_error(router, effects, relay, ERR_CUT_OFF);
     else if (other == NODE_NONE || other == self ||
              (node_set_has(router->unreachable, other) && !relay_may_be_applied(relay)) ||
-             !prepare_forward(router, relay))
+             !prepare_forward(router, relay, other))
         relay_wait_and_retry(router, effects, relay);
     else if (relay_is_large(relay) && !relay_may_be_applied(relay) &&
              !parcels_have_room(effects->parcels, relay_store(router, other),

@@ -90,6 +90,8 @@ void relay_on_reply(struct router *router, struct effects *effects, struct relay
                   relay->demand == DEMAND_RESULT);
     if (reply->error != ERR_UNDECIDED)
         relay->sent_epoch = 0; // this try ends with an answer
+    else if (relay->state == RELAY_SENT)
+        relay->undecided_at = relay->sent_to;
     bool is_refused_read = reply->error == ERR_RETRY && !request_is_write(&relay->request) &&
                            relay->request.kind != REQUEST_LIST;
     bool was_here = relay->state == RELAY_HERE;

@@ -44,6 +44,7 @@ struct relay {
     node_id sent_to;
     uint64_t sent_incarnation;   // of `sent_to`
     bool was_holder_up;          // the map listed `sent_to` as up when the request was sent
+    node_id undecided_at;        // the last primary that replied ERR_UNDECIDED
     unsigned crashes;            // of the primaries that had this write
     unsigned late_confirmations; // those after `wait_end_us`
     bool for_primary;            // a replica could not serve this read, so it goes to the primary
