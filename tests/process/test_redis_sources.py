@@ -142,6 +142,7 @@ class SourceTest(test_redis.RedisTest):
                      ssl_keyfile=key).mset(dict.fromkeys(KEYS, 1))
         url = f"rediss://127.0.0.1:{server.port}?ssl_ca_certs={certificate}"
         self.assert_refused(url, "ssl_certfile")
+        self.assert_refused(url.removesuffix(certificate), "CA cert")
         self.assertEqual(self.imported(f"{url}&ssl_certfile={certificate}&ssl_keyfile={key.replace(' ', '%20')}"), [])
 
     def test_an_append_only_file_is_refused_with_advice_that_works(self) -> None:

@@ -153,7 +153,7 @@ void transfer_allow_only_http(void *curl)
 
 void transfer_trust_only(void *curl, const char *ca_file)
 {
-    if (ca_file == NULL || ca_file[0] == '\0')
+    if (ca_file == NULL)
         return;
     curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
     // libcurl would also trust the system's directory, and parse all of it for each connection.
@@ -165,7 +165,9 @@ void transfer_set_transport(void *curl)
     transfer_allow_only_http(curl);
     curl_easy_setopt(curl, CURLOPT_PROXY, "");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    transfer_trust_only(curl, getenv("BRUSIO_CA_FILE"));
+    const char *ca_file = getenv("BRUSIO_CA_FILE");
+    if (ca_file != NULL && ca_file[0] != '\0')
+        transfer_trust_only(curl, ca_file);
 }
 
 static void set_options(CURL *curl, const struct request *request, size_t endpoint_count,

@@ -34,7 +34,7 @@ bool transfer_has_tls(const char *url);
 void transfer_allow_only_http(void *curl);
 
 // Makes a libcurl easy handle trust the authorities in `ca_file` instead of those of the system.
-// Does nothing if `ca_file` is NULL or empty.
+// Does nothing if `ca_file` is NULL.
 void transfer_trust_only(void *curl, const char *ca_file);
 
 // Sets the options that every request to a node needs: no proxy, and TLS certificates verified
