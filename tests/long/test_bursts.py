@@ -2,7 +2,6 @@
 
 import itertools
 import random
-import re
 import unittest
 import unittest.mock
 
@@ -37,8 +36,7 @@ class Bursts(bursts.BurstTest):
 
 
 def store_metric(nodes, name):
-    text = nodes.client(1).ask("GET", "/metrics").body.decode()
-    return float(re.search(rf"(?m)^brusio_store_{name}\S* (\S+)", text)[1])
+    return nodes.client(1).metrics()[f"brusio_store_{name}"]
 
 
 class UncachedValues(unittest.TestCase):

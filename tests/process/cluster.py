@@ -170,6 +170,12 @@ class Client:
             self.connection.close()
             raise
 
+    def metrics(self):
+        """Returns the value of each series by its name, which includes its labels."""
+        lines = self.ask("GET", "/metrics").body.decode().splitlines()
+        samples = (line.rsplit(" ", 1) for line in lines if line and not line.startswith("#"))
+        return {series: float(value) for series, value in samples}
+
     # The JSON endpoints, on keyspace `default`.
 
     def post(self, path, fields=None):

@@ -1,7 +1,6 @@
 """Collections and long keys in `brusio backup`, `restore` and `digest`."""
 
 import os
-import re
 import shutil
 import tempfile
 import typing
@@ -105,9 +104,9 @@ class CollectionBackupTest(test_redis.RedisTest):
         self.assertTrue(self.client.get("moved") == (bytes(511_999) + dense).ljust(9_000_000, b"\0"))
         self.assertEqual(self.client.bitpos(LONG_KEY, 1), 2 ** 26 - 1)
 
-    def request_count(self) -> int:
-        pages = [self.cluster.client(node).ask("GET", "/metrics").body for node in self.cluster.ids]
-        return sum(map(int, re.findall(rb"(?m)^brusio_requests_total.* (\d+)$", b"".join(pages))))
+    def request_count(self) -> float:
+        return sum(value for node in self.cluster.ids for series, value in self.cluster.client(node).metrics().items()
+                   if series.startswith("brusio_requests_total"))
 
     def test_sparse_bitmaps_are_restored_with_few_requests(self) -> None:
         for key, last in ("first", 2 ** 32 - 1), ("second", 2 ** 27):

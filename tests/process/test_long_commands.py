@@ -1,7 +1,6 @@
 """Long commands, backlogs and large replies on a cluster with the default lease: clients wait, and nothing fails."""
 
 import hashlib
-import re
 import selectors
 import socket
 
@@ -40,10 +39,6 @@ class LongCommandsTest(cluster.ClusterTest):
         connection.send_command(*command)
         return connection
 
-    def metric(self, node, name):
-        text = self.cluster.client(node).ask("GET", "/metrics").body.decode()
-        return float(re.search(rf"^{name} (\S+)", text, re.M)[1])
-
     def await_busy(self):
         """Returns when the primary no longer answers."""
         def is_busy():
@@ -63,7 +58,7 @@ class LongCommandsTest(cluster.ClusterTest):
     def test_scripts_longer_than_the_lease_only_make_other_clients_wait(self):
         self.use_default_lease()
         self.cluster.settle()
-        epoch = self.metric(self.gateway, "brusio_epoch")
+        epoch = self.cluster.client(self.gateway).metrics()["brusio_epoch"]
         subscriber = self.send(self.primary, "SUBSCRIBE", "news")
         subscriber.read_response()
         worker = self.send(self.other, "BRPOP", "jobs", 0)
@@ -81,8 +76,8 @@ class LongCommandsTest(cluster.ClusterTest):
         self.assertEqual(sorted(script.read_response() for script in scripts), [1, 2])
         self.connect(self.gateway).lpush("jobs", "job")
         self.assertEqual(worker.read_response(), [b"jobs", b"job"])
-        self.assertEqual(self.metric(self.gateway, "brusio_epoch"), epoch)
-        self.assertGreater(self.metric(self.primary, "brusio_busy_seconds_total"), 7)
+        self.assertEqual(self.cluster.client(self.gateway).metrics()["brusio_epoch"], epoch)
+        self.assertGreater(self.cluster.client(self.primary).metrics()["brusio_busy_seconds_total"], 7)
 
     def test_a_node_stays_ready_between_long_scripts(self):
         self.use_default_lease()
@@ -110,11 +105,11 @@ class LongCommandsTest(cluster.ClusterTest):
     def test_a_stopped_script_has_no_effect_and_is_reported(self):
         self.set_time_limit("300ms")
         client = self.connect(self.gateway)
-        before = self.metric(self.gateway, "brusio_redis_stopped_total")
+        before = self.cluster.client(self.gateway).metrics()["brusio_redis_stopped_total"]
         replies = client.pipeline(transaction=False).set("first", 1).eval(ENDLESS, 0).set("last", 1).execute(False)
         self.assertRegex(str(replies[1]), "time limit of 300 ms.*'brusio time-limit'")
         self.assertEqual(client.mget("first", "endless", "last"), [b"1", None, b"1"])
-        self.assertEqual(self.metric(self.gateway, "brusio_redis_stopped_total"), before + 1)
+        self.assertEqual(self.cluster.client(self.gateway).metrics()["brusio_redis_stopped_total"], before + 1)
         self.assertIn(f"eval {hashlib.sha1(ENDLESS.encode()).hexdigest()} from", self.cluster.log(self.gateway))
         self.assertIn(ENDLESS.encode(), b" ".join(entry["command"] for entry in client.slowlog_get()))
 

@@ -1,7 +1,6 @@
 """Changes to collections are sent and logged as deltas, and --memory bounds their cache."""
 
 import random
-import re
 
 import redis  # type: ignore[import]
 
@@ -28,12 +27,8 @@ class PageDeltasTest(cluster.ClusterTest):
         self.addCleanup(client.close)
         return client
 
-    def metric(self, node: int, name: str) -> float:
-        text = self.nodes.client(node).ask("GET", "/metrics").body.decode()
-        return float(re.findall(rf"^brusio_{name} (\S+)", text, re.M)[0])
-
     def sent_bytes(self) -> float:
-        return sum(self.metric(node, "peer_sent_bytes_total") for node in self.nodes.numbers())
+        return sum(self.nodes.client(node).metrics()["brusio_peer_sent_bytes_total"] for node in self.nodes.numbers())
 
     def test_small_changes_are_cheap_and_survive_a_crash_of_all_nodes(self) -> None:
         keys, rounds, record_bytes = 200, 10, 3000
@@ -66,6 +61,6 @@ class PageDeltasTest(cluster.ClusterTest):
             client.rpush("list", *values[first:first + 500])
         for _ in range(2):
             self.assertTrue(client.lrange("list", 0, -1) == values)
-        self.assertEqual(self.metric(2, "cache_limit_bytes"), CACHE_BYTES)
-        fullest = max(self.metric(node, "cache_bytes") for node in self.nodes.numbers())
+        self.assertEqual(self.nodes.client(2).metrics()["brusio_cache_limit_bytes"], CACHE_BYTES)
+        fullest = max(self.nodes.client(node).metrics()["brusio_cache_bytes"] for node in self.nodes.numbers())
         self.assertTrue(CACHE_BYTES / 2 < fullest <= CACHE_BYTES, fullest)

@@ -50,17 +50,13 @@ class LibrariesTest(cluster.ClusterTest):
             cluster.wait_for("the node knows the token", lambda: client.ask("GET", "/v1/nodes").status != 401)
         return str(token)
 
-    def metrics(self, node: int) -> dict[str, float]:
-        text = self.cluster.client(node).ask("GET", "/metrics").body.decode()
-        return {name: float(value) for name, value in re.findall(r"^([^#].*) (\S+)$", text, re.M)}
-
     def test_pipelined_transactions_share_requests(self) -> None:
         requests = 'brusio_requests_total{kind="run",outcome="ok"}'
         block = [[b"MULTI"], [b"INCR", b"shared"], [b"EXPIRE", b"shared", b"600"], [b"EXEC"]]
-        before = self.metrics(2)[requests]
+        before = self.cluster.client(2).metrics()[requests]
         replies = self.connect(2).pipeline(block * 500)
         self.assertEqual(replies, [x for i in range(1, 501) for x in (OK, QUEUED, QUEUED, [b"*", b":%d" % i, b":1"])])
-        self.assertLess(self.metrics(2)[requests] - before, 30)
+        self.assertLess(self.cluster.client(2).metrics()[requests] - before, 30)
 
     def test_a_transaction_that_fails_does_not_affect_its_neighbors(self) -> None:
         good = "MULTI;INCR near;EXEC"
@@ -151,11 +147,12 @@ class LibrariesTest(cluster.ClusterTest):
                 "/v1/tokens", {"name": "bad", "role": "read", "prefix": "p", "pubsub": channels}), 400)
 
     def test_the_dashboard_sees_redis_commands(self) -> None:
-        before = self.metrics(3)
+        before = self.cluster.client(3).metrics()
         self.connect(3, "HSET h f 1;HGET h f;GET missing;INCR h;MULTI;SET a 1;SET b 1;EXEC;BLPOP empty 0.01")
         self.connect(3).send([[b"BLPOP", b"empty", b"0"]])
-        cluster.wait_for("the client blocks", lambda: self.metrics(3)["brusio_redis_blocked_clients"] == 1)
-        grown = {name: value - before.get(name, 0) for name, value in self.metrics(3).items()}
+        cluster.wait_for("the client blocks",
+                         lambda: self.cluster.client(3).metrics()["brusio_redis_blocked_clients"] == 1)
+        grown = {name: value - before.get(name, 0) for name, value in self.cluster.client(3).metrics().items()}
         for kind, outcome, count in ("write", "ok", 3), ("write", "error", 1), ("read", "ok", 2):
             self.assertEqual(grown[f'brusio_client_operations_total{{class="{kind}",outcome="{outcome}"}}'], count)
         panels = json.dumps(json.loads(doc_pages.read("packaging/grafana.json"))["panels"])
