@@ -26,6 +26,14 @@ void buf_clear(struct buf *buf)
     buf->overflown = false;
 }
 
+void buf_clear_and_trim(struct buf *buf)
+{
+    enum { KEPT_BYTES_MAX = 256 << 10 };
+    buf_clear(buf);
+    if (buf->capacity > KEPT_BYTES_MAX)
+        buf_release(buf);
+}
+
 // Not inlined, so that the common case in buf_extend stays short.
 __attribute__((noinline)) static bool reserve(struct buf *buf, size_t length)
 {

@@ -29,6 +29,9 @@ void buf_release(struct buf *buf);
 // Empties, keeps the memory.
 void buf_clear(struct buf *buf);
 
+// Empties a long-lived buffer, and frees its memory if a large content has enlarged it.
+void buf_clear_and_trim(struct buf *buf);
+
 // Writes the lowest `length` bytes of `value`, at most 8, in big-endian order.
 static inline void put_be(uint8_t *out, unsigned length, uint64_t value)
 {

@@ -230,3 +230,17 @@ TEST(test_buf__extends_an_empty_buffer_by_nothing)
     assert_false(buf.overflown);
     buf_release(&buf);
 }
+
+TEST(test_buf__trimming_frees_only_a_large_buffer)
+{
+    struct buf buf;
+    buf_init(&buf, 1 << 20);
+    assert_non_null(buf_extend(&buf, 1 << 20));
+    buf_clear_and_trim(&buf);
+    assert_int_equal(buf.capacity, 0);
+    assert_non_null(buf_extend(&buf, 1000));
+    buf_clear_and_trim(&buf);
+    assert_int_equal(buf.length, 0);
+    assert_true(buf.capacity >= 1000);
+    buf_release(&buf);
+}

@@ -6,8 +6,6 @@
 #include <stdlib.h>
 
 // The buffer of a delivered message is freed rather than reused if it exceeds this size.
-enum { KEPT_BYTES_MAX = 256 << 10 };
-
 // A fragment that arrived out of order.
 struct piece {
     struct list link;
@@ -76,9 +74,7 @@ static void keep_ahead(struct parcel_stream *stream, const struct message *messa
 static void drop_message(struct parcel_stream *stream)
 {
     stream->unfragmented = slice_of(NULL, 0);
-    buf_clear(&stream->message);
-    if (stream->message.capacity > KEPT_BYTES_MAX)
-        buf_release(&stream->message);
+    buf_clear_and_trim(&stream->message);
     stream->whole = false;
 }
 

@@ -112,7 +112,7 @@ static void send_operations(struct gossip *gossip, struct effects *effects, stru
         gossip->counts.payload_bytes += bytes;
         gossip->world.allowance_bytes -= (int64_t)bytes;
     }
-    buf_clear(&gossip->scratch);
+    buf_clear_and_trim(&gossip->scratch);
 }
 
 // Sends the operations that the peer wants. A superseded operation is skipped, because the

@@ -34,6 +34,7 @@ static void send_portion(struct session *session, struct effects *effects, bool 
     out->sizes[out->number % SESSION_WINDOW] = operations.length;
     out->unanswered_bytes += operations.length;
     session_send(session, effects, &message);
+    buf_clear_and_trim(&session->scratch);
 }
 
 static bool has_room(const struct session *session, const struct effects *effects)
