@@ -182,6 +182,7 @@ void epidemic_peer_after_step(struct epidemic_peer *peer)
     bool idle = peer->effects.send_count == 0 && peer->effects.route_count == 0 &&
                 !peer->unwritten && peer->effects.tokens[EFFECT_DATA] == peer->token_committed;
     effects_clear(&peer->effects);
+    buf_clear_and_trim(&peer->effects.arena.own); // thousands of peers cannot keep megabytes each
     if (peer->turn != TIMELINE_NO_EVENT || idle)
         return;
     uint64_t at_us = timeline_now_us(world->timeline) + rng_below(&world->rng, TURN_US_MAX);

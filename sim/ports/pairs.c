@@ -1,10 +1,23 @@
 #include "sim/ports/pairs.h"
 
 #include "base/check.h"
+#include "sim/ports/value_pool.h"
 
 #include <stdlib.h>
 
-enum { CAPACITY_FIRST = 16 };
+enum { CAPACITY_FIRST = 16, POOLED_BYTES_MIN = 8 << 10 };
+
+static bool is_pooled(struct slice value)
+{
+    return value.length >= POOLED_BYTES_MIN;
+}
+
+static void pair_free(struct pair *pair)
+{
+    if (is_pooled(pair->value))
+        value_pool_release(pair->value);
+    free(pair);
+}
 
 void pairs_init(struct pairs *pairs)
 {
@@ -14,7 +27,7 @@ void pairs_init(struct pairs *pairs)
 void pairs_release(struct pairs *pairs)
 {
     for (size_t i = 0; i < pairs->count; i++)
-        free(pairs->items[i]);
+        pair_free(pairs->items[i]);
     if (pairs->items != NULL)
         free(pairs->items - pairs->front);
     pairs_init(pairs);
@@ -22,14 +35,11 @@ void pairs_release(struct pairs *pairs)
 
 static struct pair *pair_new(struct slice key, struct slice value)
 {
-    struct pair *pair = memory_new(sizeof *pair + key.length + value.length);
-    uint8_t *bytes = (uint8_t *)(pair + 1);
-    if (key.length > 0)
-        memcpy(bytes, key.bytes, key.length);
-    if (value.length > 0)
-        memcpy(bytes + key.length, value.bytes, value.length);
-    pair->key = slice_of(bytes, key.length);
-    pair->value = slice_of(bytes + key.length, value.length);
+    size_t own_bytes = key.length + (is_pooled(value) ? 0 : value.length);
+    struct pair *pair = memory_new(sizeof *pair + own_bytes);
+    uint8_t *at = (uint8_t *)(pair + 1);
+    pair->key = slice_copy_to(&at, key);
+    pair->value = is_pooled(value) ? value_pool_retain(value) : slice_copy_to(&at, value);
     return pair;
 }
 
@@ -96,7 +106,7 @@ void pairs_put(struct pairs *pairs, struct slice key, struct slice value)
     pairs->bytes += key.length + value.length;
     if (is_at(pairs, index, key)) {
         pairs->bytes -= key.length + pairs->items[index]->value.length;
-        free(pairs->items[index]);
+        pair_free(pairs->items[index]);
         pairs->items[index] = pair;
         return;
     }
@@ -123,7 +133,7 @@ void pairs_remove(struct pairs *pairs, struct slice key)
         return;
     struct pair **place = &pairs->items[index];
     pairs->bytes -= key.length + (*place)->value.length;
-    free(*place);
+    pair_free(*place);
     pairs->count--;
     if (index < pairs->count / 2) {
         memmove(pairs->items + 1, pairs->items, index * sizeof *place);

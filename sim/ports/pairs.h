@@ -5,7 +5,8 @@
 //
 // Invariants
 //  1. Keys ascend strictly, in byte order.
-//  2. Every pair owns its bytes, which stay where they are until the pair is replaced or removed.
+//  2. The bytes of a pair stay where they are until the pair is replaced or removed. They never
+//     change, because equal large values share their memory (value_pool.h).
 #ifndef BRUSIO_SIM_PORTS_PAIRS_H
 #define BRUSIO_SIM_PORTS_PAIRS_H
 

@@ -66,3 +66,24 @@ TEST(test_pairs__finds_where_a_key_would_be)
     assert_int_equal(pairs_find(&pairs, slice_of_text("b"))->value.length, 0);
     pairs_release(&pairs);
 }
+
+TEST(test_pairs__equal_large_values_share_memory_and_change_independently)
+{
+    static uint8_t bytes[100000];
+    const struct slice key = slice_of_text("key");
+    const struct slice value = slice_of(bytes, sizeof bytes);
+    struct pairs first;
+    struct pairs second;
+    pairs_init(&first);
+    pairs_init(&second);
+    pairs_put(&first, key, value);
+    pairs_put(&second, key, value);
+    assert_ptr_equal(pairs_find(&first, key)->value.bytes, pairs_find(&second, key)->value.bytes);
+    bytes[0] = 1;
+    pairs_put(&first, key, value);
+    assert_true(slice_equal(pairs_find(&first, key)->value, value));
+    pairs_release(&first);
+    bytes[0] = 0;
+    assert_true(slice_equal(pairs_find(&second, key)->value, value));
+    pairs_release(&second);
+}
