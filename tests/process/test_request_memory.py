@@ -51,8 +51,10 @@ class Limits(Nodes):
     def test_the_smallest_replica_limits_a_write(self):
         self.start(with_account(2048), with_account(80))
         client = self.connect(1)
-        client.setbit("bits", 8 * 11 * MIB, 1)
-        self.assertRaisesRegex(redis.ResponseError, "writes more than 10 MiB", client.bitop, "NOT", "inverse", "bits")
+        for mib in (11, 500):
+            client.setbit("bits", 8 * mib * MIB, 1)
+            with self.assertRaisesRegex(redis.ResponseError, "writes more than 10 MiB"):
+                client.bitop("NOT", "inverse", "bits")
         self.assertEqual(client.exists("inverse"), 0)
 
     def test_mget_across_primaries_returns_long_strings_in_turn(self):

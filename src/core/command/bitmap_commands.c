@@ -299,6 +299,17 @@ static void store_result(struct call *call, enum bit_operation operation, struct
     writer_integer(call->out, (int64_t)destination.value.length);
 }
 
+// The inverse of a sparse bitmap is dense, so a source of a few bytes can exceed every write limit.
+static bool reserve_inverse(struct call *call)
+{
+    struct key source;
+    if (!call_open_parts(call, 3, &source))
+        return false;
+    if (source.is_paged && source.paged.length > VALUE_BYTES_MAX)
+        txn_reserve(call->txn, paged_string_omitted_bytes(call->txn, &source.paged));
+    return true;
+}
+
 static void bitop(struct call *call)
 {
     static const char *const names[] = {"and", "or", "xor", "not"};
@@ -311,7 +322,8 @@ static void bitop(struct call *call)
         call_syntax_error(call);
     else if (operation == BIT_NOT && call_count(call) != 4)
         call_error(call, "BITOP NOT must be called with a single source key.");
-    else if (combine_sources(call, operation, 0, &result))
+    else if ((operation != BIT_NOT || reserve_inverse(call)) &&
+             combine_sources(call, operation, 0, &result))
         store_result(call, operation, &result);
     buf_release(&result);
 }

@@ -138,6 +138,26 @@ struct slice paged_string_read(struct txn *txn, const struct paged_string *strin
     return slice_of(bytes, length);
 }
 
+static size_t stored_bytes_in(struct txn *txn, const struct extent *extent, uint16_t slot)
+{
+    struct extent_batch batch = {.has_more = true};
+    size_t bytes = 0;
+    while (batch.has_more) {
+        extent_list(txn, extent, slot, batch.next, &batch);
+        bytes += batch.bytes;
+    }
+    return bytes;
+}
+
+size_t paged_string_omitted_bytes(struct txn *txn, const struct paged_string *string)
+{
+    const struct extent *extent = &string->extent;
+    size_t stored = stored_bytes_in(txn, extent, extent->slot);
+    if (extent_is_relocating(extent))
+        stored += stored_bytes_in(txn, extent, extent->old_slot);
+    return string->length - smaller(stored, string->length);
+}
+
 // Trailing zeros are not stored, so a sparse bitmap takes little space.
 static void write_page(struct txn *txn, struct slice name, size_t start, struct slice bytes)
 {

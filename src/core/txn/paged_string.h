@@ -62,6 +62,9 @@ WARN_UNUSED enum err paged_string_append(struct slice head, const struct page_so
 struct slice paged_string_read(struct txn *txn, const struct paged_string *string, size_t offset,
                                size_t length);
 
+// Returns the number of zero bytes that are not stored (invariant 2). It scans the stored pages.
+size_t paged_string_omitted_bytes(struct txn *txn, const struct paged_string *string);
+
 // Overwrites or appends bytes, and fills any gap with zeros. The caller must write the new head.
 // `bytes` must not point into a page.
 void paged_string_write(struct txn *txn, struct paged_string *string, size_t offset,

@@ -57,6 +57,24 @@ COMMAND_TEST(test_paged_strings__a_bitmap_grows_to_512_mib)
     verify();
 }
 
+COMMAND_TEST(test_paged_strings__an_inverse_that_cannot_fit_is_refused_before_it_is_computed)
+{
+    EXPECT("setbit k 4294967295 1", ":0");
+    expect_cheap("bitop not inverse k", "-ERR the command exceeds a size limit...");
+    EXPECT("exists inverse", ":0");
+}
+
+COMMAND_TEST(test_paged_strings__the_inverse_of_a_dense_bitmap_reserves_only_its_gaps)
+{
+    struct key key;
+    EXPECT("setbit zeros 15999999 0", ":0");
+    EXPECT("bitop not k zeros", ":2000000");
+    EXPECT("setrange k 2400000 x", ":2400001");
+    struct txn *txn = memory_source_begin(&fixture.source);
+    assert_true(key_open_lazily(txn, slice_of_text("k"), &key));
+    assert_int_equal(paged_string_omitted_bytes(txn, &key.paged), 400000);
+}
+
 COMMAND_TEST(test_paged_strings__bitop_and_copy_work_in_parts)
 {
     EXPECT("setrange a 8388607 AB", ":8388609");
