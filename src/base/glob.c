@@ -48,6 +48,8 @@ bool glob_matches(struct slice pattern, struct slice text)
         if (at < pattern.length && pattern.bytes[at] == '*') {
             after_star = ++at;
             taken = next;
+            if (at == pattern.length)
+                return true;
         } else if (at < pattern.length && fits(pattern, &at, text.bytes[next])) {
             next++;
         } else if (after_star != SIZE_MAX) {

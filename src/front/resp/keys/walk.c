@@ -195,11 +195,17 @@ static struct walk *begin(struct client *client, const struct walk *first)
     return walk;
 }
 
+// A command's first step runs at once. Later steps share a bounded time with other clients' steps.
+static void queue_first_page(struct client *client)
+{
+    client_then(client, ask_page);
+}
+
 static void handle_keys(struct client *client)
 {
     (void)begin(client,
                 &(struct walk){.pattern = client_argument(client, 1), .limit = LIST_LIMIT_MAX});
-    ask_page(client);
+    client_then(client, queue_first_page);
 }
 
 static void ask_counters(struct client *client);
