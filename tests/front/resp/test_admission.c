@@ -236,3 +236,21 @@ ADMISSION_TEST(test_admission__a_trickling_client_does_not_keep_the_overdraft)
     assert_in_range(seconds, 19, 22);
     await_replies(&writers[1], 1);
 }
+
+ADMISSION_TEST(test_admission__the_nodes_long_turns_do_not_count_against_a_sender)
+{
+    append_mset(1, LIMIT_BYTES * 3 / 4);
+    begin_burst(1, HEAD_BYTES);
+    send_part(&writers[1], 0, request.length);
+    run_for(SECOND_US / 10);
+    size_t sent = HEAD_BYTES;
+    for (unsigned turn = 0; turn < 50; turn++, sent += 1000) {
+        long_step_begin(&cluster.nodes[0], SECOND_US / 2);
+        send_part(&writers[0], sent, sent + 1000);
+        run_for(SECOND_US * 7 / 10);
+        assert_non_null(writers[0].connection);
+    }
+    send_part(&writers[0], sent, request.length);
+    await_replies(&writers[0], 1);
+    await_replies(&writers[1], 1);
+}

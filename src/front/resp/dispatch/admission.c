@@ -112,6 +112,12 @@ size_t admission_count(struct client *client)
     return held;
 }
 
+static void note_advance(struct resp *resp)
+{
+    resp->admission->advanced_us = resp->run_us;
+    resp->admission->long_turns_us = host_long_turns(resp->host).total_us;
+}
+
 void admission_run(struct resp *resp)
 {
     struct admission *admission = resp->admission;
@@ -127,7 +133,7 @@ void admission_run(struct resp *resp)
         reserve(client);
         client_schedule(client);
         client->stream.moved_us = resp->run_us; // the wait does not count as a stall
-        admission->advanced_us = resp->run_us;
+        note_advance(resp);
     }
-    admission->advanced_us = resp->run_us;
+    note_advance(resp);
 }

@@ -22,6 +22,7 @@ struct admission {
     struct list arriving;     // the other waiting clients
     struct client *overdrawn; // borrowed; NULL if no client has the overdraft
     uint64_t advanced_us;     // when the queues were last empty or a client was admitted from them
+    uint64_t long_turns_us;   // the total length of the node's long turns at that time
 };
 
 void admission_init(struct admission *admission);

@@ -102,8 +102,10 @@ static struct client *find_slow_sender(const struct resp *resp)
 {
     const struct admission *admission = resp->admission;
     struct client *client = admission->overdrawn;
+    // The node reads little or nothing during a long turn.
+    uint64_t busy_us = host_long_turns(resp->host).total_us - admission->long_turns_us;
     bool is_late = admission_has_queue(admission) &&
-                   resp->run_us >= admission->advanced_us + FULL_US_MAX &&
+                   resp->run_us >= admission->advanced_us + busy_us + FULL_US_MAX &&
                    resp->run_us >= resp->long_run_end_us + STALLED_US;
     return is_late && client != NULL && client->batch->count == 0 ? client : NULL;
 }
