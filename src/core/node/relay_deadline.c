@@ -102,13 +102,21 @@ static void hasten_astray(const struct router *router, struct relay *relay)
         relay->retry_us = again_us;
 }
 
+// A request must outlast the failover from a silent node, which takes longer than one lease.
+static uint64_t request_age_max_us(const struct cluster_map *map)
+{
+    uint64_t leases_us = 2 * UINT64_C(1000) * map->lease_ms;
+    return leases_us > RELAY_AGE_MAX_US ? leases_us : RELAY_AGE_MAX_US;
+}
+
 static uint64_t deadline_us(const struct router *router, const struct effects *effects,
                             const struct relay *relay)
 {
     const struct agreement *agreement = router->agreement;
-    uint64_t age_max_us = relay->request.kind != REQUEST_CHANGE ? RELAY_AGE_MAX_US
-                          : agreement->roams                    ? PEER_CHANGE_AGE_MAX_US
-                                                                : CHANGE_AGE_MAX_US;
+    uint64_t age_max_us = relay->request.kind != REQUEST_CHANGE
+                              ? request_age_max_us(&agreement->map)
+                          : agreement->roams ? PEER_CHANGE_AGE_MAX_US
+                                             : CHANGE_AGE_MAX_US;
     // A blocked command's time counts from the end of its wait, or from the primary's last sign of
     // having it.
     uint64_t since_us = relay->wait_end_us > relay->since_us ? relay->wait_end_us : relay->since_us;

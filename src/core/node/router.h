@@ -17,7 +17,7 @@
 
 // A primary holds the blocked commands of all nodes' clients.
 #define RELAYS_MAX (256u << 10)
-// A gateway retries a request for this long (rule 26).
+// A gateway retries a request for this long, or for two leases if that is longer (rule 26).
 enum { RELAY_AGE_MAX_US = 5 * 1000 * 1000 };
 
 struct router {

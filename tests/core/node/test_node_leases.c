@@ -238,6 +238,21 @@ static void set_lease(struct node_bench *bench, uint32_t lease_ms)
     assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 1, &request)), ERR_OK);
 }
 
+TEST(test_node__a_write_outlasts_the_failover_of_a_long_lease)
+{
+    for (unsigned silent = 2; silent <= 3; silent++) {
+        struct node_bench *bench = node_bench_new(3);
+        set_lease(bench, 10000);
+        node_bench_run(bench, 10 * BENCH_SECOND);
+        const char *key = node_bench_key_of(bench, 2);
+        node_bench_isolate(bench, silent, true);
+        uint64_t put = node_bench_put(bench, 1, key, "value");
+        node_bench_run(bench, 30 * BENCH_SECOND);
+        assert_int_equal(node_bench_error(bench, put), ERR_OK);
+        node_bench_free(bench);
+    }
+}
+
 static unsigned count_up(const struct node_bench *bench, unsigned teller)
 {
     unsigned up = 0;
