@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 
-// The buffer of a delivered message is freed rather than reused if it exceeds this size.
 // A fragment that arrived out of order.
 struct piece {
     struct list link;
