@@ -253,3 +253,41 @@ TXN_TEST(test_txn__an_edit_in_place_is_a_write_that_an_abort_undoes)
     }
     assert_true(has(slice_of_text("key"), "Oldx"));
 }
+
+static enum err refuse_claim(void *context, const struct txn_demand *demand,
+                             struct txn_excess *excess)
+{
+    (void)context;
+    (void)demand;
+    (void)excess;
+    return ERR_BUSY;
+}
+
+static enum err fail_get(void *context, struct slice name, struct record *out)
+{
+    (void)context;
+    (void)name;
+    (void)out;
+    return ERR_IO;
+}
+
+TXN_TEST(test_txn__a_request_that_must_queue_does_not_read_its_large_value)
+{
+    static char large[100000];
+    struct memory_account account;
+    struct txn *txn = memory_source_begin(&source);
+    memset(large, 'x', sizeof large - 1);
+    put(slice_of_text("small"), "kept", 0);
+    put(slice_of_text("large"), large, 0);
+    assert_int_equal(txn_commit(txn), ERR_OK);
+    const struct txn_source_ops *own = txn->setting.ops;
+    const struct txn_source_ops ops = {.get = fail_get, .peek = own->get, .flushed = own->flushed};
+    txn->setting.ops = &ops;
+    memory_account_init(&account, 0);
+    txn_set_account(txn, &account, refuse_claim);
+    txn->memory.is_contended = true;
+    assert_true(has(slice_of_text("small"), "kept"));
+    assert_false(has(slice_of_text("large"), large));
+    assert_int_equal(txn->error, ERR_BUSY);
+    txn->setting.ops = own;
+}

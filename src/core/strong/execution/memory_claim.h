@@ -25,8 +25,8 @@ void memory_claim_end(struct shard_view *view);
 // turns, and the requests of one gateway keep their order.
 struct queued_request *memory_claim_next(struct execution *execution);
 
-// Returns whether a large value may be returned at once, without a transaction.
-bool memory_claim_allows_fast_read(const struct execution *execution,
-                                   const struct request *request);
+// Returns whether a large value must be read in a transaction, which can wait for memory.
+bool memory_claim_forbids_fast_read(const struct execution *execution,
+                                    const struct request *request);
 
 #endif

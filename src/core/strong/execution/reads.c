@@ -94,7 +94,7 @@ static void report_progress(struct progress_hook *progress)
         progress->work_us += UINT64_C(1000) * UINT32_MAX;
 }
 
-static enum err get(void *source, struct slice name, struct record *out)
+static enum err read_record(void *source, struct slice name, bool is_whole, struct record *out)
 {
     struct read *read = read_of_source(source);
     read->has_lent = false;
@@ -107,10 +107,20 @@ static enum err get(void *source, struct slice name, struct record *out)
         return ERR_BUSY;
     read->has_read = read->has_lent = true;
     if (version == NULL || damage_admit(read->view.execution->storage, name) != ERR_OK)
-        return read->view_ops->get(source, name, out);
+        return (is_whole ? read->view_ops->get : read->view_ops->peek)(source, name, out);
     depend_on(read, version->batch);
     *out = version->record;
     return out->dead ? ERR_NOT_FOUND : ERR_OK;
+}
+
+static enum err get(void *source, struct slice name, struct record *out)
+{
+    return read_record(source, name, true, out);
+}
+
+static enum err peek(void *source, struct slice name, struct record *out)
+{
+    return read_record(source, name, false, out);
 }
 
 static bool lend(void *source, struct slice name, uint64_t hash, struct txn_loan *out)
@@ -223,6 +233,7 @@ void read_start(struct read *read, struct shard *shard, uint16_t slot, bool has_
                 uint64_t now_us)
 {
     static const struct txn_source_ops ops = {.get = get,
+                                              .peek = peek,
                                               .lend = lend,
                                               .scan = scan,
                                               .expect = expect,
