@@ -94,6 +94,44 @@ TEST_WITH(test_lost_copies__an_older_copy_is_only_kept, NULL, broken_rule_mend)
     broken_rule_goes_wrong(RULE_PROVE_COPY, an_older_copy_is_served);
 }
 
+// Two records of one slot are damaged on B. A resent write replaces one of them, and B is the only
+// replica when it finds the other.
+static bool a_resent_write_prevents_a_recovery(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_corrupt(bench, B, KEY);
+    damage_corrupt(bench, B, OTHER);
+    bench->cut[P] = node_bit(B);
+    (void)bench_put(bench, P, OTHER, "3");
+    bench_run(bench);
+    (void)bench_put(bench, P, BENCH_TAG "later", "4");
+    bench_run(bench);
+    bench->cut[P] = 0;
+    for (unsigned i = 0; i < 40 && !bench_holds(bench, B, BENCH_TAG "later", "4"); i++) {
+        bench_pass(bench, PROBE_US);
+        (void)bench_deliver(bench, B, P);
+        (void)bench_deliver(bench, P, B);
+        bench_durable(bench, B);
+    }
+    assert_true(bench_holds(bench, B, OTHER, "3"));
+    bench_lose_all(bench);
+    scenario_map(bench, node_bit(B), bench_set(node_bit(B), 0, 0, B));
+    damage_start_scrub(bench, B);
+    damage_settle(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, B, KEY)), ERR_CORRUPT);
+    scenario_map(bench, EVERYONE, bench_set(node_bit(B), 0, 0, B));
+    bench_live(bench, 400, PROBE_US);
+    bool is_lost = !shard_reads(bench, B, KEY, "1");
+    bench_free(bench);
+    return is_lost;
+}
+
+TEST_WITH(test_lost_copies__a_key_recovers_after_a_resent_write, NULL, broken_rule_mend)
+{
+    assert_false(a_resent_write_prevents_a_recovery());
+    broken_rule_goes_wrong(RULE_SENT_FORMER, a_resent_write_prevents_a_recovery);
+}
+
 static void let_the_others_sweep(struct strong_bench *bench)
 {
     scenario_map(bench, EVERYONE, bench_set(node_bit(P), 0, 0, P));
