@@ -368,7 +368,7 @@ static enum outcome try_call(struct call *call)
         return refuse(call, ERR_RETRY);
     call->execution->claims.effects = call->effects;
     enum outcome outcome = request_is_write(request) ? try_write(call) : try_read(call);
-    txn_trim_output(&call->execution->txn);
+    buf_clear_and_trim(&call->execution->txn.output);
     return outcome;
 }
 

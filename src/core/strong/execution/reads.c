@@ -333,7 +333,7 @@ void reads_return(struct execution *execution, struct read *read)
         read_free(execution, read);
         return;
     }
-    txn_trim_output(&read->txn);
+    buf_clear_and_trim(&read->txn.output);
     if (read->request_bytes.capacity > KEPT_BYTES_MAX)
         buf_release(&read->request_bytes);
     list_append(&pool->idle, &read->link);
