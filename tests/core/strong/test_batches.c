@@ -198,6 +198,31 @@ TEST(test_batches__a_large_write_waits_for_memory_and_is_refused_in_the_end)
     bench_free(bench);
 }
 
+TEST(test_batches__a_large_write_keeps_its_place_and_deadline_while_the_tail_is_full)
+{
+    static char value[100 * 1000];
+    struct strong_bench *bench = shard_bench_new();
+    struct strong *strong = &bench->nodes[P]->strong;
+    struct memory_account *account = strong->local.memory;
+    uint64_t half_turn_us = busy_turn_max_us(&strong->local.agreement->map) / 2;
+    memset(value, 'v', sizeof value - 1);
+    account->used[USE_REPLIES] = account->shares[SHARE_OUTPUT] + 1;
+    const struct memory_account without_room = *account;
+    uint64_t first = bench_put(bench, P, ONE, value);
+    bench_pass(bench, 3 * half_turn_us);
+    account->used[USE_REPLIES] = account->shares[SHARE_TAIL] = 0;
+    bench_pass(bench, 0);
+    *account = without_room;
+    uint64_t second = bench_put(bench, P, ONE, value);
+    (void)bench_put(bench, P, ONE, "small");
+    bench_run(bench);
+    assert_false(bench_answer(bench, first)->given);
+    bench_pass(bench, half_turn_us);
+    assert_int_equal(bench_error(bench, first), ERR_BUSY);
+    assert_false(bench_answer(bench, second)->given);
+    bench_free(bench);
+}
+
 TEST(test_batches__reads_wait_while_the_held_replies_are_large)
 {
     enum {

@@ -526,31 +526,26 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
         execute_waiting(execution, effects);
 }
 
-// Refuses a request that has waited for too long in a backlog, before its outcome becomes unknown.
-static void try_parked(struct execution *execution, struct effects *effects,
-                       struct queued_request *waiter)
+// Refuses a request that has waited for too long, and returns whether it did. The gateway would
+// soon give up, and could not tell its client that the request has not run.
+static bool refuse_if_overdue(struct execution *execution, struct effects *effects,
+                              struct queued_request *waiter)
 {
-    uint64_t age_max_us = busy_turn_max_us(&execution->local->agreement->map);
-    if (waiter->has_blocked || effects->now_us < waiter->since_us + age_max_us) {
-        (void)try_waiter(execution, effects, waiter);
-        return;
-    }
+    uint64_t age_max_us = (waiter->has_starved ? STARVED_TURNS_MAX : 1) *
+                          busy_turn_max_us(&execution->local->agreement->map);
+    if (effects->now_us < waiter->since_us + age_max_us)
+        return false;
     replication_answer(execution->replication, effects, waiter->handle,
                        &(struct reply){.error = ERR_BUSY});
     waiting_remove(&execution->waiting, waiter);
+    return true;
 }
 
-// The gateway would soon give up, and could not tell its client that the request has not run.
-static void refuse_long_starved(struct execution *execution, struct effects *effects)
+static void try_parked(struct execution *execution, struct effects *effects,
+                       struct queued_request *waiter)
 {
-    uint64_t age_max_us = STARVED_TURNS_MAX * busy_turn_max_us(&execution->local->agreement->map);
-    struct queued_request *waiter;
-    while ((waiter = waiting_first_starved(&execution->waiting)) != NULL &&
-           effects->now_us >= waiter->since_us + age_max_us) {
-        replication_answer(execution->replication, effects, waiter->handle,
-                           &(struct reply){.error = ERR_BUSY});
-        waiting_remove(&execution->waiting, waiter);
-    }
+    if (waiter->has_blocked || !refuse_if_overdue(execution, effects, waiter))
+        (void)try_waiter(execution, effects, waiter);
 }
 
 // Small requests go first, but one large one runs in each tick even if they have used up the turn.
@@ -564,7 +559,9 @@ static void serve_starved(struct execution *execution, struct effects *effects)
         if (must_yield(execution) || effects_over_budget(effects))
             break;
     }
-    refuse_long_starved(execution, effects);
+    while ((waiter = waiting_first_starved(&execution->waiting)) != NULL)
+        if (!refuse_if_overdue(execution, effects, waiter))
+            break;
     effects_wake(effects, effects->now_us + MEMORY_POLL_US);
 }
 

@@ -102,9 +102,17 @@ void waiting_park(struct waiting *waiting, struct queued_request *waiter)
     move(waiting, waiter, WAITER_PARKED);
 }
 
+// The queue is sorted by arrival, so a request that was parked in between regains its place.
 void waiting_starve(struct waiting *waiting, struct queued_request *waiter)
 {
+    struct list *successor = &waiting->starved;
     move(waiting, waiter, WAITER_STARVED);
+    waiter->has_starved = true;
+    list_remove(&waiter->link);
+    while (successor->previous != &waiting->starved &&
+           LIST_ITEM(successor->previous, struct queued_request, link)->since_us > waiter->since_us)
+        successor = successor->previous;
+    list_append(successor, &waiter->link);
 }
 
 struct queued_request *waiting_first_starved(const struct waiting *waiting)

@@ -32,6 +32,7 @@ struct queued_request {
     unsigned pending_fetches; // 0 unless it is fetching
     unsigned restarts;        // how often it was abandoned as a suspended read (reads.h)
     bool has_blocked;         // it is or has been in WAITER_BLOCKED
+    bool has_starved;         // it is or has been in WAITER_STARVED
     bool has_lost_primary;    // another node may have been this write's primary since it arrived
     size_t size;
     size_t place_count;
@@ -86,7 +87,7 @@ struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
 void waiting_remove(struct waiting *waiting, struct queued_request *waiter);
 void waiting_park(struct waiting *waiting, struct queued_request *waiter);
 void waiting_starve(struct waiting *waiting, struct queued_request *waiter);
-// Returns the request that has waited for memory for the longest time, or NULL.
+// Returns the oldest request that waits for memory, or NULL.
 struct queued_request *waiting_first_starved(const struct waiting *waiting);
 // Makes a request wait for `count` fetches.
 void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,
