@@ -67,6 +67,7 @@
     X(SYNC_PARTING, "sync-parting")       /* replicas sync before their slots separate */          \
     X(CHECK_SUCCESSOR, "check-successor") /* a moved slot stays until its primary has it */        \
     X(KEEP_COPY, "keep-copy")             /* a placeholder destroys no readable record */          \
+    X(OLDER_COPY, "older-copy")           /* an uncommitted copy does not hide the right one */    \
     X(PROVE_COPY, "prove-copy")           /* only its own version restores a lost record */        \
     X(USE_LATE_ANSWER, "use-late-answer") /* writes to other keys do not delay a repair */         \
     X(DOUBT_TAIL, "doubt-tail")           /* a node with a damaged tail is a suspect */            \

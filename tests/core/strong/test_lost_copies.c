@@ -195,6 +195,28 @@ TEST(test_lost_copies__the_copies_of_several_nodes_are_combined)
     bench_free(bench);
 }
 
+// B has a write to OTHER that was never committed, and Q has an outdated KEY.
+static bool an_uncommitted_copy_hides_the_right_one(void)
+{
+    struct strong_bench *bench = replace_the_others();
+    scenario_alter_record(bench, B, OTHER,
+                          &(struct record){.stamp = stamp_make(bench->map.epoch, 100, B),
+                                           .value = slice_of_text("uncommitted")});
+    damage_revert(bench, Q, KEY);
+    damage_corrupt(bench, P, OTHER);
+    lose_key(bench);
+    let_the_others_sweep(bench);
+    bool is_lost = !shard_reads(bench, P, KEY, "1") || !shard_reads(bench, P, OTHER, "2");
+    bench_free(bench);
+    return is_lost;
+}
+
+TEST_WITH(test_lost_copies__an_older_copy_completes_the_kept_ones, NULL, broken_rule_mend)
+{
+    assert_false(an_uncommitted_copy_hides_the_right_one());
+    broken_rule_goes_wrong(RULE_OLDER_COPY, an_uncommitted_copy_hides_the_right_one);
+}
+
 TEST(test_lost_copies__a_missing_record_waits_for_a_replaced_replica)
 {
     struct strong_bench *bench = replace_the_others();

@@ -9,6 +9,7 @@ enum {
     STEP_US = 10 * 1000, // each step takes one slot
     ROUND_FIRST_US = 250 * 1000,
     DOUBLINGS_MAX = 8,
+    OLDER_COPIES_MAX = 12, // every subset of them is tried
     COPIES_BYTES_MAX = 64 << 20
 };
 
@@ -31,6 +32,15 @@ static uint64_t term_of(struct slice name, const struct record *record)
 
 // --- any member
 
+// Returns false unless this node has a copy that a fingerprint can prove.
+static bool read_copy(const struct storage *storage, struct slice name, struct readable_copy *out)
+{
+    if (!store_key_is_valid(name) || !lost_notes_read_copy(storage, name, out) || out->is_ambiguous)
+        return false;
+    progress_count_bytes(storage->local->progress, out->encoded.length);
+    return true;
+}
+
 enum selection { ALL_COPIES, NEWER_COPIES };
 
 // Encodes this node's copies of the records, and returns whether they match the fingerprint.
@@ -44,15 +54,55 @@ static bool collect_copies(const struct storage *storage, const struct message_c
         struct slice name = cursor_counted(&in);
         struct stamp known = stamp_decode(&in);
         struct readable_copy copy;
-        if (!store_key_is_valid(name) || !lost_notes_read_copy(storage, name, &copy) ||
-            copy.is_ambiguous ||
+        if (!read_copy(storage, name, &copy) ||
             (selection == NEWER_COPIES && stamp_compare(copy.record.stamp, known) <= 0))
             continue;
-        progress_count_bytes(storage->local->progress, copy.encoded.length);
         sum += term_of(name, &copy.record);
         tail_encode_write(out, &(struct txn_write){.name = name}, copy.encoded);
     }
     return sum == want->fingerprint;
+}
+
+struct older_copy {
+    struct slice name;
+    uint64_t change; // of the sum, if it replaces the primary's copy
+};
+
+// Returns a subset whose changes add up to `missing`, as a bit mask, or 0.
+static unsigned find_subset(const struct older_copy *older, unsigned count, uint64_t missing)
+{
+    for (unsigned subset = 1; subset < 1u << count; subset++) {
+        uint64_t sum = 0;
+        for (unsigned i = 0; i < count; i++)
+            sum += (subset >> i & 1) != 0 ? older[i].change : 0;
+        if (sum == missing)
+            return subset;
+    }
+    return 0;
+}
+
+// The newest copy may come from a write that was never committed. Encodes the older copies, if any,
+// that match the fingerprint together with the primary's other copies.
+static void collect_older_copies(const struct storage *storage,
+                                 const struct message_copies_want *want, struct buf *out)
+{
+    struct older_copy older[OLDER_COPIES_MAX];
+    struct readable_copy copy;
+    unsigned count = 0;
+    uint64_t missing = want->fingerprint;
+    for (struct cursor in = cursor_of(want->names); cursor_left(&in) > 0;) {
+        struct slice name = cursor_counted(&in);
+        struct stamp known = stamp_decode(&in);
+        uint64_t known_term = digest_term(hash64(name, 0), known);
+        missing -= known_term;
+        if (count < OLDER_COPIES_MAX && read_copy(storage, name, &copy) &&
+            stamp_compare(copy.record.stamp, known) < 0)
+            older[count++] = (struct older_copy){name, term_of(name, &copy.record) - known_term};
+    }
+    unsigned subset = find_subset(older, count, missing);
+    for (unsigned i = 0; i < count && out->length < COPIES_BYTES_MAX; i++)
+        if ((subset >> i & 1) != 0 && read_copy(storage, older[i].name, &copy))
+            tail_encode_write(out, &(struct txn_write){.name = older[i].name}, copy.encoded);
 }
 
 static void on_want(struct replication *replication, struct effects *effects, node_id from,
@@ -64,6 +114,8 @@ static void on_want(struct replication *replication, struct effects *effects, no
         return;
     if (!collect_copies(replication->storage, want, ALL_COPIES, writes))
         (void)collect_copies(replication->storage, want, NEWER_COPIES, writes);
+    if (writes->length == 0 && RULE(OLDER_COPY))
+        collect_older_copies(replication->storage, want, writes);
     struct message answer = {.kind = MESSAGE_COPIES,
                              .copies = {want->fingerprint, buf_slice(writes)}};
     if (writes->length > 0)
@@ -122,9 +174,12 @@ static void keep_newer(struct salvage *salvage, struct effects *effects,
 {
     struct storage *storage = salvage->replication->storage;
     struct txn_write write;
-    for (struct cursor in = cursor_of(copies->writes); tail_decode_write(&in, &write);)
-        if (stamp_compare(write.record.stamp, kept_version(storage, write.name)) > 0)
-            lost_notes_keep(storage, effects, write.name, copies->fingerprint, &write.record);
+    for (struct cursor in = cursor_of(copies->writes); tail_decode_write(&in, &write);) {
+        if (stamp_compare(write.record.stamp, kept_version(storage, write.name)) <= 0)
+            continue;
+        lost_notes_keep(storage, effects, write.name, copies->fingerprint, &write.record);
+        salvage->rounds = 0;
+    }
     salvage->token = effects_token(effects, EFFECT_DATA);
 }
 
@@ -137,11 +192,13 @@ static void on_copies(struct salvage *salvage, struct effects *effects,
     struct shard *shard = verify_copies(replication, copies, &sum);
     if (shard == NULL || copies->writes.length > storage_headroom(replication->storage))
         return;
-    salvage->rounds = 0;
     if (sum != copies->fingerprint && RULE(PROVE_COPY)) {
         if (replication->storage->durable_token >= salvage->token)
             keep_newer(salvage, effects, copies);
-    } else if (replication_check_primary(replication, shard) == ERR_OK) {
+        return;
+    }
+    salvage->rounds = 0;
+    if (replication_check_primary(replication, shard) == ERR_OK) {
         if (shard->has_down_member)
             shard_want_shrink(replication, shard, shard->slot);
         else
@@ -149,15 +206,48 @@ static void on_copies(struct salvage *salvage, struct effects *effects,
     }
 }
 
-static void try_own_copies(struct salvage *salvage, struct effects *effects,
-                           const struct message_copies_want *want)
+// Adds this node's copies of the other records in `span` to `given`, whose records are in the same
+// order. If the result matches the fingerprint, uses it and returns true.
+static bool try_with_own_copies(struct salvage *salvage, struct effects *effects,
+                                struct lost_span span, const struct message_copies *given)
 {
+    struct cursor in = cursor_of(given->writes);
+    struct txn_write next;
+    struct readable_copy copy;
     struct buf writes;
+    uint64_t sum = 0;
+    bool has_next = tail_decode_write(&in, &next);
     buf_init(&writes, MEMBER_MESSAGE_BYTES_MAX);
-    if (collect_copies(salvage->replication->storage, want, ALL_COPIES, &writes))
-        on_copies(salvage, effects,
-                  &(struct message_copies){want->fingerprint, buf_slice(&writes)});
+    buf_append_slice(&writes, given->writes);
+    for (size_t i = 0; i < span.count && writes.length < COPIES_BYTES_MAX; i++) {
+        struct slice name = lost_name(span.records[i]);
+        if (has_next && slice_equal(next.name, name)) {
+            sum += term_of(name, &next.record);
+            has_next = tail_decode_write(&in, &next);
+        } else if (span.records[i]->fingerprint == given->fingerprint &&
+                   read_copy(salvage->replication->storage, name, &copy)) {
+            sum += term_of(name, &copy.record);
+            tail_encode_write(&writes, &(struct txn_write){.name = name}, copy.encoded);
+        }
+    }
+    if (sum == given->fingerprint)
+        on_copies(salvage, effects, &(struct message_copies){sum, buf_slice(&writes)});
     buf_release(&writes);
+    return sum == given->fingerprint;
+}
+
+static void on_answer(struct salvage *salvage, struct effects *effects,
+                      const struct message_copies *copies)
+{
+    struct cursor in = cursor_of(copies->writes);
+    struct txn_write first;
+    if (!tail_decode_write(&in, &first))
+        return;
+    struct lost_span span =
+        lost_table_span(&salvage->replication->storage->integrity.lost,
+                        store_key_keyspace(first.name), store_key_slot(first.name));
+    if (!try_with_own_copies(salvage, effects, span, copies))
+        on_copies(salvage, effects, copies);
 }
 
 // Asks for the records that have the fingerprint of record `first`, unless an earlier one has it.
@@ -179,7 +269,8 @@ static void ask(struct salvage *salvage, struct effects *effects, struct lost_sp
     struct message message = {.kind = MESSAGE_COPIES_WANT,
                               .copies_want = {fingerprint, buf_slice(names)}};
     agreement_send_all(agreement, effects, cluster_map_live(&agreement->map), &message);
-    try_own_copies(salvage, effects, &message.copies_want);
+    (void)try_with_own_copies(salvage, effects, span,
+                              &(struct message_copies){.fingerprint = fingerprint});
 }
 
 // Asks for the lost records in the slot of `name`, and returns their number.
@@ -222,7 +313,7 @@ void salvage_on_message(struct salvage *salvage, struct effects *effects, node_i
     if (!salvage->replication->local->live)
         return;
     if (message->kind == MESSAGE_COPIES)
-        on_copies(salvage, effects, &message->copies);
+        on_answer(salvage, effects, &message->copies);
     else
         on_want(salvage->replication, effects, from, &message->copies_want);
 }
