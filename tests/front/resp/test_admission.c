@@ -23,6 +23,7 @@ enum {
 struct caller_end {
     struct client_connection *connection; // NULL after the server has closed it
     size_t reply_lines;
+    bool expects_refusal;
 };
 
 static struct cluster_sim cluster;
@@ -52,8 +53,10 @@ static void on_bytes(void *context, struct slice bytes)
     struct caller_end *end = context;
     if (bytes.length == 0)
         end->connection = NULL;
+    else if (end->expects_refusal)
+        assert_true(slice_begins(bytes, slice_of_text("-TRYAGAIN")));
     for (size_t i = 0; i < bytes.length; i++) {
-        assert_int_not_equal(bytes.bytes[i], '-');
+        assert_true(bytes.bytes[i] != '-' || end->expects_refusal);
         end->reply_lines += bytes.bytes[i] == '\n';
     }
 }
@@ -253,4 +256,45 @@ ADMISSION_TEST(test_admission__the_nodes_long_turns_do_not_count_against_a_sende
     send_part(&writers[0], sent, request.length);
     await_replies(&writers[0], 1);
     await_replies(&writers[1], 1);
+}
+
+// Leaves no memory for replies, and sends a KEYS that has to wait for it.
+static struct memory_account *queue_listing(struct caller_end *end)
+{
+    struct memory_account *account = host_memory(cluster.nodes[0].host);
+    client_connection_send(end->connection, slice_of_text("SET k v\r\n"), true);
+    await_replies(end, 1);
+    account->shares[SHARE_SMALL] = account->shares[SHARE_OUTPUT] = 0;
+    account->used[USE_REPLIES]++;
+    client_connection_send(end->connection, slice_of_text("KEYS *\r\n"), true);
+    run_for(SECOND_US);
+    assert_int_equal(end->reply_lines, 0);
+    return account;
+}
+
+ADMISSION_TEST(test_admission__a_listing_that_waits_for_memory_is_refused_in_the_end)
+{
+    (void)queue_listing(&writers[0]);
+    run_for(98 * SECOND_US);
+    writers[0].expects_refusal = true;
+    run_for(2 * SECOND_US);
+    assert_int_equal(writers[0].reply_lines, 1);
+}
+
+ADMISSION_TEST(test_admission__a_new_listing_does_not_pass_one_that_waits_for_memory)
+{
+    queue_listing(&writers[0])->used[USE_REPLIES]--;
+    client_connection_send(writers[1].connection, slice_of_text("KEYS *\r\n"), true);
+    await_replies(&writers[1], 3);
+    assert_int_equal(writers[0].reply_lines, 3);
+}
+
+ADMISSION_TEST(test_admission__a_disconnected_listing_leaves_the_queue)
+{
+    struct memory_account *account = queue_listing(&writers[0]);
+    client_connection_send(writers[1].connection, slice_of_text("KEYS *\r\n"), true);
+    client_connection_close(writers[0].connection);
+    run_for(SECOND_US);
+    account->used[USE_REPLIES]--;
+    await_replies(&writers[1], 3);
 }

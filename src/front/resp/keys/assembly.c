@@ -1,9 +1,22 @@
 #include "front/resp/keys/assembly.h"
 
+enum { WAIT_US_MAX = 100 * 1000 * 1000 }; // as for the node's own queue by default (rule 90)
+
+// A client that is being closed takes no further step, so it must not hold up the others.
+static bool is_next(const struct client *client)
+{
+    const struct list *queue = &client->resp->assembly_queue;
+    for (struct list *at = queue->next; at != queue && at != &client->task.queue_link;
+         at = at->next)
+        if (LIST_ITEM(at, struct client, task.queue_link)->closing < CLOSE_AFTER_OUTPUT)
+            return false;
+    return true;
+}
+
 static bool take_priority(struct client *client)
 {
     struct resp *resp = client->resp;
-    if (resp->assembler == NULL && !memory_account_is_backlogged(resp->memory))
+    if (resp->assembler == NULL && !memory_account_is_backlogged(resp->memory) && is_next(client))
         resp->assembler = client;
     return resp->assembler == client;
 }
@@ -27,7 +40,16 @@ bool assembly_await_priority(struct client *client, client_step *retry)
 {
     if (take_priority(client))
         return true;
-    client_then(client, retry);
-    client_delay(client);
+    uint64_t now_us = resp_now_us(client->resp);
+    if (list_empty(&client->task.queue_link)) {
+        list_append(&client->resp->assembly_queue, &client->task.queue_link);
+        client->task.queued_us = now_us;
+    }
+    if (now_us >= client->task.queued_us + WAIT_US_MAX) {
+        client_fail(client, ERR_BUSY);
+    } else {
+        client_then(client, retry);
+        client_delay(client);
+    }
     return false;
 }

@@ -18,7 +18,8 @@ static inline size_t assembly_bytes_max(const struct client *client)
 // it.
 bool assembly_resize(struct client *client, size_t bytes);
 
-// Returns whether the client has priority. If not, `retry` runs after a short delay.
+// Returns whether the client has priority. If not, `retry` runs after a short delay, or the
+// command fails because it has waited for too long. Waiting clients get priority in order.
 bool assembly_await_priority(struct client *client, client_step *retry);
 
 #endif
