@@ -65,7 +65,7 @@ static bool collect_copies(const struct storage *storage, const struct message_c
 
 struct older_copy {
     struct slice name;
-    uint64_t change; // of the sum, if it replaces the primary's copy
+    uint64_t change; // added to the sum if this copy replaces the primary's
 };
 
 // Returns a subset whose changes add up to `missing`, as a bit mask, or 0.
