@@ -18,6 +18,10 @@
 #define LINK_SLOW_AFTER_US (5000 * UINT64_C(1000))
 #define LINK_SLOW_SAMPLES 4
 
+// This many fast round trips withdraw the report about a link between live nodes. They must take
+// less time than the coordinator waits before it acts on a report (exclusion.c).
+#define LINK_FAST_SAMPLES 2
+
 struct link_state {
     uint64_t store_id;
     uint64_t incarnation;
@@ -26,7 +30,7 @@ struct link_state {
     uint64_t fastest_us;    // 0 before the first measurement
     uint64_t slow_since_us; // the first of `slow_samples`
     unsigned slow_samples;  // consecutive ones
-    unsigned fast_samples;  // consecutive ones, up to LINK_SLOW_SAMPLES
+    unsigned fast_samples;  // consecutive ones, up to LINK_FAST_SAMPLES
     struct slowness slowness;
 };
 
@@ -38,7 +42,8 @@ struct link_monitor {
 void link_monitor_stamp(const struct link_monitor *monitor, const struct map_node *to,
                         uint64_t now_us, struct message_latency *message);
 
-// `busy_us` is when either node was last in a long turn. A round trip that includes one is ignored.
+// `busy_us` is when either node was last in a long turn. A round trip that includes one counts only
+// if it is fast.
 void link_monitor_on_message(struct link_monitor *monitor, const struct map_node *from,
                              const struct message_latency *message, uint64_t busy_us,
                              uint64_t now_us);

@@ -91,7 +91,7 @@ static void log_slow_links(struct health_watch *watch, const struct health *heal
         if (node_set_has(slow, other))
             log_line(LOG_WARNING,
                      "the network link between nodes %u and %u has become slow; check the route "
-                     "between them and what else uses it",
+                     "between them, what else uses it, and whether they lack CPU time",
                      id, other);
         else
             log_line(LOG_INFO, "the network link between nodes %u and %u is no longer slow", id,

@@ -47,7 +47,7 @@ TEST(test_link_monitor__does_not_report_a_recovered_link_between_live_nodes)
     begin();
     assert_false(is_slow_after(1, FAST_US));
     assert_true(is_slow_after(6, SLOW_US));
-    assert_true(is_slow_after(LINK_SLOW_SAMPLES - 1, FAST_US));
+    assert_true(is_slow_after(1, FAST_US));
     assert_false(is_slow_after(1, FAST_US));
     assert_true(is_slow_after(1, SLOW_US));
 }
@@ -63,10 +63,22 @@ TEST(test_link_monitor__accepts_the_distance_at_which_a_process_starts)
     assert_false(is_slow_after(60, SLOW_US));
 }
 
-TEST(test_link_monitor__ignores_round_trips_that_include_a_long_turn)
+TEST(test_link_monitor__ignores_slow_round_trips_that_include_a_long_turn)
 {
     begin();
     assert_false(is_slow_after(1, FAST_US));
     is_busy = true;
     assert_false(is_slow_after(60, SLOW_US));
+}
+
+TEST(test_link_monitor__does_not_add_up_isolated_delays_between_long_turns)
+{
+    begin();
+    assert_false(is_slow_after(1, FAST_US));
+    for (unsigned i = 0; i < 2 * LINK_SLOW_SAMPLES; i++) {
+        is_busy = false;
+        assert_false(is_slow_after(1, SLOW_US));
+        is_busy = true;
+        assert_false(is_slow_after(10, FAST_US));
+    }
 }
