@@ -27,7 +27,7 @@ enum request_kind {
     REQUEST_EXCHANGE, // a session with a peer (`bundle.since`), or any (0), now
     REQUEST_POST,     // `value` to whoever hears the channel `key` at any member
     REQUEST_RUN,      // Redis commands in `value` (core/command/program.h)
-    REQUEST_CANCEL,   // ends the wait of this node's REQUEST_RUN that has the same `tag`
+    REQUEST_CANCEL,   // ends the wait of this node's REQUEST_RUN or read that has the same `tag`
     // The number of keys in the slots that `value` names (wire/slot_set.h), routed by `slot`. The
     // reply's value has the keys, the expiring keys, and the slots that were not counted.
     REQUEST_COUNT,
@@ -148,7 +148,6 @@ struct run_request {
     bool for_primary;       // it may write or block; otherwise any in-sync replica can run it
     uint32_t wait_ms;       // for how long it may block before it must reply; RUN_WAIT_MS_MAX
     uint64_t wait_since_ms; // UTC; orders the blocked requests; 0 if no command can block
-    uint64_t tag;           // chosen by the caller, for REQUEST_CANCEL; never transmitted
     // The commands of a REQUEST_RUN as the caller has already looked them up (program.h). May be
     // empty, and is never transmitted.
     struct slice resolved;
@@ -189,6 +188,7 @@ struct request {
     struct slice value;
     struct slice channel; // of an optimistic keyspace that is a family; never transmitted
     uint64_t now_ms;      // UTC, when an optimistic request was made, or 0; never transmitted
+    uint64_t tag;         // chosen by the caller, for REQUEST_CANCEL, or 0; never transmitted
     struct write_identity identity;
     union {
         struct item_request item;

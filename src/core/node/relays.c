@@ -31,8 +31,7 @@ void relays_init(struct relays *relays, uint64_t first_id)
 
 static bool has_origin(const struct relay *relay)
 {
-    return relay->origin_peer != 0 ||
-           (relay->request.kind == REQUEST_RUN && relay->request.run.tag != 0);
+    return relay->origin_peer != 0 || relay->request.tag != 0;
 }
 
 static bool has_number(const struct relay *relay)
@@ -88,7 +87,7 @@ struct origin {
 static struct origin origin_of(const struct relay *relay)
 {
     return (struct origin){relay->origin_peer,
-                           relay->origin_peer != 0 ? relay->origin_id : relay->request.run.tag};
+                           relay->origin_peer != 0 ? relay->origin_id : relay->request.tag};
 }
 
 static uint64_t origin_hash(struct origin origin)

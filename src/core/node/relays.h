@@ -63,7 +63,7 @@ struct relay {
 
 struct relays {
     struct table by_id;
-    // Forwarded requests by their gateway's request id, and local commands by their tag.
+    // Forwarded requests by their gateway's request id, and local requests by their tag.
     struct table by_origin;
     struct table by_number; // forwarded writes by their identity (rule 26)
     struct list all;        // all requests (struct relay), oldest first
@@ -82,7 +82,7 @@ struct relay *relays_add(struct relays *relays, uint64_t now_us, uint64_t origin
                          uint64_t origin_id, const struct request *request);
 struct relay *relays_find(const struct relays *relays, uint64_t id);
 // Finds a request that `peer` has forwarded under this id. If `peer` is 0, `id` is the tag of a
-// local client's command.
+// local client's request.
 struct relay *relays_find_origin(const struct relays *relays, uint64_t peer, uint64_t id);
 // Finds a write that another gateway has forwarded.
 struct relay *relays_find_write(const struct relays *relays, const struct write_identity *identity);

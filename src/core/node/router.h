@@ -59,7 +59,7 @@ void router_request(struct router *router, struct effects *effects, uint64_t han
 void router_on_message(struct router *router, struct effects *effects, const struct map_node *from,
                        const struct message *message);
 
-// Ends the wait of a blocking command of one of this node's clients.
+// Ends the wait of a command or read of one of this node's clients.
 void router_cancel(struct router *router, struct effects *effects, uint64_t tag);
 
 // The `answer` of core/strong; `context` is the router.

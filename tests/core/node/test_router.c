@@ -39,6 +39,21 @@ TEST(test_router__a_write_goes_to_its_primary)
     node_bench_free(bench);
 }
 
+TEST(test_router__cancels_a_waiting_read_by_its_tag)
+{
+    struct node_bench *bench = node_bench_new(3);
+    node_bench_isolate(bench, 1, true);
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    struct request read = {.kind = REQUEST_READ, .key = slice_of_text("key"), .tag = 7};
+    uint64_t cancelled = node_bench_ask(bench, 1, &read);
+    read.tag = 8;
+    uint64_t other = node_bench_ask(bench, 1, &read);
+    node_bench_ask(bench, 1, &(struct request){.kind = REQUEST_CANCEL, .tag = 7});
+    assert_int_equal(node_bench_await(bench, cancelled), ERR_TIMEOUT);
+    assert_int_equal(node_bench_await(bench, other), ERR_CUT_OFF);
+    node_bench_free(bench);
+}
+
 // The primary took it and died before it could answer: the next one has the record in flight, and
 // finishes it; the gateway gets the reply from the receipt. It is done once.
 TEST(test_router__a_write_that_its_primary_took_is_finished_by_the_next)

@@ -190,12 +190,12 @@ uint64_t scenario_watch(struct strong_bench *bench, node_id id, const char *key)
 uint64_t scenario_put_if_unchanged(struct strong_bench *bench, node_id id, const char *key,
                                    uint64_t watch)
 {
-    const struct request request = {
-        .kind = REQUEST_CONDITIONAL,
-        .slot = slot_of_key(slice_of_text(ONE)),
-        .key = slice_of_text(key),
-        .value = slice_of_text("value"),
-        .run = {.for_primary = true, .tag = bench_answer(bench, watch)->stamp.counter}};
+    const struct request request = {.kind = REQUEST_CONDITIONAL,
+                                    .slot = slot_of_key(slice_of_text(ONE)),
+                                    .key = slice_of_text(key),
+                                    .value = slice_of_text("value"),
+                                    .tag = bench_answer(bench, watch)->stamp.counter,
+                                    .run.for_primary = true};
     assert_int_equal(bench_error(bench, watch), ERR_NOT_FOUND);
     return bench_request(bench, id, &request);
 }

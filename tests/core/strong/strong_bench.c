@@ -40,7 +40,7 @@ static void put_string(struct txn *txn, const char *text, struct slice value)
 }
 
 // A REQUEST_CONDITIONAL on the bench writes its value to ONE and TWO. If it has a key, it writes
-// only TWO, on the condition that the key has stayed absent since the watermark in `run.tag`.
+// only TWO, on the condition that the key has stayed absent since the watermark in `tag`.
 // A value that starts with "!" is also published.
 static void run_transaction(struct txn *txn, const struct request *request)
 {
@@ -48,7 +48,7 @@ static void run_transaction(struct txn *txn, const struct request *request)
     if (request->key.length == 0)
         put_string(txn, ONE, request->value);
     else if (key_stat(txn, request->key, &key) ||
-             !key_stayed_absent(txn, &key, (struct stamp){.counter = request->run.tag}))
+             !key_stayed_absent(txn, &key, (struct stamp){.counter = request->tag}))
         txn_fail(txn, ERR_MISMATCH);
     put_string(txn, TWO, request->value);
     if (slice_begins(request->value, slice_of_text("!")))

@@ -397,6 +397,7 @@ void host_request(struct host *host, const struct request *request, host_reply *
     if (host->holds) {
         CHECK(host->held_count < FAKE_HELD_MAX);
         host->held[host->held_count].reply = reply;
+        host->held[host->held_count].tag = request->tag;
         host->held[host->held_count++].context = context;
         return;
     }
@@ -411,6 +412,16 @@ void host_request(struct host *host, const struct request *request, host_reply *
         host->fail_after--;
     reply(context, &out);
     buf_release(&entries);
+}
+
+// The HTTP server uses this only to cancel. As on a gateway, the cancelled request stays held.
+void host_request_part(struct host *host, const struct request *request, host_reply *reply,
+                       void *context)
+{
+    CHECK(request->kind == REQUEST_CANCEL && request->tag != 0);
+    for (unsigned i = 0; i < host->held_count; i++)
+        host->cancelled_count += host->held[i].tag == request->tag;
+    reply(context, &(struct reply){.error = ERR_OK});
 }
 
 void fake_host_release(struct host *host, const struct reply *reply)

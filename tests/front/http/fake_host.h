@@ -58,8 +58,10 @@ struct host {
     struct {
         host_reply *reply;
         void *context;
+        uint64_t tag;
     } held[FAKE_HELD_MAX];
     unsigned held_count;
+    unsigned cancelled_count; // of the held requests
 
     unsigned request_count;
     struct request last; // without slices

@@ -143,6 +143,22 @@ TEST_WITH(test_server__gives_up_in_time, testbed_setup, testbed_teardown)
     assert_int_equal(t->status, 200);
 }
 
+TEST_WITH(test_server__cancels_only_the_read_that_has_timed_out, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.holds = true;
+    for (unsigned i = 1; i <= 2; i++) {
+        send_text(t, "GET /read/a HTTP/1.1\r\nHost: t\r\n" TESTBED_AUTH "\r\n");
+        testbed_settle(t);
+        t->host.now_us += 1000000;
+        http_server_run(t->server);
+        testbed_take(t, false);
+        testbed_expect_error(t, 504, "timeout");
+        assert_int_equal(t->host.cancelled_count, i);
+    }
+    fake_host_release(&t->host, &(struct reply){.error = ERR_TIMEOUT});
+}
+
 TEST_WITH(test_server__answers_who_waits_at_the_end, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;

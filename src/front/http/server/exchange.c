@@ -45,6 +45,7 @@ struct exchange *exchange_new(struct front *front, struct caller *caller,
 {
     struct exchange *exchange = make(front);
     exchange->front = front;
+    exchange->number = front->exchange_count++;
     exchange->caller = caller;
     exchange->connection = connection;
     list_init(&exchange->waiting);
@@ -349,6 +350,36 @@ bool exchange_is_outdated(const struct exchange *exchange)
            (host_was_long_busy(exchange->front->host) && caller_has_hung_up(exchange->caller));
 }
 
+// The highest bit separates these tags from those of Redis clients.
+static uint64_t tag_of(const struct exchange *exchange, uint16_t read)
+{
+    return UINT64_C(1) << 63 | exchange->number << 16 | read;
+}
+
+static void submit(struct exchange *exchange, const struct request *request)
+{
+    struct request tagged = *request;
+    if (request_is_forwardable(request) && !request_is_write(request))
+        tagged.tag = tag_of(exchange, exchange->read_count++);
+    host_request(exchange->front->host, &tagged, on_reply, exchange);
+}
+
+static void ignore_reply(void *context, const struct reply *reply)
+{
+    (void)context;
+    (void)reply;
+}
+
+// Otherwise the node would run these reads for nobody, and the retries would time out behind them.
+static void cancel_reads(struct exchange *exchange)
+{
+    for (uint16_t left = exchange->read_count; left > 0 && exchange->asked > 0; left--) {
+        const struct request cancel = {.kind = REQUEST_CANCEL,
+                                       .tag = tag_of(exchange, (uint16_t)(left - 1))};
+        host_request_part(exchange->front->host, &cancel, ignore_reply, NULL);
+    }
+}
+
 void exchange_ask(struct exchange *exchange, const struct request *request,
                   exchange_respond *respond)
 {
@@ -370,7 +401,7 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
     else if (exchange_is_outdated(exchange) && exchange->stream == NULL)
         on_reply(exchange, &(struct reply){.error = ERR_RETRY});
     else
-        host_request(exchange->front->host, allowed, on_reply, exchange);
+        submit(exchange, allowed);
     exchange->asking = within;
 }
 
@@ -457,6 +488,7 @@ void exchange_give_up(struct exchange *exchange, const char *why)
         exchange_fail(exchange, 504, "outcome_unknown",
                       "%s: the request may have taken effect, or may still take effect later", why);
     wake(exchange);
+    cancel_reads(exchange);
 }
 
 struct buf *exchange_json(struct exchange *exchange, unsigned status, size_t bytes)

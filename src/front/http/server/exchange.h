@@ -110,6 +110,8 @@ struct exchange {
     exchange_respond *respond;
     uint32_t asked_keyspace; // of the last request
     unsigned asked;          // replies that the host or the worker owes
+    uint64_t number;         // unique in this process
+    uint16_t read_count;     // the reads that it has submitted; wraps around in a stream
     bool asking;             // a reply that comes now comes within exchange_ask
     exchange_step *step;
     struct list turn;      // among the front's turns, until `step` is called; or in a queue
@@ -229,7 +231,7 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply);
 void exchange_fail_put(struct exchange *exchange, const struct reply *reply);
 
 // Answers in place of a host that owes a reply, or of work that takes too long: a read or listing
-// failed, the outcome of all else is unknown.
+// failed, the outcome of all else is unknown. Cancels the reads that are still queued.
 void exchange_give_up(struct exchange *exchange, const char *why);
 
 // Answers with JSON, to be written by hand (json_text.h) and appended to the buffer that this
