@@ -370,7 +370,7 @@ static void ignore_reply(void *context, const struct reply *reply)
     (void)reply;
 }
 
-// Otherwise the node would run these reads for nobody, and the retries would time out behind them.
+// Cancels the pending reads of a request that has timed out, so that they do not delay its retry.
 static void cancel_reads(struct exchange *exchange)
 {
     for (uint16_t left = exchange->read_count; left > 0 && exchange->asked > 0; left--) {

@@ -86,7 +86,7 @@ struct front {
     struct list turns;   // exchanges that go on when the server runs next, one each time
     struct list pollers; // exchanges that move to `turns` at `poll_us`
     uint64_t poll_us;
-    uint64_t exchange_count;                   // since the start
+    uint64_t exchange_count;                   // the number of exchanges created so far
     struct exchange *spares[FRONT_SPARES_MAX]; // memory of exchanges that have ended
     unsigned spare_count;
     struct stream_lines streams; // answers that go on
