@@ -86,25 +86,9 @@ static void subscribe(struct workload *workload, struct subscriber *subscriber)
     redis_client_send(&subscriber->client);
 }
 
-// Release 0.3.0 publishes after the commit.
-static bool is_upgrading(const struct cluster_sim *cluster)
-{
-    bool is_upgraded = false;
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        const struct host *host = cluster->nodes[i].host;
-        const struct cluster_map *map = host != NULL ? host_map(host) : NULL;
-        if (map != NULL && !cluster_map_speaks(map, LEVEL_0_4))
-            return true;
-        is_upgraded |= map != NULL;
-    }
-    return !is_upgraded;
-}
-
 static void act(struct workload *workload)
 {
     struct pubsub *pubsub = workload->state;
-    if (is_upgrading(workload->cluster))
-        return;
     for (unsigned i = 0; i < SUBSCRIBERS; i++)
         if (pubsub->subscribers[i].client.connection == NULL)
             subscribe(workload, &pubsub->subscribers[i]);

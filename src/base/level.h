@@ -7,8 +7,9 @@
 // can therefore run side by side during a rolling upgrade. New features are enabled automatically
 // once the last member runs the new release.
 //
-// A node refuses peers that use a version below LEVEL_OLDEST. No such process can therefore take
+// A node refuses members that use a version below LEVEL_OLDEST. No such process can therefore take
 // part, and a stored cluster map with an older version is raised to LEVEL_OLDEST when it is read.
+// Roaming peers only synchronize optimistic keyspaces, and may be as old as LEVEL_OLDEST_ROAMING.
 //
 // Every addition to the protocol between nodes is assigned a version: a message kind
 // (message_level), a request or a request field (request_level), an error code (err_at_level), a
@@ -24,13 +25,15 @@
 enum level {
     LEVEL_0_3 = 14, // earlier releases used the lower numbers
     LEVEL_0_4,
+    LEVEL_0_5,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
     LEVEL_END
 };
 
-#define LEVEL_OLDEST LEVEL_0_3
+#define LEVEL_OLDEST LEVEL_0_4
+#define LEVEL_OLDEST_ROAMING LEVEL_0_3
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
 // Expands to its arguments in test builds, which have the dummy cluster version LEVEL_MADE_UP, and

@@ -98,7 +98,7 @@ struct map_node {
     struct restart restarts[RESTARTS_MAX]; // the newest ones, oldest first
     // The cluster has dealt with any writes that the store lost before this incarnation.
     uint64_t repaired_incarnation;
-    // These need LEVEL_0_4 (core/map/crash_loop.h).
+    // See core/map/crash_loop.h.
     uint8_t crashes; // in quick succession
     bool is_on_probation;
 };
@@ -128,9 +128,9 @@ struct map_keyspace {
 
 struct cluster_map {
     struct cluster_id cluster;
-    struct lineage lineage; // needs LEVEL_0_4
-    uint64_t generation;    // raised when voters are lost for ever and survivors go on
-    uint64_t epoch;         // 1 for the first map
+    struct lineage lineage;
+    uint64_t generation; // raised when voters are lost for ever and survivors go on
+    uint64_t epoch;      // 1 for the first map
     node_set voters;
     uint32_t lease_ms;
     uint32_t time_limit_ms; // of a transaction; 0 stands for the default

@@ -15,7 +15,6 @@ enum eviction_policy {
     EVICT_NOTHING,
     EVICT_ANY_KEY, // this and the next evict by recency
     EVICT_EXPIRING_KEYS,
-    // The others need LEVEL_0_4.
     EVICT_ANY_KEY_BY_FREQUENCY,
     EVICT_EXPIRING_KEYS_BY_FREQUENCY,
     EVICT_ANY_KEY_AT_RANDOM,

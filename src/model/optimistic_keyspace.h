@@ -32,8 +32,7 @@ struct optimistic_keyspace {
     // Set only for KEYSPACE_CONTROL, which accepts operations from the author `owner` alone.
     bool has_owner;
     struct signing_key owner;
-    // These need LEVEL_0_4 (rules R30 to R32). A first-wins keyspace is neither a family nor
-    // signed.
+    // See rules R30 to R32. A first-wins keyspace is neither a family nor signed.
     bool is_first_wins;
     bool is_paused;                // the primary decides nothing until CHANGE_RESUME
     uint64_t log_epoch;            // the map that started the decision log

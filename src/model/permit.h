@@ -24,7 +24,7 @@ struct permit {
     char name[PERMIT_NAME_BYTES_MAX + 1];
     enum role role;
     bool has_scripts;  // the token may run Lua scripts; see permit_allows_scripts
-    bool denies_flush; // the token may not run FLUSHDB or FLUSHALL; needs LEVEL_0_4
+    bool denies_flush; // the token may not run FLUSHDB or FLUSHALL
     struct sha256 sum; // hash of the API token
     uint64_t made_ms;  // creation time, UTC
     // Ids of the keyspaces that the token can access. An empty list means all keyspaces.

@@ -88,10 +88,7 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    if (request->kind == REQUEST_CHANGE && request->change->options.eviction > EVICT_EXPIRING_KEYS)
-        return LEVEL_0_4;
-    if (request->kind == REQUEST_CHANGE && request->change->permit.denies_flush)
-        return LEVEL_0_4;
+    (void)request;
     return LEVEL_OLDEST;
 }
 

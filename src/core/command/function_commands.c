@@ -406,12 +406,12 @@ static const struct command function_subcommands[] = {
 #undef X
     // Only gateways send the remaining ones.
     {"function|ensure-deleted", function_delete, 3, FUNCTION_CHANGES, .syntax = "library",
-     .summary = "Like DELETE, but the library may be missing", .level = LEVEL_0_4},
+     .summary = "Like DELETE, but the library may be missing"},
     {"function|ensure-loaded", function_load, -3, FUNCTION_CHANGES, .syntax = "[REPLACE] code",
-     .summary = "Like LOAD, but an identical library may exist", .level = LEVEL_0_4},
+     .summary = "Like LOAD, but an identical library may exist"},
     {"function|ensure-restored", function_restore, -3, FUNCTION_CHANGES,
      .syntax = "payload [FLUSH|APPEND|REPLACE]",
-     .summary = "Like RESTORE, but identical libraries may exist", .level = LEVEL_0_4},
+     .summary = "Like RESTORE, but identical libraries may exist"},
     {"function|show", function_lookup_answer, 3, SCRIPTED, .syntax = "query",
      .summary = "Look up a function for another primary"},
     {0},

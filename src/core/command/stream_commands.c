@@ -363,7 +363,7 @@ static void xrevrange(struct call *call)
 
 // clang-format off
 const struct command stream_commands[] = {
-    {"xackdel", xackdel, -6, WRITES, {1, 1, 1}, .level = LEVEL_0_4,
+    {"xackdel", xackdel, -6, WRITES, {1, 1, 1},
      .syntax = "key group [KEEPREF|DELREF|ACKED] IDS numids id [id ...]",
      .summary = "Acknowledge entries of a stream and delete them"},
     {"xadd", xadd, -5, WRITES | GROWS, {1, 1, 1},
@@ -372,7 +372,7 @@ const struct command stream_commands[] = {
      .summary = "Append an entry to a stream"},
     {"xdel", xdel, -3, WRITES, {1, 1, 1}, .syntax = "key id [id ...]",
      .summary = "Delete entries of a stream"},
-    {"xdelex", xdelex, -5, WRITES, {1, 1, 1}, .level = LEVEL_0_4,
+    {"xdelex", xdelex, -5, WRITES, {1, 1, 1},
      .syntax = "key [KEEPREF|DELREF|ACKED] IDS numids id [id ...]",
      .summary = "Delete entries of a stream, with regard to its consumer groups"},
     {"xlen", xlen, 2, READS, {1, 1, 1}, .syntax = "key",

@@ -48,9 +48,7 @@ static void run(void *context, struct txn *txn, const struct request *request, s
 
 static void rebuild_task(struct txn *txn, struct slice name)
 {
-    if (txn->setting.level < LEVEL_0_4) {
-        txn_fail(txn, ERR_NOT_YET);
-    } else if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION) {
+    if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION) {
         relocation_rebuild(txn, name);
     } else {
         txn_remove(txn, name, slice_of(NULL, 0));

@@ -11,10 +11,9 @@ uint64_t crash_loop_probation_ms(const struct map_node *node)
 
 // An incarnation is the time at which its process started (rule 2). A node may crash only as a
 // primary, so the time on probation does not show that it has recovered.
-void crash_loop_note_restart(const struct cluster_map *map, struct map_node *node,
-                             uint64_t incarnation)
+void crash_loop_note_restart(struct map_node *node, uint64_t incarnation)
 {
-    if (!cluster_map_speaks(map, LEVEL_0_4) || node->down_reason == DOWN_STOPPED)
+    if (node->down_reason == DOWN_STOPPED)
         node->crashes = 0;
     else if (incarnation - node->incarnation >= crash_loop_probation_ms(node) + QUICK_MS)
         node->crashes = 1;

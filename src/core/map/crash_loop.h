@@ -9,8 +9,7 @@
 #include "model/cluster_map.h"
 
 // Call it before `node` gets the state and the incarnation of its new process.
-void crash_loop_note_restart(const struct cluster_map *map, struct map_node *node,
-                             uint64_t incarnation);
+void crash_loop_note_restart(struct map_node *node, uint64_t incarnation);
 
 // Returns for how long the node must stay up to end its probation.
 uint64_t crash_loop_probation_ms(const struct map_node *node);

@@ -539,8 +539,6 @@ static enum err check_lineage(const struct cluster_map *map, const struct lineag
 {
     if (!lineage_is_valid(lineage))
         return ERR_INVALID;
-    if (!cluster_map_speaks(map, LEVEL_0_4))
-        return ERR_NOT_YET;
     if (lineage_is_restored(&map->lineage))
         return cluster_id_equal(map->lineage.root, lineage->root) ? ERR_OK : ERR_EXISTS;
     return map->optimistic_count == 0 && lineage->epoch == 0 ? ERR_OK : ERR_EXISTS;
@@ -568,8 +566,6 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
         return keyspace != NULL && keyspace->is_first_wins ? ERR_OK : ERR_NOT_FOUND;
     }
     if (change->kind == CHANGE_OPTIMISTIC_CREATE) {
-        if (change->optimistic.is_first_wins && !cluster_map_speaks(map, LEVEL_0_4))
-            return ERR_NOT_YET;
         if (!optimistic_keyspace_is_valid(&change->optimistic))
             return ERR_INVALID;
         uint32_t id = change->optimistic.id;

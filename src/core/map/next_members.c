@@ -118,7 +118,7 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
     if (admit->claim == CLAIM_TRUSTED)
         progress->trusted |= node_bit(node->id);
     rollback_note_restart(map, node, admit);
-    crash_loop_note_restart(map, node, admit->incarnation);
+    crash_loop_note_restart(node, admit->incarnation);
     node->incarnation = admit->incarnation;
     node->level = admit->level;
     memcpy(node->peer_address, admit->peer_address, sizeof node->peer_address);

@@ -10,7 +10,7 @@ void exit_notice_prepare(const struct agreement *agreement, struct exit_notice *
                                 .incarnation = agreement->identity.incarnation,
                                 .level = map->level,
                                 .lease_ms = map->lease_ms};
-    if (!agreement_is_named(agreement) || !cluster_map_speaks(map, message_level(MESSAGE_EXITED)))
+    if (!agreement_is_named(agreement))
         return;
     // A service manager restarts the node only after the sender has exited, so the sender must not
     // wait for a voter that is known to be down.
@@ -31,7 +31,7 @@ void exit_notice_encode(const struct exit_notice *notice, struct buf *out)
     struct message message = {
         .kind = MESSAGE_EXITED,
         .exited = {.store_id = notice->store_id, .incarnation = notice->incarnation}};
-    if (write->number != 0 && notice->level >= (uint32_t)message_level(MESSAGE_CRASHED))
+    if (write->number != 0)
         message = (struct message){.kind = MESSAGE_CRASHED,
                                    .crashed = {notice->store_id, notice->incarnation,
                                                write->gateway.store_id, write->gateway.incarnation,

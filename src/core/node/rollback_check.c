@@ -121,8 +121,7 @@ void rollback_check_answer(const struct watermarks *watermarks, const struct agr
         .kind = MESSAGE_PAST,
         .past = {.incarnation = heard.incarnation, .token = heard.token, .kept = heard.epoch}};
     const struct ballot *vote = &agreement->accepted;
-    if (vote->counter != 0 && node_set_has(agreement->map.voters, from->id) &&
-        cluster_map_speaks(&agreement->map, LEVEL_0_4))
+    if (vote->counter != 0 && node_set_has(agreement->map.voters, from->id))
         past = (struct message){.kind = MESSAGE_PAST_VOTE,
                                 .past_vote = {heard.incarnation, heard.token, heard.epoch,
                                               vote->counter, vote->store_id, vote->incarnation,

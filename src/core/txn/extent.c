@@ -138,8 +138,7 @@ void extent_search_orphans(struct txn *txn, uint16_t slot)
     static const uint8_t tag = SYSTEM_ORPHANS;
     struct store_key name;
     store_key_of(&name, txn->setting.keyspace, RECORD_SYSTEM, slot, slice_of(&tag, 1));
-    if (txn->setting.level >= LEVEL_0_4)
-        txn_put(txn, store_key_slice(&name), &(struct record){.expiry_ms = txn->setting.now_ms});
+    txn_put(txn, store_key_slice(&name), &(struct record){.expiry_ms = txn->setting.now_ms});
 }
 
 static bool spans_slots(const struct extent *extent, struct slice head)

@@ -28,15 +28,12 @@ static void restart(struct map_walk *walk, enum down_reason reason, uint64_t lif
     assert_true(map_walk_join(walk, &admit));
 }
 
-static struct map_walk *crash_three_times(void **state, enum level level)
+static struct map_walk *crash_three_times(void **state)
 {
     struct map_walk *walk = *state;
     const struct replica_set set = fixture_settled(fixture_nodes(3));
     fixture_map(&walk->map, 3, 3);
     fixture_add_keyspace(&walk->map, &set);
-    walk->map.level = level;
-    for (unsigned i = 0; i < 3; i++)
-        walk->map.nodes[i].level = level;
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(primary(walk), 1);
         restart(walk, DOWN_SILENT, SOON_MS);
@@ -46,7 +43,7 @@ static struct map_walk *crash_three_times(void **state, enum level level)
 
 TEST_WITH(test_crash_loop__probation_doubles_until_the_node_stays_up, map_walk_open, map_walk_close)
 {
-    struct map_walk *walk = crash_three_times(state, LEVEL_0_4);
+    struct map_walk *walk = crash_three_times(state);
     for (unsigned i = 0; i < 5; i++) {
         uint64_t probation_ms = crash_loop_probation_ms(&walk->map.nodes[0]);
         assert_int_equal(probation_ms, 5000 << i);
@@ -61,19 +58,14 @@ TEST_WITH(test_crash_loop__probation_doubles_until_the_node_stays_up, map_walk_o
 
 TEST_WITH(test_crash_loop__an_orderly_restart_ends_probation, map_walk_open, map_walk_close)
 {
-    struct map_walk *walk = crash_three_times(state, LEVEL_0_4);
+    struct map_walk *walk = crash_three_times(state);
     restart(walk, DOWN_STOPPED, SOON_MS);
     assert_int_equal(primary(walk), 1);
 }
 
 TEST_WITH(test_crash_loop__the_last_live_replica_is_the_primary, map_walk_open, map_walk_close)
 {
-    struct map_walk *walk = crash_three_times(state, LEVEL_0_4);
+    struct map_walk *walk = crash_three_times(state);
     apply(walk, (struct wants_fate){.down = node_bit(2) | node_bit(3)});
     assert_int_equal(primary(walk), 1);
-}
-
-TEST_WITH(test_crash_loop__is_not_recorded_during_an_upgrade, map_walk_open, map_walk_close)
-{
-    assert_int_equal(crash_three_times(state, LEVEL_0_3)->map.nodes[0].crashes, 0);
 }

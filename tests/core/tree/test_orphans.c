@@ -12,7 +12,6 @@ static int set_up(void **state)
     (void)state;
     memory_source_init(&source, 1);
     source.txn.page_entries_max = 3;
-    source.txn.setting.level = LEVEL_0_4;
     return 0;
 }
 

@@ -31,8 +31,7 @@ static uint64_t excess(uint64_t a, uint64_t b)
 
 static bool is_checked(const struct storage *storage)
 {
-    return cluster_map_speaks(&storage->local->agreement->map, LEVEL_0_4) &&
-           store_spare(storage->data) != UINT64_MAX;
+    return store_spare(storage->data) != UINT64_MAX;
 }
 
 static bool is_lacked_by(const struct replica_set *set, node_id node)

@@ -31,9 +31,7 @@ static bool sync_replicas(const struct cleanup *cleanup, struct effects *effects
 {
     const struct agreement *agreement = cleanup->local->agreement;
     bool is_synced = sync_locally(cleanup->storage, effects, shard, shard->spanned);
-    node_set awaited = cluster_map_speaks(&agreement->map, LEVEL_0_4)
-                           ? shard->followers & ~shard->barrier.synced
-                           : 0;
+    node_set awaited = shard->followers & ~shard->barrier.synced;
     struct message message = {.kind = MESSAGE_BARRIER_WANT,
                               .barrier_want = {shard->keyspace, shard->spanned}};
     agreement_send_all(agreement, effects, awaited, &message);

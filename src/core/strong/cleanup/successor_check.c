@@ -29,9 +29,6 @@ bool successor_check_begin(struct successor_check *check, struct effects *effect
 {
     const struct replica_set *chosen = NULL;
     unsigned count = 0;
-    // A primary of 0.3.0 cannot answer, so the slots stay until the upgrade is complete.
-    if (!cluster_map_speaks(&check->peer.catch_up->local->agreement->map, LEVEL_0_4))
-        return false;
     for (unsigned slot = 0; slot_set_find(slots, &slot); slot++) {
         const struct replica_set *set =
             local_slot(check->peer.catch_up->local, keyspace, (uint16_t)slot);

@@ -239,7 +239,7 @@ void fanout_on_map(struct fanout *fanout, struct effects *effects)
     fanout->unconfirmed = 0;
     unsigned failures = node_set_count(were_live & (update_peers(fanout) | ~fanout->live));
     inbox_on_map(&fanout->inbox, map);
-    if (fanout->live == 0 || !cluster_map_speaks(map, LEVEL_0_4))
+    if (fanout->live == 0)
         return;
     unsigned copies = fewest_copies(fanout);
     if (copies == UNLIMITED_MARGIN && fanout->margin == UNLIMITED_MARGIN)
@@ -310,8 +310,6 @@ static void on_acknowledgment(struct fanout *fanout, node_id from,
 void fanout_on_message(struct fanout *fanout, struct effects *effects, node_id from,
                        const struct message *message)
 {
-    if (!cluster_map_speaks(map_of(fanout), LEVEL_0_4))
-        return;
     if (message->kind == MESSAGE_PUBLISHED) {
         on_records(fanout, from, message);
         acknowledge(fanout, effects, from, false);

@@ -215,11 +215,7 @@ static void handle_waitaof(struct client *client)
     client->task.end_work = free;
     if (!read_wait(client, wait) || !client_keyspace(client, &keyspace))
         return;
-    // Redisson probes for the command, and its locks fail after any other error than this one.
-    if (!cluster_map_speaks(host_map(client->resp->host), LEVEL_0_4))
-        writer_error(&client->out, "ERR unknown command 'WAITAOF': %s", err_sentence(ERR_NOT_YET));
-    else
-        continue_wait(client);
+    continue_wait(client);
 }
 
 const struct command wait_commands[] = {

@@ -123,7 +123,7 @@ static const char *find_idempotent_form(const struct client *client)
 {
     struct routes routes;
     if (!client_finds_nodes(client) || !routes_find(client, &routes) ||
-        node_set_count(routes.owners) < 2 || !cluster_map_speaks(routes.map, LEVEL_0_4))
+        node_set_count(routes.owners) < 2)
         return NULL;
     return client_argument_is(client, 1, "load")      ? "ensure-loaded"
            : client_argument_is(client, 1, "restore") ? "ensure-restored"

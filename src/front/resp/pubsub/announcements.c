@@ -32,10 +32,8 @@ bool announcement_decode(struct cursor *in, struct announcement *out)
     decode_address(in, out->address);
     decode_address(in, out->sentinel_address);
     out->reports_replica = cursor_u8(in) != 0;
-    if (cursor_left(in) > 0) {
-        out->master.node = (node_id)cursor_varint_max(in, NODES_MAX);
-        out->master.epoch = cursor_varint(in);
-    }
+    out->master.node = (node_id)cursor_varint_max(in, NODES_MAX);
+    out->master.epoch = cursor_varint(in);
     return !in->failed;
 }
 

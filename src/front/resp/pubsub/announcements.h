@@ -9,7 +9,7 @@
 // An announcement is a query (broker.h) that gets no answer. After its kind come the sender's
 // incarnation, the time of the missed message on the sender's clock (or 0), the age of that message
 // in microseconds, the length-prefixed addresses of the Redis and Sentinel ports, the flag
-// `reports_replica`, and Sentinel's master with its epoch. Release 0.3.0 omits the last two.
+// `reports_replica`, and Sentinel's master with its epoch.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 #define BRUSIO_FRONT_RESP_PUBSUB_ANNOUNCEMENTS_H
 

@@ -49,7 +49,7 @@ enum query_kind {
     QUERY_CLIENT_CONTROL,
     QUERY_ANNOUNCEMENT, // see announcements.h
     QUERY_SCAN_POSITION,
-    QUERY_SYNC,      // needs LEVEL_0_4
+    QUERY_SYNC,
     QUERY_DELIVERED, // see committed.h
     QUERY_KINDS
 };

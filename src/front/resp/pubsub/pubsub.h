@@ -21,7 +21,7 @@ bool pubsub_is_valid_message(const struct client *client, struct arguments argum
 
 // Consumes the first of the messages in the results of transactions, and may start a query. That
 // query waits until the committed messages have been delivered, so that the client's next ones
-// cannot overtake them. While a node runs release 0.3.0, it publishes the messages instead.
+// cannot overtake them. It publishes any message that was not part of a commit.
 void pubsub_publish_for_script(struct client *client, enum query_kind kind, struct buf *messages);
 
 #endif

@@ -389,7 +389,7 @@ static void deliver_event(const struct topics *topics, uint32_t database,
 bool topics_want_misses(const struct resp *resp)
 {
     return resp->topics->follows_commits && strchr(resp->topics->notices, 'm') != NULL &&
-           host_map(resp->host) != NULL && cluster_map_speaks(host_map(resp->host), LEVEL_0_4);
+           host_map(resp->host) != NULL;
 }
 
 void topics_deliver_miss(const struct client *reader, uint32_t keyspace, struct slice key)

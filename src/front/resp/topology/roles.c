@@ -45,14 +45,13 @@ node_id roles_master(const struct resp *resp)
     return node_set_has(open, primary) ? primary : node_set_first(open);
 }
 
-// Release 0.3.0 always names the primary, and the sentinels should agree.
 bool roles_choose_master(struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);
     struct master_choice *master = &resp->announcements->own.master;
     node_id primary = primary_of(map);
-    if (!cluster_map_speaks(map, LEVEL_0_4) || map->epoch <= master->epoch ||
-        primary == master->node || !node_set_has(roles_nodes(resp, PORT_STANDALONE), primary))
+    if (map->epoch <= master->epoch || primary == master->node ||
+        !node_set_has(roles_nodes(resp, PORT_STANDALONE), primary))
         return false;
     *master = (struct master_choice){primary, map->epoch};
     resp->announcements->due_us = 0;
