@@ -29,7 +29,9 @@
     X(STAGING_PATIENCE_MS, "staging-patience-ms", 200, 5000)                                       \
     X(STEP_ITEMS, "step-items", 8, 64)                                                             \
     X(STRING_PAGE_BYTES, "string-page-bytes", 100, 1000)                                           \
-    X(UNFLUSHED_BYTES, "unflushed-bytes", 1, 1000)
+    X(UNFLUSHED_BYTES, "unflushed-bytes", 1, 1000)                                                 \
+    X(WAL_FILE_BYTES, "wal-file-bytes", 4000, 40000)                                               \
+    X(WAL_TRIM_BYTES, "wal-trim-bytes", 1000, 4000)
 
 enum limit {
 #define X(id, name, least, most) LIMIT_##id,

@@ -15,11 +15,13 @@
 #define BRUSIO_STORE_WAL_LOG_FILE_H
 
 #include "store/wal/log_record.h"
+#include "base/limit.h"
 #include "base/progress.h"
 #include "port/file.h"
 
-// What is read back at most; a longer file is no log of ours.
-#define LOG_FILE_BYTES_MAX ((size_t)4 << 30)
+// No record is appended beyond this length, unless it is the first of its file. Releases before
+// 0.5.0 could write longer files, so those are still read.
+#define LOG_FILE_BYTES_MAX ((uint64_t)LIMIT(WAL_FILE_BYTES, UINT64_C(4) << 30))
 
 struct log_file {
     struct files files;
@@ -27,6 +29,8 @@ struct log_file {
     uint64_t length;
     uint64_t end;  // where the next record goes
     uint64_t last; // the number of the one before, or 0
+    bool is_trimming;
+    uint64_t trimmed_length; // the space after `end` that trimming leaves
 };
 
 // Opens the file `name`. A missing one is made, empty, when `create`; otherwise ERR_NOT_FOUND.
@@ -42,7 +46,7 @@ struct log_content {
 };
 
 // Provides the whole file. Where possible it is mapped, so that the kernel reads and evicts its
-// pages as needed. Returns ERR_CORRUPT if it exceeds LOG_FILE_BYTES_MAX, or ERR_IO.
+// pages as needed. Returns ERR_IO if it cannot be read.
 WARN_UNUSED enum err log_file_read(const struct log_file *log, struct log_content *out);
 // Accepts a zeroed struct.
 void log_content_release(struct log_content *content);
@@ -53,11 +57,17 @@ WARN_UNUSED enum err log_file_rewrite(const struct log_file *log);
 // Makes the file at least `length` bytes long.
 WARN_UNUSED enum err log_file_reserve(struct log_file *log, uint64_t length);
 
-// Makes the next record the first of the file, and cuts the file to at most `length_max` bytes. The
-// store beneath must have all of the file's records.
+// Makes the next record the first of the file, and starts to trim the file to at most
+// `length_max` bytes. The store beneath must have all of the file's records.
 void log_file_rewind(struct log_file *log, uint64_t length_max);
 
-// `head` is that of `ops`. ERR_FULL: nothing was written.
+// Truncates the file by one step if `is_trimming`. Freeing gigabytes at once would take seconds.
+void log_file_trim(struct log_file *log);
+
+// Returns whether a record with `ops_bytes` would be the first, or would end within `length_max`.
+bool log_file_fits(const struct log_file *log, size_t ops_bytes, uint64_t length_max);
+
+// `head` is that of `ops`. ERR_FULL: the disk or the file is full, and nothing was written.
 WARN_UNUSED enum err log_file_append(struct log_file *log, const struct log_head *head,
                                      struct rope_view ops, struct progress_hook *progress);
 

@@ -45,8 +45,7 @@ WARN_UNUSED enum err store_log_open(const struct files *files, const uint8_t *bo
                                     struct store_log *out);
 
 // Visits what the former log has from record `first` on, as log_replay. Before the first visit all
-// of it is safe from a loss of power, even if a sync of it failed once. Also ERR_CORRUPT (a file
-// too long to be a log), ERR_FULL or ERR_IO.
+// of it is safe from a loss of power, even if a sync of it failed once. Also ERR_FULL or ERR_IO.
 WARN_UNUSED enum err store_log_replay(const struct store_log *log, uint64_t first, log_visit *visit,
                                       void *context, struct log_end *out);
 
@@ -78,8 +77,9 @@ void store_log_request_trim(struct store_log *log);
 bool store_log_trim(struct store_log *log, uint64_t stored);
 
 // Cuts each file that is much longer than `bytes` to that length, if all of its records are at or
-// below `stored`.
+// below `stored`. Each call does one step of all trims, so repeat it while store_log_is_trimming.
 void store_log_shrink(struct store_log *log, uint64_t stored, uint64_t bytes);
+bool store_log_is_trimming(const struct store_log *log);
 
 // The other file can take the next records once the store beneath has all up to this one.
 uint64_t store_log_waits_for(const struct store_log *log);
