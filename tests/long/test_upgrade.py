@@ -19,6 +19,7 @@ import people
 import ports
 
 OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
+OLDER_CLUSTER_VERSION = 15
 UPGRADED = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05
 PAUSE_SECONDS = 0.01
@@ -206,13 +207,14 @@ class Upgrade(cluster.ClusterTest):
     def test_upgrades_node_by_node_with_durability_interval(self) -> None:
         self.upgrade_all("interval")
 
-    def test_a_roaming_peer_of_the_older_release_syncs_but_cannot_book(self) -> None:
+    def test_a_roaming_peer_of_the_older_release_syncs_and_books(self) -> None:
         nodes = daemons.MemberAndPeers(2)
         self.addCleanup(nodes.end)
         nodes.programs = {1: OLDER, 2: OLDER}
         options = {"mode": "optimistic", "anti_entropy_ms": 300}
         nodes.restart(1)
         self.expect(nodes.client(1).post("/v1/keyspaces", {"name": "carts", **options}), 201)
+        self.expect(nodes.client(1).post("/v1/keyspaces", {"name": "seats", "first_wins": True, **options}), 201)
         nodes.restart(2)
 
         def upgrade(node: int) -> None:
@@ -225,14 +227,14 @@ class Upgrade(cluster.ClusterTest):
                              lambda: nodes.client(2).ask("GET", f"/v1/kv/{path}?view=stable").body == b"Anna")
 
         upgrade(1)
-        seats = {"name": "seats", "first_wins": True, **options}
         cluster.wait_for("the cluster version is raised",
-                         lambda: nodes.client(1).post("/v1/keyspaces", seats).status == 201)
+                         lambda: nodes.client(1).metrics()["brusio_cluster_version"] > OLDER_CLUSTER_VERSION)
         self.expect(nodes.client(1).put("1A", "Anna", keyspace="seats"), 201)
         for node in (1, 2):
             self.expect(nodes.client(node).put(f"by-{node}", "Anna", keyspace="carts"), 201)
             await_stable(f"carts/by-{node}")
-        self.assertIn(nodes.client(2).put("1A", "Bruno", keyspace="seats").status, (404, 503))
+        self.expect(nodes.client(2).put("2B", "Anna", keyspace="seats"), 201)
+        await_stable("seats/2B")
         upgrade(2)
         await_stable("seats/1A")
 

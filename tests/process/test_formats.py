@@ -15,6 +15,9 @@ data, and also a paged string, a geo set, a function, a time limit and a second 
 
 90537bda (0.3.0) continued that cluster. It added digests, and database 8 with a size limit, expiring hash fields and a
 long bitmap. The last changes of `field-200` came after the backup, and exist only as page deltas in the WAL.
+
+ef157cf7 (0.4.0) continued it again. It added the first-wins keyspace `seats` with a final and a rejected booking, and
+its backup is in format 3. Another booking was still tentative when the nodes were killed.
 """
 
 import os
@@ -306,6 +309,23 @@ class ThirdRelease(SecondRelease):
         self.assertEqual(ran.status, 0, ran)
         for node in self.nodes.numbers():
             self.assertNotIn("damage", self.nodes.log(node))
+
+
+class FourthRelease(ThirdRelease):
+    COMMIT = "ef157cf7"
+    GUEST_NOTES = [*ThirdRelease.GUEST_NOTES, "offline in 0.4.0"]
+
+    def expect_data(self, node: int) -> None:
+        super().expect_data(node)
+        client = self.nodes.client(node)
+        self.assertEqual(client.ask("GET", "/v1/kv/seats/1A?view=stable").body, b"Anna")
+        for version, outcome in (("1-b3e14beb8179bda1", "final"), ("1-d16488798bf6946b", "rejected")):
+            self.assertEqual(client.ask("GET", f"/v1/writes/seats/1A?version={version}").json()["outcome"], outcome)
+
+    def test_the_directories_open_whole(self) -> None:
+        super().test_the_directories_open_whole()
+        cluster.wait_for("the tentative booking is final",
+                         lambda: self.nodes.client(2).ask("GET", "/v1/kv/seats/2B?view=stable").body == b"Carla")
 
 
 if __name__ == "__main__":

@@ -197,7 +197,7 @@ static void make_map(struct strong_bench *bench, node_set live, const struct rep
     map->epoch = epoch;
     map->lease_ms = LEASE_MS;
     map->voters = 1;
-    map->level = bench->is_upgrading ? LEVEL_OLDEST : LEVEL_KNOWN;
+    map->level = LEVEL_KNOWN;
     map->next_keyspace_id = BENCH_KEYSPACE + 1;
     map->node_count = (uint8_t)bench->node_count;
     for (unsigned i = 0; i < bench->node_count; i++) {

@@ -61,7 +61,6 @@ struct strong_bench {
     struct list queues[BENCH_NODES_MAX + 1][BENCH_NODES_MAX + 1];
     node_set cut[BENCH_NODES_MAX + 1]; // bench_run loses what this sender has for them
     struct cluster_map map;            // the newest one
-    bool is_upgrading;                 // new maps have the cluster version of the previous release
     uint64_t now_us;
     uint8_t min_in_sync;  // of maps that are made from now on
     bool together;        // these are of a keyspace with one primary

@@ -155,20 +155,6 @@ TEST_WITH(test_lost_copies__a_moved_slot_stays_until_the_primary_has_it, NULL, b
     broken_rule_goes_wrong(RULE_CHECK_SUCCESSOR, a_shrink_deletes_the_good_copies);
 }
 
-TEST(test_lost_copies__a_moved_slot_stays_during_an_upgrade)
-{
-    struct strong_bench *bench = damage_bench_new();
-    bench->is_upgrading = true;
-    damage_corrupt(bench, P, KEY);
-    let_the_others_sweep(bench);
-    assert_true(bench_holds(bench, B, KEY, "1"));
-    bench->is_upgrading = false;
-    let_the_others_sweep(bench);
-    assert_true(shard_reads(bench, P, KEY, "1"));
-    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS), 0);
-    bench_free(bench);
-}
-
 TEST(test_lost_copies__a_former_replica_keeps_an_older_copy_until_the_key_is_written)
 {
     struct strong_bench *bench = replace_the_others();
