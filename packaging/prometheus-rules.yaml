@@ -36,6 +36,13 @@ groups:
         annotations:
           summary: Some keys of keyspace {{ $labels.keyspace }} are unavailable.
           description: Run `brusio nodes` to see which nodes are missing.
+      - alert: BrusioWritesBlocked
+        expr: max by (job, cause, nodes, keyspace) (brusio_problem) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Writes fail or stay tentative: {{ $labels.cause }} {{ $labels.nodes }} {{ $labels.keyspace }}"
+          description: Run `brusio nodes`, which explains the cause and names the next command.
       - alert: BrusioHalted
         expr: brusio_halted == 1
         labels: {severity: critical}

@@ -35,10 +35,11 @@
     X(CONFIRM_BALLOT, "confirm-ballot")   /* a shrink is confirmed again just before ACCEPT */     \
     X(LONGEST_PREFIX, "longest-prefix")   /* of suspects the one with the greatest stamp counts */ \
     X(PREFIX_MARKS, "prefix-marks")       /* who was only joining has no prefix */                 \
-    X(PREFIX_SWEPT, "prefix-swept")   /* a prefix reaches as far as the deletes swept from it */   \
-    X(CLEAR_DELETED, "clear-deleted") /* what deleted keyspaces leave is removed */                \
-    X(KNOWN_DATA, "known-data")       /* an older copy claims no data that others know it lacks */ \
-    X(KNOWN_VOTES, "known-votes")     /* nor votes where it may have voted before */               \
+    X(PREFIX_SWEPT, "prefix-swept") /* a prefix reaches as far as the deletes swept from it */     \
+    X(READY_OPTIMISTIC, "ready-optimistic") /* a ready member has the optimistic keyspaces */      \
+    X(CLEAR_DELETED, "clear-deleted")       /* what deleted keyspaces leave is removed */          \
+    X(KNOWN_DATA, "known-data")   /* an older copy claims no data that others know it lacks */     \
+    X(KNOWN_VOTES, "known-votes") /* nor votes where it may have voted before */                   \
     X(EXIT_INCARNATION, "exit-incarnation") /* an exit notice applies to one process */            \
     X(KEEP_MINIMUM, "keep-minimum") /* a down replica stays in sync while too few others are up */ \
     X(NEWEST_COPY, "newest-copy")   /* a recovery continues from the newest complete copy */       \

@@ -1,14 +1,13 @@
 #include "host/warnings.h"
 
+#include "core/map/shares.h"
 #include "core/map/tolerance.h"
+#include "core/node/readiness.h"
 #include "model/store_key.h"
 
 #include <stdio.h>
 
-enum { NODES_TEXT_BYTES = 8 + 4 * NODES_MAX };
-
-// Returns "node 1" or "nodes 1, 2".
-static const char *nodes_text(node_set nodes, char out[NODES_TEXT_BYTES])
+const char *nodes_text(node_set nodes, char out[NODES_TEXT_BYTES])
 {
     int length = snprintf(out, NODES_TEXT_BYTES, node_set_count(nodes) == 1 ? "node" : "nodes");
     for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
@@ -79,6 +78,26 @@ bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTE
                  "keyspaces change %s --min-in-sync 2` to refuse such writes",
                  name, others, name);
     return count > 0;
+}
+
+bool warning_of_lag(const struct node_status *status, node_id member, char out[WARNING_BYTES_MAX])
+{
+    static const char *const texts[] = {
+        [LAG_OPTIMISTIC] = "it has not copied all optimistic keyspaces yet",
+        [LAG_VOTE] = "all its slots are in sync, but it is not a voter yet",
+        [LAG_DECISIONS] = "it does not vote on the decisions of all first-wins keyspaces yet"};
+    enum lag lag = readiness_lag(status->readiness, member);
+    struct shares shares;
+    if (lag == LAG_NONE || lag == LAG_DOWN)
+        return false;
+    if (lag != LAG_SLOTS) {
+        snprintf(out, WARNING_BYTES_MAX, "%s", texts[lag]);
+        return true;
+    }
+    shares_count(&shares, status->readiness->map);
+    snprintf(out, WARNING_BYTES_MAX, "%u of its %u slots are not in sync yet",
+             (unsigned)shares.awaited[member], (unsigned)shares.target[member]);
+    return true;
 }
 
 bool warning_of_damage(const struct damage_report *damage, char out[WARNING_BYTES_MAX])

@@ -6,6 +6,10 @@
 #include "core/node/node.h"
 
 #define WARNING_BYTES_MAX 1024
+#define NODES_TEXT_BYTES (8 + 4 * NODES_MAX)
+
+// Writes "node 1" or "nodes 1, 2", and returns `out`.
+const char *nodes_text(node_set nodes, char out[NODES_TEXT_BYTES]);
 
 // Each function returns whether its condition holds. If it does, the function writes a description
 // that starts in lower case and has no final period.
@@ -19,6 +23,9 @@ bool warning_of_restore(const struct node_status *status, const struct cluster_m
 
 // A strong keyspace acknowledges writes with one complete copy in a larger cluster.
 bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
+
+// A member is up, but is catching up (core/node/readiness.h). The description calls it "it".
+bool warning_of_lag(const struct node_status *status, node_id member, char out[WARNING_BYTES_MAX]);
 
 // A node has found damage in its store. The description calls the node "it".
 bool warning_of_damage(const struct damage_report *damage, char out[WARNING_BYTES_MAX]);

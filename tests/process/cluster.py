@@ -428,7 +428,8 @@ class Cluster:
                 described = client.ask("GET", "/v1/nodes").json()
                 if not described["answered_by"]["serving"] or described["moves_left"] > 0:
                     return False
-                if any(node["state"] != "up" or node["slots_joining"] > 0 for node in described["nodes"]):
+                if any(node["state"] != "up" or node["slots_joining"] > 0 or node.get("catching_up")
+                       for node in described["nodes"]):
                     return False
                 if sum(node["voter"] for node in described["nodes"]) < min(7, len(described["nodes"]) - 1):
                     return False

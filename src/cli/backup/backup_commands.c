@@ -117,7 +117,7 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
                         struct errmsg *detail)
 {
     struct part_file file;
-    enum err error = contents_find(contents, session, wanted_keyspace(session), detail);
+    enum err error = contents_find_complete(contents, session, wanted_keyspace(session), detail);
     if (error == ERR_OK)
         error = cluster_settings_fetch(session, wanted_keyspace(session) == NULL, backup->omissions,
                                        &backup->settings, detail);

@@ -156,6 +156,25 @@ enum err contents_find(struct contents *contents, struct session *session, const
     return error;
 }
 
+enum err contents_find_complete(struct contents *contents, struct session *session,
+                                const char *name, struct errmsg *detail)
+{
+    bool has_optimistic = false;
+    bool has_caught_up = false;
+    enum err error = contents_find(contents, session, name, detail);
+    for (size_t i = 0; i < contents->count; i++)
+        has_optimistic |= !contents->items[i].is_strong;
+    if (error == ERR_OK && has_optimistic)
+        error = convergence_catch_up(session, &has_caught_up, detail);
+    if (!has_caught_up)
+        return error;
+    // The node may have learned of more channels.
+    contents_release(contents);
+    error = contents_find(contents, session, name, detail);
+    contents->convergence.has_caught_up = true;
+    return error;
+}
+
 void contents_release(struct contents *contents)
 {
     for (size_t i = 0; i < contents->count; i++) {

@@ -55,6 +55,9 @@ struct contents {
 // after an error.
 WARN_UNUSED enum err contents_find(struct contents *contents, struct session *session,
                                    const char *name, struct errmsg *detail);
+// Like contents_find, but first lets the node fetch all optimistic writes (convergence_catch_up).
+WARN_UNUSED enum err contents_find_complete(struct contents *contents, struct session *session,
+                                            const char *name, struct errmsg *detail);
 void contents_release(struct contents *contents);
 
 // Appends a keyspace or channel to `contents`. Copies `name` and `settings`.

@@ -1,11 +1,14 @@
 #include "cli/backup/convergence.h"
 
+#include "cli/backup/cluster_settings.h"
 #include "cli/client/keyspace_list.h"
 #include "cli/client/space.h"
 #include "cli/util/interrupt.h"
 #include "json/members.h"
 
-enum { DIGEST_BYTES = 33, POLL_MS = 50, POLLS_PER_EXCHANGE = 10 };
+enum { DIGEST_BYTES = 33, POLL_MS = 50, POLLS_PER_EXCHANGE = 10, IDLE_MS_MAX = 20000 };
+
+#define CATCH_UP_PATH "/v1/catch-up"
 
 // The result of asking every cluster member once for its digest of a keyspace.
 struct poll {
@@ -108,6 +111,9 @@ bool convergence_await(struct convergence *convergence, const char *keyspace,
 {
     bool may_exchange = true;
     struct poll poll = poll_members(convergence, keyspace);
+    *holder = poll.holder;
+    if (convergence->has_caught_up)
+        return true;
     for (unsigned i = 0; !poll.all_equal && convergence->wait_left_ms > 0 && !interrupt_seen();
          i++) {
         uint64_t start_ms = interrupt_now_ms();
@@ -122,4 +128,43 @@ bool convergence_await(struct convergence *convergence, const char *keyspace,
     *holder = poll.holder;
     return poll.all_equal && poll.answers > 0 && poll.answers == member_count(convergence) &&
            convergence->members->all;
+}
+
+static enum err check_progress(const json_t *start, const json_t *status, struct errmsg *detail)
+{
+    if (interrupt_seen())
+        return errmsg_set(detail, ERR_TIMEOUT, "interrupted");
+    if (members_number(status, "incarnation") != members_number(start, "incarnation"))
+        return errmsg_set(detail, ERR_UNAVAILABLE, "the node was restarted; run the command again");
+    if (members_number(status, "idle_ms") < IDLE_MS_MAX)
+        return ERR_OK;
+    return errmsg_set(
+        detail, ERR_UNAVAILABLE,
+        "the backup would be incomplete, because this node cannot fetch the optimistic "
+        "writes of node %d; see 'brusio nodes', or save this node's own copy with "
+        "'brusio bundle export'",
+        (int)json_integer_value(json_array_get(json_object_get(status, "awaited"), 0)));
+}
+
+enum err convergence_catch_up(struct session *session, bool *has_caught_up, struct errmsg *detail)
+{
+    json_t *start = NULL;
+    struct client *client = &session->client;
+    enum err error = client_ask_json(client, METHOD_POST, CATCH_UP_PATH, NULL, &start, detail);
+    *has_caught_up = false;
+    if (cluster_settings_is_refusal(error) || error == ERR_ROAMING)
+        return ERR_OK;
+    client_keep_to_current(client);
+    while (error == ERR_OK && !*has_caught_up) {
+        json_t *status = NULL;
+        interrupt_sleep(POLL_MS);
+        error = client_ask_json(client, METHOD_GET, CATCH_UP_PATH, NULL, &status, detail);
+        if (error == ERR_OK)
+            error = check_progress(start, status, detail);
+        *has_caught_up = error == ERR_OK &&
+                         members_number(status, "finished") >= members_number(start, "requested");
+        json_decref(status);
+    }
+    json_decref(start);
+    return error;
 }

@@ -1,8 +1,9 @@
 // Waits until all cluster members have equal copies of an optimistic (eventually consistent)
 // keyspace.
 //
-// A backup waits so that it includes recent writes at any member. A restore waits so that the
-// restored keys can be read at every member.
+// An export waits so that it includes recent writes at any member. A restore waits so that the
+// restored keys can be read at every member. A backup instead lets one member catch up, which also
+// ends under continuous writes.
 #ifndef BRUSIO_CLI_BACKUP_CONVERGENCE_H
 #define BRUSIO_CLI_BACKUP_CONVERGENCE_H
 
@@ -12,6 +13,7 @@ struct convergence {
     struct session *session;      // not owned
     struct node_clients *members; // owned; connected on first use
     bool is_connected;
+    bool has_caught_up; // the session's node has all that is needed, so nothing is awaited
     bool is_unreachable[NODES_MAX]; // an unreachable member is not asked again
     uint64_t wait_left_ms;
 };
@@ -19,6 +21,12 @@ struct convergence {
 // `wait_ms` limits the total wait over all keyspaces.
 void convergence_init(struct convergence *convergence, struct session *session, uint64_t wait_ms);
 void convergence_release(struct convergence *convergence);
+
+// Waits until the session's node has all optimistic writes that the running members have now, and
+// keeps the session at that node. Fails if the node makes no progress. Sets `has_caught_up` to
+// false without an error at a roaming peer, at a release before 0.5.0, and without an admin token.
+WARN_UNUSED enum err convergence_catch_up(struct session *session, bool *has_caught_up,
+                                          struct errmsg *detail);
 
 // Asks each member which channels of the keyspace `family` it stores, and adds their names as keys
 // to the JSON object `names`.

@@ -18,6 +18,7 @@ void node_list_init(struct node_list *list)
 
 void node_list_release(struct node_list *list)
 {
+    json_decref(list->problems);
     free(list->entries);
     node_list_init(list);
 }
@@ -70,6 +71,7 @@ static bool decode_entry(struct node_entry *entry, const json_t *object)
     members_copy(entry->version, sizeof entry->version, object, "version");
     members_copy(entry->damage, sizeof entry->damage, json_object_get(object, "damage"),
                  "description");
+    members_copy(entry->catching_up, sizeof entry->catching_up, object, "catching_up");
     entry->missing_space_bytes =
         (uint64_t)json_integer_value(json_object_get(object, "missing_space_bytes"));
     entry->has_slow_disk = json_is_true(json_object_get(object, "slow_disk"));
@@ -110,6 +112,7 @@ enum err node_list_decode(struct node_list *list, const json_t *answer, struct e
     members_copy(list->cut_off_since, sizeof list->cut_off_since, answer, "cut_off_since");
     list->is_halted = json_is_true(json_object_get(answer, "halted"));
     members_copy(list->warning, sizeof list->warning, answer, "warning");
+    list->problems = json_incref(json_object_get(answer, "problems"));
     // The id, or an object that tells more of the node.
     const json_t *answered_by = json_object_get(answer, "answered_by");
     list->answered_by = json_is_object(answered_by) ? members_number(answered_by, "node_id")
@@ -190,6 +193,15 @@ bool node_list_settled(const struct node_list *list)
             return false;
     }
     return node_list_all_up(list);
+}
+
+bool node_list_is_catching_up(const struct node_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->entries[i].catching_up[0] != '\0' && !list->entries[i].leaving)
+            return true;
+    }
+    return false;
 }
 
 uint64_t node_list_moves_left(const struct node_list *list)

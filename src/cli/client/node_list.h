@@ -34,7 +34,8 @@ struct node_entry {
     bool not_heard;                // for a while, by the node that answered
     char zone[NODE_NAME_BYTES];    // "" if it has none
     char version[NODE_NAME_BYTES]; // of its program; "" if unknown
-    char damage[160]; // a description of the damage in its store; empty if there is none
+    char damage[160];     // a description of the damage in its store; empty if there is none
+    char catching_up[96]; // what it still lacks although it is up; empty if nothing
     uint64_t missing_space_bytes;
     bool has_slow_disk;
     double disk_latency_s;
@@ -54,6 +55,7 @@ struct node_list {
     char cut_off_since[NODE_TIME_BYTES]; // "" when not told
     bool is_halted;                      // after a missed rollback
     char warning[NODE_WARNING_BYTES];    // "" if there is none
+    json_t *problems;                    // owned; NULL with an older server
     size_t count;
     struct node_entry *entries; // owned
 };
@@ -99,5 +101,8 @@ WARN_UNUSED enum err node_remove(struct client *client, uint64_t id, struct errm
 // array of ids.
 WARN_UNUSED enum err nodes_for_key(struct client *client, const char *keyspace, struct slice key,
                                    json_t **answer, struct errmsg *detail);
+
+// Returns whether any member that is not leaving is catching up.
+bool node_list_is_catching_up(const struct node_list *list);
 
 #endif

@@ -186,8 +186,8 @@ static void settle(const struct cluster *cluster)
     uint64_t end_ms = interrupt_now_ms() + SETTLE_MS;
     if (cluster_client(cluster, 0, REQUEST_TIMEOUT_MS, client, NULL) == ERR_OK) {
         while (node_list_fetch(&list, client, NULL) == ERR_OK &&
-               !(node_list_settled(&list) && all_vote(&list)) && interrupt_now_ms() < end_ms &&
-               !interrupt_seen())
+               !(node_list_settled(&list) && all_vote(&list) && !node_list_is_catching_up(&list)) &&
+               interrupt_now_ms() < end_ms && !interrupt_seen())
             interrupt_sleep(SETTLE_POLL_MS);
     }
     node_list_release(&list);

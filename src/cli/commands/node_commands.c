@@ -26,6 +26,8 @@ static void add_progress(struct grid *grid, const struct node_entry *entry)
 {
     if (entry->leaving)
         grid_add(grid, COLOR_YELLOW, "%llu left", (unsigned long long)entry->slots_in_sync);
+    else if (entry->slots_awaited == 0 && entry->catching_up[0] != '\0')
+        grid_add(grid, COLOR_YELLOW, "99%%");
     else if (entry->slots_target == 0)
         grid_add(grid, COLOR_DIM, "-");
     else if (entry->slots_awaited == 0)
@@ -63,6 +65,14 @@ static void add_status(struct grid *grid, const struct node_list *list,
         grid_add(grid, state_color(entry), "%s", entry->alive ? "alive" : "dead");
 }
 
+// Returns an empty string if there is no such problem or field.
+static const char *problem_field(const struct node_list *list, size_t index, const char *name)
+{
+    const char *text =
+        json_string_value(json_object_get(json_array_get(list->problems, index), name));
+    return text != NULL ? text : "";
+}
+
 void node_commands_print_cut_off(const struct node_list *list)
 {
     if (list->is_guest)
@@ -76,7 +86,10 @@ void node_commands_print_cut_off(const struct node_list *list)
     printf("node %llu is cut off", (unsigned long long)list->answered_by);
     if (list->cut_off_since[0] != '\0')
         printf(" since %s", list->cut_off_since);
-    printf(": it cannot reach a quorum of voters, so this list may be stale\n");
+    printf(": it %s, so this list may be stale\n",
+           strcmp(problem_field(list, 0, "cause"), "awaited_replica") == 0
+               ? "is waiting for another replica"
+               : "cannot reach a quorum of voters");
 }
 
 static void print_drills(const struct node_list *list)
@@ -101,11 +114,15 @@ static void print_faults(const struct node_list *list)
         bool is_down = strcmp(entry->state, "down") == 0;
         if (entry->damage[0] != '\0')
             printf("node %llu: %s\n", id, entry->damage);
+        if (entry->slots_awaited == 0 && entry->catching_up[0] != '\0')
+            printf("node %llu is catching up: %s\n", id, entry->catching_up);
         if (entry->missing_space_bytes > 0)
             printf("node %llu cannot copy its slots, because it lacks at least %llu MiB; free "
                    "space on its disk, or raise its --store-bytes-max\n",
                    id, (unsigned long long)entry->missing_space_bytes >> 20);
-        if (entry->has_slow_disk)
+        if (entry->has_slow_disk && entry->disk_latency_s == 0)
+            printf("node %llu had a slow disk recently\n", id);
+        else if (entry->has_slow_disk)
             printf("node %llu has a slow disk: a write takes %.0f ms to become durable\n", id,
                    entry->disk_latency_s * 1000);
         for (node_id other = node_set_after(entry->broken_links, (node_id)id); other != NODE_NONE;
@@ -176,6 +193,8 @@ void node_commands_print(const struct session *session, const struct node_list *
     node_commands_print_cut_off(list);
     print_drills(list);
     print_faults(list);
+    for (size_t i = 0; i < json_array_size(list->problems); i++)
+        printf("%s\n", problem_field(list, i, "message"));
     if (list->warning[0] != '\0')
         printf("%s\n", list->warning);
     uint64_t left = node_list_moves_left(list);

@@ -14,7 +14,7 @@
 
 #define SCRUB_PATH "/v1/scrub"
 
-enum { POLL_MS = 100 };
+enum { POLL_MS = 100, CATCH_UP_MS = 5000 };
 
 // What the command has found on all nodes.
 struct findings {
@@ -189,6 +189,31 @@ static enum err verify_nodes(struct session *session, const struct node_list *li
     return ERR_OK;
 }
 
+static bool is_behind(const struct node_entry *entry, uint64_t only)
+{
+    return (only == 0 || entry->id == only) && entry->catching_up[0] != '\0';
+}
+
+// A store without damage can still lack data. A node that has just restarted gets some time.
+static enum err check_catch_up(struct session *session, struct node_list *list, uint64_t only,
+                               struct findings *findings, struct errmsg *detail)
+{
+    uint64_t end_ms = interrupt_now_ms() + (findings->has_damage ? 0 : CATCH_UP_MS);
+    enum err error = node_list_fetch(list, &session->client, detail);
+    while (error == ERR_OK && node_list_is_catching_up(list) && interrupt_now_ms() < end_ms) {
+        interrupt_sleep(POLL_MS);
+        error = node_list_fetch(list, &session->client, detail);
+    }
+    for (size_t i = 0; error == ERR_OK && i < list->count; i++) {
+        if (!is_behind(&list->entries[i], only))
+            continue;
+        findings->is_incomplete = true;
+        fprintf(stderr, "node %" PRIu64 " is still catching up: %s; run the command again later\n",
+                list->entries[i].id, list->entries[i].catching_up);
+    }
+    return error;
+}
+
 enum exit_code verify_command(struct session *session)
 {
     uint64_t only = 0;
@@ -201,6 +226,8 @@ enum exit_code verify_command(struct session *session)
     enum err error = node_list_fetch(&list, &session->client, &detail);
     if (error == ERR_OK)
         error = verify_nodes(session, &list, only, &findings, &detail);
+    if (error == ERR_OK && !findings.is_incomplete)
+        error = check_catch_up(session, &list, only, &findings, &detail);
     if (error == ERR_OK && session->output.json)
         output_json(json_pack("{ss sb sO}", "status", "success", "complete",
                               !findings.is_incomplete, "nodes", findings.nodes));

@@ -20,17 +20,23 @@ struct wait {
     bool stall_told;
 };
 
+// Returns whether a member has its slots, but still lacks optimistic data or its vote.
+static bool awaits_members(const struct node_list *list)
+{
+    return node_list_moves_left(list) == 0 && node_list_is_catching_up(list);
+}
+
 bool moves_reached(struct moves_goal *goal, const struct node_list *list)
 {
     const struct node_entry *entry = goal->kind == MOVES_MEMBER
                                          ? node_list_find_peer(list, goal->peer_address)
                                          : node_list_find(list, goal->id);
     if (goal->kind == MOVES_GONE)
-        return entry == NULL;
+        return entry == NULL && !awaits_members(list);
     if (entry == NULL || !node_entry_up(entry))
         return false;
     goal->id = entry->id;
-    return goal->kind == MOVES_MEMBER || node_list_moves_left(list) == 0;
+    return goal->kind == MOVES_MEMBER || (node_list_moves_left(list) == 0 && !awaits_members(list));
 }
 
 static void tell_stall(struct wait *wait, const struct moves_goal *goal)
@@ -39,6 +45,9 @@ static void tell_stall(struct wait *wait, const struct moves_goal *goal)
     if (goal->kind == MOVES_MEMBER)
         fprintf(stderr, "still waiting for a node at %s; press Ctrl-C to stop waiting\n",
                 goal->peer_address);
+    else if (awaits_members(&wait->list))
+        fprintf(stderr,
+                "a node is still catching up (see 'brusio nodes'); press Ctrl-C to stop waiting\n");
     else
         fprintf(stderr,
                 "no data has moved for a while: a node that is down may have the only copy (see "

@@ -113,3 +113,60 @@ bool decisions_are_stalled(const struct replica *replica)
     return replica->decisions != NULL && replica->primary.is_self &&
            replica->decisions->ticks_without_progress >= STALLED_TICKS;
 }
+
+// --- the primary's report
+
+static node_set members_among(const struct cluster_map *map, const uint64_t *ids, unsigned count)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < count; i++) {
+        const struct map_node *node = cluster_map_node_of_store(map, ids[i]);
+        nodes |= node != NULL ? node_bit(node->id) : 0;
+    }
+    return nodes;
+}
+
+static void report_log(const struct replica *replica, const struct cluster_map *map,
+                       struct status_report *out)
+{
+    const struct decision_proposer *proposer = &replica->decisions->proposer;
+    const struct decision_entry *entry = &proposer->entry;
+    node_set old_voters = members_among(map, entry->old_voters.ids, entry->old_voters.count);
+    node_set new_voters = members_among(map, entry->new_voters.ids, entry->new_voters.count);
+    bool is_stalled = decisions_are_stalled(replica) && proposer->phase != DECISION_IDLE;
+    bool has_lost_voters =
+        is_stalled && (2 * node_set_count(old_voters) <= entry->old_voters.count ||
+                       2 * node_set_count(new_voters) <= entry->new_voters.count);
+    if (is_stalled && out->stall.log_epoch == 0)
+        out->stall = (struct stall_report){
+            .log_epoch = replica->decisions->log_epoch,
+            .keyspace = replica->keyspace,
+            .awaited = (old_voters | new_voters) &
+                       ~members_among(map, proposer->votes, proposer->vote_count),
+            .has_lost_voters = has_lost_voters};
+    if (has_lost_voters)
+        return;
+    out->log_voters &= old_voters & new_voters;
+    // Until this entry is chosen, a successor may need the voters of the previous one.
+    if (proposer->phase == DECISION_ACCEPTING && proposer->retired.count > 0)
+        out->log_voters &= members_among(map, proposer->retired.ids, proposer->retired.count);
+}
+
+void decisions_report(const struct gossip *gossip, const struct cluster_map *map, node_id self,
+                      struct status_report *out)
+{
+    bool leads_log = false;
+    out->log_voters = map->voters;
+    out->stall = (struct stall_report){0};
+    for (unsigned i = 0; i < map->optimistic_count; i++) {
+        const struct optimistic_keyspace *keyspace = &map->optimistic[i];
+        if (!keyspace->is_first_wins || keyspace->is_paused || keyspace->primary != self)
+            continue;
+        const struct replica *replica = replica_find_named(gossip, keyspace->id, slice_of(NULL, 0));
+        leads_log = true;
+        if (replica != NULL && replica->decisions != NULL)
+            report_log(replica, map, out);
+    }
+    if (!leads_log)
+        out->log_voters = 0;
+}

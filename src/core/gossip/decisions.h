@@ -4,6 +4,7 @@
 #define BRUSIO_CORE_GOSSIP_DECISIONS_H
 
 #include "core/gossip/replica.h"
+#include "core/map/health.h"
 
 void decisions_open(struct replica *replica);
 void decisions_close(struct replica *replica);
@@ -18,5 +19,9 @@ bool decisions_need_former_voter(const struct gossip *gossip, const struct repli
 
 // Returns whether this node is the primary, and has been unable to get an entry chosen for seconds.
 bool decisions_are_stalled(const struct replica *replica);
+
+// Sets `log_voters` and `stall` for the keyspaces of which node `self` is the primary.
+void decisions_report(const struct gossip *gossip, const struct cluster_map *map, node_id self,
+                      struct status_report *out);
 
 #endif

@@ -56,6 +56,11 @@ static void greet(struct gossip *gossip, struct effects *effects, uint64_t peer,
     buf_release(&spaces);
 }
 
+void hello_ask(struct gossip *gossip, struct effects *effects, uint64_t peer)
+{
+    greet(gossip, effects, peer, false);
+}
+
 // Adds a peer or updates its address. Returns NULL in the cases that peers_add lists.
 static struct peer *learn(struct gossip *gossip, struct effects *effects, uint64_t store_id,
                           struct slice address, bool is_member)
@@ -162,6 +167,8 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
     if (peer == NULL || !take_spaces(gossip, peer, hello->spaces))
         return;
     peer->greeted = true;
+    if (hello->answer)
+        peer->listed_us = gossip->now_us;
     peer->is_elusive = hello->address.length == 0;
     peer_hear(peer, gossip->now_us);
     if (hello->answer)

@@ -18,6 +18,8 @@ void hello_on_beacon(struct gossip *gossip, struct effects *effects, uint64_t st
 
 void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t peer,
                       const struct message_peer_hello *hello);
+// Asks a peer for its list of replicas. The answer updates the peer's `listed_us`.
+void hello_ask(struct gossip *gossip, struct effects *effects, uint64_t peer);
 // Announces a change of the local replica list to every peer, a few per tick.
 void hello_tell_anew(struct gossip *gossip);
 // Periodically sends a hello (peer discovery) message to a random peer.

@@ -87,6 +87,7 @@ struct replica {
     uint32_t next_friend;
     // By node ID: the start of the last session that delivered everything that this member had.
     uint64_t synced_us[NODES_MAX + 1];
+    uint64_t sync_retry_us; // member_sync.h waits until then after a failed session
     uint64_t next_rumor_us;
     uint64_t next_session_us;
     struct replica_idle idle;

@@ -103,6 +103,17 @@ static bool talks_with(struct gossip *gossip, uint64_t peer, const struct space 
     return talks;
 }
 
+bool sessions_are_copying(const struct gossip *gossip, uint64_t peer, const struct space *space)
+{
+    for (struct list *at = gossip->sessions.next; at != &gossip->sessions; at = at->next) {
+        const struct session *session = session_at(at);
+        if (session->peer == peer && session->space == space && session->known_seen &&
+            !session->in.refused && gossip->now_us >= session->began_us + UNANSWERED_US)
+            return true;
+    }
+    return false;
+}
+
 void sessions_give_up(struct gossip *gossip, uint64_t peer)
 {
     for (struct list *at = gossip->sessions.next, *next; at != &gossip->sessions; at = next) {
@@ -225,9 +236,14 @@ static void record_member_sync(struct replica *replica, const struct session *se
     const struct cluster_map *map = replica->primary.map;
     const struct map_node *member =
         map != NULL ? cluster_map_node_of_store(map, session->peer) : NULL;
-    if (member != NULL && session->opener &&
-        (session->verdict == SESSION_APPLIED || session->verdict == SESSION_EQUAL))
+    if (member == NULL || !session->opener)
+        return;
+    // A node without space would refuse the same operations again.
+    uint64_t pause_ms = session->verdict == SESSION_REFUSED ? REPLICA_ANTI_ENTROPY_MS : PAUSE_MS;
+    if (session->verdict == SESSION_APPLIED || session->verdict == SESSION_EQUAL)
         replica->synced_us[member->id] = session->began_us;
+    else
+        replica->sync_retry_us = session->touched_us + pause_ms * 1000;
 }
 
 // Applies the results of a finished session, and frees it.

@@ -22,6 +22,9 @@ void sessions_offer_changes(struct gossip *gossip, struct effects *effects, uint
 WARN_UNUSED enum err sessions_open(struct gossip *gossip, struct effects *effects,
                                    struct replica *replica, uint64_t peer, bool audit);
 
+// Returns whether a session with `peer` has been transferring operations for a while.
+bool sessions_are_copying(const struct gossip *gossip, uint64_t peer, const struct space *space);
+
 void sessions_pump(struct gossip *gossip, struct effects *effects);
 
 void sessions_leave(struct gossip *gossip, const struct space *space);

@@ -359,6 +359,11 @@ void coordinator_watch(struct coordinator *coordinator, const struct agreement *
     struct space_shortages shortages = health_space_shortages(&coordinator->health);
     coordinator->look |= memcmp(&shortages, &coordinator->shortages, sizeof shortages) != 0;
     coordinator->shortages = shortages;
+    bool delays_removals =
+        (health_lacking_optimistic(&coordinator->health, &agreement->map) &
+         coordinator->health.reporting & cluster_map_settlers(&agreement->map)) != 0;
+    coordinator->look |= coordinator->delays_removals && !delays_removals;
+    coordinator->delays_removals = delays_removals;
 }
 
 // --- proposing
@@ -478,6 +483,7 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
         effects_wake(effects, coordinator->proven_us);
     wants->fate = fate_with_requests(coordinator, &agreement->map);
     wants->shortages = coordinator->shortages;
+    wants->delays_removals = coordinator->delays_removals;
     wants->prefixes = &coordinator->prefixes;
     if (!next_map_compute(&agreement->map, wants, &next))
         return;

@@ -45,6 +45,7 @@ struct coordinator {
     uint64_t held_until_us[NODES_MAX + 1];  // who fell often stays down for a while
     unsigned falls[NODES_MAX + 1];
     struct space_shortages shortages; // as they were last reported
+    bool delays_removals;             // see struct wants
     uint64_t repair_delay_us;
     struct prefixes prefixes; // what suspects have that nobody else surely has
     struct health health;     // the members' reports of broken links and slow disks

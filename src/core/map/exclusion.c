@@ -150,7 +150,8 @@ static bool can_spare_disk(const struct health *health, const struct cluster_map
 }
 
 // Returns whether most of the other live members have much faster disks. If they do not, the cause
-// is probably the load, and excluding a node would not help.
+// is probably the load, and excluding a node would not help. A recovering disk proves nothing,
+// because the members do not report the end of a shared stall at the same moment.
 static bool is_outlier(const struct health *health, const struct cluster_map *map, node_id id)
 {
     node_set others = cluster_map_live(map) & ~node_bit(id);
@@ -159,8 +160,10 @@ static bool is_outlier(const struct health *health, const struct cluster_map *ma
     unsigned faster = 0;
     for (node_id other = node_set_first(known); other != NODE_NONE;
          other = node_set_after(known, other))
-        faster += health->members[other].report.disk_latency_us <= fast_us_max;
-    return 2 * faster > node_set_count(others);
+        faster += health->members[other].report.disk_latency_us <= fast_us_max &&
+                  !health_disk_is_recovering(&health->members[other].report);
+    return !health_disk_is_recovering(&health->members[id].report) &&
+           2 * faster > node_set_count(others);
 }
 
 static node_id choose_for_disk(const struct health *health, const struct cluster_map *map)

@@ -10,6 +10,7 @@ static void forget(struct health *health, node_id id)
         health->members[other].report.unheard &= ~node_bit(id);
         health->members[other].latency.slow_links &= ~node_bit(id);
         health->members[other].latency.unheard_by &= ~node_bit(id);
+        health->members[other].status.log_voters &= ~node_bit(id);
     }
 }
 
@@ -132,8 +133,32 @@ struct space_shortages health_space_shortages(const struct health *health)
          id = node_set_after(reporting, id)) {
         shortages.home |= health->members[id].space.home_bytes > 0 ? node_bit(id) : 0;
         shortages.total |= health->members[id].space.total_bytes > 0 ? node_bit(id) : 0;
+        shortages.full |= health->members[id].status.room == ROOM_FULL ? node_bit(id) : 0;
+        shortages.ample |= health->members[id].status.room == ROOM_AMPLE ? node_bit(id) : 0;
     }
+    if (shortages.full == 0)
+        shortages.ample = 0;
     return shortages;
+}
+
+node_set health_lacking_optimistic(const struct health *health, const struct cluster_map *map)
+{
+    if (map->optimistic_count == 0 || !cluster_map_speaks(map, LEVEL_0_5))
+        return 0;
+    node_set nodes = cluster_map_live(map);
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        if (health->members[id].status.has_optimistic_data)
+            nodes &= ~node_bit(id);
+    return nodes;
+}
+
+const struct stall_report *health_stall(const struct health *health,
+                                        const struct optimistic_keyspace *keyspace)
+{
+    const struct stall_report *stall = &health->members[keyspace->primary].status.stall;
+    bool is_current = node_set_has(health->reporting, keyspace->primary) &&
+                      stall->keyspace == keyspace->id && stall->log_epoch == keyspace->log_epoch;
+    return keyspace->is_first_wins && is_current ? stall : NULL;
 }
 
 uint64_t health_missing_mib(const struct health *health, node_id id)

@@ -41,6 +41,28 @@ struct space_report {
 struct space_shortages {
     node_set home;
     node_set total;
+    node_set full;  // ROOM_FULL
+    node_set ample; // ROOM_AMPLE; empty unless some member is full
+};
+
+// The free space of a member (rule 80).
+enum room { ROOM_AMPLE, ROOM_LOW, ROOM_FULL };
+
+// A first-wins keyspace whose primary cannot get its decisions accepted (rule R31).
+struct stall_report {
+    uint64_t log_epoch; // 0 if there is no such keyspace
+    uint32_t keyspace;
+    node_set awaited;     // the members that have not voted
+    bool has_lost_voters; // too few of the log's voters are still members
+};
+
+struct status_report {
+    enum room room;
+    bool has_optimistic_data; // the member has synchronized with the others since it came up (R40)
+    // The voters of all decision logs that the member leads. A log that needs an operator is
+    // ignored.
+    node_set log_voters;
+    struct stall_report stall;
 };
 
 // A member's memory account (rule 90).
@@ -64,6 +86,7 @@ struct member_health {
     struct damage_report damage;
     struct space_report space;
     struct memory_report memory;
+    struct status_report status;
 };
 
 struct health {
@@ -117,12 +140,29 @@ node_set health_slow_links(const struct health *health, node_id id);
 // Returns the members whose current health reports say that their disks are slow.
 node_set health_slow_disks(const struct health *health);
 
+// The least latency of a slow disk. One that is reported as slow with a lower latency is
+// recovering.
+#define DISK_SLOW_LATENCY_US (200 * UINT64_C(1000))
+
+static inline bool health_disk_is_recovering(const struct health_report *report)
+{
+    return report->has_slow_disk && report->disk_latency_us < DISK_SLOW_LATENCY_US;
+}
+
 // A slow disk counts as hung while its latest write has taken this long.
 #define DISK_HUNG_LATENCY_US UINT64_C(2000000)
 
 node_set health_hung_disks(const struct health *health);
 
 struct space_shortages health_space_shortages(const struct health *health);
+
+// Returns the live members that have not reported a complete copy of the optimistic keyspaces.
+node_set health_lacking_optimistic(const struct health *health, const struct cluster_map *map);
+
+// Returns the current report of the keyspace's primary if its decisions are stalled, or else NULL.
+// The result is borrowed from `health`.
+const struct stall_report *health_stall(const struct health *health,
+                                        const struct optimistic_keyspace *keyspace);
 
 // Returns the member's whole shortage, rounded up, or 0 if it has no current report.
 uint64_t health_missing_mib(const struct health *health, node_id id);

@@ -103,9 +103,12 @@ static void create_optimistic(struct cluster_map *map, const struct change *chan
 
 // The primary stays while it is up; else the first node that may take its place does. Two at once
 // would do no harm: what they find to be stable is joined.
-static void choose_primaries(struct cluster_map *map, struct progress *progress)
+static void choose_primaries(struct cluster_map *map, const struct space_shortages *shortages,
+                             struct progress *progress)
 {
     node_set able = cluster_map_live(map) & cluster_map_settlers(map);
+    if ((able & shortages->ample) != 0) // rule 80
+        able &= ~shortages->full;
     for (unsigned i = 0; i < map->optimistic_count; i++) {
         struct optimistic_keyspace *optimistic = &map->optimistic[i];
         node_id primary = node_set_has(able, optimistic->primary) || able == 0
@@ -212,6 +215,12 @@ static void drop_removed_preferences(struct cluster_map *map)
         if (cluster_map_node(map, options->preferred_node) == NULL)
             options->preferred_node = NODE_NONE;
     }
+}
+
+void next_map_reassign_roles(struct cluster_map *map)
+{
+    drop_removed_preferences(map);
+    choose_primaries(map, &(struct space_shortages){0}, &(struct progress){0});
 }
 
 // All must give up their leases first: it waits until everybody who is up can be asked.
@@ -400,11 +409,12 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     progress.admissible = suspects_admissible(out, wants, progress.holders);
     next_members_admit(out, wants, &progress);
     next_members_set_zones(out, wants, &progress);
-    next_members_remove_drained(out, base, spared, &progress);
+    next_members_remove_drained(out, base, wants->delays_removals ? ~UINT64_C(0) : spared,
+                                &progress);
     drop_removed_preferences(out);
     raise_level(out);
     next_members_choose_voters(out, base, wants, &progress);
-    choose_primaries(out, &progress);
+    choose_primaries(out, &wants->shortages, &progress);
     struct slots_step step = {.map = out,
                               .wants = wants,
                               .was_live = cluster_map_live(base),

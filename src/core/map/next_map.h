@@ -47,4 +47,7 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
 WARN_UNUSED enum err next_map_check_change(const struct cluster_map *map,
                                            const struct change *change);
 
+// Takes the preferences and optimistic keyspaces away from nodes that are no longer members.
+void next_map_reassign_roles(struct cluster_map *map);
+
 #endif

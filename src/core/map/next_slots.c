@@ -130,6 +130,19 @@ node_set next_slots_retained(const struct cluster_map *map, const struct keyspac
     return retained;
 }
 
+// Rule 80. The full replicas leave only if that lets the writes continue for a good while.
+static void drop_full(const struct slots_step *step, uint32_t keyspace, node_set live,
+                      node_set stays, struct replica_set *set)
+{
+    const struct space_shortages *shortages = &step->wants->shortages;
+    node_set full = set->in_sync & live & shortages->full;
+    node_set others = set->in_sync & live & ~full;
+    if (full != 0 && (full & step->spared) == 0 && (others & ~shortages->ample) == 0 &&
+        node_set_count(others & stays) >=
+            cluster_map_keyspace(step->map, keyspace)->keyspace.min_in_sync)
+        set->in_sync &= ~full;
+}
+
 // Which replicas that are not live leave an in-sync set.
 enum shrink {
     SHRINK_NONE,
@@ -161,6 +174,7 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
         set->in_sync &= shrink == SHRINK_ALL ? live : live | step->was_live;
     if ((set->target & ~(set->in_sync & live)) == 0 && (set->target & stays) != 0)
         set->in_sync &= set->target | (live & step->spared);
+    drop_full(step, keyspace, live, stays, set);
     if ((down & ~set->in_sync) != 0)
         set->in_sync |= next_slots_retained(
             step->map, &cluster_map_keyspace(step->map, keyspace)->keyspace, set->in_sync | down);

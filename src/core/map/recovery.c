@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/map/copy_ages.h"
 #include "core/map/map_step.h"
+#include "core/map/next_map.h"
 #include "core/map/next_slots.h"
 #include "core/map/next_targets.h"
 #include "core/map/voters.h"
@@ -249,6 +250,7 @@ static enum recovery_verdict make_map(const struct recovery_request *request, st
     out->map.epoch += RECOVERY_EPOCH_JUMP;
     remove_destroyed(&out->map, request->destroyed);
     choose_voters(&out->map, out->present);
+    next_map_reassign_roles(&out->map);
     struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
     for (unsigned i = 0; i < out->map.keyspace_count; i++)
         recover_keyspace(request, out, i, slots);

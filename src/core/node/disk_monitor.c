@@ -1,12 +1,16 @@
 #include "core/node/disk_monitor.h"
 
 #include "base/rule.h"
-#include "core/map/health.h"
 
 enum {
     PROBE_INTERVAL_US = 200 * 1000,
     TICK_GAP_MAX_US = 250 * 1000 // a longer gap is a pause of the process, not a slow disk
 };
+
+static bool is_recovering(const struct disk_monitor *monitor)
+{
+    return monitor->slowness.is_slow && monitor->slow_for_us < DISK_SLOW_AFTER_US;
+}
 
 void disk_monitor_on_batch(struct disk_monitor *monitor, const struct effects *effects)
 {
@@ -25,10 +29,8 @@ void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint6
     monitor->was_last_slow = latency_us >= DISK_SLOW_LATENCY_US;
     if (!monitor->was_last_slow)
         monitor->slow_for_us = 0;
-    if (monitor->was_last_slow || !monitor->slowness.is_slow)
+    if (!monitor->was_last_slow || !is_recovering(monitor))
         monitor->latency_us = latency_us;
-    else if (monitor->latency_us >= DISK_HUNG_LATENCY_US)
-        monitor->latency_us = DISK_HUNG_LATENCY_US / 2; // still distrusted, but no longer hung
 }
 
 bool disk_monitor_on_flush_step(struct disk_monitor *monitor, uint64_t now_us)
@@ -56,7 +58,8 @@ void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects)
     uint64_t gap_us = now_us - monitor->ticked_us;
     uint64_t waited_us = monitor->token != 0 ? now_us - monitor->started_us : 0;
     monitor->ticked_us = now_us;
-    if (waited_us >= DISK_SLOW_LATENCY_US && waited_us > monitor->latency_us)
+    if (waited_us >= DISK_SLOW_LATENCY_US && waited_us > monitor->latency_us &&
+        !is_recovering(monitor))
         monitor->latency_us = waited_us;
     if (monitor->was_last_slow || waited_us >= DISK_SLOW_LATENCY_US)
         monitor->slow_for_us += gap_us < TICK_GAP_MAX_US ? gap_us : TICK_GAP_MAX_US;

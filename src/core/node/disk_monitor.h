@@ -7,15 +7,16 @@
 #define BRUSIO_CORE_NODE_DISK_MONITOR_H
 
 #include "core/effect/effects.h"
+#include "core/map/health.h"
 #include "core/node/slowness.h"
 
 // A disk is slow once every batch has taken DISK_SLOW_LATENCY_US or more for DISK_SLOW_AFTER_US.
-#define DISK_SLOW_LATENCY_US (200 * UINT64_C(1000))
 #define DISK_SLOW_AFTER_US (2000 * UINT64_C(1000))
 
 struct disk_monitor {
     struct slowness slowness;
-    // The latency of the last timed batch. While the disk is slow, that of the last slow batch.
+    // The latency of the last timed batch. A recovering disk keeps that of its last fast batch
+    // until it has been slow for DISK_SLOW_AFTER_US again.
     uint64_t latency_us;
     uint64_t token;       // sequence number of the write batch being timed; 0 if there is none
     uint64_t started_us;  // when the last timed batch was submitted

@@ -123,6 +123,44 @@ static bool update_space(struct health_reporter *reporter, node_id self)
     return has_changed;
 }
 
+void health_reporter_on_status(struct health_reporter *reporter, node_id from,
+                               const struct message_status *message)
+{
+    reporter->health->members[from].status = (struct status_report){
+        .room = message->room <= ROOM_FULL ? (enum room)message->room : ROOM_LOW,
+        .has_optimistic_data = message->has_optimistic_data,
+        .log_voters = message->log_voters,
+        .stall = {message->stalled_log_epoch, (uint32_t)message->stalled_keyspace,
+                  message->stalled_by, message->has_lost_voters}};
+}
+
+static void send_status(const struct health_reporter *reporter, struct effects *effects)
+{
+    const struct status_report *own = &reporter->status;
+    struct message message = {.kind = MESSAGE_STATUS,
+                              .status = {own->room, own->has_optimistic_data, own->log_voters,
+                                         own->stall.keyspace, own->stall.log_epoch,
+                                         own->stall.awaited, own->stall.has_lost_voters}};
+    agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
+                       &message);
+}
+
+// Returns whether the other members should learn the status at once.
+static bool update_status(struct health_reporter *reporter, node_id self)
+{
+    const struct cluster_map *map = &reporter->agreement->map;
+    const struct status_report *own = &reporter->status;
+    struct status_report *known = &reporter->health->members[self].status;
+    bool has_changed = !reporter->sends_status || known->room != own->room ||
+                       known->has_optimistic_data != own->has_optimistic_data ||
+                       known->log_voters != own->log_voters ||
+                       known->stall.log_epoch != own->stall.log_epoch;
+    *known = *own;
+    reporter->sends_status |= cluster_map_speaks(map, LEVEL_0_5) &&
+                              (map->optimistic_count > 0 || own->room != ROOM_AMPLE);
+    return has_changed && reporter->sends_status;
+}
+
 static void send_memory(const struct health_reporter *reporter, struct effects *effects)
 {
     struct message message = {
@@ -169,6 +207,8 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
         send_space(reporter, effects);
     if (reporter->memory.account_bytes != 0)
         send_memory(reporter, effects);
+    if (reporter->sends_status)
+        send_status(reporter, effects);
     reporter->sent_us = effects->now_us;
 }
 
@@ -187,7 +227,8 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
     *damage = reporter->damage;
     reporter->has_had_damage |= has_new_damage;
     node_set unheard_by = health_unheard_by(reporter->health, self) & ~unheard;
-    bool has_changed = update_space(reporter, self) || has_new_damage ||
+    bool has_new_status = update_status(reporter, self);
+    bool has_changed = update_space(reporter, self) || has_new_status || has_new_damage ||
                        reporter->changed_us == 0 || unheard != own->unheard ||
                        unheard_by != reporter->unheard_by ||
                        reporter->disk.slowness.is_slow != own->has_slow_disk;

@@ -30,6 +30,8 @@ struct health_reporter {
     struct space_report space;   // set by the node
     struct memory_report memory; // zero while there is nothing to report
     bool has_lacked_space;
+    struct status_report status; // set by the node
+    bool sends_status;
 };
 
 // Initializes the reporter. `version` is the program's version; it is copied and may be NULL.
@@ -42,13 +44,15 @@ void health_reporter_init(struct health_reporter *reporter, const struct agreeme
 void health_reporter_on_message(struct health_reporter *reporter, node_id from,
                                 const struct message_health *message, uint64_t now_us);
 
-// The same for LATENCY, DAMAGE and SPACE messages.
+// The same for LATENCY, DAMAGE, SPACE and STATUS messages.
 void health_reporter_on_latency(struct health_reporter *reporter, const struct map_node *from,
                                 const struct message *message, uint64_t now_us);
 void health_reporter_on_damage(struct health_reporter *reporter, node_id from,
                                const struct message_damage *message);
 void health_reporter_on_space(struct health_reporter *reporter, node_id from,
                               const struct message_space *message);
+void health_reporter_on_status(struct health_reporter *reporter, node_id from,
+                               const struct message_status *message);
 
 // Updates this node's health report and sends it when due. Call this at least once per heartbeat.
 void health_reporter_tick(struct health_reporter *reporter, struct effects *effects);

@@ -82,6 +82,21 @@ void node_hold_writes(struct node *node, uint64_t until_us)
     node->router.held_until_us = until_us;
 }
 
+// Returns the in-sync replicas of this suspect's slots that have not answered its rollback check.
+static node_set awaited_replicas(const struct node *node)
+{
+    const struct cluster_map *map = &node->agreement.map;
+    node_id self = agreement_self(&node->agreement);
+    node_set replicas = 0;
+    if (!membership_is_suspect(&node->membership))
+        return 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            if (node_set_has(map->keyspaces[i].sets[j].in_sync, self))
+                replicas |= map->keyspaces[i].sets[j].in_sync;
+    return replicas & ~node->rollback_check.told & ~node_bit(self);
+}
+
 struct node_status node_status(const struct node *node)
 {
     const struct strong *strong = &node->strong;
@@ -94,7 +109,10 @@ struct node_status node_status(const struct node *node)
                                 .epoch = node->agreement.map.epoch,
                                 .serving = node_is_serving(node),
                                 .is_resuming = strong->local.live && strong_is_resuming(strong),
-                                .is_catching_up = !node->has_caught_up,
+                                .is_catching_up = !node->readiness.has_caught_up,
+                                .readiness = &node->readiness,
+                                .sync = &node->peering.sync,
+                                .awaited = awaited_replicas(node),
                                 .roams = node->membership.roams,
                                 .stranding = &node->succession.stranding,
                                 .is_old_copy = node->rollback_check.is_old_copy,

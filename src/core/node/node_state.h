@@ -13,6 +13,7 @@
 #include "core/node/redis_addresses.h"
 #include "core/node/rollback_check.h"
 #include "core/node/rollback_halt.h"
+#include "core/node/room_monitor.h"
 #include "core/node/router.h"
 #include "core/node/subscriber_sync.h"
 #include "core/node/succession.h"
@@ -44,9 +45,10 @@ struct node {
     struct rollback_check rollback_check;
     struct rollback_halt halt;
     struct watermarks watermarks;
-    bool has_caught_up; // see readiness.h
-    bool is_copy;       // and its original runs where the map names it
-    bool went_back;     // others have heard this very process say that it had more
+    struct readiness readiness;
+    struct room_monitor room;
+    bool is_copy;   // and its original runs where the map names it
+    bool went_back; // others have heard this very process say that it had more
 };
 
 // Returns the members that have been silent for longer than a running member would be.

@@ -3,9 +3,9 @@
 #ifndef BRUSIO_CORE_NODE_OPTIMISTIC_SCRUB_H
 #define BRUSIO_CORE_NODE_OPTIMISTIC_SCRUB_H
 
-#include "core/gossip/state.h"
+#include "core/node/peering.h"
 #include "core/strong/strong.h"
 
-void optimistic_scrub_tick(struct strong *strong, struct gossip *gossip, struct effects *effects);
+void optimistic_scrub_tick(struct strong *strong, struct peering *peering, struct effects *effects);
 
 #endif

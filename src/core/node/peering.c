@@ -474,6 +474,29 @@ void peering_on_map(struct peering *peering, struct effects *effects)
     tell_primaries(peering);
     drop_deleted(peering);
     keep_all(peering);
+    const struct agreement *agreement = peering->agreement;
+    if (!agreement_is_named(agreement) ||
+        !node_set_has(cluster_map_live(&agreement->map), agreement_self(agreement)))
+        peering->catch_up_round = 0;
+    else if (peering->catch_up_round == 0)
+        peering->catch_up_round = member_sync_request(&peering->sync);
+}
+
+void peering_repeat_catch_up(struct peering *peering, struct effects *effects)
+{
+    if (peering->catch_up_round == 0)
+        return;
+    peering->catch_up_round = member_sync_request(&peering->sync);
+    effects_wake(effects, effects->now_us);
+}
+
+bool peering_catch_up(struct peering *peering, struct effects *effects,
+                      const struct readiness *readiness)
+{
+    if (peering->sync.finished < peering->sync.requested)
+        member_sync_tick(&peering->sync, &peering->gossip, effects, &peering->agreement->map,
+                         readiness_sources(readiness));
+    return peering->catch_up_round != 0 && peering->sync.finished >= peering->catch_up_round;
 }
 
 void peering_tick(struct peering *peering, struct effects *effects, bool full)
@@ -483,6 +506,8 @@ void peering_tick(struct peering *peering, struct effects *effects, bool full)
     if (list_empty(&peering->gossip.replicas) && !seeks_channels)
         return;
     begin(peering, effects);
+    if (peering->gossip.room_low && !full)
+        peering_repeat_catch_up(peering, effects);
     peering->gossip.room_low = full;
     tell_primaries(peering);
     drop_deleted_channels(peering);

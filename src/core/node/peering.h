@@ -14,8 +14,10 @@
 #define BRUSIO_CORE_NODE_PEERING_H
 
 #include "core/gossip/gossip.h"
+#include "core/gossip/member_sync.h"
 #include "core/map/agreement.h"
 #include "core/node/node.h"
+#include "core/node/readiness.h"
 #include "core/node/remembered.h"
 #include "core/node/subscription.h"
 
@@ -23,6 +25,8 @@ struct peering {
     const struct agreement *agreement;
     const struct store *data;
     struct gossip gossip;
+    struct member_sync sync;
+    uint64_t catch_up_round; // the round that makes its copy complete; 0 while it is not up
     bool roams;
     uint32_t guest_person; // as in struct node_config
     uint64_t guest_device;
@@ -59,6 +63,12 @@ void peering_forget_cluster(struct peering *peering);
 void peering_on_map(struct peering *peering, struct effects *effects);
 // `full`: this node's store has no room for what users add.
 void peering_tick(struct peering *peering, struct effects *effects, bool full);
+// Advances the synchronization with the other members. Returns whether this member has
+// finished one since it came up.
+bool peering_catch_up(struct peering *peering, struct effects *effects,
+                      const struct readiness *readiness);
+// Makes a member catch up again, because it has lost or refused operations.
+void peering_repeat_catch_up(struct peering *peering, struct effects *effects);
 // The node is to stop: what was written here is given to somebody first. Or it was removed from the
 // cluster: all that is here is given to a member.
 void peering_on_stop(struct peering *peering, struct effects *effects, bool is_removed);

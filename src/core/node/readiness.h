@@ -1,18 +1,45 @@
-// Decides whether a node has caught up, which /readyz reports to orchestrators.
+// Decides whether a member has everything that it should have (rule 81). The health check, the list
+// of nodes and the web page all report this answer. Once no member lags, an operator can stop or
+// replace the next one.
 //
-// A node has caught up once it is an in-sync replica of every slot that is assigned to it, and is a
-// voter if the cluster needs its vote. From then on, a rolling restart can stop the next node.
+// Invariants
+//  1. A member whose report has not arrived yet lags.
+//  2. Writes that a member receives while it is up never make it lag.
 #ifndef BRUSIO_CORE_NODE_READINESS_H
 #define BRUSIO_CORE_NODE_READINESS_H
 
-#include "model/cluster_map.h"
+#include "core/map/health.h"
+#include "core/node/watermark.h"
 
-// Returns whether the node `self` is catching up as of `map`. `self` is NODE_NONE if the cluster
-// map has not admitted this process. `was_catching_up` is the result for the previous map, and true
-// at startup.
-//
-// A node that has caught up continues to count as caught up while it is up, even if a rebalance
-// assigns it more slots. Otherwise one rebalance could take all nodes out of a load balancer.
-bool readiness_is_catching_up(const struct cluster_map *map, node_id self, bool was_catching_up);
+// The first thing that a member lacks.
+enum lag {
+    LAG_NONE,
+    LAG_DOWN,       // it is down, in a drill, or not admitted
+    LAG_SLOTS,      // of strong keyspaces, which include the registry
+    LAG_OPTIMISTIC, // the operations of optimistic keyspaces
+    LAG_VOTE,       // its vote on the cluster map
+    LAG_DECISIONS   // its vote on the decisions of a first-wins keyspace
+};
+
+struct readiness {
+    const struct cluster_map *map;       // borrowed
+    const struct health *health;         // borrowed
+    const struct watermarks *watermarks; // borrowed
+    node_id self;                        // NODE_NONE unless the map has admitted this process
+    node_set voters;                     // of the previous map
+    node_set new_voters;                 // some reachable voter has not stored their appointment
+    uint64_t voters_epoch;               // the first known map that has all of `new_voters`
+    // This node has been without lag since it came up. A rebalance does not reset this, because it
+    // could otherwise take all nodes out of a load balancer.
+    bool has_caught_up;
+};
+
+// Call this after each change of the map and of the health reports.
+void readiness_update(struct readiness *readiness, node_id self);
+
+enum lag readiness_lag(const struct readiness *readiness, node_id member);
+
+// Returns the members whose optimistic data this node should have.
+node_set readiness_sources(const struct readiness *readiness);
 
 #endif

@@ -142,16 +142,26 @@ static void examine(struct succession *succession, struct effects *effects,
                       slice_of_text(member->peer_address));
 }
 
-void succession_on_map(struct succession *succession, struct effects *effects, struct slice bytes)
+// A roaming peer still carries the map of a destroyed cluster. A node that is to form the successor
+// must neither adopt that map, nor take it for proof that it has contacted the wrong cluster.
+bool succession_on_map(struct succession *succession, struct effects *effects, uint64_t peer,
+                       struct slice bytes)
 {
-    const struct cluster_map *own = &succession->membership->agreement->map;
-    if (!succession->membership->roams || own->epoch == 0)
-        return;
+    const struct agreement *agreement = succession->membership->agreement;
+    const struct cluster_map *own = &agreement->map;
+    bool roams = succession->membership->roams;
+    if (roams ? own->epoch == 0 : cluster_map_node_of_store(own, peer) != NULL)
+        return true;
     struct cluster_map *next = memory_zeroed(1, sizeof *next);
-    if (cluster_map_decode(bytes, next) == ERR_OK && !cluster_id_equal(next->cluster, own->cluster))
+    bool is_foreign =
+        cluster_map_decode(bytes, next) == ERR_OK && !cluster_id_equal(next->cluster, own->cluster);
+    bool is_relevant = roams || !is_foreign || cluster_map_node_of_store(next, peer) != NULL ||
+                       cluster_map_node_of_store(next, agreement->identity.store_id) != NULL;
+    if (roams && is_foreign)
         examine(succession, effects, next);
     cluster_map_release(next);
     free(next);
+    return is_relevant;
 }
 
 bool succession_admits(struct succession *succession, struct effects *effects, uint64_t peer,

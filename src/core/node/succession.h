@@ -27,8 +27,9 @@ static inline struct succession succession_of(struct membership *membership,
     return (struct succession){.membership = membership, .peering = peering};
 }
 
-// Examines a map that a roaming peer has received.
-void succession_on_map(struct succession *succession, struct effects *effects, struct slice bytes);
+// Examines a map from `peer`. Returns false if this node must ignore it.
+bool succession_on_map(struct succession *succession, struct effects *effects, uint64_t peer,
+                       struct slice bytes);
 
 // Must be called for every message. Returns false if it is gossip that must be dropped.
 bool succession_admits(struct succession *succession, struct effects *effects, uint64_t peer,

@@ -543,11 +543,27 @@ bool strong_keyspace_size(const struct strong *strong, uint32_t keyspace, uint64
     return quota_set_keyspace_size(&strong->execution.quotas, keyspace, out);
 }
 
+node_set strong_full_members(const struct strong *strong)
+{
+    return (strong->execution.full & cluster_map_live(&strong->local.agreement->map)) |
+           (strong_is_full(strong) ? node_bit(strong->local.self) : 0);
+}
+
 bool strong_is_bound_by_limit(const struct strong *strong, uint32_t keyspace)
 {
     return quota_set_find_limited(&strong->execution.quotas, keyspace) != NULL &&
-           (strong->execution.full & cluster_map_live(&strong->local.agreement->map)) == 0 &&
-           !strong_is_full(strong);
+           strong_full_members(strong) == 0;
+}
+
+bool strong_is_over_limit(const struct strong *strong, uint32_t keyspace)
+{
+    const struct quota_set *quotas = &strong->execution.quotas;
+    const struct quota *quota = quota_set_find_limited(quotas, keyspace);
+    uint64_t bytes;
+    if (quota == NULL || quota->slot_count > 0)
+        return quota_verdict(quota) == QUOTA_REFUSES;
+    return quota->policy == EVICT_NOTHING && quota_set_keyspace_size(quotas, keyspace, &bytes) &&
+           bytes > quota->limit_bytes;
 }
 
 bool strong_count_keys(const struct strong *strong, uint32_t keyspace, uint64_t *out)

@@ -109,6 +109,13 @@ void strong_give_back(struct strong *strong, struct effects *effects);
 // A member says whether its store has room.
 void strong_on_room(struct strong *strong, node_id member, bool full);
 
+// Returns the live members that are out of space, which may include this node.
+node_set strong_full_members(const struct strong *strong);
+
+// Returns whether the keyspace has reached its size limit, and cannot evict keys. Only a primary
+// knows that a policy has found nothing to evict.
+bool strong_is_over_limit(const struct strong *strong, uint32_t keyspace);
+
 // Whether this node's own store has none.
 bool strong_is_full(const struct strong *strong);
 

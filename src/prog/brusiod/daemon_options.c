@@ -75,6 +75,7 @@ enum {
     OPTION_DURABILITY,
     OPTION_SYNC_RATE,
     OPTION_REPAIR_DELAY,
+    OPTION_PERMANENT_EXIT_STATUS,
     OPTION_LEASE,
     OPTION_STORE_BYTES,
     OPTION_MEMORY,
@@ -226,6 +227,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                          "how long a node must be down before its data is\n"
                                          "re-replicated, such as 90s or 5m (default 60s).\n"
                                          "A number without a unit means seconds"),
+    [OPTION_PERMANENT_EXIT_STATUS] =
+        SPEC_NUMBER("permanent-exit-status", "N", 1, 125,
+                    "the exit status after a fault that a restart cannot\n"
+                    "fix, such as a damaged store (default 1)"),
     [OPTION_LEASE] = SPEC_MILLISECONDS("lease-ms", LEASE_MS_LEAST, LEASE_MS_MOST,
                                        "with --init: failure-detection timeout, 200ms to\n"
                                        "60s (default 1s). A number without a unit means\n"
@@ -462,6 +467,9 @@ static void take_number(size_t option, uint64_t number, struct daemon_options *o
         break;
     case OPTION_REPAIR_DELAY:
         out->repair_delay_ms = number * 1000;
+        break;
+    case OPTION_PERMANENT_EXIT_STATUS:
+        out->permanent_exit_status = (int)number;
         break;
     case OPTION_LEASE:
         out->lease_ms = (uint32_t)number;
@@ -757,6 +765,7 @@ enum options_outcome daemon_options_read(int count, char **arguments, struct dae
     *out = (struct daemon_options){.replication_factor = REPLICATION_FACTOR_DEFAULT,
                                    .sync_bytes_per_s = SYNC_MIB_PER_S_DEFAULT << 20,
                                    .repair_delay_ms = REPAIR_DELAY_S_DEFAULT * 1000,
+                                   .permanent_exit_status = 1,
                                    .log_level = LOG_INFO};
     return settings_read(&table, count, arguments, &out->settings) ? take_all(out) : OPTIONS_BAD;
 }

@@ -64,6 +64,7 @@ struct daemon_options {
     uint8_t min_in_sync; // 0 if not given
     enum durability durability;
     bool trust_store;
+    int permanent_exit_status;
     uint64_t repair_delay_ms;
     uint32_t lease_ms; // of a new cluster; 0: the usual length
     uint64_t sync_bytes_per_s;

@@ -5,7 +5,7 @@
 #include "core/map/crash_loop.h"
 #include "host/warnings.h"
 
-enum { CHECK_INTERVAL_MS = 500 };
+enum { CHECK_INTERVAL_MS = 500, PROBLEM_CHECKS = 10 };
 
 static void log_disks(struct health_watch *watch, const struct health *health)
 {
@@ -119,6 +119,18 @@ static void log_risks(struct health_watch *watch, const struct host *host)
     watch->has_single_copy = has_single_copy;
 }
 
+// A failover or a start of all nodes causes problems that end by themselves.
+static void log_problems(struct health_watch *watch, const struct host *host)
+{
+    struct problem problem;
+    for (enum problem_cause cause = 0; cause < PROBLEM_CAUSE_COUNT; cause++) {
+        if (!problem_find(host, cause, &problem))
+            watch->problem_checks[cause] = 0;
+        else if (++watch->problem_checks[cause] == PROBLEM_CHECKS)
+            log_line(LOG_WARNING, "%s", problem.text);
+    }
+}
+
 static void log_restore(struct health_watch *watch, const struct host *host)
 {
     char text[WARNING_BYTES_MAX];
@@ -143,6 +155,7 @@ void health_watch_poll(struct health_watch *watch, const struct host *host, uint
     watch->check_ms = now_ms + CHECK_INTERVAL_MS;
     log_risks(watch, host);
     log_restore(watch, host);
+    log_problems(watch, host);
     log_crash_loops(watch, map);
     log_disks(watch, host_health(host));
     log_shortages(watch, host_health(host));

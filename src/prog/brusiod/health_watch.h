@@ -1,10 +1,11 @@
 // Logs when a member's disk becomes slow or a link between two members breaks or becomes slow, and
 // when the fault ends. These faults are logged even if the cluster cannot exclude the node.
-// Also logs when a shortage of space or a condition of host/warnings.h begins and ends.
+// Also logs when a shortage of space or a condition of host/warnings.h begins and ends, and
+// the lasting problems of host/problems.h.
 #ifndef BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 #define BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 
-#include "host/host.h"
+#include "host/problems.h"
 #include "prog/brusiod/damage_watch.h"
 
 struct health_watch {
@@ -19,7 +20,8 @@ struct health_watch {
     node_set slow_links[NODES_MAX + 1]; // as last logged
     bool is_halted;                     // as last logged
     bool has_single_copy;
-    uint64_t restore_warning; // the hash of the text that was last logged
+    uint64_t restore_warning;                     // the hash of the text that was last logged
+    unsigned problem_checks[PROBLEM_CAUSE_COUNT]; // the consecutive checks that found each
     struct cluster_id cluster;
     struct damage_watch damage;
 };

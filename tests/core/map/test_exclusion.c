@@ -192,6 +192,19 @@ TEST(test_exclusion__keeps_all_nodes_if_most_disks_are_slow)
     cluster_map_release(&map);
 }
 
+TEST(test_exclusion__keeps_all_nodes_while_a_shared_disk_recovers)
+{
+    const struct health_report recovering = {.disk_latency_us = 10 * FAST_US,
+                                             .has_slow_disk = true};
+    begin(3);
+    health_on_report(&health, 1, &recovering, REPORT_US);
+    assert_int_equal(excluded(), NODE_NONE);
+    health_on_report(&health, 2, &recovering, REPORT_US);
+    report_slow(3);
+    assert_int_equal(excluded(), NODE_NONE);
+    cluster_map_release(&map);
+}
+
 static void report_slow_links(node_id reporter, node_set links)
 {
     health_on_latency(&health, reporter, &(struct latency_report){.slow_links = links}, REPORT_US);

@@ -67,8 +67,19 @@ TEST(test_disk_monitor__waits_twice_as_long_after_each_relapse)
         assert_true(disk.monitor.slowness.is_slow);
         run(&disk, FAST_US, (SLOWNESS_RECOVERY_US << relapses) - SECOND_US);
         assert_true(disk.monitor.slowness.is_slow);
-        assert_int_equal(disk.monitor.latency_us, SLOW_US);
+        assert_int_equal(disk.monitor.latency_us, FAST_US);
         run(&disk, FAST_US, 2 * SECOND_US);
         assert_false(disk.monitor.slowness.is_slow);
     }
+}
+
+TEST(test_disk_monitor__a_recovering_disk_reports_only_a_lasting_relapse)
+{
+    struct disk disk = {0};
+    run(&disk, SLOW_US, DISK_SLOW_AFTER_US + SECOND_US);
+    run(&disk, FAST_US, SECOND_US);
+    run(&disk, SLOW_US, SECOND_US);
+    assert_int_equal(disk.monitor.latency_us, FAST_US);
+    run(&disk, SLOW_US, DISK_SLOW_AFTER_US);
+    assert_int_equal(disk.monitor.latency_us, SLOW_US);
 }

@@ -5,6 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+static enum store_room plenty_of_room(void *store)
+{
+    (void)store;
+    return STORE_ROOM_PLENTY;
+}
+
 static void add_keyspace(struct cluster_map *map, const char *name, enum strategy strategy)
 {
     struct map_keyspace *keyspace = &map->keyspaces[map->keyspace_count++];
@@ -85,7 +91,8 @@ static struct peer *meet(struct host *host, uint64_t store_id, const char *addre
 
 static void begin_epidemic(struct host *host)
 {
-    static const struct store_ops ops = {.get = get_nothing, .scan = scan_nothing};
+    static const struct store_ops ops = {
+        .room = plenty_of_room, .get = get_nothing, .scan = scan_nothing};
     struct gossip *gossip = &host->gossip;
     struct gossip_config config = {
         .self = 1, .address = "127.0.0.1:7001", .seed = 1, .peers_max = 10};
@@ -150,7 +157,11 @@ void fake_host_init(struct host *host)
     add_optimistic(map, "team", FAKE_TEAM);
     add_optimistic(map, "secrets", FAKE_SECRETS);
     begin_epidemic(host);
-    host->status = (struct node_status){.self = 1, .serving = true, .epoch = 9};
+    host->status = (struct node_status){
+        .self = 1, .serving = true, .epoch = 9, .readiness = &host->readiness, .sync = &host->sync};
+    host->readiness = (struct readiness){.map = map, .health = &host->health};
+    host->strong.local.agreement = &host->agreement;
+    host->strong.storage.data = &host->store;
 }
 
 void fake_host_annotate(struct host *host)

@@ -3,6 +3,8 @@
 #ifndef BRUSIO_TESTS_FRONT_HTTP_FAKE_HOST_H
 #define BRUSIO_TESTS_FRONT_HTTP_FAKE_HOST_H
 
+#include "core/gossip/member_sync.h"
+#include "core/node/readiness.h"
 #include "core/strong/replication/commits.h"
 #include "core/strong/strong_state.h"
 #include "host/host.h"
@@ -46,6 +48,9 @@ struct host {
     struct bundle_counts import;
     struct node_status status;
     struct health health;
+    struct readiness readiness;
+    struct member_sync sync;
+    struct agreement agreement; // without a map
     struct memory_account memory;
     struct fake_record records[FAKE_RECORDS_MAX];
     uint64_t sequence;

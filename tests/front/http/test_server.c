@@ -57,6 +57,7 @@ TEST_WITH(test_server__is_not_ready_while_catching_up, testbed_setup, testbed_te
 {
     struct testbed *t = *state;
     t->host.status.self = 3;
+    t->host.map.nodes[2].state = NODE_UP;
     t->host.status.is_catching_up = true;
     assert_int_equal(testbed_ask(t, "GET /readyz", "", NULL), 503);
     assert_non_null(strstr(t->body, "slots are not in sync yet"));

@@ -13,7 +13,8 @@ enum {
     // because the check is repeated during the copy.
     MARGIN_BYTES_MAX = 8 << 20,
     // A stand-in leaves room for its data to grow by one part in this many.
-    GROWTH_SHARE = 8
+    GROWTH_SHARE = 8,
+    AMPLE_BYTES_MIN = 32 << 20
 };
 
 // Bounds what a peer reports, so that sums cannot overflow.
@@ -102,6 +103,13 @@ static uint64_t total_size(const struct storage *storage)
     for (unsigned i = 0; i < map->keyspace_count; i++)
         bytes += size_of(storage, &map->keyspaces[i], NULL);
     return bytes;
+}
+
+bool copy_space_is_ample(const struct storage *storage)
+{
+    uint64_t spare = store_spare(storage->data);
+    return !is_checked(storage) ||
+           (spare >= AMPLE_BYTES_MIN && spare >= total_size(storage) / GROWTH_SHARE);
 }
 
 // --- the verdict

@@ -54,4 +54,7 @@ bool copy_space_suffices(const struct copy_space *space, const struct storage *s
 // Returns false if this node, as an in-sync replica, would make a primary refuse writes.
 bool copy_space_permits_promotion(const struct copy_space *space, const struct storage *storage);
 
+// Returns whether this node has the space to continue without a full replica (rule 80).
+bool copy_space_is_ample(const struct storage *storage);
+
 #endif

@@ -2,14 +2,15 @@
 
 #include "front/http/admin/node_health.h"
 #include "core/gossip/state.h"
+#include "core/node/readiness.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/node_json.h"
-#include "host/warnings.h"
+#include "host/problems.h"
 #include "json/members.h"
 
 #include <ctype.h>
 
-enum { TEXT_BYTES_MAX = 2048 };
+enum { TEXT_BYTES_MAX = 2048 + PROBLEM_CAUSE_COUNT * WARNING_BYTES_MAX };
 
 // The inputs of the cluster's health summary.
 struct view {
@@ -19,6 +20,8 @@ struct view {
     struct node_status status;
     bool is_guest;
     bool guest_differs;
+    struct problem problems[PROBLEM_CAUSE_COUNT];
+    unsigned problem_count;
 };
 
 // --- text fragments
@@ -120,7 +123,10 @@ static enum node_health health_of(const struct view *view, const struct map_node
         return HEALTH_UNHEARD;
     if (node->leaving)
         return HEALTH_LEAVING;
-    return view->event_log->shares.awaited[node->id] > 0 ? HEALTH_SYNCING : HEALTH_UP;
+    return view->event_log->shares.awaited[node->id] > 0 ||
+                   readiness_lag(view->status.readiness, node->id) != LAG_NONE
+               ? HEALTH_SYNCING
+               : HEALTH_UP;
 }
 
 // Describes the faults of a running node's disk and links. Returns NULL if there are none.
@@ -160,6 +166,9 @@ static json_t *reason_json(const struct view *view, const struct map_node *node,
     if (health == HEALTH_SYNCING && missing_mib > 0)
         return json_sprintf("it cannot copy its slots, because it lacks at least %llu MiB of space",
                             missing_mib);
+    char lag[WARNING_BYTES_MAX];
+    if (health == HEALTH_SYNCING && awaited == 0 && warning_of_lag(&view->status, node->id, lag))
+        return json_sprintf("it is catching up: %s", lag);
     json_t *fault = health == HEALTH_UP || health == HEALTH_DOWN ? fault_json(view, node) : NULL;
     if (fault != NULL)
         return fault;
@@ -352,6 +361,12 @@ static void append_damage(struct buf *out, node_set damaged)
     buf_append_format(out, " report%s damaged data.", one ? "s" : "");
 }
 
+static void append_problems(struct buf *out, const struct view *view)
+{
+    for (unsigned i = 0; i < view->problem_count; i++)
+        append_sentence(out, view->problems[i].text);
+}
+
 static json_t *sentence_json(const struct view *view, const struct tolerance *tolerance)
 {
     struct buf text;
@@ -364,9 +379,11 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
         return take_text(&text);
     }
     if (view->status.cut_off_us > 0) {
-        buf_append_format(&text,
-                          "This node is cut off: it cannot reach a quorum of voters, so this "
-                          "information may be stale.");
+        if (view->status.awaited == 0)
+            buf_append_format(&text,
+                              "This node is cut off: it cannot reach a quorum of voters, so this "
+                              "information may be stale.");
+        append_problems(&text, view);
         return take_text(&text);
     }
     if (view->status.roams)
@@ -378,6 +395,7 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     cluster_state_append_tolerance(&text, "the cluster", view->map, tolerance);
     text.bytes[start] = (uint8_t)toupper(text.bytes[start]);
     buf_append_format(&text, ".");
+    append_problems(&text, view);
     append_damage(&text, damaged_nodes(view));
     if (warning_of_single_copy(view->map, warning))
         append_sentence(&text, warning);
@@ -394,7 +412,10 @@ static const char *overall_state(const struct view *view, const struct tolerance
         return "critical";
     bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
                    view->event_log->moves_left == 0 && view->status.unheard == 0 &&
-                   !health_has_faults(view->health, view->map) && damaged_nodes(view) == 0;
+                   !health_has_faults(view->health, view->map) && damaged_nodes(view) == 0 &&
+                   view->problem_count == 0;
+    for (unsigned i = 0; i < view->map->node_count; i++)
+        healthy &= health_of(view, &view->map->nodes[i]) != HEALTH_SYNCING;
     return healthy ? "healthy" : "degraded";
 }
 
@@ -426,6 +447,8 @@ json_t *cluster_state_to_json(const struct front *front)
     // members. Do not report the other members as unreachable.
     if (view.status.roams)
         view.status.unheard = 0;
+    for (enum problem_cause cause = 0; cause < PROBLEM_CAUSE_COUNT; cause++)
+        view.problem_count += problem_find(front->host, cause, &view.problems[view.problem_count]);
     json_t *nodes = json_array();
     json_t *keyspaces = json_array();
     cluster_state_worst(view.map, &worst, &tolerance);

@@ -1,7 +1,8 @@
 // Is the process alive, and would it answer requests for records?
-#include "core/map/shares.h"
+#include "core/node/readiness.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
+#include "host/problems.h"
 
 void handle_livez(struct exchange *exchange)
 {
@@ -38,22 +39,15 @@ static const char *reason(const struct cluster_map *map, const struct node_statu
            "of the voters is permanently lost, use `brusio recover-voters`";
 }
 
-static void fail_catching_up(struct exchange *exchange, const struct cluster_map *map,
-                             const struct node_status *status)
+static void fail_catching_up(struct exchange *exchange, const struct node_status *status,
+                             const char *lag)
 {
-    node_id self = status->self;
-    struct shares shares;
-    shares_count(&shares, map);
-    if (shares.awaited[self] > 0)
+    if (readiness_lag(status->readiness, status->self) == LAG_SLOTS)
         exchange_fail(exchange, 503, "unavailable",
-                      "this node is catching up: %u of its %u slots are not in sync yet; it has "
-                      "copied %.1f MiB since it started",
-                      (unsigned)shares.awaited[self], (unsigned)shares.target[self],
+                      "this node is catching up: %s; it has copied %.1f MiB since it started", lag,
                       (double)status->sync_bytes / (1 << 20));
     else
-        exchange_fail(exchange, 503, "unavailable",
-                      "this node is catching up: all its slots are in sync, but it is not a voter "
-                      "yet");
+        exchange_fail(exchange, 503, "unavailable", "this node is catching up: %s", lag);
 }
 
 // Returns false after it has failed the exchange.
@@ -77,8 +71,11 @@ void handle_readyz(struct exchange *exchange)
     struct node_status status = host_status(host);
     bool ready = status.serving || status.is_resuming || (status.roams && status.epoch > 0);
     if (!ready) {
+        struct problem problem;
+        bool is_waiting =
+            status.awaited != 0 && problem_find(host, PROBLEM_AWAITED_REPLICA, &problem);
         exchange_fail(exchange, 503, "unavailable", "this node is not serving: %s",
-                      reason(host_map(host), &status));
+                      is_waiting ? problem.text : reason(host_map(host), &status));
         return;
     }
     if (host_memory(host)->is_port_stalled) {
@@ -87,8 +84,9 @@ void handle_readyz(struct exchange *exchange)
                       "raise --request-memory or the container's memory limit");
         return;
     }
-    if (needs_share && !status.roams && status.is_catching_up) {
-        fail_catching_up(exchange, host_map(host), &status);
+    char lag[WARNING_BYTES_MAX];
+    if (needs_share && status.is_catching_up && warning_of_lag(&status, status.self, lag)) {
+        fail_catching_up(exchange, &status, lag);
         return;
     }
     struct buf *out = exchange_json(exchange, 200, 64);

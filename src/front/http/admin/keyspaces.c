@@ -413,7 +413,9 @@ void handle_keyspace_resume(struct exchange *exchange)
     }
     // Replacing a log that works could lose a decision that is in flight.
     const struct replica *replica = named_replica(exchange, &named);
-    if (!keyspace->is_paused && (replica == NULL || !decisions_are_stalled(replica))) {
+    const struct stall_report *stall = health_stall(host_health(exchange->front->host), keyspace);
+    if (!keyspace->is_paused && (stall == NULL || !stall->has_lost_voters) &&
+        (replica == NULL || !decisions_are_stalled(replica))) {
         exchange_fail(exchange, 409, "illegal",
                       "cannot resume keyspace \"%s\": it is not paused; if its decisions are "
                       "stalled, send this request to its primary, node %u",

@@ -6,6 +6,7 @@
 #include "core/strong/storage/collection_cache.h"
 #include "front/http/admin/last_backup.h"
 #include "front/http/server/handlers.h"
+#include "host/problems.h"
 
 enum { METRICS_BYTES_MAX = 4 << 20 };
 
@@ -74,6 +75,8 @@ static void add_node(struct buf *out, const struct node_status *status, const st
          "Epoch of the newest cluster map that this node knows."},
         {"brusio_serving", EXPOSITION_GAUGE, status->serving,
          "1 if this node is serving requests."},
+        {"brusio_catching_up", EXPOSITION_GAUGE, status->serving && status->is_catching_up,
+         "1 if this node is serving, but has not caught up yet."},
         {"brusio_halted", EXPOSITION_GAUGE, status->witness != NODE_NONE,
          "1 if this node has halted because a data directory was rolled back."},
         {"brusio_lease_held", EXPOSITION_GAUGE, status->lease_held,
@@ -122,6 +125,23 @@ static void add_health(struct buf *out, const struct health *health, const struc
                    (double)health->members[self].latency.ack_us / 1e6);
     exposition_add(out, "brusio_cluster_version", EXPOSITION_GAUGE,
                    "The newest protocol version that all members support.", map->level);
+}
+
+static void add_problems(struct buf *out, const struct host *host)
+{
+    struct exposition family;
+    exposition_begin(&family, out, "brusio_problem", EXPOSITION_GAUGE,
+                     "1 if writes fail or first-wins decisions stall for this cause.");
+    for (enum problem_cause cause = 0; cause < PROBLEM_CAUSE_COUNT; cause++) {
+        struct problem problem;
+        char nodes[NODES_TEXT_BYTES] = "";
+        bool exists = problem_find(host, cause, &problem);
+        if (exists && problem.nodes != 0)
+            nodes_text(problem.nodes, nodes);
+        const struct exposition_label labels[] = {
+            {"cause", problem.cause}, {"nodes", nodes}, {"keyspace", problem.keyspace}};
+        exposition_value(&family, labels, exists ? 3 : 1, exists);
+    }
 }
 
 static void add_cache(struct buf *out, const struct collection_cache *cache)
@@ -303,6 +323,7 @@ void handle_metrics(struct exchange *exchange)
     add_connections(&out, front);
     if (map != NULL) {
         add_health(&out, host_health(front->host), map, status.self);
+        add_problems(&out, front->host);
         add_integrity(&out, host_integrity(front->host));
         add_cache(&out, strong_cache(host_strong(front->host)));
         add_keyspaces(&out, map);

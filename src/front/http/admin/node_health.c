@@ -44,7 +44,9 @@ void node_health_put(json_t *object, const struct health *health, const struct c
     // Report the disk latency only if the disk is slow. The latency changes with every health
     // report, and each change would be sent to all clients of the event stream.
     members_put(object, "disk_latency_seconds",
-                is_slow ? json_real((double)report->disk_latency_us / 1e6) : json_null());
+                is_slow && !health_disk_is_recovering(report)
+                    ? json_real((double)report->disk_latency_us / 1e6)
+                    : json_null());
     members_put(object, "damage", node_damage_json(&health->members[node->id].damage));
     members_put_number(object, "missing_space_bytes", health_missing_mib(health, node->id) << 20);
     members_put(object, "broken_links", nodes_to_json(health_broken_links(health, map, node->id)));

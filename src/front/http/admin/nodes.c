@@ -7,7 +7,7 @@
 #include "core/node/rollback_halt.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/target.h"
-#include "host/warnings.h"
+#include "host/problems.h"
 #include "json/members.h"
 
 #include <inttypes.h>
@@ -47,11 +47,14 @@ static void put_reach(json_t *object, const struct exchange *exchange)
         return;
     members_put(object, "cut_off_since",
                 members_new_time(clock.ops->wall_ms(clock.self) - status.cut_off_us / 1000));
+    struct problem problem;
     members_put(
         object, "message",
-        json_string("this node is cut off: it cannot reach a quorum of voters, so this list "
-                    "may be stale; if a majority of the voters is permanently lost, use "
-                    "`brusio recover-voters`"));
+        json_string(problem_find(exchange->front->host, PROBLEM_AWAITED_REPLICA, &problem)
+                        ? problem.text
+                        : "this node is cut off: it cannot reach a quorum of voters, so this list "
+                          "may be stale; if a majority of the voters is permanently lost, use "
+                          "`brusio recover-voters`"));
 }
 
 void handle_nodes(struct exchange *exchange)
@@ -104,7 +107,23 @@ static json_t *member_json(const struct host *host, const struct map_node *node,
         node_set_has(health->reporting, node->id) ? health->members[node->id].latency.ack_us : 0;
     members_put(object, "ack_seconds", ack_us != 0 ? json_real((double)ack_us / 1e6) : json_null());
     node_health_put(object, health, map, node);
+    struct node_status status = host_status(host);
+    char lag[WARNING_BYTES_MAX];
+    members_put(object, "catching_up",
+                warning_of_lag(&status, node->id, lag) ? json_string(lag) : json_null());
     return object;
+}
+
+static json_t *problems_json(const struct host *host)
+{
+    json_t *problems = json_array();
+    struct problem problem;
+    for (enum problem_cause cause = 0; cause < PROBLEM_CAUSE_COUNT; cause++)
+        if (problem_find(host, cause, &problem))
+            members_append(problems,
+                           json_pack("{ss so ss}", "cause", problem.cause, "nodes",
+                                     nodes_to_json(problem.nodes), "message", problem.text));
+    return problems;
 }
 
 void handle_v1_nodes(struct exchange *exchange)
@@ -127,6 +146,7 @@ void handle_v1_nodes(struct exchange *exchange)
     if (warning_of_halt(&status, warning) || warning_of_restore(&status, map, warning) ||
         warning_of_single_copy(map, warning))
         members_put(answer, "warning", json_string(warning));
+    members_put(answer, "problems", problems_json(exchange->front->host));
     members_put(answer, "answered_by", self_json(&status, &shares));
     members_put(answer, "nodes", nodes);
     for (unsigned i = 0; i < map->node_count; i++)

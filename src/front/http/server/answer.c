@@ -5,6 +5,7 @@
 #include "front/http/server/lifetime.h"
 #include "front/http/server/node_json.h"
 #include "host/lack.h"
+#include "host/problems.h"
 #include "json/members.h"
 
 #include <microhttpd.h>
@@ -104,7 +105,7 @@ static const struct outcome OUTCOMES[ERR_COUNT] = {
     [ERR_UNAVAILABLE] = {503, RETRY_AFTER_S, "retry later; /v1/nodes shows which nodes are down"},
     [ERR_CUT_OFF] = {503, RETRY_AFTER_S,
                      "try another node, or read with consistency=local; the node recovers when it "
-                     "can reach the others again; after a power loss, see its log; if a majority "
+                     "can reach the others again; if a majority "
                      "of voters is permanently lost, run `brusio recover-voters`"},
     [ERR_HALTED] = {503, 0, "`brusio nodes` explains how to continue"},
     [ERR_ROAMING] = {503, 0,
@@ -243,7 +244,7 @@ static void fail_awaiting(struct exchange *exchange, node_set awaited,
     exchange_answer(exchange, outcome->status, answer);
 }
 
-// Says what is full, unless that is at another node.
+// Says what is full, and on which node.
 static void fail_full(struct exchange *exchange, const struct outcome *outcome)
 {
     char reason[LACK_TEXT_BYTES_MAX] = "a replica of this key is out of space";
@@ -265,16 +266,21 @@ static void fail_full(struct exchange *exchange, const struct outcome *outcome)
     }
     if (lack.of != STORE_LACK_NOTHING)
         lack_text(lack, reason);
+    else if (strong != NULL && strong_full_members(strong) != 0)
+        snprintf(reason, sizeof reason, "node %u is out of space",
+                 node_set_first(strong_full_members(strong)));
     exchange_fail(exchange, outcome->status, name_of(ERR_FULL), "%s; %s", reason, outcome->advice);
 }
 
-// A node that is marked as down also returns ERR_CUT_OFF while it can reach a quorum. Returns the
-// message for such a node, or NULL.
-static const char *exclusion_message(const struct host *host)
+// A suspect or a node that is marked as down also returns ERR_CUT_OFF while it can reach a quorum.
+// Returns the message for such a node, or NULL.
+static const char *exclusion_message(const struct host *host, struct problem *problem)
 {
     const struct cluster_map *map = host_map(host);
     struct node_status status = host_status(host);
     const struct map_node *self = map != NULL ? cluster_map_node(map, status.self) : NULL;
+    if (self != NULL && problem_find(host, PROBLEM_AWAITED_REPLICA, problem))
+        return problem->text;
     if (self == NULL || self->state != NODE_DOWN)
         return NULL;
     if (self->down_reason == DOWN_BROKEN_LINK)
@@ -293,7 +299,9 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
 {
     enum err error = reply->error;
     struct outcome outcome = outcome_of(error);
-    const char *exclusion = error == ERR_CUT_OFF ? exclusion_message(exchange->front->host) : NULL;
+    struct problem problem;
+    const char *exclusion =
+        error == ERR_CUT_OFF ? exclusion_message(exchange->front->host, &problem) : NULL;
     if (error == ERR_UNAVAILABLE)
         fail_awaiting(exchange, reply->awaited, &outcome);
     else if (exclusion != NULL)

@@ -73,6 +73,10 @@ void handle_time_limit_change(struct exchange *exchange);
 void handle_compaction(struct exchange *exchange);
 void handle_compaction_start(struct exchange *exchange);
 
+// catch_up.c: fetching the optimistic writes of the other members.
+void handle_catch_up(struct exchange *exchange);
+void handle_catch_up_start(struct exchange *exchange);
+
 // scrub.c: checking this node's store for damage.
 void handle_scrub(struct exchange *exchange);
 void handle_scrub_copy(struct exchange *exchange);

@@ -84,6 +84,7 @@ TEST_WITH(test_cluster__is_degraded_until_damage_is_repaired, testbed_setup, tes
     for (unsigned i = 0; i < t->host.map.keyspace_count; i++)
         t->host.map.keyspaces[i].sets[0].in_sync = 7;
     set_state(t, 3, NODE_UP);
+    t->host.map.voters = 7;
     t->host.health.members[2].damage.lost_records = 1;
     json_t *answer = ask(t, "GET /v1/cluster");
     assert_string_equal(text_of(answer, "state"), "degraded");

@@ -1,0 +1,67 @@
+"""A member that is still copying optimistic keyspaces is not reported as complete, and gives no partial backup."""
+
+import os
+import unittest
+
+import cluster
+import fleet
+
+KEYS = 100
+VALUE_BYTES = 20_000
+KIB_PER_SECOND = "100"
+
+
+class CatchUp(cluster.ClusterTest):
+    def setUp(self) -> None:
+        """Node 2 joins, and needs 20 seconds to copy the only channel."""
+        self.nodes = fleet.Fleet()
+        self.own_clusters = [self.nodes]
+        self.addCleanup(self.nodes.end)
+        self.nodes.begin(1, "--gossip-rate", KIB_PER_SECOND)
+        client = self.nodes.client(1)
+        self.expect(client.post("/v1/keyspaces", {"name": "teams", "mode": "optimistic", "family": True}), 201)
+        for number in range(KEYS):
+            self.expect(client.put(f"key-{number}", os.urandom(VALUE_BYTES), keyspace="teams/red"), 201)
+        self.nodes.start_node(2, join=1)
+        cluster.wait_for("node 2 lacks only optimistic data",
+                         lambda: b"optimistic" in self.nodes.client(2).ask("GET", "/readyz").body)
+
+    def brusio(self, node: int, *words: str) -> cluster.Command:
+        return cluster.run_program(cluster.BRUSIO, "--endpoint", self.nodes.address(node, self.nodes.http_port(node)),
+                                   "--token", self.nodes.token, *words)
+
+    def keep_writing(self, threads: cluster.Threads) -> None:
+        client = self.nodes.new_client(1)
+        self.addCleanup(client.close)
+        while not threads.stopping.wait(0.02):
+            client.put("key-0", b"again", keyspace="teams/red")
+
+    def test_all_checks_wait_for_the_copy_but_not_for_new_writes(self) -> None:
+        threads = cluster.Threads()
+        self.addCleanup(threads.stop)
+        threads.start(self.keep_writing, threads)
+        for node in (1, 2):
+            self.assertEqual(self.brusio(node, "nodes").output.count("100%"), 1)
+            self.assertEqual(self.nodes.client(node).ask("GET", "/v1/cluster").json()["nodes"][1]["state"], "syncing")
+        self.assertEqual(self.brusio(1, "verify").status, 5)
+        ran = self.brusio(2, "backup", self.nodes.path("backup"))
+        self.assertEqual((ran.status, ran.errors), (0, ""))
+        self.assertIn(f"backed up {KEYS} keys", ran.output)
+        self.expect(self.nodes.client(2).ask("GET", "/readyz"), 200)
+
+    def test_a_removal_waits_until_the_remaining_node_has_the_data(self) -> None:
+        self.assertEqual(self.brusio(2, "nodes", "remove", "1").status, 0)
+        self.nodes.kill(1)
+        self.assertEqual(len(self.nodes.client(2).pages("teams/red")), KEYS)
+
+    def test_a_node_that_cannot_finish_serves_but_fails_a_backup(self) -> None:
+        self.nodes.kill_silently(1)
+        self.expect(self.nodes.client(2).put("offline", b"1", keyspace="teams/red"), 201)
+        ran = self.brusio(2, "backup", self.nodes.path("backup"), "--keyspace", "teams")
+        self.assertEqual(ran.status, 5, ran)
+        self.assertIn("cannot fetch the optimistic writes of node 1", ran.errors)
+        self.assertFalse(os.path.exists(self.nodes.path("backup")))
+
+
+if __name__ == "__main__":
+    unittest.main()
