@@ -1,5 +1,5 @@
-// Checks the faults after which a cluster may need an operator (rules 11, 27 and 53). Clients keep
-// writing new keys, and the seed selects one of three faults:
+// Checks the faults after which a cluster may need an operator (rules 11, 27, 53, 80 and 81).
+// Clients keep writing new keys, and the seed selects one of six faults:
 //
 //  1. With `min_in_sync` 2, one replica falls behind, a second one crashes, and the disk of the
 //     last one is destroyed. The cluster must continue without an operator and lose no write.
@@ -8,6 +8,10 @@
 //  3. Some nodes are rolled back, and all nodes return in any order. The cluster must either lose
 //     no write, or halt. After a halt, it must keep all writes of the side that the operator
 //     chooses.
+//  4. The disks are replaced over slow links, each as soon as the previous node is ready. A ready
+//     node must have all optimistic data, and first-wins decisions must continue.
+//  5. Any one or two nodes of a cluster with optimistic data survive, and `recover-voters` follows.
+//  6. Some disks fill up. Writes must continue if enough others have space.
 //
 // In the end, all replicas must be equal.
 
@@ -15,7 +19,8 @@
 #include "base/check.h"
 #include "core/map/recovery.h"
 #include "core/node/rollback_halt.h"
-#include "sim/faults/faults.h"
+#include "sim/faults/fault_parts.h"
+#include "sim/runs/optimistic_data.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,6 +54,7 @@ struct run {
     uint64_t lost_until_us;
     bool keeps_prefix; // the writes that remain must be a prefix of all writes
     const char *outcome;
+    struct optimistic_data optimistic;
 };
 
 static void crash(struct sim_node *node)
@@ -400,6 +406,96 @@ static void boot_after_rollback(struct run *run)
         cluster_sim_violation(run->script.cluster, "only some nodes have halted");
 }
 
+// --- optimistic data
+
+static void await_ready(struct run *run, struct sim_node *node)
+{
+    enum { STEPS_PER_WRITE = 10 };
+    for (unsigned step = 0; step < RECOVERY_MS_MAX / STEP_MS; step++) {
+        struct node_status status = sim_node_status(node);
+        if (status.serving && !status.is_catching_up) {
+            optimistic_data_check(&run->optimistic, node);
+            return;
+        }
+        if (step % STEPS_PER_WRITE == 0) {
+            send_write(run, scripted_run_any_node(&run->script));
+            optimistic_data_disturb(&run->optimistic, scripted_run_any_node(&run->script));
+        }
+        scripted_run_wait(&run->script, STEP_MS, STEP_MS);
+    }
+    cluster_sim_violation(run->script.cluster, "node %u does not become ready", node->index + 1);
+}
+
+static void replace_disks(struct run *run)
+{
+    struct cluster_sim *cluster = run->script.cluster;
+    struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
+    const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000},
+                                           .bytes_per_s = UINT64_C(100000)
+                                                          << rng_below(&run->script.rng, 5)};
+    optimistic_data_create(&run->optimistic, &run->script);
+    net_sim_set_faults(cluster->net, &network);
+    shuffle_nodes(run, nodes);
+    for (unsigned i = 0; i < cluster->node_count && cluster->violation == NULL; i++) {
+        fault_destroy_disk(nodes[i]);
+        write_for(run, 0, 2 * SECOND_MS);
+        scripted_run_start(nodes[i]);
+        await_ready(run, nodes[i]);
+    }
+    optimistic_data_add(&run->optimistic, scripted_run_any_node(&run->script));
+    run->outcome = "with new disks";
+}
+
+static void recover_optimistic(struct run *run)
+{
+    struct sim_node *nodes[3];
+    unsigned count = 1 + (unsigned)rng_below(&run->script.rng, 2);
+    optimistic_data_create(&run->optimistic, &run->script);
+    shuffle_nodes(run, nodes);
+    crash_during_writes(run, nodes[2]);
+    crash(nodes[0]);
+    crash(nodes[1]);
+    recover(run, nodes, count, scripted_run_now_us(&run->script));
+    for (unsigned i = 0; i < count; i++)
+        scripted_run_start(nodes[i]);
+    for (unsigned i = 0; i < count; i++)
+        await_ready(run, nodes[i]);
+    scripted_run_wait(&run->script, SETTLING_MS, SETTLING_MS);
+    if (optimistic_data_follow_advice(nodes[0]) != (count == 1))
+        cluster_sim_violation(run->script.cluster, "the advice on resuming is wrong");
+    optimistic_data_add(&run->optimistic, nodes[0]);
+}
+
+// --- full disks
+
+static void fill_disks(struct run *run)
+{
+    enum { RESERVE_BYTES = 4 << 20 };
+    struct cluster_sim *cluster = run->script.cluster;
+    struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
+    unsigned total = cluster->node_count;
+    unsigned count = 1 + (unsigned)rng_below(&run->script.rng, total);
+    bool continues = total - count >= cluster->min_in_sync;
+    optimistic_data_create(&run->optimistic, &run->script);
+    shuffle_nodes(run, nodes);
+    for (unsigned i = 0; i < count; i++)
+        store_sim_limit_space(nodes[i]->data, 0, RESERVE_BYTES);
+    write_for(run, 6 * SECOND_MS, 8 * SECOND_MS);
+    scripted_run_wait(&run->script, SECOND_MS, SECOND_MS);
+    unsigned copies = node_set_count(cluster_sim_map(cluster)->keyspaces[0].sets[0].in_sync);
+    if ((run->writes[run->write_count - 1].acknowledged_us != 0) != continues ||
+        copies != (continues ? total - count : total))
+        cluster_sim_violation(cluster, "with %u of %u disks full and %u copies, writes should %s",
+                              count, total, copies, continues ? "continue" : "fail");
+    if (2 * count < node_set_count(cluster_sim_map(cluster)->voters))
+        optimistic_data_add(&run->optimistic, nodes[total - 1]);
+    for (unsigned i = 0; i < count; i++)
+        store_sim_lift_limit(nodes[i]->data);
+    write_for(run, 0, 2 * SECOND_MS);
+    optimistic_data_add(&run->optimistic, nodes[0]);
+    run->outcome = continues ? "without the full nodes" : "once there was space";
+}
+
 // --- the run
 
 static const struct {
@@ -409,7 +505,10 @@ static const struct {
     unsigned nodes_most;
 } FAULTS[] = {{"the loss of the last replica", lose_last_replica, 2, 3},
               {"recover-voters", recover_voters, 1, 3},
-              {"a rollback", boot_after_rollback, 1, 5}};
+              {"a rollback", boot_after_rollback, 1, 5},
+              {"a rolling replacement", replace_disks, 2, 5},
+              {"recover-voters with optimistic data", recover_optimistic, 1, 3},
+              {"full disks", fill_disks, 2, 5}};
 
 static void prepare(struct scripted_run *script)
 {

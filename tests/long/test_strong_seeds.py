@@ -182,14 +182,15 @@ class Recovery(seeds.SeedsTest):
     command = ["recovery"]
 
     def test_a_write_is_lost_only_if_that_is_unavoidable_and_reported(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..45", "--verbose")
+        run = self.simulate(seeds.FAST, "--seeds", "1..90", "--verbose")
         self.assertEqual(run.returncode, 0, run.stdout)
-        for outcome in ("from an older complete copy", "from before the rollback", "from after the rollback"):
+        for outcome in ("from an older complete copy", "from before the rollback", "from after the rollback",
+                        "with new disks", "without the full nodes", "once there was space"):
             self.assertIn(outcome, run.stdout)
 
     @seeds.needs_mutants
     def test_each_mutant_is_found(self):
-        for variant, rule in enumerate(("keep-minimum", "newest-copy", "halt-on-rollback"), 1):
+        for variant, rule in enumerate(("keep-minimum", "newest-copy", "halt-on-rollback", "ready-optimistic"), 1):
             self.assert_found(rule, "failed with", "--with", f"recovery={variant}")
 
 
