@@ -6,7 +6,8 @@
 //     series of chunks. Keys that a flush hides are left out. The libraries of Lua functions follow
 //     the keys of their keyspace.
 //  2. A page can be read again until the next page is requested.
-//  3. The snapshot uses at most SNAPSHOT_BYTES_MAX of memory. Beyond that it fails with ERR_FULL.
+//  3. The snapshot uses bounded memory, and the disk beyond that. It fails with ERR_FULL before the
+//     disk is too full for clients' writes.
 //
 // The snapshot is copy-on-write: before a record that has not been read yet is modified, its old
 // version is saved. Starting a snapshot copies nothing and pins no store pages. The first write to
@@ -17,8 +18,8 @@
 #include "base/buf.h"
 #include "core/strong/storage/background.h"
 #include "model/slot.h"
+#include "port/spill.h"
 
-#define SNAPSHOT_BYTES_MAX ((size_t)256 << 20)
 #define SNAPSHOT_PAGE_BYTES ((size_t)1 << 20)
 // A snapshot page can exceed SNAPSHOT_PAGE_BYTES by one entry.
 #define SNAPSHOT_ANSWER_BYTES_MAX (SNAPSHOT_PAGE_BYTES + (10u << 20))
@@ -28,12 +29,16 @@ struct snapshot;
 // Returns whether the snapshot includes a slot. Called only when the snapshot is created.
 typedef bool snapshot_has(void *context, uint32_t keyspace, uint16_t slot);
 
+struct snapshot_config {
+    size_t bytes_max;          // the memory for the old record versions that copy-on-write saves
+    struct spill spill;        // takes the versions that exceed `bytes_max`
+    unsigned page_entries_max; // as in struct txn; makes the chunks small in tests
+};
+
 // Creates a snapshot of `count` keyspaces, given by ID. All queued writes must have been applied to
-// the store. `bytes_max` limits the memory for the old record versions that copy-on-write saves,
-// and is at most SNAPSHOT_BYTES_MAX.
-// `page_entries_max` is as in struct txn, and makes the chunks small in tests.
+// the store.
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
-                              void *context, size_t bytes_max, unsigned page_entries_max);
+                              void *context, const struct snapshot_config *config);
 // Frees the snapshot. `snapshot` may be NULL.
 void snapshot_free(struct snapshot *snapshot);
 
@@ -46,6 +51,9 @@ bool snapshot_covers(const struct snapshot *snapshot, size_t index, uint16_t slo
 void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name,
                    bool is_removal);
 
+// Fails the snapshot if the store is about to need the disk space that it occupies.
+void snapshot_check_disk(struct snapshot *snapshot, const struct store *store);
+
 struct snapshot_source {
     struct background *background;
     struct progress_hook *progress; // may be NULL
@@ -55,8 +63,8 @@ struct snapshot_source {
 
 // Appends page `number` (1, 2, ...) as snapshot entries, and sets `over` on the last page. Returns
 // ERR_INVALID unless `number` is the current or the next page, and ERR_BUSY if it should be asked
-// for again later. Returns ERR_FULL if too many records were modified meanwhile, and ERR_CORRUPT if
-// a record is damaged or lost. After those two, all later reads fail too.
+// for again later. Returns ERR_FULL or ERR_IO if the old versions could not be kept, and
+// ERR_CORRUPT if a record is damaged or lost. After those three, all later reads fail too.
 WARN_UNUSED enum err snapshot_read(struct snapshot *snapshot, const struct snapshot_source *source,
                                    uint64_t number, struct buf *out, bool *over);
 

@@ -1,34 +1,43 @@
 // The records of a store as they were at one moment, while writes continue.
 //
 // The view is copy-on-write: before a record is modified, the caller lets the view save its old
-// state. The view keeps those states until the caller forgets them. It fails with ERR_FULL if they
-// exceed its memory limit, and then frees them all.
+// state. The view keeps each state either in memory, until the caller forgets it, or, while the
+// memory is full, in a spill file, until the view ends. Clients' writes have priority on the disk:
+// before they would lack space, the view fails with ERR_FULL and frees everything.
 #ifndef BRUSIO_HOST_SNAPSHOT_VIEW_H
 #define BRUSIO_HOST_SNAPSHOT_VIEW_H
 
 #include "base/ordered.h"
 #include "core/strong/storage/background.h"
+#include "port/spill.h"
+
+// A view leaves this much of the disk to the store.
+#define SNAPSHOT_DISK_MARGIN_BYTES (UINT64_C(256) << 20)
 
 struct snapshot_view {
     struct ordered formers; // the old versions of modified records, by store key
     size_t bytes;           // the memory that `formers` uses
     size_t bytes_max;
+    struct spill spill;
+    struct spill_file *file; // owned; NULL until the memory has been full
     enum err error;
     struct table_scan scan; // the caller seeks it to the start of each range
 };
 
-void snapshot_view_init(struct snapshot_view *view, size_t bytes_max);
+void snapshot_view_init(struct snapshot_view *view, size_t bytes_max, struct spill spill);
 void snapshot_view_release(struct snapshot_view *view);
 // Marks the view as failed, unless it has already failed, and frees all saved record versions.
 void snapshot_view_fail(struct snapshot_view *view, enum err error);
+// Fails the view if it has a spill file and the disk is nearly full.
+void snapshot_view_check_disk(struct snapshot_view *view, const struct store *store);
 
 // Saves the current version of a record that is about to be written, unless one is already saved.
-// If `forgets_new` is true and the record did not exist when the view was created, the view keeps
-// nothing for it. The caller must then not read that record through the view.
+// If `forgets_new` is true and the record did not exist when the view was created, the view need
+// not keep anything for it. The caller must then not read that record through the view.
 void snapshot_view_keep(struct snapshot_view *view, const struct store *store, struct slice name,
                         bool forgets_new);
 
-// Frees the saved record versions whose store keys satisfy first <= name < end.
+// Frees the memory of the saved versions whose store keys satisfy first <= name < end.
 void snapshot_view_forget(struct snapshot_view *view, struct slice first, struct slice end);
 
 // Add and look up a marker ("note") for the caller's own use. `name` must not be the store key of a

@@ -75,12 +75,19 @@ size_t snapshots_bytes(const struct snapshots *snapshots)
 }
 
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
-                    bool is_removal, uint64_t now_us)
+                    bool is_removal)
 {
     for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
         if (snapshots->items[i].snapshot != NULL)
             snapshot_keep(snapshots->items[i].snapshot, store, name, is_removal);
+}
+
+void snapshots_reclaim(struct snapshots *snapshots, const struct store *store, uint64_t now_us)
+{
     end_idle(snapshots, now_us);
+    for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
+        if (snapshots->items[i].snapshot != NULL)
+            snapshot_check_disk(snapshots->items[i].snapshot, store);
 }
 
 void snapshots_on_damage(struct snapshots *snapshots, uint64_t damage_count)

@@ -38,7 +38,11 @@ size_t snapshots_bytes(const struct snapshots *snapshots);
 
 // Calls snapshot_keep on every open snapshot. Call it before each put or remove of a record.
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
-                    bool is_removal, uint64_t now_us);
+                    bool is_removal);
+
+// Closes idle snapshots, and calls snapshot_check_disk on the others. Call it in every iteration of
+// the event loop.
+void snapshots_reclaim(struct snapshots *snapshots, const struct store *store, uint64_t now_us);
 
 // Fails the open snapshots if the number of damaged slots that were ever found has grown, because
 // they may have read such a slot.

@@ -2,12 +2,15 @@
 #include "host/snapshot.h"
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"
+#include "spill_disk.h"
 #include "testing.h"
 #include "snapshot_source.h"
 
 #include <stdio.h>
 
 enum { KEYSPACE = 7, KEYS = 20000, MANY_BYTES = 1 << 20 };
+
+static const struct snapshot_config in_memory = {.bytes_max = SIZE_MAX};
 
 static bool has_all(void *context, uint32_t keyspace, uint16_t slot)
 {
@@ -80,13 +83,13 @@ static void change(struct snapshot *snapshot, const struct store *store, struct 
         write_key(disk, number, "new");
 }
 
-TEST(test_snapshot__gives_what_was_there_at_the_beginning)
+static void read_during_writes(const struct snapshot_config *config)
 {
     static const uint32_t keyspaces[] = {KEYSPACE};
     struct memory_disk disk;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX, 0);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, config);
     unsigned count = 0;
     unsigned changed = 0;
     bool over = false;
@@ -103,14 +106,71 @@ TEST(test_snapshot__gives_what_was_there_at_the_beginning)
     memory_disk_release(&disk);
 }
 
+TEST(test_snapshot__gives_what_was_there_at_the_beginning)
+{
+    read_during_writes(&in_memory);
+}
+
+TEST(test_snapshot__spills_old_versions_to_disk)
+{
+    for (size_t bytes_max = 0; bytes_max <= 50000; bytes_max += 50000) {
+        read_during_writes(
+            &(struct snapshot_config){.bytes_max = bytes_max, .spill = spill_disk_open()});
+        spill_disk_close();
+    }
+}
+
+static uint64_t spare_bytes;
+
+static uint64_t get_spare_bytes(void *self)
+{
+    (void)self;
+    return spare_bytes;
+}
+
+// Returns the result of a read after the space has shrunk to the given sizes.
+static enum err read_with_space(uint64_t disk_mib, uint64_t store_mib)
+{
+    static const uint32_t keyspaces[] = {KEYSPACE};
+    const struct snapshot_config config = {.spill = spill_disk_open()};
+    struct memory_disk disk;
+    struct buf out;
+    bool over;
+    memory_disk_init(&disk);
+    write_key(&disk, 1, "old");
+    struct store store = memory_disk_reader(&disk);
+    struct store_ops ops = *store.ops;
+    ops.spare = get_spare_bytes;
+    store.ops = &ops;
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, &config);
+    change(snapshot, &store, &disk, 1);
+    spill_disk_free_bytes = disk_mib << 20;
+    spare_bytes = store_mib << 20;
+    snapshot_check_disk(snapshot, &store);
+    buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
+    enum err error = snapshot_read(snapshot, SOURCE_OF(&store), 1, &out, &over);
+    buf_release(&out);
+    snapshot_free(snapshot);
+    memory_disk_release(&disk);
+    spill_disk_close();
+    return error;
+}
+
+TEST(test_snapshot__leaves_the_last_disk_space_to_the_store)
+{
+    assert_int_equal(read_with_space(500, 400), ERR_OK);
+    assert_int_equal(read_with_space(200, 400), ERR_FULL);
+    assert_int_equal(read_with_space(500, 200), ERR_FULL);
+    assert_int_equal(read_with_space(50000, 0), ERR_OK);
+}
+
 TEST(test_snapshot__gives_the_slots_that_it_was_made_for)
 {
     static const uint32_t keyspaces[] = {KEYSPACE - 1, KEYSPACE};
     struct memory_disk disk;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot =
-        snapshot_new(keyspaces, 2, has_even_slots, NULL, SNAPSHOT_BYTES_MAX, 0);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 2, has_even_slots, NULL, &in_memory);
     unsigned expected = 0;
     unsigned count = 0;
     bool over = false;
@@ -133,7 +193,7 @@ TEST(test_snapshot__reads_pages_in_turn)
     bool over;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, SNAPSHOT_BYTES_MAX, 0);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, &in_memory);
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
     assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 0, &out, &over), ERR_INVALID);
     assert_int_equal(snapshot_read(snapshot, SOURCE_OF(&store), 2, &out, &over), ERR_INVALID);
@@ -153,7 +213,8 @@ TEST(test_snapshot__ends_when_it_would_keep_too_much)
     bool over;
     fill(&disk);
     struct store store = memory_disk_reader(&disk);
-    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, MANY_BYTES, 0);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL,
+                                             &(struct snapshot_config){.bytes_max = MANY_BYTES});
     for (unsigned i = 0; i < KEYS; i++)
         change(snapshot, &store, &disk, i);
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);

@@ -4,6 +4,7 @@
 #include "host/snapshot.h"
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"
+#include "spill_disk.h"
 #include "testing.h"
 #include "snapshot_source.h"
 
@@ -86,10 +87,15 @@ static bool has_all(void *context, uint32_t keyspace, uint16_t slot)
     return true;
 }
 
-static void begin_snapshot(size_t bytes_max)
+static void begin_with(struct snapshot_config config)
 {
     static const uint32_t keyspaces[] = {KEYSPACE + 1, KEYSPACE};
-    snapshot = snapshot_new(keyspaces, 2, has_all, NULL, bytes_max, 0);
+    snapshot = snapshot_new(keyspaces, 2, has_all, NULL, &config);
+}
+
+static void begin_snapshot(size_t bytes_max)
+{
+    begin_with((struct snapshot_config){.bytes_max = bytes_max});
 }
 
 // Appends elements that start with their number, and removes the first `popped` elements.
@@ -143,12 +149,12 @@ static bool read_page(struct tally *tally)
     return !over;
 }
 
-SNAPSHOT_TEST(test_snapshot_collections__a_list_is_read_as_it_was)
+static void read_changing_list(struct snapshot_config config)
 {
     struct slice key = slice_of_text("queue");
     struct tally tally = {0};
     push(key, 0, ELEMENTS, 0);
-    begin_snapshot(SNAPSHOT_BYTES_MAX);
+    begin_with(config);
     do
         for (unsigned i = 0; i < ELEMENTS / 2; i += BATCH)
             push(key, 0, BATCH, BATCH);
@@ -156,6 +162,17 @@ SNAPSHOT_TEST(test_snapshot_collections__a_list_is_read_as_it_was)
     assert_in_range(tally.pages, 3, 4);
     assert_int_equal(tally.keys, 1);
     assert_int_equal(tally.elements, ELEMENTS);
+}
+
+SNAPSHOT_TEST(test_snapshot_collections__a_list_is_read_as_it_was)
+{
+    read_changing_list((struct snapshot_config){.bytes_max = SIZE_MAX});
+}
+
+SNAPSHOT_TEST(test_snapshot_collections__a_list_is_read_from_the_spill_file)
+{
+    read_changing_list((struct snapshot_config){.bytes_max = 20000, .spill = spill_disk_open()});
+    spill_disk_close();
 }
 
 // The reader reports its progress after every eight records.
@@ -169,7 +186,7 @@ SNAPSHOT_TEST(test_snapshot_collections__a_slow_disk_ends_a_chunk_early)
     struct progress_hook slow_disk = {.report = take_a_millisecond};
     struct tally tally = {0};
     push(slice_of_text("queue"), 0, ELEMENTS, 0);
-    begin_snapshot(SNAPSHOT_BYTES_MAX);
+    begin_snapshot(SIZE_MAX);
     progress = &slow_disk;
     for (bool has_more = true; has_more;) {
         slow_disk.work_us = 0;
@@ -216,7 +233,7 @@ SNAPSHOT_TEST(test_snapshot_collections__has_long_keys_and_lacks_flushed_keys)
     assert_int_equal(txn_commit(&txn), ERR_OK);
     push(slice_of(zeros, sizeof zeros), 0, BATCH, 0);
     push(slice_of(zeros, 0), 0, 1, 0);
-    begin_snapshot(SNAPSHOT_BYTES_MAX);
+    begin_snapshot(SIZE_MAX);
     flush_keyspace(&txn);
     assert_int_equal(txn_commit(&txn), ERR_OK);
     assert_false(read_page(&tally));

@@ -469,8 +469,9 @@ enum err host_snapshot_begin(struct host *host, const uint32_t *keyspaces, size_
                              node_set without, uint64_t *id)
 {
     (void)without;
-    return snapshots_add(&host->snapshots, snapshot_new(keyspaces, count, has_slot, NULL, 1, 0), 0,
-                         0, id);
+    const struct snapshot_config config = {.bytes_max = 1};
+    return snapshots_add(&host->snapshots, snapshot_new(keyspaces, count, has_slot, NULL, &config),
+                         0, 0, id);
 }
 
 const struct snapshot *host_snapshot(struct host *host, uint64_t id)

@@ -199,11 +199,13 @@ static void read_page(struct exchange *exchange)
     } else if (error == ERR_INVALID) {
         exchange_fail(exchange, 409, "mismatch",
                       "pages must be read in order; only the latest page can be read again");
-    } else if (error == ERR_FULL) {
-        exchange_fail(exchange, 409, "overrun",
-                      "the snapshot was dropped because clients overwrote more than %u MiB of its "
-                      "values before they were read; start a new snapshot and read it faster",
-                      (unsigned)(host_memory(exchange->front->host)->shares[SHARE_SNAPSHOT] >> 20));
+    } else if (error == ERR_FULL || error == ERR_IO) {
+        exchange_fail(
+            exchange, 409, "overrun",
+            "the snapshot was dropped because node %u cannot keep the values that clients have overwritten: %s, and try again",
+            (unsigned)host_status(exchange->front->host).self,
+            error == ERR_FULL ? "its disk is nearly full; free some space"
+                              : "its disk has returned an error; check the disk");
     } else if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else {
