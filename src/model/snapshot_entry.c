@@ -26,6 +26,22 @@ bool snapshot_entry_next(struct cursor *in, struct snapshot_entry *out)
     return !in->failed;
 }
 
+void snapshot_entries_append_if_absent(struct buf *out, struct slice entries)
+{
+    snapshot_entry_append(out, &(struct snapshot_entry){.type = SNAPSHOT_IF_ABSENT});
+    buf_append_slice(out, entries);
+}
+
+bool snapshot_entries_take_if_absent(struct slice *entries)
+{
+    struct cursor in = cursor_of(*entries);
+    struct snapshot_entry first;
+    if (!snapshot_entry_next(&in, &first) || first.type != SNAPSHOT_IF_ABSENT)
+        return false;
+    *entries = cursor_bytes(&in, cursor_left(&in));
+    return true;
+}
+
 struct hash128 snapshot_entry_hash(const struct snapshot_entry *entry)
 {
     // The key's hash seeds the value's hash. This avoids concatenating them, and keeps pairs such

@@ -21,6 +21,10 @@
 #define SNAPSHOT_LIBRARY 64
 #define SNAPSHOT_LIBRARY_PREFIX "{06S}"
 
+// An empty entry of this type can begin a request, whose other entries are then written only if
+// their keys do not exist. Releases before 0.5.0 refuse the type, so they cannot ignore it.
+#define SNAPSHOT_IF_ABSENT 65
+
 struct snapshot_entry {
     uint32_t keyspace; // keyspace id in the cluster that was backed up
     uint8_t type;      // type of the value, as in struct record; 0 is a string
@@ -41,6 +45,12 @@ static inline bool snapshot_entry_is_known(const struct snapshot_entry *entry)
 // Decodes the next backup entry. Returns false at the end, or with `in->failed` set for malformed
 // bytes. The entry's slices point into the input.
 bool snapshot_entry_next(struct cursor *in, struct snapshot_entry *out);
+
+// Appends a SNAPSHOT_IF_ABSENT entry, and then the encoded `entries`.
+void snapshot_entries_append_if_absent(struct buf *out, struct slice entries);
+
+// Removes a SNAPSHOT_IF_ABSENT entry from the start of `entries`. Returns whether there was one.
+bool snapshot_entries_take_if_absent(struct slice *entries);
 
 // Returns the chunk header of a backup entry that holds part of a collection. For any other entry,
 // it returns the header of a single, complete chunk.

@@ -52,6 +52,8 @@ class ScheduledBackup(cluster.ClusterTest):
                    "--token", self.nodes.token, "backup"]
         self.assertEqual(cluster.run_program(*command, self.nodes.path("part"), "--keyspace", "default").status, 0)
         self.assertEqual(cluster.run_program(*command, self.nodes.path("missing/backup")).status, 1)
+        for unconfirmed in "-", os.devnull:
+            self.assertEqual(cluster.run_program(*command, unconfirmed).status, 0)
         self.assertEqual(self.recorded_time(), 0)
         before = int(time.time()) - 1
         self.back_up(7)

@@ -10,6 +10,7 @@
 #include "cli/util/progress.h"
 #include "json/members.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 static const char *wanted_keyspace(const struct session *session)
@@ -61,6 +62,7 @@ struct backup {
     struct buf entries; // the payload of the next block
     struct progress progress;
     bool shows_progress;
+    bool is_stored; // false for a pipe, whose reader can still fail
     uint64_t keys;
     json_t *settings;  // owned; the cluster-wide settings (cluster_settings.h)
     json_t *omissions; // owned; messages about what the backup leaves out (omissions.h)
@@ -113,6 +115,13 @@ static enum err write_all(struct backup *backup, struct session *session, struct
                            : error;
 }
 
+static bool sync_stdout_file(void)
+{
+    struct stat status;
+    return fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode) &&
+           fsync(STDOUT_FILENO) == 0;
+}
+
 static enum err back_up(struct session *session, struct backup *backup, struct contents *contents,
                         struct errmsg *detail)
 {
@@ -130,6 +139,8 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
     progress_init(&backup->progress, &session->output, "slots");
     backup->shows_progress = file.path != NULL;
     error = part_file_end(&file, write_all(backup, session, contents, detail), detail);
+    backup->is_stored =
+        error == ERR_OK && (file.path == NULL ? sync_stdout_file() : file.target[0] != '\0');
     progress_end(&backup->progress);
     buf_release(&backup->entries);
     backup_file_release(&backup->file);
@@ -168,7 +179,7 @@ enum exit_code backup_command(struct session *session)
     } else {
         warn(&contents, members_have(backup.settings, "lineage"));
         omissions_print(backup.omissions, "not included");
-        if (wanted_keyspace(session) == NULL)
+        if (wanted_keyspace(session) == NULL && backup.is_stored)
             record_backup(session);
         if (session->output.json)
             output_json(json_pack("{ss,sb,so}", "status", "success", "one_moment",
@@ -183,6 +194,29 @@ enum exit_code backup_command(struct session *session)
     json_decref(backup.omissions);
     contents_release(&contents);
     return code;
+}
+
+enum exit_code record_backup_command(struct session *session)
+{
+    static const struct {
+        const char *name;
+        const char *path;
+    } events[] = {{"stored", "/v1/last-backup"},
+                  {"rehearsal-started", "/v1/last-rehearsal?state=started"},
+                  {"rehearsal-passed", "/v1/last-rehearsal?state=passed"}};
+    struct errmsg detail = {0};
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
+        if (strcmp(session->words[0], events[i].name) != 0)
+            continue;
+        enum err error =
+            client_ask_json(&session->client, METHOD_POST, events[i].path, NULL, NULL, &detail);
+        if (error != ERR_OK)
+            return session_fail(session, error, &detail);
+        if (session->output.json)
+            output_json(json_pack("{ss}", "status", "success"));
+        return session_finish(session);
+    }
+    return session_usage(session, "EVENT must be stored, rehearsal-started or rehearsal-passed");
 }
 
 // --- digest
@@ -227,4 +261,40 @@ enum exit_code digest_command(struct session *session)
     }
     contents_release(&contents);
     return code;
+}
+
+// --- inspect-backup
+
+static void print_backup(const struct session *session, const struct backup_reader *backup)
+{
+    static const char *const facts[] = {"time", "cluster", "release"};
+    bool is_whole = !json_is_false(json_object_get(backup->cluster, "whole"));
+    if (session->output.json) {
+        output_json(json_pack("{ss,sO?,sO?,sO?,sb,sI,so}", "status", "success", "time",
+                              json_object_get(backup->cluster, "time"), "cluster",
+                              json_object_get(backup->cluster, "cluster"), "release",
+                              json_object_get(backup->cluster, "release"), "whole", is_whole,
+                              "bytes", (json_int_t)backup->bytes, "keyspaces",
+                              summary_of(&backup->contents, true)));
+        return;
+    }
+    printf("the backup%s is intact\n", is_whole ? "" : " of one keyspace");
+    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
+        struct slice value = members_slice(backup->cluster, facts[i]);
+        printf("%s: ", facts[i]);
+        output_printable(stdout, value.length > 0 ? value : slice_of_text("not recorded"));
+        putchar('\n');
+    }
+    print_digests(session, &backup->contents);
+}
+
+enum exit_code inspect_backup_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    struct backup_reader backup;
+    enum err error = backup_reader_open(&backup, session->words[0], &detail);
+    if (error == ERR_OK)
+        print_backup(session, &backup);
+    backup_reader_release(&backup);
+    return error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
 }

@@ -6,6 +6,7 @@
 #include "json/members.h"
 
 #include <inttypes.h>
+#include <time.h>
 
 enum {
     // Every key version starts with the cluster map's epoch. A restore raises the epoch to the
@@ -38,12 +39,27 @@ static enum err fetch(struct client *client, const char *path, const char *name,
     return error;
 }
 
+// Returns the newest release that a member runs, or NULL if none is known. It is borrowed.
+static json_t *newest_release(const json_t *nodes)
+{
+    json_t *newest = NULL;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        json_t *release = json_object_get(json_array_get(nodes, i), "version");
+        if (json_is_string(release) &&
+            (newest == NULL ||
+             strverscmp(json_string_value(release), json_string_value(newest)) > 0))
+            newest = release;
+    }
+    return newest;
+}
+
 static enum err fetch_identity(struct client *client, json_t *settings, struct errmsg *detail)
 {
     json_t *answer = NULL;
     enum err error = client_ask_json(client, METHOD_GET, "/v1/nodes", NULL, &answer, detail);
     json_object_set(settings, "cluster", json_object_get(answer, "cluster"));
     json_object_set(settings, "epoch", json_object_get(answer, "epoch"));
+    json_object_set(settings, "release", newest_release(json_object_get(answer, "nodes")));
     json_decref(answer);
     return error;
 }
@@ -96,6 +112,7 @@ enum err cluster_settings_fetch(struct session *session, bool is_whole, json_t *
 {
     *settings = json_object();
     members_put(*settings, "whole", json_boolean(is_whole));
+    members_put(*settings, "time", members_new_time((uint64_t)time(NULL) * 1000));
     enum err error = fetch_identity(&session->client, *settings, detail);
     return error == ERR_OK && is_whole ? fetch_whole(session, omissions, *settings, detail) : error;
 }

@@ -2,6 +2,7 @@
 // length.
 //
 // The settings are a JSON object. Every backup has "cluster" (the cluster id), "epoch" and "whole".
+// From 0.5.0 on, it also has "time", at which it began, and the cluster's "release".
 // A backup of the whole cluster also has "next_keyspace_id", "lease_ms", "time_limit_ms", "tokens"
 // (with their hashes), "lineage" (the response of /v1/lineage) and "application" (signed_family.h).
 //

@@ -10,6 +10,7 @@ struct restore {
     // For each keyspace of the backup, the name to restore it under, or NULL to skip it. The array
     // is owned and the names are borrowed.
     const char **destinations;
+    json_t *new_names;     // owned: the destinations that differ from the names in the backup
     bool is_cluster_empty; // no keyspace held a key or a channel before the restore
     bool keeps_lineage;    // the optimistic keyspaces keep their identity (restore_lineage.h)
     json_t *omissions;     // owned: what was not restored (omissions.h)
@@ -23,7 +24,14 @@ struct restore {
 static inline bool restore_is_whole(const struct restore *restore)
 {
     return !options_have(&restore->session->options, OPTION_KEYSPACE) &&
+           !options_have(&restore->session->options, OPTION_EXCLUDE) &&
            !json_is_false(json_object_get(restore->backup.cluster, "whole"));
+}
+
+// Returns true if the restore writes only some keys, into existing keyspaces.
+static inline bool restore_is_by_key(const struct options *options)
+{
+    return options_have(options, OPTION_MATCH) || options_have(options, OPTION_IF_ABSENT);
 }
 
 #endif

@@ -8,6 +8,8 @@
 #include "cli/backup/restore_entries.h"
 #include "cli/backup/restore_keyspaces.h"
 #include "cli/backup/restore_lineage.h"
+#include "cli/backup/restore_preview.h"
+#include "cli/backup/restore_selection.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/omissions.h"
 #include "json/members.h"
@@ -37,14 +39,11 @@ static bool await_members(struct restore *restore)
     return converged;
 }
 
-static enum err restore_matching(struct restore *restore, struct outcome *outcome,
-                                 struct errmsg *detail)
+static enum err restore_by_key(struct restore *restore, struct outcome *outcome,
+                               struct errmsg *detail)
 {
     struct errmsg why = {""};
-    enum err error = restore_select_existing(restore, detail);
-    if (error != ERR_OK)
-        return error;
-    error = restore_entries(restore, &why);
+    enum err error = restore_entries(restore, &why);
     if (error != ERR_OK)
         return errmsg_set(detail, error,
                           "%.350s; %" PRIu64 " keys were written; repeat the restore", why.text,
@@ -53,19 +52,12 @@ static enum err restore_matching(struct restore *restore, struct outcome *outcom
     return ERR_OK;
 }
 
-static enum err run_steps(struct restore *restore, struct outcome *outcome, struct errmsg *detail)
+static enum err restore_by_keyspace(struct restore *restore, struct outcome *outcome,
+                                    struct errmsg *detail)
 {
     struct session *session = restore->session;
     bool is_new_cluster = false;
-    enum err error = backup_reader_open(&restore->backup, session->words[0], detail);
-    if (error == ERR_OK && restore->backup.has_unsupported_types)
-        error = errmsg_set(detail, ERR_VERSION,
-                           "the backup contains value types that this release cannot write; "
-                           "restore it with a newer brusio");
-    if (error == ERR_OK && options_have(&session->options, OPTION_MATCH))
-        return restore_matching(restore, outcome, detail);
-    if (error == ERR_OK)
-        error = restore_keyspaces(restore, detail);
+    enum err error = restore_keyspaces(restore, detail);
     if (error == ERR_OK)
         error = cluster_settings_restore(restore, outcome->tokens, &is_new_cluster, detail);
     struct errmsg why = {""};
@@ -100,9 +92,53 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
     return error;
 }
 
+static enum err open_and_select(struct restore *restore, struct errmsg *detail)
+{
+    enum err error = backup_reader_open(&restore->backup, restore->session->words[0], detail);
+    if (error == ERR_OK && restore->backup.has_unsupported_types)
+        error = errmsg_set(detail, ERR_VERSION,
+                           "the backup contains value types that this release cannot write; "
+                           "restore it with a newer brusio");
+    if (error == ERR_OK)
+        error = restore_select(restore, detail);
+    if (error != ERR_OK)
+        return error;
+    return restore_is_by_key(&restore->session->options) ? restore_select_existing(restore, detail)
+                                                         : restore_check_keyspaces(restore, detail);
+}
+
+static bool is_confirmed(struct restore *restore)
+{
+    const struct session *session = restore->session;
+    struct errmsg why = {""};
+    if (!options_have(&session->options, OPTION_REPLACE) ||
+        options_have(&session->options, OPTION_YES) || !session_asks(session))
+        return true;
+    // A keyspace that cannot be read may be the reason for the restore.
+    if (restore_preview(restore, &why) != ERR_OK)
+        fprintf(stderr, "brusio: cannot compare the backup with the cluster: %s\n", why.text);
+    return !interrupt_seen() &&
+           session_confirm(session,
+                           "Overwrite the changed keys, and delete those that the backup lacks?");
+}
+
+static enum err run_steps(struct restore *restore, struct outcome *outcome, struct errmsg *detail)
+{
+    const struct options *options = &restore->session->options;
+    enum err error = open_and_select(restore, detail);
+    if (error != ERR_OK)
+        return error;
+    if (options_have(options, OPTION_DRY_RUN))
+        return restore_preview(restore, detail);
+    if (!is_confirmed(restore))
+        return errmsg_set(detail, ERR_EXISTS, "the restore was cancelled, and has changed nothing");
+    return restore_is_by_key(options) ? restore_by_key(restore, outcome, detail)
+                                      : restore_by_keyspace(restore, outcome, detail);
+}
+
 static void advise_resuming(const struct restore *restore)
 {
-    if (options_have(&restore->session->options, OPTION_MATCH))
+    if (restore_is_by_key(&restore->session->options))
         return;
     for (size_t i = 0; i < restore->backup.contents.count; i++)
         if (restore->destinations[i] != NULL && restore->backup.contents.items[i].is_first_wins)
@@ -128,15 +164,28 @@ static void print_outcome(const struct restore *restore, const struct outcome *o
         printf("restored token %s\n", json_string_value(json_array_get(outcome->tokens, i)));
 }
 
+// Returns why the options cannot be combined, or NULL.
+static const char *find_conflict(const struct options *options)
+{
+    if (restore_is_by_key(options) && options_have(options, OPTION_REHEARSAL))
+        return "--match and --if-absent write into existing keyspaces, so they cannot be a --rehearsal";
+    if (options_have(options, OPTION_IF_ABSENT) && options_have(options, OPTION_REPLACE))
+        return "--if-absent keeps all existing keys, so it cannot be combined with --replace";
+    if (options_have(options, OPTION_AS) && !options_have(options, OPTION_KEYSPACE))
+        return "--as renames one keyspace; select it with --keyspace";
+    return NULL;
+}
+
 enum exit_code restore_command(struct session *session)
 {
     struct errmsg detail = {0};
-    if (options_have(&session->options, OPTION_MATCH) &&
-        options_have(&session->options, OPTION_REHEARSAL))
-        return session_usage(
-            session, "--match writes into existing keyspaces, so it cannot be a --rehearsal");
-    struct restore restore = {
-        .session = session, .omissions = json_array(), .size_limits = json_object()};
+    const char *conflict = find_conflict(&session->options);
+    if (conflict != NULL)
+        return session_usage(session, "%s", conflict);
+    struct restore restore = {.session = session,
+                              .new_names = json_array(),
+                              .omissions = json_array(),
+                              .size_limits = json_object()};
     struct outcome outcome = {.tokens = json_array(), .converged = true};
     interrupt_init();
     enum err error = run_steps(&restore, &outcome, &detail);
@@ -145,13 +194,14 @@ enum exit_code restore_command(struct session *session)
     if (!outcome.converged)
         fprintf(stderr, "brusio: could not confirm that every member has the restored optimistic "
                         "keyspaces; replication continues in the background\n");
-    if (error == ERR_OK)
+    if (error == ERR_OK && !options_have(&session->options, OPTION_DRY_RUN))
         print_outcome(&restore, &outcome);
     enum exit_code code =
         error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
     json_decref(outcome.tokens);
     json_decref(restore.omissions);
     json_decref(restore.size_limits);
+    json_decref(restore.new_names);
     free(restore.destinations);
     backup_reader_release(&restore.backup);
     return code;

@@ -1,7 +1,7 @@
 #include "cli/backup/restore_entries.h"
 
 #include "base/check.h"
-#include "base/glob.h"
+#include "cli/backup/restore_selection.h"
 #include "cli/client/space.h"
 #include "cli/session/batch.h"
 #include "cli/session/key_pages.h"
@@ -63,13 +63,28 @@ static enum err run_pool(struct writer *writer, worker_task *work,
     return interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted") : error;
 }
 
-static bool is_selected(const struct restore *restore, struct slice key, bool is_library)
+static bool is_selected(const struct restore *restore, const struct snapshot_entry *entry)
 {
-    const char *pattern = restore->session->options.text[OPTION_MATCH];
-    return pattern == NULL || (!is_library && glob_matches(slice_of_text(pattern), key));
+    return entry->type == SNAPSHOT_LIBRARY ? !restore_is_by_key(&restore->session->options)
+                                           : restore_selects_key(restore, entry->key);
 }
 
 // --- writing
+
+static enum err write_absent(struct client *client, const char *keyspace, struct slice entries,
+                             uint64_t *written, struct errmsg *detail)
+{
+    struct buf body;
+    buf_init(&body, SIZE_MAX);
+    snapshot_entries_append_if_absent(&body, entries);
+    enum err error = kv_put_many(client, keyspace, buf_slice(&body), written, detail);
+    buf_release(&body);
+    if (error != ERR_INVALID)
+        return error;
+    const struct errmsg why = *detail;
+    return errmsg_set(detail, error, "%.250s (--if-absent needs release 0.5.0 on all nodes)",
+                      why.text);
+}
 
 // Runs on a worker thread. The job's number is the index of the keyspace in the backup.
 static enum err write_batch(void *context, struct client *client, const struct worker_job *job,
@@ -77,8 +92,10 @@ static enum err write_batch(void *context, struct client *client, const struct w
 {
     struct writer *writer = context;
     uint64_t written;
-    enum err error =
-        batch_write(client, writer->restore->destinations[job->number], job, &written, detail);
+    const char *keyspace = writer->restore->destinations[job->number];
+    enum err error = options_have(&writer->restore->session->options, OPTION_IF_ABSENT)
+                         ? write_absent(client, keyspace, buf_slice(&job->value), &written, detail)
+                         : batch_write(client, keyspace, job, &written, detail);
     count_keys(writer, error == ERR_OK ? written : 0);
     // ERR_NOT_FOUND is temporary: the node may not have the cluster map with the new keyspace yet.
     return error == ERR_NOT_FOUND ? ERR_RETRY : error;
@@ -140,8 +157,7 @@ static enum err submit_entry(void *context, size_t item, const struct snapshot_e
     const struct restore *restore = writer->restore;
     const struct content *content = &restore->backup.contents.items[item];
     progress_step(&writer->progress, left);
-    if (restore->destinations[item] == NULL ||
-        !is_selected(restore, entry->key, entry->type == SNAPSHOT_LIBRARY))
+    if (restore->destinations[item] == NULL || !is_selected(restore, entry))
         return ERR_OK;
     if (content->has_replica) {
         count_keys(writer, entry->expiry_ms == 0 || entry->expiry_ms / 1000 > (uint64_t)time(NULL));
@@ -204,7 +220,7 @@ static bool submit_if_extra(void *context, struct slice key)
     bool is_restored =
         writer->key_count > 0 &&
         bsearch(&hash, writer->key_hashes, writer->key_count, sizeof hash, compare_hashes) != NULL;
-    return is_restored || !is_selected(writer->restore, key, false) ||
+    return is_restored || !restore_selects_key(writer->restore, key) ||
            worker_pool_submit_key(writer->pool, key);
 }
 
@@ -238,7 +254,7 @@ enum err restore_entries(struct restore *restore, struct errmsg *detail)
     struct writer writer = {
         .restore = restore, .mutex = PTHREAD_MUTEX_INITIALIZER, .signed_batch = json_array()};
     enum err error = run_pool(&writer, write_batch, submit_entries, detail);
-    if (error == ERR_OK && !options_have(&restore->session->options, OPTION_MATCH))
+    if (error == ERR_OK && !restore_is_by_key(&restore->session->options))
         create_empty_channels(restore);
     if (error == ERR_OK && options_have(&restore->session->options, OPTION_REPLACE))
         error = delete_extra_keys(&writer, detail);

@@ -6,7 +6,8 @@
 
 // Writes the backup's keys, and updates `restore->keys` and `restore->rejected` even after an
 // error. With --replace, also deletes the keys that the backup does not contain, except in signed
-// channels. With --match, both apply only to the keys that match.
+// channels. With --match, both apply only to the keys that match. With --if-absent, existing keys
+// stay as they are.
 WARN_UNUSED enum err restore_entries(struct restore *restore, struct errmsg *detail);
 
 #endif

@@ -56,39 +56,6 @@ static bool is_channel_of(const char *name, const char *family)
     return strncmp(name, family, length) == 0 && name[length] == '/';
 }
 
-// --- selecting
-
-// --keyspace selects one keyspace, together with its channels if it has any. If the backup holds
-// only one keyspace, --keyspace may also rename it.
-static enum err select_keyspaces(struct restore *restore, struct errmsg *detail)
-{
-    const struct contents *contents = &restore->backup.contents;
-    const char *wanted = restore->session->options.text[OPTION_KEYSPACE];
-    const struct content *family = NULL;
-    bool found = wanted == NULL;
-    restore->destinations = memory_zeroed(contents->count + 1, sizeof *restore->destinations);
-    for (size_t i = 0; i < contents->count; i++) {
-        const struct content *content = &contents->items[i];
-        const char **destination = &restore->destinations[i];
-        if (!content->is_channel)
-            family = wanted != NULL && strcmp(content->name, wanted) == 0 ? content : NULL;
-        if (wanted == NULL || family != NULL || strcmp(content->name, wanted) == 0)
-            *destination = content->name;
-        else if (contents->count == 1)
-            *destination = wanted;
-        found |= *destination != NULL;
-        if (*destination != NULL && content->is_signed && content->is_channel &&
-            signed_family_channel(restore->session->signed_family, *destination) == NULL)
-            return errmsg_set(detail, ERR_INVALID,
-                              "cannot restore '%.100s' as '%.100s': signed data can be restored "
-                              "only into a channel of the same keyspace (the part before '/')",
-                              content->name, *destination);
-    }
-    return found ? ERR_OK
-                 : errmsg_set(detail, ERR_NOT_FOUND,
-                              "the backup does not contain keyspace '%.100s'", wanted);
-}
-
 // --- inspecting the destination
 
 static enum err fetch_existing(struct plan *plan, struct errmsg *detail)
@@ -172,6 +139,16 @@ static struct needed needed_for(const struct content *content, const char *desti
     return needed;
 }
 
+// The advice must not be to delete the keyspace, because offline peers may have writes for it.
+static enum err refuse_existing(const struct content *content, const char *destination,
+                                const char *problem, struct errmsg *detail)
+{
+    return errmsg_set(
+        detail, ERR_EXISTS,
+        "keyspace '%s' %s; restore the others with '--exclude %s', or restore a copy with '--keyspace %s --as NAME'",
+        destination, problem, content->name, content->name);
+}
+
 static enum err plan_keyspace(struct plan *plan, const struct content *content,
                               const char *destination, struct errmsg *detail)
 {
@@ -181,23 +158,21 @@ static enum err plan_keyspace(struct plan *plan, const struct content *content,
                              is_set(existing, "family") != content->is_family ||
                              is_set(existing, "first_wins") != content->is_first_wins ||
                              is_set(existing, "signed") != content->is_signed))
-        return errmsg_set(detail, ERR_EXISTS,
-                          "keyspace '%s' already exists with another mode; delete it first",
-                          destination);
+        return refuse_existing(content, destination, "already exists with another mode", detail);
     bool has_family = existing == NULL && has_family_for(plan, destination);
     if (content->is_first_wins && (existing != NULL ? !is_set(existing, "paused")
                                                     : has_family && content->name != destination))
-        return errmsg_set(detail, ERR_EXISTS,
-                          "a first-wins keyspace cannot be restored into an existing one; delete "
-                          "'%s' first, or restore under another name",
-                          destination);
+        return refuse_existing(
+            content, destination,
+            "exists, and a first-wins keyspace cannot be restored into an existing one", detail);
     enum err error = content->is_family || content->is_omitted || (existing == NULL && !has_family)
                          ? ERR_OK
                          : holds_keys(plan, destination, &holds, detail);
     if (holds && !options_have(&plan->restore->session->options, OPTION_REPLACE))
-        return errmsg_set(detail, ERR_EXISTS,
-                          "keyspace '%s' is not empty; use --replace to replace its contents",
-                          destination);
+        return errmsg_set(
+            detail, ERR_EXISTS,
+            "keyspace '%s' is not empty; use --replace to replace its contents, or --if-absent to add the missing keys",
+            destination);
     if (!has_family || (!content->is_channel && content->name == destination)) {
         plan->needed[plan->count] = needed_for(content, destination);
         plan->needed[plan->count++].holds_keys = holds;
@@ -227,6 +202,7 @@ static void plan_inherited(struct plan *plan, const json_t *keyspaces)
             plan->needed[plan->count++] = (struct needed){.id = id};
         plan->needed[at].inherited = keyspace;
     }
+    qsort(plan->needed, plan->count, sizeof *plan->needed, compare_ids);
 }
 
 static enum err make_plan(struct plan *plan, struct errmsg *detail)
@@ -246,10 +222,6 @@ static enum err make_plan(struct plan *plan, struct errmsg *detail)
     for (size_t i = 0; i < contents->count && error == ERR_OK; i++)
         if (restore->destinations[i] != NULL)
             error = plan_keyspace(plan, &contents->items[i], restore->destinations[i], detail);
-    if (error == ERR_OK)
-        error = restore_lineage_begin(restore, detail);
-    plan_inherited(plan, restore_lineage_keyspaces(restore));
-    qsort(plan->needed, plan->count, sizeof *plan->needed, compare_ids);
     return error;
 }
 
@@ -473,11 +445,9 @@ static void report_differences(struct plan *plan, const struct needed *needed)
 static const char *obstacle_to_match(const struct plan *plan, const struct content *content,
                                      const char *destination)
 {
-    char name[KEYSPACE_NAME_BYTES];
-    snprintf(name, sizeof name, "%.*s", (int)strcspn(destination, "/"), destination);
     if (content->is_signed)
         return "its items are signed";
-    return find_existing(plan, name) == NULL && find_existing(plan, destination) == NULL
+    return !has_family_for(plan, destination) && find_existing(plan, destination) == NULL
                ? "it does not exist in this cluster"
                : NULL;
 }
@@ -485,9 +455,7 @@ static const char *obstacle_to_match(const struct plan *plan, const struct conte
 enum err restore_select_existing(struct restore *restore, struct errmsg *detail)
 {
     struct plan plan = {.restore = restore, .client = &restore->session->client};
-    enum err error = select_keyspaces(restore, detail);
-    if (error == ERR_OK)
-        error = fetch_existing(&plan, detail);
+    enum err error = fetch_existing(&plan, detail);
     for (size_t i = 0; i < restore->backup.contents.count && error == ERR_OK; i++) {
         const char *name = restore->destinations[i];
         const char *obstacle =
@@ -499,7 +467,7 @@ enum err restore_select_existing(struct restore *restore, struct errmsg *detail)
         if (options_have(&restore->session->options, OPTION_KEYSPACE))
             error = errmsg_set(detail, ERR_ILLEGAL,
                                "cannot restore single keys into '%.100s', because %s; restore it "
-                               "without --match",
+                               "without --match and --if-absent",
                                name, obstacle);
         else
             omissions_add(restore->omissions, "keyspace '%s': %s", name, obstacle);
@@ -508,12 +476,22 @@ enum err restore_select_existing(struct restore *restore, struct errmsg *detail)
     return error;
 }
 
+enum err restore_check_keyspaces(struct restore *restore, struct errmsg *detail)
+{
+    struct plan plan = {.restore = restore, .client = &restore->session->client};
+    enum err error = make_plan(&plan, detail);
+    json_decref(plan.existing);
+    free(plan.needed);
+    return error;
+}
+
 enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)
 {
     struct plan plan = {.restore = restore, .client = &restore->session->client};
-    enum err error = select_keyspaces(restore, detail);
+    enum err error = make_plan(&plan, detail);
     if (error == ERR_OK)
-        error = make_plan(&plan, detail);
+        error = restore_lineage_begin(restore, detail);
+    plan_inherited(&plan, restore_lineage_keyspaces(restore));
     if (error == ERR_OK)
         error = apply_all(&plan, detail);
     if (error == ERR_OK)

@@ -1,4 +1,4 @@
-// Selects the keyspaces of a backup and creates them in the destination cluster.
+// Creates the selected keyspaces of a backup in the destination cluster.
 //
 // A new keyspace keeps its id from the backup, unless the destination has already used that id. The
 // id is also the keyspace's Redis database number. Every setting that ends up different from the
@@ -8,12 +8,15 @@
 
 #include "cli/backup/restore.h"
 
-// Creates the backup's keyspaces, and sets `restore->destinations` and `restore->is_cluster_empty`.
+// Creates the backup's keyspaces, and sets `restore->is_cluster_empty`.
 // Returns ERR_EXISTS, before changing anything, if a destination keyspace has a different mode
 // (strong or optimistic), or if it holds keys and --replace was not given.
 WARN_UNUSED enum err restore_keyspaces(struct restore *restore, struct errmsg *detail);
 
-// Sets `restore->destinations` for --match, and changes nothing in the cluster. Keyspaces that are
+// Returns the same refusals as restore_keyspaces, but changes nothing in the cluster.
+WARN_UNUSED enum err restore_check_keyspaces(struct restore *restore, struct errmsg *detail);
+
+// Narrows `restore->destinations` for a restore of single keys. Keyspaces that are
 // signed or do not exist are reported and skipped, or are an error if --keyspace names them.
 WARN_UNUSED enum err restore_select_existing(struct restore *restore, struct errmsg *detail);
 

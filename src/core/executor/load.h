@@ -1,6 +1,9 @@
 // REQUEST_LOAD restores entries of a backup in one transaction. Its value is the entries. More than
 // one needs a keyspace with one primary. The node that receives the client's request checks the
 // token's scope.
+//
+// If the entries begin with SNAPSHOT_IF_ABSENT, existing keys are skipped, and the reply's value is
+// their number as a varint.
 #ifndef BRUSIO_CORE_EXECUTOR_LOAD_H
 #define BRUSIO_CORE_EXECUTOR_LOAD_H
 

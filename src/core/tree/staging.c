@@ -205,17 +205,39 @@ static bool resume(struct arrival *arrival, struct slice name)
     return true;
 }
 
-void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64_t expiry_ms,
-                 struct slice chunk)
+static struct arrival arrival_of(struct txn *txn, struct slice key, enum value_type type,
+                                 struct slice chunk)
 {
     struct arrival arrival = {.txn = txn,
                               .key = key,
                               .type =
                                   type == VALUE_LONG_STRING ? VALUE_PAGED_STRING : (uint8_t)type,
-                              .expiry_ms = expiry_ms,
                               .items = cursor_of(chunk)};
-    struct store_key staged;
     arrival.header = chunk_read_header(&arrival.items);
+    return arrival;
+}
+
+bool staging_skip_if_exists(struct txn *txn, struct slice key, enum value_type type,
+                            struct slice chunk)
+{
+    struct arrival arrival = arrival_of(txn, key, type, chunk);
+    struct store_key staged;
+    struct staging staging;
+    struct key current;
+    make_name(&staged, &arrival);
+    if (!key_open_target(txn, key, &current))
+        return arrival.header.position > 0 &&
+               !read_staging(txn, store_key_slice(&staged), &staging);
+    staging_discard(txn, store_key_slice(&staged));
+    return true;
+}
+
+void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64_t expiry_ms,
+                 struct slice chunk)
+{
+    struct arrival arrival = arrival_of(txn, key, type, chunk);
+    struct store_key staged;
+    arrival.expiry_ms = expiry_ms;
     bool is_first = arrival.header.position == 0;
     bool is_whole = is_first && arrival.header.is_last;
     make_name(&staged, &arrival);

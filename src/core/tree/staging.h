@@ -29,6 +29,11 @@ bool staging_decode(struct slice value, struct staging *out);
 void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64_t expiry_ms,
                  struct slice chunk);
 
+// Returns true if a chunk must be left out because its key exists, or existed when an earlier chunk
+// arrived. The chunks that were staged so far are then discarded.
+bool staging_skip_if_exists(struct txn *txn, struct slice key, enum value_type type,
+                            struct slice chunk);
+
 // Adds one item to an open collection. Returns false if the item is a duplicate or is not valid for
 // the collection's type.
 bool staging_add_item(struct collection *collection, const struct chunk_item *item);

@@ -260,25 +260,51 @@ static const struct command files[] = {
      .words_max = 1,
      .connects = true,
      .run = backup_command},
+    {.name = "inspect-backup",
+     .operands = "FILE|-",
+     .summary = "verify a backup and describe it",
+     .detail = "Reads the whole file, and prints its time, cluster, release and keyspaces.\n"
+               "It needs no cluster.",
+     .examples = "brusio inspect-backup monday.backup",
+     .words_min = 1,
+     .words_max = 1,
+     .run = inspect_backup_command},
+    {.name = "record-backup",
+     .operands = "EVENT",
+     .summary = "update the backup metrics from a script",
+     .detail = "EVENT is stored, rehearsal-started or rehearsal-passed. A backup to a file\n"
+               "records 'stored' itself. After a backup to a pipe, record it once both ends\n"
+               "have succeeded.",
+     .examples = "brusio record-backup stored",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = record_backup_command},
     {.name = "restore",
      .operands = "FILE|-",
      .summary = "restore a backup",
      .detail = "Restores into keyspaces that are empty or do not exist; --replace also\n"
-               "overwrites keyspaces that have keys. With --keyspace, restores only that\n"
-               "keyspace. If the backup holds a single keyspace, --keyspace can give it a new\n"
-               "name. A damaged or truncated file is rejected before anything is written.\n"
+               "overwrites keyspaces that have keys, and asks first on a terminal. With\n"
+               "--keyspace, restores only that keyspace, which --as can give a new name.\n"
+               "A damaged or truncated file is rejected before anything is written.\n"
                "Tokens, people, bans, the lease length and the time limit are restored only\n"
                "into a new cluster. Roaming peers then join that cluster and send it what the\n"
                "backup lacks, unless you pass --rehearsal. Anything that is not restored is\n"
                "listed on standard error.\n"
                "--match takes a pattern like that of KEYS. It overwrites the matching keys in\n"
                "existing keyspaces, and leaves all other keys and all settings alone. With\n"
-               "--replace, it also deletes the matching keys that the backup lacks.",
+               "--replace, it also deletes the matching keys that the backup lacks.\n"
+               "--if-absent writes only the keys that are missing from existing keyspaces.\n"
+               "--dry-run counts the keys that would be created, changed and deleted.",
      .examples = "brusio restore monday.backup\n"
-                 "brusio restore monday.backup --match 'cart:*'\n"
+                 "brusio restore monday.backup --match 'cart:*' --if-absent --dry-run\n"
+                 "brusio restore monday.backup --keyspace orders --as orders-monday\n"
                  "brusio restore monday.backup --keyspace orders --replace",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE) |
-                OPTION_BIT(OPTION_REHEARSAL) | OPTION_BIT(OPTION_MATCH),
+                OPTION_BIT(OPTION_REHEARSAL) | OPTION_BIT(OPTION_MATCH) | OPTION_BIT(OPTION_AS) |
+                OPTION_BIT(OPTION_EXCLUDE) | OPTION_BIT(OPTION_IF_ABSENT) |
+                OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_YES),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

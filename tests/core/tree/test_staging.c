@@ -114,6 +114,33 @@ STAGING_TEST(test_staging__rebuilds_every_type_from_repeated_chunks)
     }
 }
 
+static bool is_skipped(unsigned chunk)
+{
+    bool skips = staging_skip_if_exists(&source.txn, slice_of_text("copy"), VALUE_LIST,
+                                        buf_slice(&chunks[chunk]));
+    fixture_commit(&source);
+    return skips;
+}
+
+STAGING_TEST(test_staging__a_key_that_appears_between_chunks_cancels_the_rest)
+{
+    uint64_t digest;
+    struct key key;
+    create("original", VALUE_LIST, false);
+    (void)read_chunks("original", &digest);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_false(is_skipped(i));
+        assert_int_equal(add(VALUE_LIST, i), ERR_OK);
+    }
+    create("copy", VALUE_SET, false);
+    assert_true(is_skipped(2));
+    assert_true(key_open(&source.txn, slice_of_text("copy"), &key));
+    key_remove(&source.txn, &key);
+    fixture_commit(&source);
+    assert_true(is_skipped(3));
+    expire_staging();
+}
+
 STAGING_TEST(test_staging__a_digest_depends_on_the_order_only_in_a_list)
 {
     uint64_t forward;

@@ -2,7 +2,8 @@
 //
 // In a keyspace with one primary, a group of keys shares a transaction. Elsewhere each key is a
 // separate write. The writes run concurrently, so that they share disk syncs and
-// network round trips. Entries that have already expired are skipped.
+// network round trips. Entries that have already expired are skipped, and so are existing keys if
+// the body begins with SNAPSHOT_IF_ABSENT.
 //
 // The chunks of a large collection must be sent in order, each after the reply to the previous one.
 #include "base/check.h"
@@ -17,13 +18,15 @@
 enum { GROUP_ENTRIES_MAX = 128, GROUP_BYTES = 64 << 10 };
 
 struct work {
+    bool is_strong;
     bool forms_groups;
+    bool if_absent;
     uint32_t keyspace;
     uint8_t channel_bytes[KEYSPACE_NAME_BYTES_MAX];
     struct slice channel;
     struct cursor in; // the entries of the body that have not been submitted
     uint64_t now_ms;
-    uint64_t written;    // the keys whose last entry was submitted
+    uint64_t written;    // the keys whose last entry was submitted, and not skipped
     bool writing;        // write_more is running, so a reply callback must not call it recursively
     struct reply failed; // the reply to the first failed write; ERR_OK if none
 };
@@ -33,7 +36,12 @@ static void write_more(struct exchange *exchange);
 static void respond_write(struct exchange *exchange, const struct reply *reply)
 {
     struct work *work = exchange->work;
-    if (reply->error != ERR_OK && work->failed.error == ERR_OK)
+    struct cursor skipped = cursor_of(reply->value);
+    if (work->if_absent && work->is_strong && reply->error == ERR_OK)
+        work->written -= cursor_varint(&skipped);
+    else if (work->if_absent && !work->is_strong && reply->error == ERR_MISMATCH)
+        work->written--;
+    else if (reply->error != ERR_OK && work->failed.error == ERR_OK)
         work->failed = (struct reply){.error = reply->error, .awaited = reply->awaited};
     if (!work->writing)
         write_more(exchange);
@@ -62,6 +70,20 @@ static void extend_group(struct work *work, const uint8_t *start)
     }
 }
 
+static void load_entries(struct exchange *exchange, struct slice entries)
+{
+    const struct work *work = exchange->work;
+    struct buf conditional;
+    buf_init(&conditional, SIZE_MAX);
+    if (work->if_absent) {
+        snapshot_entries_append_if_absent(&conditional, entries);
+        entries = buf_slice(&conditional);
+    }
+    const struct request request = load_request(work->keyspace, entries);
+    exchange_ask(exchange, &request, respond_write);
+    buf_release(&conditional);
+}
+
 static void write_next(struct exchange *exchange)
 {
     struct work *work = exchange->work;
@@ -74,14 +96,16 @@ static void write_next(struct exchange *exchange)
                               .channel = work->channel,
                               .key = entry.key,
                               .value = entry.value,
+                              .item.condition = work->if_absent ? CONDITION_ABSENT : CONDITION_NONE,
                               .item.expiry_ms = entry.expiry_ms,
                               .now_ms = work->now_ms};
     work->written += snapshot_entry_chunk(&entry).is_last;
     if (work->forms_groups)
         extend_group(work, start);
-    if (work->forms_groups || !is_plain(&entry))
-        request = load_request(work->keyspace, slice_of(start, (size_t)(work->in.next - start)));
-    exchange_ask(exchange, &request, respond_write);
+    if (work->forms_groups || !is_plain(&entry) || (work->if_absent && work->is_strong))
+        load_entries(exchange, slice_of(start, (size_t)(work->in.next - start)));
+    else
+        exchange_ask(exchange, &request, respond_write);
 }
 
 static void write_more(struct exchange *exchange)
@@ -105,9 +129,9 @@ static void write_more(struct exchange *exchange)
 
 // Validates the whole request body before the first write, so that a malformed request changes
 // nothing.
-static bool is_well_formed(struct exchange *exchange, bool is_strong)
+static bool is_well_formed(struct exchange *exchange, struct slice entries, bool is_strong)
 {
-    struct cursor in = cursor_of(buf_slice(&exchange->body));
+    struct cursor in = cursor_of(entries);
     struct snapshot_entry entry;
     bool good = true;
     while (good && snapshot_entry_next(&in, &entry))
@@ -137,9 +161,9 @@ static enum err check_entry(struct exchange *exchange, uint32_t keyspace,
 }
 
 // Checks every entry before the first write, so that a forbidden request changes nothing.
-static bool is_allowed(struct exchange *exchange, uint32_t keyspace)
+static bool is_allowed(struct exchange *exchange, struct slice entries, uint32_t keyspace)
 {
-    struct cursor in = cursor_of(buf_slice(&exchange->body));
+    struct cursor in = cursor_of(entries);
     struct snapshot_entry entry;
     enum err error = ERR_OK;
     while (error == ERR_OK && snapshot_entry_next(&in, &entry))
@@ -152,16 +176,20 @@ static bool is_allowed(struct exchange *exchange, uint32_t keyspace)
 void handle_kv_post(struct exchange *exchange)
 {
     struct named named;
+    struct slice entries = buf_slice(&exchange->body);
+    bool if_absent = snapshot_entries_take_if_absent(&entries);
     // If the request names a channel, this node need not store that channel yet: the first write
     // creates it.
     if (!target_holder(exchange, exchange->rest, &named) ||
-        !is_well_formed(exchange, named.strong != NULL))
+        !is_well_formed(exchange, entries, named.strong != NULL))
         return;
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
-    if (!is_allowed(exchange, keyspace))
+    if (!is_allowed(exchange, entries, keyspace))
         return;
     struct work *work = memory_zeroed(1, sizeof *work);
     work->keyspace = keyspace;
+    work->is_strong = named.strong != NULL;
+    work->if_absent = if_absent;
     work->forms_groups = named.strong != NULL && named.strong->keyspace.together &&
                          keyspace_has_one_primary(&named.strong->keyspace);
     if (named.strong == NULL && named.channel.length > 0) {
@@ -170,7 +198,7 @@ void handle_kv_post(struct exchange *exchange)
         work->channel = slice_of(work->channel_bytes, named.channel.length);
     }
     work->now_ms = host_utc_ms(exchange->front->host);
-    work->in = cursor_of(buf_slice(&exchange->body));
+    work->in = cursor_of(entries);
     exchange->work = work;
     exchange->end_work = free;
     exchange->keeps_body = true;

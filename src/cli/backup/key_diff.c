@@ -1,0 +1,113 @@
+#include "cli/backup/key_diff.h"
+
+#include "base/hash.h"
+#include "cli/util/file.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+void key_diff_init(struct key_diff *diff)
+{
+    *diff = (struct key_diff){.partitions = {NULL}};
+    buf_init(&diff->bytes, SIZE_MAX);
+}
+
+void key_diff_release(struct key_diff *diff)
+{
+    for (size_t i = 0; i < KEY_DIFF_PARTITIONS; i++)
+        if (diff->partitions[i] != NULL)
+            fclose(diff->partitions[i]);
+    buf_release(&diff->bytes);
+}
+
+static enum err fail_file(struct errmsg *detail)
+{
+    return errmsg_set(detail, ERR_IO, "cannot keep the keys in a temporary file in $TMPDIR: %s",
+                      strerror(errno));
+}
+
+enum err key_diff_add(struct key_diff *diff, const struct key_diff_part *part,
+                      struct errmsg *detail)
+{
+    FILE **file = &diff->partitions[hash64(part->key, part->keyspace) % KEY_DIFF_PARTITIONS];
+    enum err error = *file == NULL ? file_open_temporary(file, detail) : ERR_OK;
+    if (error != ERR_OK)
+        return error;
+    buf_clear(&diff->bytes);
+    buf_append_varint(&diff->bytes, part->keyspace);
+    buf_append_u8(&diff->bytes, (uint8_t)part->side);
+    buf_append_u64_be(&diff->bytes, part->hash);
+    buf_append_counted(&diff->bytes, part->key);
+    return fwrite(diff->bytes.bytes, diff->bytes.length, 1, *file) == 1 ? ERR_OK
+                                                                        : fail_file(detail);
+}
+
+// Fills `parts` with an array whose keys point into `bytes`.
+static enum err read_partition(FILE *file, struct buf *bytes, struct buf *parts,
+                               struct errmsg *detail)
+{
+    off_t length = ftello(file);
+    buf_clear(bytes);
+    if (length < 0 || fseeko(file, 0, SEEK_SET) != 0 ||
+        fread(buf_extend(bytes, (size_t)length), (size_t)length, 1, file) != 1)
+        return fail_file(detail);
+    for (struct cursor in = cursor_of(buf_slice(bytes)); !in.failed && cursor_left(&in) > 0;) {
+        struct key_diff_part part;
+        part.keyspace = (uint32_t)cursor_varint(&in);
+        part.side = (enum key_side)cursor_u8(&in);
+        part.hash = cursor_u64_be(&in);
+        part.key = cursor_counted(&in);
+        buf_append(parts, &part, sizeof part);
+    }
+    return ERR_OK;
+}
+
+static int compare_parts(const void *a, const void *b)
+{
+    const struct key_diff_part *left = a;
+    const struct key_diff_part *right = b;
+    if (left->keyspace != right->keyspace)
+        return left->keyspace < right->keyspace ? -1 : 1;
+    return slice_compare(left->key, right->key);
+}
+
+static enum key_difference difference_of(unsigned sides, uint64_t balance)
+{
+    if (sides == (SIDE_SAVED | SIDE_LIVE))
+        return balance == 0 ? KEY_EQUAL : KEY_DIFFERS;
+    return sides == SIDE_SAVED ? KEY_ONLY_SAVED : KEY_ONLY_LIVE;
+}
+
+static void visit_parts(struct key_diff_part *parts, size_t count, key_diff_visit *visit,
+                        void *context)
+{
+    qsort(parts, count, sizeof *parts, compare_parts);
+    for (size_t i = 0; i < count;) {
+        const struct key_diff_part *first = &parts[i];
+        unsigned sides = 0;
+        uint64_t balance = 0;
+        for (; i < count && compare_parts(first, &parts[i]) == 0; i++) {
+            sides |= parts[i].side;
+            balance += parts[i].side == SIDE_SAVED ? parts[i].hash : -parts[i].hash;
+        }
+        visit(context, first->keyspace, first->key, difference_of(sides, balance));
+    }
+}
+
+enum err key_diff_walk(struct key_diff *diff, key_diff_visit *visit, void *context,
+                       struct errmsg *detail)
+{
+    struct buf parts;
+    enum err error = ERR_OK;
+    buf_init(&parts, SIZE_MAX);
+    for (size_t i = 0; i < KEY_DIFF_PARTITIONS && error == ERR_OK; i++) {
+        buf_clear(&parts);
+        if (diff->partitions[i] != NULL)
+            error = read_partition(diff->partitions[i], &diff->bytes, &parts, detail);
+        if (parts.length > 0)
+            visit_parts((void *)parts.bytes, parts.length / sizeof(struct key_diff_part), visit,
+                        context);
+    }
+    buf_release(&parts);
+    return error;
+}

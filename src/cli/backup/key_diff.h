@@ -1,0 +1,45 @@
+// Compares two sets of keys with their values, which may arrive in any order.
+//
+// The keys are partitioned by their hashes into temporary files, and one partition at a time is
+// sorted in memory. The files take about 11 bytes more than the keys, and the memory is about 1/50
+// of that.
+#ifndef BRUSIO_CLI_BACKUP_KEY_DIFF_H
+#define BRUSIO_CLI_BACKUP_KEY_DIFF_H
+
+#include "base/buf.h"
+
+#include <stdio.h>
+
+enum { KEY_DIFF_PARTITIONS = 128 };
+
+enum key_side { SIDE_SAVED = 1, SIDE_LIVE = 2 };
+enum key_difference { KEY_ONLY_SAVED, KEY_DIFFERS, KEY_ONLY_LIVE, KEY_EQUAL, KEY_DIFFERENCE_COUNT };
+
+// A key can have several parts on each side. Its values are equal if the sums of their hashes are.
+struct key_diff_part {
+    uint32_t keyspace;
+    enum key_side side;
+    uint64_t hash;
+    struct slice key;
+};
+
+struct key_diff {
+    FILE *partitions[KEY_DIFF_PARTITIONS]; // owned; NULL while empty
+    struct buf bytes;
+};
+
+void key_diff_init(struct key_diff *diff);
+void key_diff_release(struct key_diff *diff);
+
+WARN_UNUSED enum err key_diff_add(struct key_diff *diff, const struct key_diff_part *part,
+                                  struct errmsg *detail);
+
+// `key` is borrowed.
+typedef void key_diff_visit(void *context, uint32_t keyspace, struct slice key,
+                            enum key_difference difference);
+
+// Visits each key once. Nothing can be added afterwards.
+WARN_UNUSED enum err key_diff_walk(struct key_diff *diff, key_diff_visit *visit, void *context,
+                                   struct errmsg *detail);
+
+#endif
