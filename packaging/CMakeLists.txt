@@ -20,6 +20,7 @@ add_custom_target(pages ALL DEPENDS ${pages})
 
 configure_file(brusiod.service.in brusiod.service @ONLY)
 configure_file(brusio-backup.service.in brusio-backup.service @ONLY)
+configure_file(brusio-rehearsal.service.in brusio-rehearsal.service @ONLY)
 configure_file(brusiod.conf.in brusiod.conf @ONLY)
 
 set(zsh_functions site-functions)
@@ -34,7 +35,8 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusio DESTINATION ${CMAKE_INSTALL_DAT
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/_brusio DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_functions})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusio.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusiod.service ${CMAKE_CURRENT_BINARY_DIR}/brusio-backup.service
-  brusio-backup.timer DESTINATION ${BRUSIO_UNIT_DIR})
+  ${CMAKE_CURRENT_BINARY_DIR}/brusio-rehearsal.service brusio-backup.timer brusio-rehearsal.timer
+  DESTINATION ${BRUSIO_UNIT_DIR})
 install(PROGRAMS scheduled-backup DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/brusio)
 # An existing configuration file is never overwritten.
 install(CODE "

@@ -130,6 +130,15 @@ groups:
         annotations:
           summary: The cluster has no backup from the last 36 hours.
           description: Enable brusio-backup.timer or the chart's CronJob, or check its log.
+      - alert: BrusioRehearsalFailed
+        expr: >-
+          max by (job) (brusio_last_rehearsal_start_timestamp_seconds)
+          > max by (job) (max_over_time(brusio_last_rehearsal_success_timestamp_seconds[8d]))
+        for: 3h
+        labels: {severity: warning}
+        annotations:
+          summary: The last test restore of a backup has failed or has not finished.
+          description: Check the log of brusio-rehearsal.service or of the chart's rehearsal CronJob.
       - alert: BrusioPeerRefusals
         expr: increase(brusio_peer_refusals_total[10m]) > 0
         labels: {severity: warning}

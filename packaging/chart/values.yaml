@@ -43,8 +43,20 @@ rollout:
 backup:
   # An existing PersistentVolumeClaim for the backups, which enables the CronJob.
   claimName: ""
+  # Or an initialized restic repository, such as s3:https://s3.example.com/bucket/brusio.
+  repository: ""
+  # An existing Secret with restic's environment: RESTIC_PASSWORD, and credentials such as AWS_ACCESS_KEY_ID.
+  secretName: ""
   schedule: "0 3 * * *"
+  # The number of newest backups to keep.
   keep: 7
+  # A repository also keeps the last backup of this many hours, days, weeks and months.
+  keepHourly: 0
+  keepDaily: 0
+  keepWeekly: 0
+  keepMonthly: 0
+  # A schedule such as "0 5 * * 0" enables a CronJob that restores the newest backup into a temporary node.
+  rehearsalSchedule: ""
 
 # A PodMonitor and a PrometheusRule, which need the Prometheus Operator.
 monitoring:

@@ -58,7 +58,7 @@ class Page:
             **os.environ, "PATH": f"{os.path.dirname(cluster.BRUSIO)}:{os.environ['PATH']}", "REDIS_URL": redis_url,
             "BRUSIO_ENDPOINT": ",".join(f"http://127.0.0.1:{nodes.http_port(node)}" for node in nodes.numbers()),
             "BRUSIO_TOKEN": nodes.token,
-            "BRUSIO_URL": f"redis://default:{nodes.token}@127.0.0.1:{nodes.described[0]['redis_port']}"}
+            "BRUSIO_URL": f"redis://default:{nodes.token}@127.0.0.1:{nodes.described[0].get('redis_port')}"}
 
     def start(self, heading: str) -> Section:
         """Removes the section from `sections`."""

@@ -29,9 +29,9 @@ class ScheduledBackup(cluster.ClusterTest):
                                f"listen = 127.0.0.1:{self.nodes.peer_port(1)}\nkey-file = {self.nodes.path('key')}\n"
                                f"token-file = \"{self.nodes.path('token #1')}\"\n", encoding="utf-8")
 
-    def back_up(self, count: int, status: int = 0) -> list[str]:
-        ran = cluster.run_program("env", f"PATH={cluster.BUILD}:{os.environ['PATH']}", SCRIPT, str(self.directory),
-                                  str(count), str(self.config))
+    def back_up(self, count: int, *options: str, status: int = 0) -> list[str]:
+        ran = cluster.run_program("env", f"PATH={cluster.BUILD}:{os.environ['PATH']}", SCRIPT, *options,
+                                  str(self.directory), str(count), str(self.config))
         self.assertEqual(ran.status, status, ran)
         return sorted(os.listdir(self.directory))
 
@@ -46,6 +46,16 @@ class ScheduledBackup(cluster.ClusterTest):
         self.assertTrue((self.directory / new).read_bytes().startswith(b"brusio backup"))
         self.nodes.stop_node(1)
         self.assertEqual(self.back_up(1, status=5), [kept, new, manual])
+
+    def test_a_rehearsal_passes_only_if_the_newest_backup_can_be_restored(self) -> None:
+        def has_failed() -> bool:
+            metrics = self.nodes.client(1).metrics()
+            return bool(metrics["brusio_last_rehearsal_start_timestamp_seconds"]
+                        > metrics["brusio_last_rehearsal_success_timestamp_seconds"])
+        self.back_up(7, "--rehearse", status=1)
+        self.assertTrue(has_failed())
+        self.assertEqual(self.back_up(7), self.back_up(1, "--rehearse"))
+        self.assertFalse(has_failed())
 
     def test_the_metric_counts_only_complete_backups_and_survives_a_crash(self) -> None:
         command = [cluster.BRUSIO, "--endpoint", f"http://127.0.0.1:{self.nodes.http_port(1)}",

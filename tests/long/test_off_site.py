@@ -1,0 +1,102 @@
+"""Scheduled backups with the real restic, and the pages of the manual that restore them."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import unittest
+
+import cluster
+import off_site
+import task_pages
+
+
+class OffSite(off_site.OffSiteTest):
+    def write_settings(self) -> None:
+        lines = (f"{name}='{value}'\n" for name, value in self.settings.items())
+        pathlib.Path(self.nodes.path("backup.env")).write_text("".join(lines))
+
+    def follow(self, page: task_pages.Page, heading: str) -> None:
+        page.sections[heading] = page.sections[heading].replace("/etc/brusio", self.nodes.directory)
+        page.environment = self.environment()
+        with contextlib.chdir(self.nodes.scratch):
+            page.check(heading)
+
+    def test_undo_a_bad_deploy(self) -> None:
+        page = task_pages.Page(self, "docs/operating/bad-deploy.md", self.nodes)
+        saved = {"cart:17": "2 cups", "cart:42": "1 tray", "cart:58": "1 teapot", "price:tea": "4.50"}
+        newer = {"cart:58": "2 teapots", "cart:99": "1 spoon"}
+        client = self.nodes.client(1)
+        self.write_settings()
+        self.succeed("restic", "init")
+        for key, value in saved.items():
+            client.put(key, value)
+        self.run_job()
+        for key, value in {**newer, "price:tea": "0"}.items():
+            client.put(key, value)
+        for key in "cart:17", "cart:42":
+            client.delete(key)
+        self.run_job()
+        self.settings["SNAPSHOT"] = self.snapshots()[0]
+        for heading in list(page.sections):
+            self.follow(page, heading)
+        self.assertEqual({key: client.get(key).body.decode() for key in saved | newer}, saved | newer)
+
+    def test_recover_from_the_loss_of_the_site(self) -> None:
+        page = task_pages.Page(self, "docs/operating/site-loss.md", self.nodes)
+        self.write_settings()
+        self.follow(page, "Prepare")
+        secrets = shutil.move(os.path.join(self.nodes.scratch, "brusio-secrets.tar"), self.remote)
+        token = self.nodes.client(1).post("/v1/tokens", {"name": "shop", "role": "read"}).json()["token"]
+        self.write_random(2)
+        digests = self.succeed("brusio", "digest")
+        self.run_job()
+        self.nodes.kill(1)
+        shutil.rmtree(self.nodes.directory)
+        self.settings = {}
+
+        self.new_site()
+        shutil.move(secrets, self.nodes.scratch)
+        self.follow(page, "Start an empty cluster")
+        self.nodes.token = pathlib.Path(self.nodes.path("token")).read_text().strip()
+        self.nodes.start()
+        self.follow(page, "Restore the latest backup")
+        self.assertEqual((self.succeed("brusio", "digest"), page.sections), (digests, {}))
+        self.expect(self.nodes.client(1).get("random:0", Authorization=f"Bearer {token}"), 200)
+
+    def test_an_interrupted_backup_does_not_count(self) -> None:
+        self.succeed("restic", "init")
+        self.write_random(2)
+        for victim in "brusio", "restic", "script":
+            # While the node is stopped, the backup cannot finish.
+            os.kill(self.nodes.pid(1), signal.SIGSTOP)
+            try:
+                job = self.start_job()
+                pids = {"script": job.pid, **{name: off_site.await_child(job, name) for name in ("brusio", "restic")}}
+                pathlib.Path(f"/proc/{pids['brusio']}/fd/1").write_bytes(b"the first part of a backup")
+                os.kill(pids[victim], signal.SIGKILL)
+            finally:
+                os.kill(self.nodes.pid(1), signal.SIGCONT)
+            self.expect_failure(job)
+            self.assertEqual(self.state(), ([], 0), victim)
+
+    def test_retention_and_rehearsal_use_only_brusios_snapshots(self) -> None:
+        self.succeed("restic", "init")
+        for host, day in ("other", 1), ("brusio", 2), ("brusio", 3):
+            ran = cluster.run_program("restic", "backup", "--stdin", "--stdin-filename=brusio.backup", "--host", host,
+                                      f"--time=2001-01-0{day} 12:00:00", standard_input=b"old",
+                                      environment=self.environment())
+            self.assertEqual(ran.status, 0, ran)
+        foreign, _, newer = self.snapshots()
+        self.settings["KEEP_DAILY"] = "2"
+        self.write_random(2)
+        self.run_job(keep=1)
+        snapshots, recorded = self.state()
+        self.assertEqual(snapshots[:-1], [foreign, newer])
+        self.assertGreater(recorded, 0)
+        self.assertIn("restored 2 keys", self.run_job("--rehearse"))
+
+
+if __name__ == "__main__":
+    unittest.main()
