@@ -14,7 +14,8 @@ import task_pages
 
 class OffSite(off_site.OffSiteTest):
     def write_settings(self) -> None:
-        lines = (f"{name}='{value}'\n" for name, value in self.settings.items())
+        """systemd accepts Windows line endings, so the pages must too."""
+        lines = (f"{name}='{value}'\r\n" for name, value in self.settings.items())
         pathlib.Path(self.nodes.path("backup.env")).write_text("".join(lines))
 
     def follow(self, page: task_pages.Page, heading: str) -> None:
