@@ -1,8 +1,7 @@
 // Compares two sets of keys with their values, which may arrive in any order.
 //
 // The keys are partitioned by their hashes into temporary files, and one partition at a time is
-// sorted in memory. The files take about 11 bytes more than the keys, and the memory is about 1/50
-// of that.
+// sorted in memory. On disk, a part takes about 11 bytes more than its key.
 #ifndef BRUSIO_CLI_BACKUP_KEY_DIFF_H
 #define BRUSIO_CLI_BACKUP_KEY_DIFF_H
 

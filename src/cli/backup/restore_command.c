@@ -168,7 +168,8 @@ static void print_outcome(const struct restore *restore, const struct outcome *o
 static const char *find_conflict(const struct options *options)
 {
     if (restore_is_by_key(options) && options_have(options, OPTION_REHEARSAL))
-        return "--match and --if-absent write into existing keyspaces, so they cannot be a --rehearsal";
+        return "--match and --if-absent write into existing keyspaces, so they "
+               "cannot be a --rehearsal";
     if (options_have(options, OPTION_IF_ABSENT) && options_have(options, OPTION_REPLACE))
         return "--if-absent keeps all existing keys, so it cannot be combined with --replace";
     if (options_have(options, OPTION_AS) && !options_have(options, OPTION_KEYSPACE))

@@ -143,10 +143,10 @@ static struct needed needed_for(const struct content *content, const char *desti
 static enum err refuse_existing(const struct content *content, const char *destination,
                                 const char *problem, struct errmsg *detail)
 {
-    return errmsg_set(
-        detail, ERR_EXISTS,
-        "keyspace '%s' %s; restore the others with '--exclude %s', or restore a copy with '--keyspace %s --as NAME'",
-        destination, problem, content->name, content->name);
+    return errmsg_set(detail, ERR_EXISTS,
+                      "keyspace '%s' %s; restore the others with '--exclude %s', or "
+                      "restore a copy with '--keyspace %s --as NAME'",
+                      destination, problem, content->name, content->name);
 }
 
 static enum err plan_keyspace(struct plan *plan, const struct content *content,
@@ -169,10 +169,10 @@ static enum err plan_keyspace(struct plan *plan, const struct content *content,
                          ? ERR_OK
                          : holds_keys(plan, destination, &holds, detail);
     if (holds && !options_have(&plan->restore->session->options, OPTION_REPLACE))
-        return errmsg_set(
-            detail, ERR_EXISTS,
-            "keyspace '%s' is not empty; use --replace to replace its contents, or --if-absent to add the missing keys",
-            destination);
+        return errmsg_set(detail, ERR_EXISTS,
+                          "keyspace '%s' is not empty; use --replace to replace its contents, "
+                          "or --if-absent to add the missing keys",
+                          destination);
     if (!has_family || (!content->is_channel && content->name == destination)) {
         plan->needed[plan->count] = needed_for(content, destination);
         plan->needed[plan->count++].holds_keys = holds;

@@ -23,11 +23,21 @@ static enum err find_range(const struct contents *contents, struct slice name, s
                       (int)name.length, (const char *)name.bytes);
 }
 
+// The full name of a channel consists of two names, so it can be longer than that of a keyspace.
+static bool is_valid_destination(const char *name)
+{
+    for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
+        if (keyspace_name_is_valid(slice_of(name, (size_t)(slash - name))) &&
+            keyspace_name_is_valid(slice_of_text(slash + 1)))
+            return true;
+    return keyspace_name_is_valid(slice_of_text(name));
+}
+
 // `channel` is NULL for the keyspace itself.
 static enum err rename_item(struct restore *restore, size_t item, const char *name,
                             const char *channel, struct errmsg *detail)
 {
-    if (!keyspace_name_is_valid(slice_of_text(name)))
+    if (!is_valid_destination(name))
         return errmsg_set(detail, ERR_INVALID, "'%.100s' is not a valid keyspace name", name);
     json_t *whole = channel != NULL ? json_sprintf("%s/%s", name, channel) : json_string(name);
     restore->destinations[item] = json_string_value(whole);

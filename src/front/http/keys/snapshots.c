@@ -200,12 +200,12 @@ static void read_page(struct exchange *exchange)
         exchange_fail(exchange, 409, "mismatch",
                       "pages must be read in order; only the latest page can be read again");
     } else if (error == ERR_FULL || error == ERR_IO) {
-        exchange_fail(
-            exchange, 409, "overrun",
-            "the snapshot was dropped because node %u cannot keep the values that clients have overwritten: %s, and try again",
-            (unsigned)host_status(exchange->front->host).self,
-            error == ERR_FULL ? "its disk is nearly full; free some space"
-                              : "its disk has returned an error; check the disk");
+        exchange_fail(exchange, 409, "overrun",
+                      "the snapshot was dropped because node %u cannot keep the values that "
+                      "clients have overwritten: %s, and try again",
+                      (unsigned)host_status(exchange->front->host).self,
+                      error == ERR_FULL ? "its disk is nearly full; free some space"
+                                        : "its disk has returned an error; check the disk");
     } else if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else {
