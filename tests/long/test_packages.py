@@ -50,7 +50,7 @@ class Packages(unittest.TestCase):
     def setUpClass(cls) -> None:
         subprocess.run(["make", "deb"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
         cls.packages = [name for name in glob.glob(os.path.join(ROOT, "build/deb/*.deb")) if "-dbgsym" not in name]
-        needed = {"ca-certificates", "kubernetes-client"}  # for the container image
+        needed = {"ca-certificates", "kubernetes-client", "restic"}  # for the container image
         for package in cls.packages:
             depends = subprocess.run(["dpkg-deb", "-f", package, "Depends"], check=True, capture_output=True, text=True)
             needed |= {re.split(r"[ |]", part.strip())[0] for part in depends.stdout.split(",")}

@@ -68,6 +68,13 @@ class RestoreOptions(cluster.ClusterTest):
         self.restore("--replace")
         self.assertEqual(self.preview("--replace"), {"default": [0, 0, 0, 7], "gone": [0, 0, 0, 1]})
 
+    def test_a_dry_run_never_counts_an_annotation_as_deleted(self) -> None:
+        self.start()
+        self.nodes.succeed("annotate", "add", "https://example.org/", "saved", "--channel", "talks")
+        self.back_up()
+        self.nodes.succeed("annotate", "add", "https://example.org/", "newer", "--channel", "talks")
+        self.assertEqual(self.preview("--replace")["annotations/talks"], [0, 0, 0, 2])
+
     def test_if_absent_restores_only_deleted_collections(self) -> None:
         self.start()
         test_backup_collections.fill(self.redis, test_backup_collections.LARGE)
