@@ -338,7 +338,6 @@ static void keep_noted(struct peering *peering)
 {
     struct buf notes;
     struct subscription subscription;
-    buf_init(&notes, SUBSCRIPTIONS_BYTES_MAX);
     enum err error = subscriptions_list(&peering->gossip.overlay, &notes);
     struct cursor in = cursor_of(buf_slice(&notes));
     while (error == ERR_OK && subscription_next(&in, &subscription))

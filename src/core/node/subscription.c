@@ -56,14 +56,9 @@ void subscription_note(struct overlay *overlay, struct effects *effects,
     buf_release(&name);
 }
 
-struct list_of_notes {
-    struct buf *out;
-    uint32_t count;
-};
-
 static bool gather(void *context, struct slice name, struct slice value)
 {
-    struct list_of_notes *list = context;
+    struct buf *out = context;
     struct cursor in = cursor_of(name);
     cursor_bytes(&in, PREFIX_BYTES);
     uint32_t keyspace = cursor_u32_be(&in);
@@ -71,19 +66,19 @@ static bool gather(void *context, struct slice name, struct slice value)
     enum subscription_state state = state_of(value);
     if (in.failed || channel.length > KEYSPACE_NAME_BYTES_MAX || state == SUBSCRIPTION_NONE)
         return true;
-    buf_append_u32_be(list->out, keyspace);
-    buf_append_counted(list->out, channel);
-    buf_append_u8(list->out, (uint8_t)state);
+    buf_append_u32_be(out, keyspace);
+    buf_append_counted(out, channel);
+    buf_append_u8(out, (uint8_t)state);
     struct cursor space = cursor_of(slice_of(value.bytes + 1, value.length - 1));
-    buf_append_u64_be(list->out, cursor_left(&space) > 0 ? cursor_u64_be(&space) : 0);
-    return ++list->count < SUBSCRIPTIONS_MAX;
+    buf_append_u64_be(out, cursor_left(&space) > 0 ? cursor_u64_be(&space) : 0);
+    return true;
 }
 
 enum err subscriptions_list(struct overlay *overlay, struct buf *out)
 {
-    struct list_of_notes list = {.out = out};
+    buf_init(out, SIZE_MAX / 2);
     return overlay_scan(overlay, STORE_META, slice_of_text(prefix), slice_of_text(prefix_end),
-                        gather, &list);
+                        gather, out);
 }
 
 bool subscription_next(struct cursor *in, struct subscription *out)

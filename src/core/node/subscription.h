@@ -12,8 +12,6 @@
 #include "core/effect/overlay.h"
 #include "model/keyspace.h"
 
-#define SUBSCRIPTIONS_MAX 8192u
-
 enum subscription_state {
     SUBSCRIPTION_NONE,    // nothing is noted
     SUBSCRIPTION_KEPT,    // somebody asked for it, or it was heard of
@@ -37,11 +35,9 @@ enum subscription_state subscription_state_of(struct overlay *overlay, uint32_t 
 void subscription_note(struct overlay *overlay, struct effects *effects,
                        const struct subscription *subscription);
 
-// Appends all notes, at most SUBSCRIPTIONS_MAX; to be read by subscription_next, which is false at
-// the end. Errors of the store.
+// Initializes `out` with all notes, for subscription_next. The caller releases it, also after an
+// error of the store. There is no limit, because each channel that a peer has left keeps its note.
 WARN_UNUSED enum err subscriptions_list(struct overlay *overlay, struct buf *out);
 bool subscription_next(struct cursor *in, struct subscription *out);
-
-#define SUBSCRIPTIONS_BYTES_MAX (SUBSCRIPTIONS_MAX * (16u + KEYSPACE_NAME_BYTES_MAX))
 
 #endif
