@@ -268,6 +268,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
         cluster_map_release(out);
         return ERR_VERSION;
     }
+    in.failed |= bytes.length > CLUSTER_MAP_BYTES_MAX;
     if (out->level >= STORED_LEVEL_RESTARTS)
         out->time_limit_ms = (uint32_t)cursor_varint_max(&in, TIME_LIMIT_MS_MOST);
     unsigned nodes = cursor_u8(&in);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/map/next_slots.h"
 #include "core/map/recovery.h"
+#include "core/map/voter_store.h"
 #include "model/stamp.h"
 
 #include <stdlib.h>
@@ -123,5 +124,8 @@ enum err rollback_resolve(const struct cluster_map *map, const struct rollback_c
     for (unsigned i = 0; i < out->keyspace_count; i++)
         resolve_keyspace(choice, out, &out->keyspaces[i]);
     CHECK(cluster_map_check(out) == ERR_OK);
-    return ERR_OK;
+    if (voter_store_can_hold(out))
+        return ERR_OK;
+    cluster_map_release(out);
+    return ERR_TOO_LARGE;
 }

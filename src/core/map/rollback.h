@@ -38,7 +38,8 @@ struct rollback_choice {
 
 // Computes the first map of the next generation from the chosen node's `map`. Each slot keeps one
 // in-sync replica, which is the chosen node wherever it is in sync. The other replicas catch up
-// later. `out` must be empty, and stays empty after ERR_TOO_LARGE, which means no epoch is left.
+// later. `out` must be empty, and stays empty after ERR_TOO_LARGE, which means that no epoch is
+// left or that the map exceeds CLUSTER_MAP_BYTES_MAX.
 WARN_UNUSED enum err rollback_resolve(const struct cluster_map *map,
                                       const struct rollback_choice *choice,
                                       struct cluster_map *out);

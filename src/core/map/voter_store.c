@@ -1,5 +1,6 @@
 #include "core/map/voter_store.h"
 
+#include "base/check.h"
 #include "base/hash.h"
 
 enum { FORMAT = 1, CHECKSUM_BYTES = 8 };
@@ -17,6 +18,7 @@ static void put_sealed(struct effects *effects, const char *name, const struct b
     buf_append_u8(&sealed, FORMAT);
     buf_append_u64_be(&sealed, hash64(buf_slice(body), FORMAT));
     buf_append_slice(&sealed, buf_slice(body));
+    CHECK(!body->overflown && !sealed.overflown);
     effects_put(effects, EFFECT_VOTER, STORE_META, name_of(name), buf_slice(&sealed));
     buf_release(&sealed);
 }
@@ -76,6 +78,16 @@ enum err voter_store_identity(const struct store *store, struct identity *out)
         memcpy(out->secret.bytes, secret.bytes, SIGNING_SECRET_BYTES);
     bool possible = has_secret(out) == (secret.length > 0);
     return cursor_finish(&in) == ERR_OK && possible ? ERR_OK : ERR_CORRUPT;
+}
+
+bool voter_store_can_hold(const struct cluster_map *map)
+{
+    struct buf body;
+    buf_init(&body, CLUSTER_MAP_BYTES_MAX);
+    cluster_map_encode(&body, map);
+    bool fits = !body.overflown;
+    buf_release(&body);
+    return fits;
 }
 
 void voter_store_put_map(struct effects *effects, const struct cluster_map *map)

@@ -9,6 +9,9 @@
 #include "core/effect/effects.h"
 #include "core/map/voter_state.h"
 
+// Returns whether the map is within CLUSTER_MAP_BYTES_MAX, which voter_store_put_map requires.
+bool voter_store_can_hold(const struct cluster_map *map);
+
 void voter_store_put_identity(struct effects *effects, const struct identity *identity);
 void voter_store_put_map(struct effects *effects, const struct cluster_map *map);
 void voter_store_put_acceptor(struct effects *effects, const struct acceptor_state *state);

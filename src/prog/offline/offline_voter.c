@@ -130,6 +130,11 @@ enum err offline_voter_write(struct offline_voter *voter, const struct cluster_m
                              struct errmsg *detail)
 {
     struct effects effects;
+    if (!voter_store_can_hold(map))
+        return errmsg_set(detail, ERR_TOO_LARGE,
+                          "cannot write the cluster map to %.300s: it exceeds %u MiB; restore a "
+                          "backup into a new cluster instead",
+                          voter->path, CLUSTER_MAP_BYTES_MAX >> 20);
     effects_init(&effects);
     voter_store_put_map(&effects, map);
     voter_store_put_acceptor(&effects, &(struct acceptor_state){.base_epoch = map->epoch});
