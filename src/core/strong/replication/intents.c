@@ -7,9 +7,11 @@
 enum {
     NOTE_PREFIX_BYTES = 4,
     NOTE_KEY_BYTES = NOTE_PREFIX_BYTES + 8 + 1 + 4, // prefix, sequence, kind and chunk number
-    CHUNK_BYTES = 1 << 20,
-    LOADED_BYTES_MAX = 1 << 30
+    CHUNK_BYTES = 1 << 20
 };
+
+// Each primary limits only its own uncommitted writes, so a replica must load any amount of them.
+#define LOADED_BYTES_MAX (SIZE_MAX / 2)
 
 static const uint8_t note_prefix[NOTE_PREFIX_BYTES] = {0xff, 0xff, 0xff, 0xff};
 
@@ -203,7 +205,7 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
         }
     }
     if (error == ERR_OK)
-        error = pairs.overflown ? ERR_CORRUPT : finish_note(&loader);
+        error = finish_note(&loader);
     buf_release(&pairs);
     buf_release(&loader.bytes);
     return error;
