@@ -44,6 +44,9 @@ enum err backup_file_write(struct backup_file *file, enum backup_block kind, str
                            struct errmsg *detail)
 {
     struct buf frame;
+    if (bytes.length > BACKUP_BLOCK_BYTES_MAX)
+        return errmsg_set(detail, ERR_TOO_LARGE, "cannot write the backup: a block exceeds %zu MiB",
+                          BACKUP_BLOCK_BYTES_MAX >> 20);
     buf_init(&frame, HEAD_BYTES + SUM_BYTES);
     buf_append_u8(&frame, (uint8_t)kind);
     buf_append_u32_be(&frame, (uint32_t)bytes.length);
