@@ -152,6 +152,7 @@ class Story(GuestTest):
         recovered = people.notes(new.client(1), "films")
         self.assertEqual(recovered["unsent"]["id"], unsent["id"])
         self.assertEqual({note["author_name"] for note in recovered.values()}, {"Anna"})
+        people.await_texts(anna.own(), "films", *recovered)
 
         # In a second restore of the same backup, the first directory must not bring anything back.
         people.ask(anna.own(), "DELETE", paths["to delete later"], status=204)
