@@ -83,9 +83,13 @@ export async function withProfile(directory, address, use, options) {
     await visit(await chromium.launchPersistentContext(directory, { ...LAUNCH, ...options }), address, use);
 }
 
-/** Like `withPage`, but signs in first. */
+/** Like `withPage`, but signs in and opens the links first. */
 export function withSession(address, use, options) {
-    return withPage(`${address}/#token=${token}`, use, options);
+    const useLinks = async (page, context) => {
+        await page.goto(`${address}/#/links`);
+        await use(page, context);
+    };
+    return withPage(`${address}/#token=${token}`, useLinks, options);
 }
 
 /** Sends an API request directly to a node, as another client would. */

@@ -13,6 +13,8 @@ test("a first visit needs only the page", () =>
         await button(page, "Sign in").click();
 
         await page.getByRole("banner").getByText("Brusio").waitFor();
+        await page.getByText("All 3 nodes are up.").waitFor();
+        await page.getByRole("link", { name: "Links" }).click();
         await page.getByLabel("Paste a link").fill("https://example.org/talk?utm_source=mail");
         await button(page, "Search").click();
         await page.getByText("This link has no notes yet.").waitFor();
@@ -23,7 +25,8 @@ test("a first visit needs only the page", () =>
         await page.getByText("4 out of 5, 1 rating").waitFor();
         assert.equal(await page.getByLabel("Your note").inputValue(), "");
 
-        await page.getByRole("link", { name: "Cluster" }).click();
+        // The first note changes the view on which later visits start, but not that of this visit.
+        await page.goto(`${nodes[0]}/#`);
         await page.getByText("All 3 nodes are up.").waitFor();
         await confirm(page, "Start drill on node 2", "Start drill", /take its replicas offline until the drill ends/);
         await page.getByText("drilled", { exact: true }).waitFor();

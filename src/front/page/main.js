@@ -31,6 +31,19 @@ function viewsOf(access) {
     ].filter((view) => view.isShown);
 }
 
+/**
+ * Returns the name of the view for a URL that selects none. The administrator of a cluster without annotation channels
+ * starts on the cluster. The choice is made once, so that a new channel does not replace the view that is open.
+ * @param {Access} access
+ */
+function useStartView({ isAdmin, isMember, user }) {
+    const sync = useStored("sync");
+    const chosen = useRef(isAdmin && isMember ? null : "links");
+    if (sync.channelList && sync.user === user)
+        chosen.current ??= sync.channelList.channels.length > 0 ? "links" : "cluster";
+    return chosen.current;
+}
+
 /** The token of a guest's own node has no name, so the header shows the name of the node's author. */
 function GuestName() {
     return useStored("sync").channelList?.author_name ?? "this computer";
@@ -51,7 +64,8 @@ function SignedIn({ route, session, signOut }) {
     const access = accessOf(session);
     useReleaseChecks();
     const views = viewsOf(access);
-    const view = views.find((each) => each.name === route[0]) ?? views[0];
+    const startView = useStartView(access);
+    const view = views.find((each) => each.name === (route[0] || startView)) ?? views[0];
     useEffect(() => {
         document.title = `${view.title} · Brusio`;
     }, [view.title]);
