@@ -260,7 +260,7 @@ class CommandLine(cluster.ClusterTest):
                          [(node, "running", "alive") for node in (1, 2, 3)])
         for node in nodes:
             self.assertTrue(cluster.is_alive(node["pid"]))
-        self.run_command(OK, "cluster", "status")
+        self.assertNotIn("REDIS", self.run_command(OK, "cluster", "status").output)
 
     def test_cluster_kill_and_restart(self):
         old = self.cluster.described[1]["pid"]
@@ -333,7 +333,7 @@ class CommandLine(cluster.ClusterTest):
         self.assertEqual(os.listdir(self.scratch), [])
 
     def test_help(self):
-        self.assertIn("Exit codes", self.outside(OK, "--help").output)
+        self.assertIn("Exit codes", self.outside(OK, "help", "options").output)
         self.assertIn("Usage: brusio put", self.outside(OK, "put", "--help").output)
         self.assertIn("cluster start", self.outside(OK, "help", "cluster").output)
 

@@ -45,12 +45,12 @@ class GeneratedPages(cluster.ClusterTest):
         self.check("docs/reference/settings.md", head + fenced(help_of(cluster.BRUSIOD)))
 
     def test_commands(self) -> None:
-        overview = help_of(cluster.BRUSIO)
-        listed = overview[overview.index("\nKeys:"):overview.index("\nConnection options:")]
+        overview = cluster.run_program(cluster.BRUSIO, "help", "all").output
+        listed = overview[:overview.index("\nConnection options:")]
         names = re.findall(r"^  ([a-z-]+(?: [a-z]+(?= ))?)", listed, re.M)
         self.assertGreater(len(names), 50)
-        page = "# Commands\n\nThis page is generated from `brusio --help` and `brusio COMMAND --help`.\n\n"
-        page += fenced(overview)
+        page = "# Commands\n\nThis page is generated from the help texts of `brusio`.\n\n"
+        page += fenced(help_of(cluster.BRUSIO)) + "\n## help all\n\n" + fenced(overview)
         for name in names:
             text = help_of(cluster.BRUSIO, *name.split())
             self.assertIn(f"Usage: brusio {name}", text)

@@ -62,8 +62,8 @@ class Completion(unittest.TestCase):
 
 class Help(unittest.TestCase):
     def test_every_command_is_in_a_group_and_has_a_valid_example(self) -> None:
-        overview = run(cluster.BRUSIO, "--help")
-        groups = re.findall(r"^[A-Z][a-z ]+:\n((?:  .*\n)+)", overview.partition("Every listing")[0], re.M)[1:]
+        overview = run(cluster.BRUSIO, "help", "all")
+        groups = re.findall(r"^[A-Z][a-z ]+:\n((?:  .*\n)+)", overview.partition("Every listing")[0], re.M)
         names = re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+(?= |$))?)", "".join(groups), re.M)
         manual = run(cluster.BRUSIO, "manual").replace("\\-", "-")
         self.assertEqual(names, re.findall(r"^\\fBbrusio (.*)\\fR", manual, re.M))
@@ -79,6 +79,21 @@ class Help(unittest.TestCase):
                     self.assertIn(example.strip(), manual)
                     for option in (word for word in shlex.split(example.partition(" -- ")[0]) if word[:2] == "--"):
                         self.assertRegex(text, rf"\n  {option}\s")
+
+    def test_the_overview_is_short_and_its_topics_cover_everything(self) -> None:
+        overview = run(cluster.BRUSIO, "--help")
+        self.assertLessEqual(overview.count("\n"), 40)
+        self.assertRegex(overview, r"Everyday commands:\n  put KEY.*\n(  .*\n){11}\n")
+        *groups, options, everything = (run(cluster.BRUSIO, "help", line.split()[0])
+                                        for line in overview.partition("Topics:\n")[2].splitlines())
+        self.assertEqual("".join(group.partition("Run 'brusio")[0] for group in groups),
+                         everything.partition("Every listing")[0])
+        self.assertIn("--endpoint URL", options)
+        self.assertIn(options, everything)
+
+    def test_topics_do_not_hide_the_help_of_commands(self) -> None:
+        for typed, name in (("nodes --help", "nodes"), ("help nodes add", "nodes add"), ("help backup", "backup")):
+            self.assertIn(f"Usage: brusio {name} ", run(cluster.BRUSIO, *typed.split()))
 
     def test_listings_accept_list_and_ls(self) -> None:
         for typed, name in (("ls", "list"), ("nodes ls", "nodes"), ("keyspaces list", "keyspaces"),

@@ -57,7 +57,9 @@ class SentinelTest(cluster.ClusterTest):
         self.assertIn("requires --redis-port", nodes.command("cluster", "start", "--sentinel-port", first).errors)
         nodes.stop()
         nodes.start().add()
+        table = nodes.succeed("cluster", "status").output
         for node in nodes.succeed("--json", "cluster", "status").json()["nodes"]:
+            self.assertRegex(table, rf" {node['redis_port']} +{node['redis_cluster_port']} +{node['sentinel_port']}\n")
             with redis.Redis(port=node["sentinel_port"], password=nodes.token) as sentinel:
                 cluster.wait_for("the sentinels meet", lambda: len(sentinel.sentinel_sentinels("mymaster")) == 1)
 

@@ -83,12 +83,26 @@ static void print_json(const struct cluster *cluster, const struct node_list *li
     output_json(answer);
 }
 
+static void add_port(struct grid *grid, unsigned port)
+{
+    if (port > 0)
+        grid_add(grid, COLOR_NONE, "%u", port);
+    else
+        grid_add(grid, COLOR_DIM, "-");
+}
+
 static void print_table(const struct session *session, const struct cluster *cluster,
                         const struct node_list *list)
 {
-    static const char *const titles[] = {">NODE", "STATE", "STATUS", ">PID", "HTTP", ">PEER PORT"};
+    static const char *const titles[] = {">NODE",  "STATE",          "STATUS",
+                                         ">PID",   "HTTP",           ">PEER PORT",
+                                         ">REDIS", ">REDIS CLUSTER", ">SENTINEL"};
+    enum { REDIS_COLUMNS = 3 };
+    bool serves_redis = false;
+    for (size_t i = 0; i < cluster->file.node_count; i++)
+        serves_redis = serves_redis || cluster->file.nodes[i].redis_port > 0;
     struct grid grid;
-    grid_init(&grid, sizeof titles / sizeof *titles, titles);
+    grid_init(&grid, sizeof titles / sizeof *titles - (serves_redis ? 0 : REDIS_COLUMNS), titles);
     for (size_t i = 0; i < cluster->file.node_count; i++) {
         const struct cluster_file_node *node = &cluster->file.nodes[i];
         const char *status = status_of(list, node);
@@ -110,7 +124,12 @@ static void print_table(const struct session *session, const struct cluster *clu
         else
             grid_add(&grid, COLOR_DIM, "-");
         grid_add(&grid, COLOR_NONE, "http://127.0.0.1:%u", node->http_port);
-        grid_add(&grid, COLOR_NONE, "%u", node->peer_port);
+        add_port(&grid, node->peer_port);
+        if (serves_redis) {
+            add_port(&grid, node->redis_port);
+            add_port(&grid, node->redis_cluster_port);
+            add_port(&grid, node->sentinel_port);
+        }
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);

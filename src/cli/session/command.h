@@ -22,16 +22,17 @@ struct command {
     command_run *run;
 };
 
-// A group of commands that --help lists under one title.
+// A group of commands that `brusio help TOPIC` lists under one title.
 struct commands {
+    const char *topic;
     const char *title;
     const struct command *items;
     size_t count;
 };
 
-#define COMMANDS_OF(title, array)                                                                  \
+#define COMMANDS_OF(topic, title, array)                                                           \
     {                                                                                              \
-        (title), (array), sizeof(array) / sizeof *(array)                                          \
+        (topic), (title), (array), sizeof(array) / sizeof *(array)                                 \
     }
 
 // All commands of the program.

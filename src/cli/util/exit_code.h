@@ -1,4 +1,4 @@
-// What the program tells its caller when it ends. Documented in `brusio --help`: scripts depend on
+// What the program tells its caller when it ends. Documented in the help: scripts depend on
 // it.
 #ifndef BRUSIO_CLI_UTIL_EXIT_CODE_H
 #define BRUSIO_CLI_UTIL_EXIT_CODE_H

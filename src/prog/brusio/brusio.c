@@ -28,7 +28,7 @@ static enum exit_code help(const struct session *session, const char *const *wor
     size_t name_count;
     const struct command *command = command_find(&command_table, words, count, &name_count);
     if (count == 0)
-        help_print_program(&command_table, &session->options);
+        help_print_program(&command_table);
     else if (command != NULL)
         help_print_command(&command_table, &session->options, command);
     else if (is_group(words[0]))
@@ -62,8 +62,12 @@ static enum exit_code run(struct session *session)
     const struct options *options = &session->options;
     const char *const *words = options->words;
     size_t count = options->word_count;
-    if (count > 0 && strcmp(words[0], "help") == 0)
+    if (count > 0 && strcmp(words[0], "help") == 0) {
+        // "nodes" is both a topic and a command. `brusio nodes --help` describes the command.
+        if (count == 2 && help_print_topic(&command_table, options, words[1]))
+            return session_finish(session);
         return help(session, words + 1, count - 1);
+    }
     if (options_have(options, OPTION_HELP))
         return help(session, words, count);
     if (options_have(options, OPTION_VERSION) || (count == 1 && strcmp(words[0], "version") == 0)) {

@@ -1,4 +1,4 @@
-// The commands of brusio, with their help texts, in the order in which --help lists them.
+// The commands of brusio, with their help texts, in the order in which the help lists them.
 #include "prog/brusio/command_table.h"
 
 #include "app/annotations/cli/annotate_commands.h"
@@ -751,7 +751,7 @@ static const struct command local_cluster[] = {
     {.name = "cluster status",
      .alias = "cluster list",
      .operands = "--dir DIR",
-     .summary = "list the node processes",
+     .summary = "list the node processes and their ports",
      .detail = "STATE describes the process: running, frozen (suspended), leaving (being\n"
                "removed), stopped, or killed (it exited unexpectedly). STATUS is the cluster's\n"
                "view of the node: alive, dead, absent (not a member), or unknown if no node\n"
@@ -860,17 +860,17 @@ static const struct command others[] = {
 };
 
 static const struct commands *const groups[] = {
-    &(const struct commands)COMMANDS_OF("Keys", keys),
-    &(const struct commands)COMMANDS_OF("Export and backup", files),
-    &(const struct commands)COMMANDS_OF("Keyspaces", keyspaces),
-    &(const struct commands)COMMANDS_OF("Nodes and drills", nodes),
-    &(const struct commands)COMMANDS_OF("Access tokens", tokens),
-    &(const struct commands)COMMANDS_OF("Optimistic replication", optimistic),
+    &(const struct commands)COMMANDS_OF("keys", "Keys", keys),
+    &(const struct commands)COMMANDS_OF("backups", "Export and backup", files),
+    &(const struct commands)COMMANDS_OF("keyspaces", "Keyspaces", keyspaces),
+    &(const struct commands)COMMANDS_OF("nodes", "Nodes and drills", nodes),
+    &(const struct commands)COMMANDS_OF("tokens", "Access tokens", tokens),
+    &(const struct commands)COMMANDS_OF("offline", "Optimistic replication", optimistic),
     &annotate_commands,
     &sharing_commands,
-    &(const struct commands)COMMANDS_OF("Guest peer", guests),
-    &(const struct commands)COMMANDS_OF("Local cluster", local_cluster),
-    &(const struct commands)COMMANDS_OF("Other commands", others),
+    &(const struct commands)COMMANDS_OF("guests", "Guest peer", guests),
+    &(const struct commands)COMMANDS_OF("cluster", "Local cluster", local_cluster),
+    &(const struct commands)COMMANDS_OF("other", "Other commands", others),
 };
 
 const struct command_list command_table = {groups, sizeof groups / sizeof(const struct commands *)};

@@ -93,29 +93,84 @@ static void print_related(const struct command_list *list, const struct command 
         putchar('\n');
 }
 
-void help_print_program(const struct command_list *list, const struct options *options)
+static void print_everyday_commands(const struct command_list *list)
+{
+    static const char *const names[] = {"put",   "get",           "delete",         "list",
+                                        "call",  "backup",        "restore",        "keyspaces",
+                                        "nodes", "cluster start", "cluster status", "cluster stop"};
+    const struct command *command;
+    for (size_t i = 0; (command = command_at(list, i)) != NULL; i++) {
+        for (size_t j = 0; j < sizeof names / sizeof *names; j++) {
+            if (strcmp(command->name, names[j]) == 0)
+                print_summary(command);
+        }
+    }
+}
+
+static void print_topic_summary(const char *topic, const char *title)
+{
+    printf("  %-*s%s\n", OPTION_HELP_COLUMN - 2, topic, title);
+}
+
+void help_print_program(const struct command_list *list)
 {
     printf("brusio is the command-line client of Brusio, a replicated key-value store.\n\n"
            "Usage: brusio COMMAND [options]\n"
-           "       brusio COMMAND --help        show a command's options and examples\n\n"
+           "       brusio COMMAND --help        show a command's options and examples\n"
+           "       brusio help TOPIC            list the commands of a topic\n\n"
            "Getting started:\n"
            "  export BRUSIO_DIR=run\n"
            "  brusio cluster start\n"
            "  brusio put greeting hello\n"
            "  brusio get greeting\n");
-    for (size_t i = 0; i < list->group_count; i++) {
-        const struct commands *group = list->groups[i];
-        printf("\n%s:\n", group->title);
-        for (size_t j = 0; j < group->count; j++)
-            print_summary(&group->items[j]);
-    }
-    printf("\n"
-           "Every listing command also accepts 'list' or 'ls', as in 'brusio nodes ls'.\n");
-    printf("\nConnection options:\n");
+    printf("\nEveryday commands:\n");
+    print_everyday_commands(list);
+    printf("\nTopics:\n");
+    for (size_t i = 0; i < list->group_count; i++)
+        print_topic_summary(list->groups[i]->topic, list->groups[i]->title);
+    print_topic_summary("options", "Connecting, environment and exit codes");
+    print_topic_summary("all", "All of these topics");
+}
+
+static void print_group(const struct commands *group)
+{
+    printf("%s:\n", group->title);
+    for (size_t i = 0; i < group->count; i++)
+        print_summary(&group->items[i]);
+    putchar('\n');
+}
+
+static void print_shared_options(const struct options *options)
+{
+    printf("Connection options:\n");
     print_options(options, OPTIONS_OF_CLIENT);
     printf("\nCommon options:\n");
     print_options(options, OPTIONS_COMMON);
     printf("\n%s\n%s", environment_help, exit_code_help);
+}
+
+bool help_print_topic(const struct command_list *list, const struct options *options,
+                      const char *topic)
+{
+    if (strcmp(topic, "all") == 0) {
+        for (size_t i = 0; i < list->group_count; i++)
+            print_group(list->groups[i]);
+        printf("Every listing command also accepts 'list' or 'ls', as in 'brusio nodes ls'.\n\n");
+        print_shared_options(options);
+        return true;
+    }
+    if (strcmp(topic, "options") == 0) {
+        print_shared_options(options);
+        return true;
+    }
+    for (size_t i = 0; i < list->group_count; i++) {
+        if (strcmp(topic, list->groups[i]->topic) == 0) {
+            print_group(list->groups[i]);
+            printf("Run 'brusio COMMAND --help' for options and examples.\n");
+            return true;
+        }
+    }
+    return false;
 }
 
 void help_print_subcommands(const struct command_list *list, const char *word)

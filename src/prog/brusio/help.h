@@ -4,8 +4,12 @@
 
 #include "cli/session/command.h"
 
-// Prints the overview of all commands, by group.
-void help_print_program(const struct command_list *list, const struct options *options);
+// Prints the everyday commands and the names of the topics.
+void help_print_program(const struct command_list *list);
+
+// Prints one of those topics. Returns false if there is no such topic.
+bool help_print_topic(const struct command_list *list, const struct options *options,
+                      const char *topic);
 
 // Prints the summaries of the commands whose first word is `word`, such as "cluster".
 void help_print_subcommands(const struct command_list *list, const char *word);

@@ -244,4 +244,4 @@ static const struct command commands[] = {
      .run = amule_sync_command},
 };
 
-const struct commands annotate_commands = COMMANDS_OF("Annotations", commands);
+const struct commands annotate_commands = COMMANDS_OF("annotations", "Annotations", commands);

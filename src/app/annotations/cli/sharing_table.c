@@ -172,4 +172,4 @@ static const struct command commands[] = {
      .run = channels_delete_command},
 };
 
-const struct commands sharing_commands = COMMANDS_OF("People and moderation", commands);
+const struct commands sharing_commands = COMMANDS_OF("people", "People and moderation", commands);
