@@ -159,7 +159,7 @@ static void print_outcome(const struct restore *restore, const struct outcome *o
                               restore->omissions, "converged", outcome->converged));
         return;
     }
-    printf("restored %" PRIu64 " keys\n", restore->keys);
+    printf("restored %" PRIu64 " key%s\n", restore->keys, restore->keys == 1 ? "" : "s");
     for (size_t i = 0; i < json_array_size(outcome->tokens); i++)
         printf("restored token %s\n", json_string_value(json_array_get(outcome->tokens, i)));
 }

@@ -182,7 +182,7 @@ static enum err describe(const struct rescue *rescue, struct errmsg *detail)
 static void print_found(const struct rescue *rescue)
 {
     static const char *const titles[] = {">NODE",  "DIRECTORY", ">GENERATION",
-                                         ">EPOCH", "VOTER",     "HAS ACCEPTED"};
+                                         ">EPOCH", "VOTER",     "PENDING MAP"};
     const struct cluster_map *taken = &rescue->recovery.taken;
     struct grid grid;
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
@@ -200,7 +200,7 @@ static void print_found(const struct rescue *rescue)
             grid_add(&grid, COLOR_NONE, "epoch %llu",
                      (unsigned long long)survivor->acceptor.base_epoch + 1);
         else
-            grid_add(&grid, COLOR_DIM, "nothing");
+            grid_add(&grid, COLOR_DIM, "none");
     }
     grid_print(&grid, &rescue->session->output);
     grid_release(&grid);

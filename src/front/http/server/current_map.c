@@ -12,8 +12,8 @@ static bool is_confirmed(const struct exchange *exchange)
 static void refuse(struct exchange *exchange)
 {
     exchange_fail(exchange, 503, "unavailable",
-                  "this node does not know the keyspace, but its cluster map may be out of date: "
-                  "retry, or try another node");
+                  "this node cannot tell which keyspaces exist, because no quorum has confirmed "
+                  "its cluster map: retry, try another node, or run 'brusio nodes'");
 }
 
 static void restart_handler(struct exchange *exchange)
