@@ -29,7 +29,7 @@ class Seeds(Mixed):
 
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
-        manual = pathlib.Path(seeds.ROOT, "docs/start/guarantees.md").read_text(encoding="utf-8")
+        manual = pathlib.Path(seeds.ROOT, "docs/internals/data-loss.md").read_text(encoding="utf-8")
         excuses = re.findall(r'excused: (\d+) seeds lost data by the row "(.*)"', printed)
         self.assertGreater(sum(int(count) for count, _ in excuses), 0, printed)
         for _, row in excuses:
