@@ -56,6 +56,11 @@ static const struct finality_write *last_final(const struct epidemic_finality *o
     return last;
 }
 
+static bool is_expired(const struct epidemic_finality *oracle, const struct finality_write *write)
+{
+    return write->expiry_ms != 0 && write->expiry_ms <= oracle->utc_ms;
+}
+
 static const char *check_outcome(struct epidemic_finality *oracle, struct finality_write *write,
                                  enum outcome outcome)
 {
@@ -64,7 +69,7 @@ static const char *check_outcome(struct epidemic_finality *oracle, struct finali
     const struct finality_write *last = last_final(oracle, write->key);
     struct stamp current = last == NULL || last->is_delete ? (struct stamp){0} : last->version;
     bool has_seen = stamp_compare(write->seen, current) == 0;
-    bool may_have_expired = last != NULL && last->expires;
+    bool may_have_expired = last != NULL && is_expired(oracle, last);
     write->outcome = outcome;
     write->rank = ++oracle->decided;
     if (outcome == OUTCOME_FINAL && !has_seen && !(may_have_expired && stamp_is_zero(write->seen)))
@@ -159,7 +164,7 @@ static const char *check_write(const struct epidemic_finality *oracle, struct sp
     if (write != last_final(oracle, write->key))
         return NULL;
     struct stamp shown = read_stable(space, write->key).version;
-    bool is_right = stamp_is_zero(shown) ? write->is_delete || write->expires
+    bool is_right = stamp_is_zero(shown) ? write->is_delete || is_expired(oracle, write)
                                          : stamp_compare(shown, write->version) == 0;
     return is_right ? NULL : "the stable view does not show the last final write";
 }

@@ -15,8 +15,8 @@ struct finality_write {
     struct stamp seen; // what a read returned just before the write; zero if the key was absent
     uint64_t value_hash;
     bool is_delete;
-    bool expires;
-    uint64_t handle; // of the request
+    uint64_t expiry_ms; // 0 if the value never expires
+    uint64_t handle;    // of the request
     bool is_acknowledged;
     bool is_dismissed;
     enum outcome outcome;
@@ -28,6 +28,7 @@ struct epidemic_finality {
     struct finality_write *writes; // owned
     uint32_t count;
     uint32_t decided;
+    uint64_t utc_ms; // no correct clock has passed this time; the caller sets it
 };
 
 // What one process has shown so far. A zeroed struct has shown nothing.

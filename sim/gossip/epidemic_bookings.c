@@ -20,7 +20,6 @@ void epidemic_bookings_write(struct epidemic_world *world, struct epidemic_peer 
     struct finality_write write = {.key = key,
                                    .value_hash = hash64(request->value, 0),
                                    .is_delete = request->kind == REQUEST_DELETE,
-                                   .expires = request->item.expiry_ms != 0,
                                    .handle = ++world->load.handle};
     struct operation operation;
     enum operation_form form;
@@ -34,6 +33,7 @@ void epidemic_bookings_write(struct epidemic_world *world, struct epidemic_peer 
     error = space_find_dot(space, (struct dot){space->origin, space->next - 1}, &operation, &form);
     CHECK(error == ERR_OK);
     write.version = operation.version;
+    write.expiry_ms = operation.expiry_ms;
     epidemic_finality_add(&world->finality, &write);
     epidemic_world_trace(
         world, "peer %" PRIu32 " %s key %" PRIu32 ": %016" PRIx64 " after %016" PRIx64, peer->index,
@@ -71,6 +71,7 @@ static void report_violation(const struct epidemic_peer *peer, const char *viola
 
 void epidemic_bookings_check_step(struct epidemic_world *world, struct epidemic_peer *peer)
 {
+    world->finality.utc_ms = epidemic_world_utc_ms(world);
     report_violation(peer, epidemic_finality_check_step(&world->finality, &peer->finality,
                                                         &epidemic_peer_replica(peer)->space));
 }

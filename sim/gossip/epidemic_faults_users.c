@@ -111,6 +111,10 @@ bool epidemic_fault_time_of_day(struct epidemic_faults *faults, enum epidemic_fa
                        : rng_one_in(&faults->rng, 3) ? -(int64_t)off_ms
                                                      : (int64_t)off_ms;
     clock_sim_set_wall(peer->clock, ahead_ms);
+    // In a first-wins run, all roaming peers get the same error, and keep it.
+    if (epidemic_world_is_first_wins(world))
+        for (uint32_t i = world->member_count; i < world->peer_count; i++)
+            clock_sim_set_wall(world->peers[i].clock, ahead_ms);
     epidemic_world_trace(faults->world, "peer %" PRIu32 ": its wall clock is %" PRId64 " ms off",
                          peer->index, ahead_ms);
     sweep(peer);

@@ -276,7 +276,7 @@ static void write_key(struct epidemic_world *world, struct epidemic_peer *peer, 
     fill_value(load, value, size);
     if (!dead) {
         request.value = slice_of(value, size);
-        request.item.expiry_ms = life_ms > 0 ? epidemic_peer_utc_ms(peer) + life_ms : 0;
+        request.item.expiry_ms = life_ms > 0 ? epidemic_peer_readers_ms(peer) + life_ms : 0;
     }
     if (epidemic_world_is_first_wins(world)) {
         epidemic_bookings_write(world, peer, key, &request);

@@ -11,7 +11,8 @@ enum {
     SETTLING_US = 200 * SECOND_US,
     SESSIONS_TO_SETTLE = 60,
     EXPIRE_IN_TEN = 7,
-    FAILOVER_WEIGHT = 3
+    FAILOVER_WEIGHT = 3,
+    WRONG_FLEET_WEIGHT = 4
 };
 
 struct run {
@@ -76,6 +77,8 @@ static void set_up(const struct epidemic_run_setting *setting, struct run *run)
     if (setting->is_first_wins) {
         outcome_configure(&run->scene.world.replica.space);
         run->scene.weights[EPIDEMIC_FAULT_PRIMARY] += FAILOVER_WEIGHT;
+        if (run->scene.world.peers > EPIDEMIC_WORLD_MEMBERS_MAX)
+            run->scene.weights[EPIDEMIC_FAULT_TIME_OF_DAY] += WRONG_FLEET_WEIGHT;
         // Rule R31 relies on the store to report a record that it has lost.
         run->scene.weights[EPIDEMIC_FAULT_DAMAGE] = 0;
     }

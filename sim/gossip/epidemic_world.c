@@ -1,6 +1,7 @@
 #include "sim/gossip/epidemic_world.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "sim/gossip/epidemic_bookings.h"
 #include "sim/gossip/epidemic_checks.h"
 
@@ -206,9 +207,22 @@ static void introduce_one(struct epidemic_world *world, struct epidemic_peer *pe
         epidemic_peer_meet(peer, other, is_member);
 }
 
+// This simulator has no core/node. In a first-wins run, where most clocks can be wrong, a member
+// instead starts with the correct time as its cluster time.
+static void set_cluster_time(const struct epidemic_world *world, struct epidemic_peer *peer)
+{
+    struct clock clock = clock_sim_port(peer->clock);
+    struct cluster_time time = {.now_ms =
+                                    EPIDEMIC_WORLD_UTC_MS + epidemic_world_now_us(world) / 1000};
+    if (epidemic_world_is_first_wins(world) && peer->index < world->member_count &&
+        RULE(CLUSTER_TIME))
+        clocks_set_cluster_time(&peer->core->clocks, clock.ops->now_us(clock.self), &time);
+}
+
 // The next one around that can be connected to, so that all are connected, and some at random.
 void epidemic_world_introduce(struct epidemic_world *world, struct epidemic_peer *peer)
 {
+    set_cluster_time(world, peer);
     if (world->peer_count < 2)
         return;
     meet_voters(world, peer);

@@ -88,5 +88,26 @@ class WrongTimeOfDay(unittest.TestCase):
             self.assertEqual(self.status(node, "old"), 200)
 
 
+@unittest.skipUnless(PROGRAM, "no brusiod without sanitizers was built")
+@unittest.skipUnless(FAKETIME, "libfaketime (Debian: faketime) is not installed")
+class WrongRoamingPeers(unittest.TestCase):
+    def test_they_cannot_expire_a_booking_on_a_member(self) -> None:
+        nodes = daemons.MemberAndPeers(3)
+        self.addCleanup(nodes.end)
+        nodes.restart(1)
+        office = nodes.client(1)
+        office.post("/v1/keyspaces", {"name": "seats", "mode": "optimistic", "first_wins": True})
+        self.assertEqual(office.ask("PUT", f"/v1/kv/seats/12A?ttl={HOUR_S}", b"Anna").status, 201)
+        for van in (2, 3):
+            nodes.programs[van] = PROGRAM
+            nodes.prefixes[van - 1] = ["env", f"LD_PRELOAD={FAKETIME}", "FAKETIME=+2h",
+                                       "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"]
+            nodes.restart(van)
+        cluster.wait_for("the member has read both clocks", lambda: sum(
+            (peer["clock_ahead_ms"] or 0) > HOUR_S * 1000
+            for peer in office.ask("GET", "/v1/peers").json()["peers"]) == 2)
+        self.assertEqual(office.ask("PUT", "/v1/kv/seats/12A", b"Bruno", If_None_Match="*").status, 412)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -51,6 +51,10 @@ class FirstWins(Epidemic):
     def test_decisions_that_no_majority_has_stored(self) -> None:
         self.caught("final-quorum")
 
+    @seeds.needs_mutants
+    def test_a_primary_that_decides_by_wrong_clocks(self) -> None:
+        self.caught("cluster-time")
+
 
 class QuietNetwork(Epidemic):
     """One write among peers with the settings that keyspaces have by default: soon everywhere, and sent about once."""

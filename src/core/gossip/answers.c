@@ -92,13 +92,13 @@ void answers_list(struct gossip *gossip, struct effects *effects, struct replica
     effects_reply(effects, handle, &reply);
 }
 
-// Who asked has reckoned it by the clock of this machine, which may be known to be wrong.
+// The client's TTL was added to the time of reads. If the clocks disagree, it may really be later.
 static uint64_t expiry_of(const struct gossip *gossip, const struct request *request)
 {
     const struct clocks *clocks = &gossip->clocks;
     uint64_t begin_ms = clocks_begin_ms(clocks, gossip->now_us);
-    uint64_t own_ms = clocks_own_ms(clocks, gossip->now_us);
-    return request->item.expiry_ms > own_ms ? request->item.expiry_ms - own_ms + begin_ms
+    uint64_t now_ms = clocks_now_ms(clocks, gossip->now_us);
+    return request->item.expiry_ms > now_ms ? request->item.expiry_ms - now_ms + begin_ms
                                             : request->item.expiry_ms;
 }
 

@@ -4,16 +4,21 @@
 // battery. Deleting an expired key cannot be undone, so it must not depend on one clock.
 //
 // Guarantees
-//  1. A clock that is within CLOCKS_APART_MS of the majority is used unchanged.
+//  1. A member uses the cluster time (rule 54). On any other peer, a clock that is within
+//     CLOCKS_APART_MS of the majority is used unchanged.
 //  2. clocks_passed_ms never returns a time that a majority of the known clocks has not reached. A
 //     clock that jumped or started less than `steady_ms` ago cannot advance the result, even if no
 //     other clock is known. This delay gives an operator time to correct a wrong clock.
 //  3. If no other clock is known, reads use the local clock, even if it is wrong.
+//  4. The clocks of roaming peers count only on a roaming peer that knows fewer than two members'
+//     clocks. A fleet of devices often shares one mistake, such as a wrong time zone.
 //
 // Each clock is stored as an offset from this peer's monotonic clock, so an old reading stays valid
 // until the wall clock that was read jumps.
 #ifndef BRUSIO_CORE_GOSSIP_CLOCKS_H
 #define BRUSIO_CORE_GOSSIP_CLOCKS_H
+
+#include "model/cluster_time.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -30,6 +35,7 @@
 
 struct clock_told {
     uint64_t peer; // the peer's persistent node ID
+    bool is_member;
     int64_t ahead_ms;
     uint64_t heard_us;
     uint64_t steady_ms; // how long the peer's clock had run without a jump when it was read
@@ -43,6 +49,9 @@ struct clocks {
     int64_t jump_ms;         // the size of the local clock's last jump; 0 if there was none
     struct clock_told others[CLOCKS_OTHERS_MAX];
     unsigned count;
+    bool is_member;
+    struct cluster_time cluster; // on a member, the cluster time at `cluster_us`
+    uint64_t cluster_us;
 };
 
 // A zero-initialized struct clocks is ready for use.
@@ -50,11 +59,15 @@ struct clocks {
 // Records a reading of the local wall clock.
 void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms);
 
+// Records a member's reading of the cluster time. `time` is borrowed, and is NULL on other peers.
+void clocks_set_cluster_time(struct clocks *clocks, uint64_t now_us,
+                             const struct cluster_time *time);
+
 // Records a peer's clock reading `utc_ms`, taken from the reply to a request sent at `asked_us`.
 // `steady_ms` is how long the peer's clock has run without a jump. Ignores late replies and a
 // reading of 0.
-void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t asked_us,
-                 uint64_t utc_ms, uint64_t steady_ms);
+void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, bool is_member,
+                 uint64_t asked_us, uint64_t utc_ms, uint64_t steady_ms);
 // Removes the reading others[index]. The last reading takes its place.
 void clocks_forget(struct clocks *clocks, unsigned index);
 
@@ -63,20 +76,21 @@ void clocks_forget(struct clocks *clocks, unsigned index);
 // clocks_tell.
 uint64_t clocks_own_ms(const struct clocks *clocks, uint64_t now_us);
 uint64_t clocks_steady_ms(const struct clocks *clocks, uint64_t now_us);
-// Returns the UTC time used for reads: the local clock, or the median of all known clocks if a
-// majority contradicts the local one.
+// Returns the UTC time used for reads. Without a cluster time, that is the local clock, or the
+// median of the known clocks if a majority contradicts the local one.
 uint64_t clocks_now_ms(const struct clocks *clocks, uint64_t now_us);
 // Returns the time from which a TTL is counted. It is like clocks_now_ms, but chooses the later
 // time if the clocks disagree and neither side has a majority, so that nothing expires early.
 uint64_t clocks_begin_ms(const struct clocks *clocks, uint64_t now_us);
 // Returns a UTC time that a majority of the known clocks (this node's and its peers') has passed,
-// or 0 if no clock has run for `steady_ms` without a jump.
+// or 0 if no clock has run for `steady_ms` without a jump. On a member, it is never later than the
+// cluster time, and is 0 while that is pending.
 uint64_t clocks_passed_ms(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms);
 
 // How the local clock compares with other peers' clocks. Used for warnings and status output.
 struct clocks_view {
     int64_t ahead_ms; // offset from the majority of clocks, negative if behind; 0 if they agree
-    unsigned others;  // the number of other peers' clocks
+    unsigned others;  // the number of other peers' clocks that count
     bool is_outvoted; // a majority contradicts the local clock; false for a tie
 };
 struct clocks_view clocks_compare(const struct clocks *clocks, uint64_t now_us);
@@ -85,8 +99,9 @@ struct clocks_view clocks_compare(const struct clocks *clocks, uint64_t now_us);
 // clock is unknown.
 bool clocks_ahead_of_own(const struct clocks *clocks, uint64_t now_us, uint64_t peer,
                          int64_t *ahead_ms);
-// Returns whether the peer's clock is unknown, and a reading would add to the known clocks instead
-// of replacing one.
-bool clocks_need_reading(const struct clocks *clocks, uint64_t now_us, uint64_t peer);
+// Returns whether the peer's clock is unknown, and a reading would not replace an equally useful
+// one.
+bool clocks_need_reading(const struct clocks *clocks, uint64_t now_us, uint64_t peer,
+                         bool is_member);
 
 #endif

@@ -152,8 +152,8 @@ static void hear_clock(struct gossip *gossip, struct peer *peer,
                        const struct message_peer_hello *hello)
 {
     forget_predecessors(gossip, peer);
-    clocks_hear(&gossip->clocks, gossip->now_us, peer->store_id, peer->asked_us, hello->utc_ms,
-                hello->steady_ms);
+    clocks_hear(&gossip->clocks, gossip->now_us, peer->store_id, peer->is_member, peer->asked_us,
+                hello->utc_ms, hello->steady_ms);
     peer->asked_us = 0;
 }
 
@@ -177,7 +177,8 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
         greet(gossip, effects, from, true);
     // Only the answer to a hello gives a clock reading. The next periodic hello to this peer can be
     // minutes away, and until then a wrong local clock might not be outvoted.
-    if (was_away && !hello->answer && clocks_need_reading(&gossip->clocks, gossip->now_us, from))
+    if (was_away && !hello->answer &&
+        clocks_need_reading(&gossip->clocks, gossip->now_us, from, peer->is_member))
         greet(gossip, effects, from, false);
     if (peers_hear(hello->peers, on_told, gossip) != ERR_OK)
         return;

@@ -98,6 +98,8 @@ void cluster_clock_observe(struct cluster_clock *clock, uint64_t now_us)
     int64_t step_ms = clock->clocks->own_ahead_ms - clock->own_ms;
     if ((step_ms > ROUNDING_MS || step_ms < -ROUNDING_MS) && is_in_use(clock))
         update(clock, now_us);
+    struct cluster_time time = cluster_clock_read(clock, now_us);
+    clocks_set_cluster_time(clock->clocks, now_us, is_in_use(clock) ? &time : NULL);
 }
 
 void cluster_clock_tick(struct cluster_clock *clock, struct effects *effects)
@@ -151,7 +153,7 @@ static void take_reading(struct cluster_clock *clock, uint64_t now_us, const str
         return;
     *reading =
         (struct clock_reading){offset_of(told->wall_ms, told->asked_us, now_us), told->asked_us};
-    clocks_hear(clock->clocks, now_us, from->store_id, told->asked_us, told->wall_ms,
+    clocks_hear(clock->clocks, now_us, from->store_id, true, told->asked_us, told->wall_ms,
                 told->steady_ms);
     if (!is_settled(clock) && told->cluster_ms != 0) {
         int64_t adopted_ms = offset_of(told->cluster_ms, told->asked_us, now_us).low_ms;

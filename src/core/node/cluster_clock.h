@@ -1,4 +1,4 @@
-// The cluster time, by which strong keyspaces set and check TTLs, and create stream IDs (rule 54).
+// The cluster time, by which members set and check TTLs, and create stream IDs (rule 54).
 //
 // A node reads the wall clocks of the electors, which are the voters, and takes their median. It
 // stores the result as an offset from its monotonic clock. An elector without a recent reading
@@ -45,7 +45,8 @@ struct cluster_clock {
 void cluster_clock_init(struct cluster_clock *clock, const struct agreement *agreement,
                         struct clocks *clocks);
 
-// Call this after each clocks_tell, so that a step of the local clock is noticed at once.
+// Call this after each clocks_tell, so that a step of the local clock is noticed at once. It also
+// passes the cluster time to the optimistic keyspaces.
 void cluster_clock_observe(struct cluster_clock *clock, uint64_t now_us);
 
 // Both functions ask the electors for their clocks if that is due, and update the estimate.

@@ -17,7 +17,8 @@ static uint64_t right_ms(uint64_t now_us)
 // Another peer's clock, which has been `off_ms` ahead for long.
 static void hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, int64_t off_ms)
 {
-    clocks_hear(clocks, now_us, peer, now_us, right_ms(now_us) + (uint64_t)off_ms, 100 * HOUR_MS);
+    clocks_hear(clocks, now_us, peer, false, now_us, right_ms(now_us) + (uint64_t)off_ms,
+                100 * HOUR_MS);
 }
 
 TEST(test_clocks__show_nothing_before_they_are_told)
@@ -129,8 +130,8 @@ TEST(test_clocks__new_ones_vote_against_only)
 {
     struct clocks clocks = {0};
     clocks_tell(&clocks, START_US, UTC_MS);
-    clocks_hear(&clocks, START_US, 1, START_US, UTC_MS + HOUR_MS, 0);
-    clocks_hear(&clocks, START_US, 2, START_US, UTC_MS + HOUR_MS, 0);
+    clocks_hear(&clocks, START_US, 1, false, START_US, UTC_MS + HOUR_MS, 0);
+    clocks_hear(&clocks, START_US, 2, false, START_US, UTC_MS + HOUR_MS, 0);
     assert_int_equal(clocks_passed_ms(&clocks, START_US, HOUR_MS), 0);
     hear(&clocks, START_US, 3, 2 * (int64_t)HOUR_MS);
     assert_int_equal(clocks_passed_ms(&clocks, START_US, HOUR_MS), UTC_MS + HOUR_MS);
@@ -144,12 +145,12 @@ TEST(test_clocks__an_answer_that_took_long_says_nothing)
     int64_t ahead_ms = 0;
     clocks_tell(&clocks, START_US, UTC_MS);
     uint64_t now_us = START_US + CLOCKS_ANSWER_US_MAX;
-    clocks_hear(&clocks, now_us + 1, 1, START_US, UTC_MS, HOUR_MS);
-    clocks_hear(&clocks, now_us, 1, 0, UTC_MS, HOUR_MS);
-    clocks_hear(&clocks, now_us, 1, START_US, 0, HOUR_MS);
-    clocks_hear(&clocks, now_us, 1, START_US, UINT64_MAX, HOUR_MS);
+    clocks_hear(&clocks, now_us + 1, 1, false, START_US, UTC_MS, HOUR_MS);
+    clocks_hear(&clocks, now_us, 1, false, 0, UTC_MS, HOUR_MS);
+    clocks_hear(&clocks, now_us, 1, false, START_US, 0, HOUR_MS);
+    clocks_hear(&clocks, now_us, 1, false, START_US, UINT64_MAX, HOUR_MS);
     assert_false(clocks_ahead_of_own(&clocks, now_us, 1, &ahead_ms));
-    clocks_hear(&clocks, now_us, 1, START_US, UTC_MS + CLOCKS_ANSWER_US_MAX / 2000, HOUR_MS);
+    clocks_hear(&clocks, now_us, 1, false, START_US, UTC_MS + CLOCKS_ANSWER_US_MAX / 2000, HOUR_MS);
     assert_true(clocks_ahead_of_own(&clocks, now_us, 1, &ahead_ms));
     assert_int_equal(ahead_ms, 0);
 }
@@ -168,4 +169,50 @@ TEST(test_clocks__the_latest_others_are_kept)
     assert_true(clocks_ahead_of_own(&clocks, now_us, 3, &ahead_ms));
     assert_int_equal(ahead_ms, 7);
     assert_int_equal(clocks_compare(&clocks, now_us + CLOCKS_HEARD_US_MAX).others, 0);
+}
+
+static void hear_wrong_fleet(struct clocks *clocks, uint64_t now_us)
+{
+    for (uint64_t peer = 100; peer < 100 + 2 * CLOCKS_OTHERS_MAX; peer++)
+        hear(clocks, now_us, peer, 2 * HOUR_MS);
+}
+
+TEST(test_clocks__a_member_uses_the_cluster_time_and_ignores_roaming_peers)
+{
+    struct clocks clocks = {0};
+    uint64_t now_us = START_US + SECOND_US;
+    clocks_tell(&clocks, START_US, UTC_MS + 5000);
+    clocks_set_cluster_time(&clocks, START_US,
+                            &(struct cluster_time){.now_ms = UTC_MS, .doubt_ms = 2000});
+    hear_wrong_fleet(&clocks, now_us);
+    assert_int_equal(clocks_now_ms(&clocks, now_us), right_ms(now_us));
+    assert_int_equal(clocks_begin_ms(&clocks, now_us), right_ms(now_us) + 2000);
+    assert_int_equal(clocks_passed_ms(&clocks, now_us, 0), right_ms(now_us));
+    assert_int_equal(clocks_passed_ms(&clocks, now_us, HOUR_MS), 0);
+    assert_int_equal(clocks_compare(&clocks, now_us).ahead_ms, 0);
+}
+
+TEST(test_clocks__a_member_without_the_cluster_time_reads_but_deletes_nothing)
+{
+    struct clocks clocks = {0};
+    clocks_tell(&clocks, START_US, UTC_MS);
+    clocks_set_cluster_time(&clocks, START_US, &(struct cluster_time){.is_pending = true});
+    hear_wrong_fleet(&clocks, START_US);
+    assert_int_equal(clocks_now_ms(&clocks, START_US), UTC_MS);
+    assert_int_equal(clocks_passed_ms(&clocks, START_US, 0), 0);
+}
+
+TEST(test_clocks__two_members_correct_a_roaming_peer_of_a_wrong_fleet)
+{
+    struct clocks clocks = {0};
+    uint64_t now_us = START_US + SECOND_US;
+    clocks_tell(&clocks, START_US, UTC_MS + 2 * HOUR_MS);
+    hear_wrong_fleet(&clocks, START_US);
+    assert_false(clocks_need_reading(&clocks, START_US, 3, false));
+    for (uint64_t member = 1; member <= 2; member++) {
+        assert_true(clocks_need_reading(&clocks, START_US, member, true));
+        clocks_hear(&clocks, START_US, member, true, START_US, UTC_MS, HOUR_MS);
+    }
+    hear_wrong_fleet(&clocks, now_us);
+    assert_int_equal(clocks_now_ms(&clocks, now_us), right_ms(now_us));
 }

@@ -154,7 +154,8 @@ static bool removes_by_one_clock(void)
     gossip_bench_run(bench, SWEEPS_US);
     uint64_t wrong_ms = UTC_MS + SWEEPS_US / 1000 + 3 * hour_ms;
     tell_utc(bench, A, wrong_ms);
-    put_until(bench, A, "new", "v", wrong_ms + TTL_MS);
+    put_until(bench, A, "new", "v",
+              clocks_now_ms(&gossip_bench_core(bench, A)->clocks, bench->now_us) + TTL_MS);
     gossip_bench_run(bench, 1000 * MS_US);
     assert_string_equal(gossip_bench_read(bench, B, "new"), "v");
     gossip_bench_run(bench, SWEEPS_US);

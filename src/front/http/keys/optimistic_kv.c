@@ -255,6 +255,6 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request)
     uint64_t ttl_ms;
     if (!lifetime_take(exchange, request, &ttl_ms))
         return;
-    request->item.expiry_ms = ttl_ms != 0 ? request->now_ms + ttl_ms : 0;
+    request->item.expiry_ms = ttl_ms != 0 ? host_utc_ms(exchange->front->host) + ttl_ms : 0;
     conditions_ask(exchange, request, request->kind == REQUEST_PUT ? respond_put : respond_delete);
 }

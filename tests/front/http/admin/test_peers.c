@@ -9,7 +9,7 @@ TEST_WITH(test_peers__are_listed, testbed_setup, testbed_teardown)
     t->host.now_us = 2501001;
     struct clocks *clocks = &t->host.gossip.clocks;
     clocks_tell(clocks, t->host.now_us, FAKE_WALL_MS);
-    clocks_hear(clocks, t->host.now_us, 2, t->host.now_us, FAKE_WALL_MS - 7200000, 0);
+    clocks_hear(clocks, t->host.now_us, 2, true, t->host.now_us, FAKE_WALL_MS - 7200000, 0);
     assert_int_equal(testbed_ask(t, "GET /v1/peers", "", NULL), 200);
     assert_string_equal(
         t->body,
