@@ -49,7 +49,7 @@ static const struct finality_write *last_final(const struct epidemic_finality *o
     const struct finality_write *last = NULL;
     for (uint32_t i = 0; i < oracle->count; i++) {
         const struct finality_write *write = &oracle->writes[i];
-        if (write->key == key && write->outcome == OUTCOME_FINAL &&
+        if (write->key == key && write->outcome == OUTCOME_FINAL && !write->is_redundant &&
             (last == NULL || write->rank > last->rank))
             last = write;
     }
@@ -69,13 +69,17 @@ static const char *check_outcome(struct epidemic_finality *oracle, struct finali
     const struct finality_write *last = last_final(oracle, write->key);
     struct stamp current = last == NULL || last->is_delete ? (struct stamp){0} : last->version;
     bool has_seen = stamp_compare(write->seen, current) == 0;
-    bool may_have_expired = last != NULL && is_expired(oracle, last);
+    bool may_be_absent = last == NULL || last->is_delete || is_expired(oracle, last);
+    bool accepts_absence = write->is_delete || stamp_is_zero(write->seen);
     write->outcome = outcome;
     write->rank = ++oracle->decided;
-    if (outcome == OUTCOME_FINAL && !has_seen && !(may_have_expired && stamp_is_zero(write->seen)))
+    write->is_redundant = outcome == OUTCOME_FINAL && write->is_delete && !has_seen;
+    if (outcome == OUTCOME_FINAL && !has_seen && !(may_be_absent && accepts_absence))
         return "a write became final without having seen the final value";
-    if (outcome == OUTCOME_CONFLICT && has_seen && !may_have_expired)
+    if (outcome == OUTCOME_CONFLICT && has_seen)
         return "a write was rejected although it had seen the final value";
+    if (outcome == OUTCOME_CONFLICT && write->is_delete && stamp_is_zero(current))
+        return "a delete was rejected although the key had no value";
     return NULL;
 }
 

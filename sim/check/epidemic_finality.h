@@ -19,6 +19,7 @@ struct finality_write {
     uint64_t handle;    // of the request
     bool is_acknowledged;
     bool is_dismissed;
+    bool is_redundant; // a final delete that found no value, and changed nothing
     enum outcome outcome;
     uint32_t rank; // from 1, in the order in which the outcomes appeared
 };

@@ -29,16 +29,23 @@ void upkeep_on_expiring(void *context, struct space *space, struct slice key)
         buf_append_counted(&replica->expiring, key);
 }
 
+uint64_t upkeep_expired_until_ms(const struct gossip *gossip, const struct replica *replica)
+{
+    uint64_t skew_ms = replica->setting.expiry_skew_ms;
+    uint64_t utc_ms =
+        clocks_passed_ms(&gossip->clocks, gossip->now_us, replica->setting.clock_steady_ms);
+    return utc_ms > skew_ms ? utc_ms - skew_ms : 0;
+}
+
 // What could not be removed now is met again by a later sweep.
 static void remove_expired(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
-    uint64_t utc_ms = replica->space.utc_ms;
-    uint64_t skew_ms = replica->setting.expiry_skew_ms;
+    uint64_t until_ms = upkeep_expired_until_ms(gossip, replica);
     struct cursor in = cursor_of(buf_slice(&replica->expiring));
-    while (utc_ms > skew_ms && cursor_left(&in) > 0) {
+    while (until_ms > 0 && cursor_left(&in) > 0) {
         struct dot dot;
-        if (space_expire(&replica->space, effects, cursor_counted(&in), utc_ms - skew_ms,
-                         gossip->author, &dot) == ERR_OK)
+        if (space_expire(&replica->space, effects, cursor_counted(&in), until_ms, gossip->author,
+                         &dot) == ERR_OK)
             deferred_news(gossip, effects, replica, dot);
     }
     buf_clear(&replica->expiring);
@@ -48,11 +55,12 @@ static void sweep(struct gossip *gossip, struct effects *effects, struct replica
 {
     if (gossip->now_us < replica->next_sweep_us)
         return;
-    // What is done here is done for good.
-    replica->space.utc_ms =
-        clocks_passed_ms(&gossip->clocks, gossip->now_us, replica->setting.clock_steady_ms);
+    // In a first-wins keyspace, the keys wait for the proposer. A new pass would repeat them.
+    if (replica->space.swept_after.length == 0)
+        buf_clear(&replica->expiring);
     bool ended = space_sweep(&replica->space, effects, SWEEP_KEYS);
-    remove_expired(gossip, effects, replica);
+    if (!replica->space.setting.is_first_wins)
+        remove_expired(gossip, effects, replica);
     replica->next_sweep_us = pace_jittered_us(gossip, ended ? SWEPT_MS : SWEEP_MS);
 }
 

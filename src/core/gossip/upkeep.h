@@ -10,4 +10,7 @@ void upkeep_tick(struct gossip *gossip, struct effects *effects, struct replica 
 
 void upkeep_on_expiring(void *context, struct space *space, struct slice key);
 
+// Returns the latest expiry time of the versions that may be removed now (rule R16), or 0.
+uint64_t upkeep_expired_until_ms(const struct gossip *gossip, const struct replica *replica);
+
 #endif

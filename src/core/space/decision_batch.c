@@ -85,8 +85,7 @@ static void select_steps(const struct builder *builder, const struct forecast *f
         const struct operation *write = &step->write->header;
         if (context_raise(&out->context, write->dot) != ERR_OK)
             break;
-        if (step->outcome == OUTCOME_FINAL && !step->is_repeat)
-            out->result = step->write;
+        out->result = step->result;
         bytes += DECISION_BYTES + 2 * write->key.length + write->value_bytes;
         out->count++;
     }
@@ -216,4 +215,31 @@ enum err decision_batch_make(struct decision_batches *batches, struct space *spa
     batches->is_in_round = false;
     knowledge_missing(&batches->known, &batches->waiting, &batches->known);
     return knowledge_merge(settled, &batches->known);
+}
+
+static void append_marker(struct builder *builder, const struct operation *expired)
+{
+    struct operation marker = {.key = expired->key,
+                               .context = {.count = 1, .entries = {expired->dot}},
+                               .role = OPERATION_FINAL,
+                               .version = expired->version,
+                               .expiry_ms = EXPIRY_MARKER_MS};
+    supersede_history(builder, false, &marker.context);
+    operation_set_value(&marker, slice_of(NULL, 0));
+    append_operation(builder, &marker);
+}
+
+void decision_batch_expire(struct decision_batches *batches, struct space *space, struct slice keys,
+                           uint64_t until_ms, struct buf *out)
+{
+    struct builder builder = {
+        .batches = batches, .space = space, .out = out, .clock = space->clock};
+    for (struct cursor in = cursor_of(keys); cursor_left(&in) > 0 && out->length < BATCH_BYTES;) {
+        if (space_hand_load(space, cursor_counted(&in)) != ERR_OK)
+            continue;
+        const struct version *final = forecast_newest_final(&space->versions);
+        if (final != NULL && version_is_expired(final, until_ms) &&
+            !version_is_expiry_marker(final))
+            append_marker(&builder, &final->header);
+    }
 }

@@ -25,4 +25,10 @@ void decision_batches_release(struct decision_batches *batches);
 WARN_UNUSED enum err decision_batch_make(struct decision_batches *batches, struct space *space,
                                          struct knowledge *settled, struct buf *out);
 
+// Appends a batch that replaces the final values that had expired by `until_ms` with expiry
+// markers. `keys` are distinct, and each has a length prefix. Those that fail or do not fit are
+// skipped.
+void decision_batch_expire(struct decision_batches *batches, struct space *space, struct slice keys,
+                           uint64_t until_ms, struct buf *out);
+
 #endif

@@ -28,13 +28,14 @@ struct candidates {
 
 const struct version *forecast_visible(const struct space *space, const struct version *version)
 {
-    bool is_hidden =
-        version == NULL || version->header.is_delete || version_is_expired(version, space->utc_ms);
+    bool is_hidden = version == NULL || version->header.is_delete ||
+                     version_is_expiry_marker(version) ||
+                     version_is_expired(version, space->utc_ms);
     return is_hidden ? NULL : version;
 }
 
 // A peer that missed a garbage-collected tombstone can have an older final value too (rule R12).
-static const struct version *newest_final(const struct versions *versions)
+const struct version *forecast_newest_final(const struct versions *versions)
 {
     const struct version *newest = NULL;
     struct stamp greatest = {0};
@@ -105,29 +106,33 @@ static void try_to_decide(const struct space *space, enum forecast_purpose purpo
     if (candidate->outcome != OUTCOME_TENTATIVE || parent == OUTCOME_TENTATIVE ||
         outcome_of(&candidate->previous) == OUTCOME_TENTATIVE)
         return;
+    const struct operation *write = &candidate->write->header;
+    bool applies = has_seen(space, write, forecast->latest) || !RULE(FINAL_BASE);
+    bool is_redundant = write->is_delete && forecast_visible(space, forecast->latest) == NULL;
     if (is_repeat)
         candidate->outcome = outcome_of(&candidate->own);
     else if (outcome_is_rejection(parent))
         candidate->outcome = OUTCOME_DEPENDENT;
-    else if (has_seen(space, &candidate->write->header, forecast->latest) || !RULE(FINAL_BASE))
+    else if (applies || is_redundant)
         candidate->outcome = OUTCOME_FINAL;
     else
         candidate->outcome = OUTCOME_CONFLICT;
     if (candidate->outcome == OUTCOME_TENTATIVE)
         return;
     // An outcome can reach a peer before the final value does. The write stays visible meanwhile.
-    if (candidate->outcome == OUTCOME_FINAL &&
-        (!is_repeat || (purpose == FORECAST_TO_READ &&
-                        has_seen(space, &candidate->write->header, forecast->latest))))
+    if (candidate->outcome == OUTCOME_FINAL && applies &&
+        (!is_repeat || purpose == FORECAST_TO_READ))
         forecast->latest = candidate->write;
-    forecast->steps[forecast->count++] = (struct forecast_step){
-        .write = candidate->write, .outcome = candidate->outcome, .is_repeat = is_repeat};
+    forecast->steps[forecast->count++] = (struct forecast_step){.write = candidate->write,
+                                                                .outcome = candidate->outcome,
+                                                                .is_repeat = is_repeat,
+                                                                .result = forecast->latest};
 }
 
 enum err forecast_make(struct space *space, enum forecast_purpose purpose, struct forecast *out)
 {
     const struct versions *versions = &space->versions;
-    const struct version *final = newest_final(versions);
+    const struct version *final = forecast_newest_final(versions);
     struct candidates all = {.list = memory_zeroed(versions->count + 1, sizeof *all.list)};
     enum err error = ERR_OK;
     for (uint32_t i = 0; i < versions->count; i++)

@@ -10,13 +10,14 @@
 struct forecast_step {
     const struct version *write;
     enum outcome outcome;
-    bool is_repeat; // a copy of a write that already has an outcome (rule R1)
+    bool is_repeat;               // a copy of a write that already has an outcome (rule R1)
+    const struct version *result; // the write that gives the key its state after this step, or NULL
 };
 
 // All versions are borrowed from the loaded key.
 struct forecast {
     const struct version *final;  // NULL if the key has no final value
-    const struct version *latest; // the last write that would become final, or else `final`
+    const struct version *latest; // the result of the last step, or else `final`
     // Owned, in the order of decision. It omits the writes that wait for a missing one.
     struct forecast_step *steps;
     uint32_t count;
@@ -27,6 +28,15 @@ static inline bool version_is_tentative(const struct version *version)
     return version_is_live(version) && version->header.role == OPERATION_TENTATIVE;
 }
 
+// An expiry marker is what remains of an expired final value: a final put with the same version, an
+// empty value and this expiry time.
+#define EXPIRY_MARKER_MS 1u
+
+static inline bool version_is_expiry_marker(const struct version *version)
+{
+    return version->header.expiry_ms == EXPIRY_MARKER_MS && version->header.value_bytes == 0;
+}
+
 // Only a primary is sure to have the final value of every write whose outcome it has.
 enum forecast_purpose { FORECAST_TO_READ, FORECAST_TO_DECIDE };
 
@@ -34,6 +44,9 @@ enum forecast_purpose { FORECAST_TO_READ, FORECAST_TO_DECIDE };
 WARN_UNUSED enum err forecast_make(struct space *space, enum forecast_purpose purpose,
                                    struct forecast *out);
 void forecast_release(struct forecast *forecast);
+
+// Returns the key's final value or expiry marker, or NULL.
+const struct version *forecast_newest_final(const struct versions *versions);
 
 // Returns `version`, or NULL if it is NULL, is a delete or has expired.
 const struct version *forecast_visible(const struct space *space, const struct version *version);

@@ -915,19 +915,13 @@ void space_drop(struct space *space, struct effects *effects, struct dot dot, ui
 // tombstone that deletes only the expired versions thus needs an origin that wrote none of the
 // unexpired ones.
 
-// A tentative write stays until it is decided (rule R30).
-static bool is_removable(const struct version *version, uint64_t until_ms)
-{
-    return version_is_expired(version, until_ms) && !version_is_tentative(version);
-}
-
 // Returns whether a tombstone for the operation `dot` would also delete an unexpired version. A
 // tombstone for `dot` also covers all earlier versions by the same writer.
 static bool names_the_living(const struct versions *versions, struct dot dot, uint64_t until_ms)
 {
     for (uint32_t i = 0; i < versions->count; i++) {
         const struct version *version = &versions->list[i];
-        if (version_is_live(version) && !is_removable(version, until_ms) &&
+        if (version_is_live(version) && !version_is_expired(version, until_ms) &&
             version->header.dot.origin == dot.origin &&
             version->header.dot.sequence <= dot.sequence)
             return true;
@@ -938,7 +932,7 @@ static bool names_the_living(const struct versions *versions, struct dot dot, ui
 static bool is_to_go(const struct versions *versions, const struct version *version,
                      uint64_t until_ms)
 {
-    return version_is_live(version) && is_removable(version, until_ms) &&
+    return version_is_live(version) && version_is_expired(version, until_ms) &&
            !names_the_living(versions, version->header.dot, until_ms);
 }
 
@@ -973,6 +967,7 @@ enum err space_expire(struct space *space, struct effects *effects, struct slice
     struct operation operation = {.dead = true, .key = key};
     uint64_t origin = space->origin;
     uint64_t next = space->next;
+    CHECK(!space->setting.is_first_wins);
     enum err error = space->forgetting || !space_has_room(space, 0)
                          ? ERR_BUSY
                          : check_author(space, key, author);
