@@ -244,6 +244,25 @@ class Conflicts(Case):
         events = self.watch(OFFICE, "unknown")
         self.assertEqual([next(events)[0] for _ in range(3)], ["reset", "put", "current"])
 
+    def test_changes_report_the_expiry_of_a_conflicting_version(self) -> None:
+        self.open_shop()
+        self.isolate(VAN)
+        self.write(VAN, "winner", "lasting")
+        for _ in range(4):
+            self.write(VAN, "loser", "lasting")
+        self.isolate(OFFICE)
+        for key in ("loser", "winner"):
+            self.write(OFFICE, f"{key}?ttl=5", "brief")
+        self.nodes.restart(VAN)
+        self.settle()
+        mirror, cursor = {}, ""
+        while mirror != {"winner": ("lasting", 0), "loser": ("lasting", 0)}:
+            page = self.changes(VAN if cursor else OFFICE, cursor, "wait=20")
+            self.assertTrue(page["changes"], mirror)
+            self.assertEqual(page["reset"], not cursor)
+            mirror.update({change["key"]: (change["value"], change["conflicts"]) for change in page["changes"]})
+            cursor = page["cursor"]
+
     def test_a_cursor_from_before_a_collected_tombstone_is_reset(self):
         self.open_shop(retention_ms=100, audit_ms=500)
         self.write(OFFICE, "k", "v")

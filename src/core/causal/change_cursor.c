@@ -12,7 +12,35 @@ void change_cursor_release(struct change_cursor *cursor)
     knowledge_release(&cursor->seen);
     knowledge_release(&cursor->tentative);
     knowledge_release(&cursor->floor);
+    for (unsigned i = 0; i < CHANGE_TIMERS; i++)
+        knowledge_release(&cursor->timers[i].dots);
     *cursor = (struct change_cursor){0};
+}
+
+// A cursor without timers has the format of release 0.4.0.
+static void encode_timers(struct buf *out, const struct change_timer timers[CHANGE_TIMERS])
+{
+    for (unsigned i = 0; i < CHANGE_TIMERS; i++) {
+        if (timers[i].due_ms == 0)
+            continue;
+        buf_append_varint(out, i);
+        buf_append_varint(out, timers[i].due_ms);
+        knowledge_encode(out, &timers[i].dots);
+    }
+}
+
+static void decode_timers(struct cursor *in, struct change_timer timers[CHANGE_TIMERS])
+{
+    for (uint64_t next = 0; cursor_left(in) > 0;) {
+        uint64_t index = cursor_varint_max(in, CHANGE_TIMERS - 1);
+        uint64_t due_ms = cursor_varint(in);
+        in->failed |= index < next || due_ms == 0;
+        if (in->failed)
+            return;
+        timers[index].due_ms = due_ms;
+        knowledge_decode(in, &timers[index].dots);
+        next = index + 1;
+    }
 }
 
 void change_cursor_format(const struct change_cursor *cursor, struct buf *out)
@@ -25,6 +53,7 @@ void change_cursor_format(const struct change_cursor *cursor, struct buf *out)
     knowledge_encode(&bytes, &cursor->seen);
     knowledge_encode(&bytes, &cursor->tentative);
     knowledge_encode(&bytes, &cursor->floor);
+    encode_timers(&bytes, cursor->timers);
     base64url_append(out, buf_slice(&bytes));
     out->overflown |= bytes.overflown;
     buf_release(&bytes);
@@ -45,6 +74,7 @@ enum err change_cursor_parse(struct slice text, struct change_cursor *out)
     knowledge_decode(&in, &out->seen);
     knowledge_decode(&in, &out->tentative);
     knowledge_decode(&in, &out->floor);
+    decode_timers(&in, out->timers);
     enum err error = cursor_finish(&in);
     free(bytes);
     if (error != ERR_OK)

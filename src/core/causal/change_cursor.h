@@ -6,6 +6,13 @@
 #include "core/causal/knowledge.h"
 
 #define CHANGE_CURSOR_BYTES_MAX (768u << 10)
+#define CHANGE_TIMERS 64u
+
+// Operations whose keys must be reported again, because an expiry changes what a read returns.
+struct change_timer {
+    uint64_t due_ms; // UTC; the earliest of these expiry times, or 0 if the timer is not set
+    struct knowledge dots;
+};
 
 // A zeroed cursor belongs to a client that has nothing.
 struct change_cursor {
@@ -13,7 +20,8 @@ struct change_cursor {
     uint64_t digest;            // of the live versions, if the client had them all; otherwise 0
     struct knowledge seen;      // the operations that were reported
     struct knowledge tentative; // those of `seen` that were not stable yet
-    struct knowledge floor;     // during a pass over all keys, the horizon at its start
+    struct knowledge floor;     // cannot hide a deletion: a new pass's horizon, and repeated dots
+    struct change_timer timers[CHANGE_TIMERS];
 };
 
 void change_cursor_release(struct change_cursor *cursor);

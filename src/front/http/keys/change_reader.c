@@ -1,6 +1,7 @@
 #include "front/http/keys/change_reader.h"
 
 #include "core/gossip/replica.h"
+#include "core/space/change_repeats.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/lifetime.h"
 
@@ -21,7 +22,8 @@ struct step {
     uint32_t key_count;
     uint32_t operation_count;
     size_t value_bytes;
-    struct slice key; // that is being rendered
+    struct slice key;       // that is being rendered
+    bool needs_timer_check; // an expiry may change what that key shows
 };
 
 bool change_reader_open(struct exchange *exchange, const struct named *named,
@@ -34,13 +36,15 @@ bool change_reader_open(struct exchange *exchange, const struct named *named,
     reader->space = replica->space.id;
     reader->prefix = exchange->key;
     reader->has_more = true;
+    reader->sets_timers = cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_5);
     reader->catch_up_until_us = front_now_us(exchange->front) + CATCH_UP_US;
     return true;
 }
 
 bool change_reader_is_idle(const struct change_reader *reader, const struct space *space)
 {
-    return !reader->has_more && reader->revision == space->revision;
+    return !reader->has_more && reader->revision == space->revision &&
+           !change_repeats_are_due(space, &reader->cursor);
 }
 
 bool change_reader_is_ahead(const struct exchange *exchange, const struct change_reader *reader,
@@ -84,6 +88,7 @@ static bool append_put(void *context, const struct space_version *winner)
     char version[STAMP_TEXT_BYTES];
     if (step->reader->only_conflicts && winner->others == 0)
         return false;
+    step->needs_timer_check |= winner->others > 0 || winner->expiry_ms != 0;
     stamp_format(winner->stamp, version);
     begin_event(step, "put");
     json_append_bytes(step->out, "key", step->key);
@@ -102,19 +107,33 @@ static enum err append_key(struct step *step)
 {
     if (changes_will_reach(step->space, &step->reader->cursor, step->key))
         return ERR_OK;
+    // Any tentative write can lose to an earlier one when the value that it replaces expires.
+    step->needs_timer_check = step->space->setting.is_first_wins;
     enum err error = space_read(step->space, step->key, SPACE_LATEST, append_put, step);
     if (error == ERR_NOT_FOUND && !step->reader->only_conflicts) {
         begin_event(step, "delete");
         json_append_bytes(step->out, "key", step->key);
         end_event(step);
     }
+    if (error != ERR_OK && error != ERR_NOT_FOUND)
+        return error;
+    if (step->needs_timer_check && step->reader->sets_timers && !step->reader->only_conflicts)
+        error = change_repeats_on_key(step->space, &step->reader->cursor, step->key);
     return error;
+}
+
+static bool has_key(const struct step *step, struct slice key)
+{
+    for (struct cursor in = cursor_of(buf_slice(&step->keys)); cursor_left(&in) > 0;)
+        if (slice_equal(cursor_counted(&in), key))
+            return true;
+    return false;
 }
 
 // A rejection consists of two records, and is reported with the one that the walk reaches last.
 static enum err append_outcome(struct step *step, struct write_id write)
 {
-    const struct change_cursor *cursor = &step->reader->cursor;
+    struct change_cursor *cursor = &step->reader->cursor;
     uint8_t room[KEY_BYTES_MAX];
     struct write_status status;
     if (changes_will_reach(step->space, cursor, step->key) ||
@@ -127,7 +146,9 @@ static enum err append_outcome(struct step *step, struct write_id write)
     begin_event(step, status.result.outcome == OUTCOME_FINAL ? "final" : "rejected");
     local_replica_append_write(step->out, write, &status, step->reader->with_values);
     end_event(step);
-    return ERR_OK;
+    if (step->reader->only_conflicts || has_key(step, write.key))
+        return ERR_OK;
+    return change_repeats_on_outcome(step->space, cursor, write.key);
 }
 
 // --- steps
@@ -136,14 +157,6 @@ static bool is_record(const struct space *space, struct slice key, struct write_
 {
     enum outcome_record kind;
     return space->setting.is_first_wins && outcome_key_parse(key, &kind, write);
-}
-
-static bool has_key(const struct step *step, struct slice key)
-{
-    for (struct cursor in = cursor_of(buf_slice(&step->keys)); cursor_left(&in) > 0;)
-        if (slice_equal(cursor_counted(&in), key))
-            return true;
-    return false;
 }
 
 static bool gather_key(void *context, const struct operation *operation, enum operation_form form,
@@ -173,7 +186,9 @@ enum err change_reader_step(struct change_reader *reader, struct space *space, s
     buf_init(&step.keys, (size_t)STEP_KEYS * (KEY_BYTES_MAX + 2));
     if (!reader->only_conflicts)
         changes_forget_confirmed(space, &reader->cursor);
-    enum err error = changes_walk(space, &space->known, &reader->cursor.seen, gather_key, &step);
+    enum err error = change_repeats_start_due(space, &reader->cursor);
+    if (error == ERR_OK)
+        error = changes_walk(space, &space->known, &reader->cursor.seen, gather_key, &step);
     struct cursor in = cursor_of(buf_slice(&step.keys));
     while (cursor_left(&in) > 0 && (error == ERR_OK || error == ERR_NOT_FOUND)) {
         struct write_id write;
