@@ -3,6 +3,7 @@
 // Invariants
 //  1. It replies only after its state has been synced, whatever the durability setting.
 //  2. Its replica has the operations of all entries before the one that it has accepted.
+//  3. It accepts an entry only under the highest ballot that it has promised.
 #ifndef BRUSIO_CORE_GOSSIP_DECISION_ACCEPTOR_H
 #define BRUSIO_CORE_GOSSIP_DECISION_ACCEPTOR_H
 

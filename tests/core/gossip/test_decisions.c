@@ -155,3 +155,130 @@ TEST_WITH(test_decisions__wait_for_the_cluster_time, set_up, tear_down)
     gossip_bench_run(bench, SETTLE_US);
     assert_int_equal(outcome_at(bench, A, sale), OUTCOME_FINAL);
 }
+
+// --- the log
+
+static struct decision_state *log_of(struct gossip_bench *bench, unsigned peer)
+{
+    return gossip_bench_replica(bench, peer)->decisions;
+}
+
+static void restart(struct gossip_bench *bench, unsigned peer)
+{
+    gossip_bench_crash(bench, peer, 0);
+    gossip_bench_start(bench, peer);
+    gossip_bench_meet_all(bench);
+}
+
+// Sends B a prepare request, or an accept request if `entry` is not NULL.
+static void ask_b(struct gossip_bench *bench, uint64_t counter, const struct decision_entry *entry)
+{
+    struct buf bytes;
+    buf_init(&bytes, DECISION_ENTRY_BYTES_MAX);
+    if (entry != NULL)
+        decision_entry_encode(&bytes, entry);
+    struct message message = {.kind = MESSAGE_DECISION_REQUEST,
+                              .decision_request = {.space = GOSSIP_BENCH_SPACE,
+                                                   .log_epoch = 1,
+                                                   .ballot = {counter, 1},
+                                                   .entry = buf_slice(&bytes)}};
+    gossip_bench_deliver(bench, C, B, &message);
+    gossip_bench_run(bench, 100 * MS);
+    buf_release(&bytes);
+}
+
+TEST_WITH(test_decisions__a_promise_is_synced_before_it_is_sent, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    uint64_t votes = gossip_bench_sent(bench, MESSAGE_DECISION_VOTE);
+    bench->peers[B].holds = true;
+    ask_b(bench, 100, NULL);
+    assert_int_equal(gossip_bench_sent(bench, MESSAGE_DECISION_VOTE), votes);
+    gossip_bench_sync(bench, B);
+    assert_int_equal(gossip_bench_sent(bench, MESSAGE_DECISION_VOTE), votes + 1);
+    restart(bench, B);
+    ask_b(bench, 99, &(struct decision_entry){.index = 7});
+    assert_int_equal(log_of(bench, B)->acceptor.promised.counter, 100);
+    assert_int_equal(log_of(bench, B)->acceptor.entry.index, 0);
+}
+
+TEST_WITH(test_decisions__entries_are_ordered_by_ballot_and_then_by_index, set_up, tear_down)
+{
+    ask_b(*state, 100, NULL);
+    ask_b(*state, 100, &(struct decision_entry){.index = 7});
+    restart(*state, B);
+    ask_b(*state, 100, &(struct decision_entry){.index = 6});
+    assert_int_equal(log_of(*state, B)->acceptor.entry.index, 7);
+    ask_b(*state, 101, &(struct decision_entry){.index = 6});
+    assert_int_equal(log_of(*state, B)->acceptor.entry.index, 6);
+}
+
+TEST_WITH(test_decisions__an_acceptor_needs_all_earlier_batches, set_up, tear_down)
+{
+    struct decision_entry entry = {.index = 7};
+    assert_int_equal(knowledge_add(&entry.earlier, (struct dot){5, 1}), ERR_OK);
+    ask_b(*state, 100, &entry);
+    assert_int_equal(log_of(*state, B)->acceptor.entry.index, 0);
+    knowledge_release(&entry.earlier);
+}
+
+TEST_WITH(test_decisions__a_damaged_replica_does_not_vote, set_up, tear_down)
+{
+    uint64_t votes = gossip_bench_sent(*state, MESSAGE_DECISION_VOTE);
+    gossip_bench_space(*state, B)->damaged = true;
+    ask_b(*state, 100, NULL);
+    assert_int_equal(gossip_bench_sent(*state, MESSAGE_DECISION_VOTE), votes);
+}
+
+TEST_WITH(test_decisions__nothing_is_final_until_a_majority_has_synced_it, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    bench->peers[B].holds = bench->peers[C].holds = true;
+    struct stamp sale = write_seat(bench, A, "Anna", 0);
+    for (unsigned peer = A; peer < PEERS; peer++)
+        assert_int_equal(outcome_at(bench, peer, sale), OUTCOME_TENTATIVE);
+    gossip_bench_sync(bench, B);
+    gossip_bench_run(bench, SETTLE_US);
+    assert_int_equal(outcome_at(bench, A, sale), OUTCOME_FINAL);
+}
+
+// Only the first batch and its votes get through, so that A alone knows that it was chosen.
+static bool passes_first_batch(struct gossip_bench *bench, unsigned from, unsigned to,
+                               const struct message *message)
+{
+    (void)from;
+    (void)to;
+    return message->kind == MESSAGE_DECISION_VOTE || (message->kind == MESSAGE_DECISION_REQUEST &&
+                                                      log_of(bench, A)->proposer.entry.index == 1);
+}
+
+TEST_WITH(test_decisions__a_new_primary_completes_the_accepted_entry, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    bench->lets_pass = passes_first_batch;
+    gossip_bench_isolate(bench, C, true);
+    struct stamp first = write_seat(bench, A, "Anna", 0);
+    struct stamp second = write_seat(bench, C, "Bruno", 0);
+    assert_int_equal(outcome_at(bench, A, first), OUTCOME_FINAL);
+    assert_int_equal(outcome_at(bench, B, first), OUTCOME_TENTATIVE);
+    gossip_bench_crash(bench, A, 0);
+    restart(bench, B);
+    bench->lets_pass = NULL;
+    gossip_bench_primary(bench, C);
+    reconnect(bench, C);
+    assert_int_equal(outcome_at(bench, C, first), OUTCOME_FINAL);
+    assert_int_equal(outcome_at(bench, C, second), OUTCOME_CONFLICT);
+}
+
+TEST_WITH(test_decisions__a_change_of_voters_needs_the_old_majority, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    struct cluster_map *map = &bench->maps[bench->peers[A].map];
+    gossip_bench_isolate(bench, A, true);
+    map->voters = node_bit(map->nodes[A].id);
+    struct stamp first = write_seat(bench, A, "Anna", 0);
+    assert_int_equal(outcome_at(bench, A, first), OUTCOME_TENTATIVE);
+    reconnect(bench, A);
+    gossip_bench_isolate(bench, A, true);
+    assert_int_equal(outcome_at(bench, A, write_seat(bench, A, "Bruno", 0)), OUTCOME_FINAL);
+}
