@@ -2,6 +2,7 @@
 // holds for the key of an outcome record.
 #include "base/check.h"
 #include "core/gossip/decision_entry.h"
+#include "core/space/decision_outline.h"
 #include "core/space/outcome.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
@@ -17,6 +18,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     if (decision_entry_decode(input, &entry) == ERR_OK) {
         decision_entry_encode(&again, &entry);
         CHECK(slice_equal(buf_slice(&again), input));
+        buf_clear(&again);
+        decision_outline_make(buf_slice(&entry.operations), &again);
+        CHECK(again.length <= entry.operations.length);
     }
     if (outcome_key_parse(input, &kind, &write))
         CHECK(slice_equal(outcome_key(kind, write, room), input));

@@ -129,6 +129,7 @@ static void make_first_map(struct epidemic_world *world)
     if (!epidemic_world_is_first_wins(world))
         return;
     draw_voters(world, map);
+    map->level = LEVEL_KNOWN;
     map->optimistic[0].is_first_wins = true;
     map->optimistic[0].log_epoch = 1;
     map->optimistic[0].first_voters = cluster_map_voter_stores(map);

@@ -43,6 +43,9 @@ class FirstWins(Epidemic):
     def test_retries_of_large_decisions_do_not_congest_a_slow_link(self) -> None:
         self.assert_pass("26", "30", "36", "326")
 
+    def test_decisions_do_not_resend_large_values_on_a_slow_link(self) -> None:
+        self.assert_pass("7000063", "7000328")
+
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
         self.caught("final-base")

@@ -14,7 +14,7 @@ void decision_acceptor_load(struct gossip *gossip, struct replica *replica);
 void decision_acceptor_forget(struct gossip *gossip, struct effects *effects,
                               const struct replica *replica);
 
-// Handles a prepare request, or an accept request if the message has an entry.
+// Handles a prepare request, or an accept request if the message has an entry or its outline.
 void decision_acceptor_on_request(struct gossip *gossip, struct effects *effects,
                                   struct replica *replica, uint64_t peer,
                                   const struct message_decision_request *request);

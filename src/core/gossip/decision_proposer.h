@@ -19,5 +19,8 @@ void decision_proposer_tick(struct gossip *gossip, struct effects *effects,
                             struct replica *replica);
 void decision_proposer_on_vote(struct gossip *gossip, struct replica *replica, uint64_t peer,
                                const struct message_decision_vote *vote);
+// Sends the whole entry to a member that could not restore it from its outline.
+void decision_proposer_on_fetch(struct gossip *gossip, struct effects *effects,
+                                struct replica *replica, uint64_t peer, uint64_t index);
 
 #endif

@@ -84,18 +84,32 @@ void decisions_tick(struct gossip *gossip, struct effects *effects, struct repli
     decisions_on_durable(gossip, effects, replica);
 }
 
+static struct message_decision_request request_of(const struct message *message)
+{
+    const struct message_decision_outline *outline = &message->decision_outline;
+    if (message->kind == MESSAGE_DECISION_REQUEST)
+        return message->decision_request;
+    return (struct message_decision_request){.space = outline->space,
+                                             .log_epoch = outline->log_epoch,
+                                             .ballot = outline->ballot,
+                                             .entry = outline->entry};
+}
+
 void decisions_on_message(struct gossip *gossip, struct effects *effects, struct replica *replica,
                           uint64_t peer, const struct message *message)
 {
-    bool is_vote = message->kind == MESSAGE_DECISION_VOTE;
-    uint64_t log_epoch =
-        is_vote ? message->decision_vote.log_epoch : message->decision_request.log_epoch;
-    if (!follow_log(gossip, replica) || log_epoch != replica->decisions->log_epoch)
+    if (!follow_log(gossip, replica))
         return;
-    if (is_vote)
-        decision_proposer_on_vote(gossip, replica, peer, &message->decision_vote);
-    else
-        decision_acceptor_on_request(gossip, effects, replica, peer, &message->decision_request);
+    if (message->kind == MESSAGE_DECISION_FETCH) {
+        decision_proposer_on_fetch(gossip, effects, replica, peer, message->decision_fetch.index);
+    } else if (message->kind == MESSAGE_DECISION_VOTE) {
+        if (message->decision_vote.log_epoch == replica->decisions->log_epoch)
+            decision_proposer_on_vote(gossip, replica, peer, &message->decision_vote);
+    } else {
+        struct message_decision_request request = request_of(message);
+        if (request.log_epoch == replica->decisions->log_epoch)
+            decision_acceptor_on_request(gossip, effects, replica, peer, &request);
+    }
     decisions_on_durable(gossip, effects, replica);
 }
 

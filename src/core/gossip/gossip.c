@@ -344,6 +344,8 @@ static uint64_t space_of(const struct message *message)
         OF_SPACE(STABILITY, stability)
         OF_SPACE(DECISION_REQUEST, decision_request)
         OF_SPACE(DECISION_VOTE, decision_vote)
+        OF_SPACE(DECISION_OUTLINE, decision_outline)
+        OF_SPACE(DECISION_FETCH, decision_fetch)
 #undef OF_SPACE
     default:
         return 0;
@@ -376,6 +378,8 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
         break;
     case MESSAGE_DECISION_REQUEST:
     case MESSAGE_DECISION_VOTE:
+    case MESSAGE_DECISION_OUTLINE:
+    case MESSAGE_DECISION_FETCH:
         decisions_on_message(gossip, effects, replica, peer, message);
         break;
     case MESSAGE_STABILITY:

@@ -5,7 +5,7 @@
 
 // A, B and C are the voters, and A is the first primary.
 enum { A, B, C, VAN, PEERS };
-enum { HOLD_MS = 10000 };
+enum { HOLD_MS = 10000, LARGE_BYTES = 8000 };
 
 #define UTC_MS UINT64_C(1700000000000)
 #define SEAT "12A"
@@ -281,4 +281,53 @@ TEST_WITH(test_decisions__a_change_of_voters_needs_the_old_majority, set_up, tea
     reconnect(bench, A);
     gossip_bench_isolate(bench, A, true);
     assert_int_equal(outcome_at(bench, A, write_seat(bench, A, "Bruno", 0)), OUTCOME_FINAL);
+}
+
+// --- outlines
+
+static bool passes_only_the_log(struct gossip_bench *bench, unsigned from, unsigned to,
+                                const struct message *message)
+{
+    (void)from;
+    (void)to;
+    if (message->kind == MESSAGE_DECISION_REQUEST &&
+        message->decision_request.entry.length > LARGE_BYTES)
+        ++*(unsigned *)bench->context;
+    return message->kind >= MESSAGE_DECISION_REQUEST && message->kind <= MESSAGE_DECISION_FETCH;
+}
+
+// Returns the number of accept requests that carried the value.
+static unsigned decide_large_value(struct gossip_bench *bench, enum level level, bool is_spread)
+{
+    unsigned requests = 0;
+    bench->maps[bench->peers[A].map].level = level;
+    for (unsigned peer = A; peer < PEERS; peer++)
+        bench->peers[peer].effects.level = level;
+    bench->peers[A].has_lease = false;
+    size_t reply = gossip_bench_put_bytes(bench, A, SEAT, LARGE_BYTES);
+    gossip_bench_run(bench, is_spread ? SETTLE_US : 0);
+    bench->peers[A].has_lease = true;
+    bench->context = &requests;
+    bench->lets_pass = passes_only_the_log;
+    gossip_bench_run(bench, SETTLE_US);
+    bench->context = NULL;
+    assert_int_equal(outcome_at(bench, B, bench->replies[reply].stamp), OUTCOME_FINAL);
+    assert_true(space_digests_equal(&gossip_bench_space(bench, A)->digests,
+                                    &gossip_bench_space(bench, B)->digests));
+    return requests;
+}
+
+TEST_WITH(test_decisions__do_not_resend_a_large_value, set_up, tear_down)
+{
+    assert_int_equal(decide_large_value(*state, LEVEL_0_5, true), 0);
+}
+
+TEST_WITH(test_decisions__a_member_fetches_a_large_value_that_it_lacks, set_up, tear_down)
+{
+    assert_int_equal(decide_large_value(*state, LEVEL_0_5, false), 2);
+}
+
+TEST_WITH(test_decisions__are_sent_whole_during_an_upgrade, set_up, tear_down)
+{
+    assert_int_equal(decide_large_value(*state, LEVEL_0_4, true), 2);
 }
