@@ -129,6 +129,8 @@ class FirstWins(Case):
         self.assertEqual(self.outcome(OFFICE, writes[0], wait=1)["outcome"], "tentative")
         self.assertEqual([self.brusio(OFFICE, "keyspaces", "resume", "s", "--yes").status for _ in range(2)], [0, 1])
         self.assertEqual({self.outcome(OFFICE, write)["outcome"] for write in [*writes, large]}, {"final"})
+        current = self.changes(OFFICE, query="prefix=hot&outcomes=false")["changes"]
+        self.assertEqual([(change["event"], change["value"]) for change in current], [("put", "255")])
         token = self.brusio(OFFICE, "--json", "tokens", "create", "t", "--role", "write",
                             "--keyspace", "s", "--prefix", "k")
         scoped = cluster.Client(self.nodes.http_port(OFFICE), token.json()["token"])

@@ -36,6 +36,7 @@ bool change_reader_open(struct exchange *exchange, const struct named *named,
     reader->space = replica->space.id;
     reader->prefix = exchange->key;
     reader->has_more = true;
+    reader->with_outcomes = true;
     reader->sets_timers = cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_5);
     reader->catch_up_until_us = front_now_us(exchange->front) + CATCH_UP_US;
     return true;
@@ -130,12 +131,21 @@ static bool has_key(const struct step *step, struct slice key)
     return false;
 }
 
+static enum err repeat_written_key(struct step *step, struct slice key)
+{
+    if (step->reader->only_conflicts || has_key(step, key))
+        return ERR_OK;
+    return change_repeats_on_outcome(step->space, &step->reader->cursor, key);
+}
+
 // A rejection consists of two records, and is reported with the one that the walk reaches last.
 static enum err append_outcome(struct step *step, struct write_id write)
 {
-    struct change_cursor *cursor = &step->reader->cursor;
+    const struct change_cursor *cursor = &step->reader->cursor;
     uint8_t room[KEY_BYTES_MAX];
     struct write_status status;
+    if (!step->reader->with_outcomes)
+        return repeat_written_key(step, write.key);
     if (changes_will_reach(step->space, cursor, step->key) ||
         changes_will_reach(step->space, cursor, outcome_key(RECORD_REJECTED, write, room)))
         return ERR_OK;
@@ -146,9 +156,7 @@ static enum err append_outcome(struct step *step, struct write_id write)
     begin_event(step, status.result.outcome == OUTCOME_FINAL ? "final" : "rejected");
     local_replica_append_write(step->out, write, &status, step->reader->with_values);
     end_event(step);
-    if (step->reader->only_conflicts || has_key(step, write.key))
-        return ERR_OK;
-    return change_repeats_on_outcome(step->space, cursor, write.key);
+    return repeat_written_key(step, write.key);
 }
 
 // --- steps
@@ -168,8 +176,12 @@ static bool gather_key(void *context, const struct operation *operation, enum op
     struct write_id write = {.key = key};
     (void)form;
     (void)id_head;
-    if (is_record(step->space, key, &write))
+    if (is_record(step->space, key, &write)) {
+        // If the outcomes are not reported, one entry stands for all those of a key.
+        if (!step->reader->with_outcomes)
+            write.version = (struct stamp){0};
         key = outcome_key(RECORD_OUTCOME, write, room);
+    }
     if (slice_begins(write.key, step->reader->prefix) && !has_key(step, key)) {
         buf_append_counted(&step->keys, key);
         step->key_count++;

@@ -11,6 +11,7 @@ struct change_reader {
     struct slice prefix; // borrowed from the exchange
     bool is_stream;
     bool with_values;
+    bool with_outcomes;
     bool only_conflicts; // reports only keys with conflicts, and rejected values
     bool sets_timers;    // all members can read a cursor that has timers
     uint32_t limit;      // of `count`

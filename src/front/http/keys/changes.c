@@ -112,6 +112,7 @@ void handle_changes(struct exchange *exchange)
     if (target_space(exchange, exchange->rest, &named) &&
         change_reader_open(exchange, &named, reader) && target_limit(exchange, &reader->limit) &&
         take_flag(exchange, "values", &reader->with_values) &&
+        take_flag(exchange, "outcomes", &reader->with_outcomes) &&
         take_flag(exchange, "conflicts", &reader->only_conflicts) &&
         local_replica_take_wait(exchange, &page->deadline_us) &&
         take_cursor(exchange, &reader->cursor))
