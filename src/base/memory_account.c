@@ -34,13 +34,10 @@ static const struct share_rule rules[SHARE_COUNT] = {
 };
 
 const char *const memory_use_names[USE_COUNT] = {
-    [USE_INPUT] = "input",
-    [USE_REPLIES] = "replies",
-    [USE_CONNECTIONS] = "connections",
-    [USE_HTTP] = "http",
-    [USE_WAITING] = "waiting",
-    [USE_READS] = "reads",
-    [USE_REPLICATION] = "replication",
+    [USE_INPUT] = "input",     [USE_REPLIES] = "replies",
+    [USE_PUSHES] = "pushes",   [USE_CONNECTIONS] = "connections",
+    [USE_HTTP] = "http",       [USE_WAITING] = "waiting",
+    [USE_READS] = "reads",     [USE_REPLICATION] = "replication",
     [USE_BACKUPS] = "backups",
 };
 

@@ -46,7 +46,8 @@ enum memory_share {
 
 enum memory_use {
     USE_INPUT,
-    USE_REPLIES,     // and push messages, which Redis clients have not read
+    USE_REPLIES,     // that Redis clients have not read
+    USE_PUSHES,      // the same for push messages
     USE_CONNECTIONS, // the other memory of Redis clients
     USE_HTTP,
     USE_WAITING,

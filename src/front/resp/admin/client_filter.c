@@ -56,7 +56,7 @@ void client_filter_describe(struct buf *out, const struct client *client)
         "redir=%" PRId64 " resp=%d",
         client->database, counts[TOPIC_CHANNEL], counts[TOPIC_PATTERN], counts[TOPIC_SHARD_CHANNEL],
         client_queues(client) ? (int)transaction_count(client) : -1, client->stream.in.length,
-        client->stream.in.capacity - client->stream.in.length, client->out.bytes.length,
+        client->stream.in.capacity - client->stream.in.length, client_output_bytes(client),
         client->profile.held, client->profile.recent != NULL ? client->profile.recent->name : "",
         access_name(&client->access), tracking_redirection(client->tracking),
         (int)client->out.version);

@@ -24,21 +24,17 @@ static bool refuse(struct client *client, const char *reason)
 static bool read_redirection(struct client *client, struct slice text,
                              struct switch_request *request)
 {
-    const struct list *all = &client->resp->clients;
     int64_t id = 0;
     if (request->options.redirect_id != 0)
         return refuse(client, "A client can only redirect to a single other client");
     if (!integer_read(text, &id))
         return refuse(client, "value is not an integer or out of range");
-    for (struct list *at = all->next; at != all; at = at->next) {
-        struct client *other = LIST_ITEM(at, struct client, link);
-        if (other->id != (uint64_t)id || !client_filter_may_control(client, other))
-            continue;
-        request->options.redirect_id = other->id;
-        request->receiver = other;
-        return true;
-    }
-    return refuse(client, "The client ID you want redirect to does not exist");
+    struct client *other = clients_find(client->resp, (uint64_t)id);
+    if (other == NULL || !client_filter_may_control(client, other))
+        return refuse(client, "The client ID you want redirect to does not exist");
+    request->options.redirect_id = other->id;
+    request->receiver = other;
+    return true;
 }
 
 static bool read_options(struct client *client, struct switch_request *request)
@@ -138,7 +134,7 @@ static bool switch_on(struct client *client, struct switch_request *request)
     if (request->options.is_broadcast && request->prefixes.length + prefixes_of(client).length == 0)
         buf_append_counted(&request->prefixes, slice_of_text(""));
     tracking_begin(client, request->options, request->receiver);
-    buf_append_slice(&client->tracking->prefixes, buf_slice(&request->prefixes));
+    tracking_add_prefixes(client, buf_slice(&request->prefixes));
     return true;
 }
 

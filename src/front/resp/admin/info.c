@@ -4,7 +4,6 @@
 #include "core/command/memory_usage.h"
 #include "core/strong/storage/expiry.h"
 #include "front/resp/admin/database_limit.h"
-#include "front/resp/keys/batch.h"
 #include "front/resp/keys/key_count.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
@@ -38,17 +37,11 @@ static void info_server(struct buf *out, const struct client *client)
 static void info_clients(struct buf *out, const struct client *client)
 {
     const struct resp *resp = client->resp;
-    unsigned blocked = 0;
-    unsigned tracking = 0;
-    for (const struct list *link = resp->clients.next; link != &resp->clients; link = link->next) {
-        const struct client *other = LIST_ITEM(link, const struct client, link);
-        blocked += batch_is_blocked(other->batch);
-        tracking += other->tracking != NULL;
-    }
     buf_append_format(out,
                       "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n"
                       "tracking_clients:%u\r\n",
-                      resp->client_count, resp->clients_max, blocked, tracking);
+                      resp->client_count, resp->clients_max, resp->blocked_count,
+                      resp->tracker->client_count);
 }
 
 static uint64_t resident_bytes(void)
@@ -142,8 +135,9 @@ static void info_stats(struct buf *out, const struct client *client)
     buf_append_format(out,
                       "pubsubshard_channels:%zu\r\ntracking_total_keys:%zu\r\n"
                       "tracking_total_items:%zu\r\ntracking_total_prefixes:%zu\r\n",
-                      resp->topics->tables[TOPIC_SHARD_CHANNEL].count, resp->tracker->key_count,
-                      resp->tracker->keys.count, tracker_prefix_count(resp->tracker));
+                      resp->topics->tables[TOPIC_SHARD_CHANNEL].count,
+                      resp->tracker->index.keys.count, resp->tracker->index.reads.count,
+                      resp->tracker->prefix_count);
 }
 
 static void info_commandstats(struct buf *out, const struct client *client)
@@ -396,8 +390,9 @@ static void memory_stats(struct client *client)
     } fields[] = {
         {"peak.allocated", peak_bytes(resident)},
         {"total.allocated", resident},
-        {"clients.normal", resp->held_bytes + resp->client_count * sizeof *client},
-        {"clients.tracking", resp->tracker->key_bytes},
+        {"clients.normal",
+         resp->held_bytes + resp->memory->used[USE_PUSHES] + resp->client_count * sizeof *client},
+        {"clients.tracking", resp->tracker->index.bytes},
     };
     writer_map(&client->out, sizeof fields / sizeof fields[0]);
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {

@@ -36,8 +36,8 @@ void client_memory_forget(struct client *client)
 void client_memory_count(struct client *client)
 {
     // The unused part of a large buffer is not resident.
-    size_t unsent = client_output_bytes(client) + transaction_replies_held(client);
-    size_t held = client->stream.in.capacity + client_output_bytes(client) +
+    size_t unsent = client->out.bytes.length + transaction_replies_held(client);
+    size_t held = client->stream.in.capacity + client->out.bytes.length +
                   client->profile.name.capacity + client->profile.library.capacity +
                   client->profile.library_version.capacity + client->subscriber->bytes +
                   command_reader_held(&client->reader) + client_socket_held(client) +

@@ -4,6 +4,7 @@
 #include "core/command/help.h"
 #include "core/command/published.h"
 #include "core/command/scripts.h"
+#include "front/resp/connection/client_push.h"
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/stats/slowlog.h"

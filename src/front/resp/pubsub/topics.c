@@ -7,7 +7,7 @@
 #include "core/command/published.h"
 #include "core/node/subscriber_sync.h"
 #include "core/strong/replication/commits.h"
-#include "front/resp/connection/client.h"
+#include "front/resp/connection/client_push.h"
 #include "front/resp/connection/databases.h"
 #include "front/resp/pubsub/tracking.h"
 
@@ -270,34 +270,44 @@ static bool pattern_receives(struct slice pattern, struct delivery delivery)
     return delivery.kind != DELIVER_NOTICE || text_begins(pattern, NOTICE_START);
 }
 
+static struct push *encode_message(const struct client *receiver, const struct topic *topic,
+                                   struct slice channel, struct slice text)
+{
+    static const char *const types[TOPIC_KINDS] = {"message", "pmessage", "smessage"};
+    struct writer out;
+    writer_init(&out);
+    out.version = receiver->out.version;
+    writer_push(&out, topic->kind == TOPIC_PATTERN ? 4 : 3);
+    writer_text(&out, types[topic->kind]);
+    if (topic->kind == TOPIC_PATTERN)
+        writer_bytes(&out, topic_name(topic));
+    writer_bytes(&out, channel);
+    writer_bytes(&out, text);
+    struct push *push = clients_new_push(receiver->resp, buf_slice(&out.bytes));
+    buf_release(&out.bytes);
+    return push;
+}
+
 // Delivers a message to a topic's subscribers, and returns their number. The message is encoded
 // once for RESP2 and once for RESP3.
 static unsigned deliver(const struct topic *topic, struct slice channel, struct slice text,
                         struct delivery delivery)
 {
-    static const char *const types[TOPIC_KINDS] = {"message", "pmessage", "smessage"};
-    struct writer words[2];
+    struct push *encoded[2] = {NULL, NULL};
     unsigned count = 0;
-    for (int i = 0; i < 2; i++) {
-        writer_init(&words[i]);
-        words[i].version = i == 0 ? RESP2 : RESP3;
-        writer_push(&words[i], topic->kind == TOPIC_PATTERN ? 4 : 3);
-        writer_text(&words[i], types[topic->kind]);
-        if (topic->kind == TOPIC_PATTERN)
-            writer_bytes(&words[i], topic_name(topic));
-        writer_bytes(&words[i], channel);
-        writer_bytes(&words[i], text);
-    }
     for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
          at = at->next) {
         struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
         if (client->closing == CLOSE_NOW || !may_receive(client, channel, delivery))
             continue;
-        client_push(client, buf_slice(&words[client->out.version == RESP3].bytes));
+        struct push **push = &encoded[client->out.version == RESP3];
+        if (*push == NULL)
+            *push = encode_message(client, topic, channel, text);
+        client_push_shared(client, *push);
         count++;
     }
-    buf_release(&words[0].bytes);
-    buf_release(&words[1].bytes);
+    push_release(encoded[0]);
+    push_release(encoded[1]);
     return count;
 }
 

@@ -42,9 +42,9 @@ struct subscriber {
     struct topics *topics; // those of the client's port; borrowed
     struct list subscriptions;
     unsigned counts[TOPIC_KINDS];
-    uint64_t since_us;       // since when the client has had subscriptions
-    size_t bytes;            // memory used by the subscriptions
-    bool receives_redirects; // another client has redirected its invalidations to this one
+    uint64_t since_us;        // since when the client has had subscriptions
+    size_t bytes;             // memory used by the subscriptions
+    struct list redirections; // each struct tracking whose receiver is this client
 };
 
 // Whether the client is in RESP2 subscriber mode. RESP2 cannot distinguish replies from push

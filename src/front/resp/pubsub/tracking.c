@@ -1,9 +1,9 @@
 #include "front/resp/pubsub/tracking.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/rule.h"
 #include "core/strong/replication/commits.h"
+#include "front/resp/connection/client_push.h"
 #include "front/resp/pubsub/topics.h"
 
 #include <stdlib.h>
@@ -16,17 +16,6 @@ enum {
     INVALIDATED_BYTES_MAX = 8 << 20
 };
 
-struct tracked_key {
-    struct table_node node; // must be the first member
-    struct list of_client;
-    struct list by_age;
-    struct tracking *tracking;
-    bool is_in_review; // it has changed, perhaps by its own client, which uses NOLOOP
-    bool is_remote;    // this node's feed did not cover it when it was read
-    size_t length;
-    uint8_t bytes[];
-};
-
 static void on_remote_commit(struct resp *resp, const struct commit *commit);
 static void on_remote_gap(struct resp *resp);
 
@@ -37,57 +26,31 @@ void tracker_init(struct tracker *tracker)
     list_init(&tracker->remote_feeds.all);
     list_init(&tracker->clients);
     list_init(&tracker->broadcast_clients);
-    list_init(&tracker->keys_by_age);
-    table_init(&tracker->keys);
+    tracked_keys_init(&tracker->index);
     tracker->keys_max = KEYS_MAX_DEFAULT;
 }
 
 void tracker_release(struct tracker *tracker)
 {
-    CHECK(tracker->keys.count == 0);
-    table_release(&tracker->keys);
+    tracked_keys_release(&tracker->index);
     free(tracker->coverage.keyspaces);
     remote_feeds_close(&tracker->remote_feeds);
 }
 
 // --- the tracked keys
 
-struct wanted_key {
-    struct slice key;
-    const struct tracking *tracking; // NULL matches any client
-};
-
-static bool is_wanted(const struct table_node *node, const void *context)
+static void remove_key(struct tracker *tracker, struct tracked_read *entry)
 {
-    const struct tracked_key *entry = (const void *)node;
-    const struct wanted_key *wanted = context;
-    return (wanted->tracking == NULL || wanted->tracking == entry->tracking) &&
-           slice_equal(slice_of(entry->bytes, entry->length), wanted->key);
-}
-
-static struct tracked_key *find_key(const struct tracker *tracker, struct slice key,
-                                    const struct tracking *tracking)
-{
-    return (void *)table_find(&tracker->keys, hash64(key, 0), is_wanted,
-                              &(struct wanted_key){key, tracking});
-}
-
-static void remove_key(struct tracker *tracker, struct tracked_key *entry)
-{
-    table_remove(&tracker->keys, &entry->node);
-    list_remove(&entry->of_client);
-    list_remove(&entry->by_age);
     tracker->remote_count -= entry->is_remote;
-    tracker->key_bytes -= sizeof *entry + entry->length;
-    tracker->key_count -= find_key(tracker, slice_of(entry->bytes, entry->length), NULL) == NULL;
-    free(entry);
+    tracked_keys_remove(&tracker->index, entry);
 }
 
 static void remove_keys_of(struct tracking *tracking)
 {
     struct list *link;
     while ((link = list_take_first(&tracking->keys)) != NULL)
-        remove_key(tracking->client->resp->tracker, LIST_ITEM(link, struct tracked_key, of_client));
+        remove_key(tracking->client->resp->tracker,
+                   LIST_ITEM(link, struct tracked_read, of_client));
 }
 
 static void invalidate(struct tracking *tracking, struct slice key)
@@ -97,18 +60,18 @@ static void invalidate(struct tracking *tracking, struct slice key)
     client_schedule(tracking->client);
 }
 
-static void invalidate_entry(struct tracker *tracker, struct tracked_key *entry)
+static void invalidate_entry(struct tracker *tracker, struct tracked_read *entry)
 {
-    invalidate(entry->tracking, slice_of(entry->bytes, entry->length));
+    invalidate(entry->tracking, tracked_read_key(entry));
     remove_key(tracker, entry);
 }
 
 static void enforce_limits(struct tracker *tracker)
 {
-    while (tracker->key_bytes > KEY_BYTES_TOTAL_MAX ||
-           (tracker->keys_max > 0 && tracker->key_count > (uint64_t)tracker->keys_max))
-        invalidate_entry(
-            tracker, LIST_ITEM(list_take_first(&tracker->keys_by_age), struct tracked_key, by_age));
+    while (tracker->index.bytes > KEY_BYTES_TOTAL_MAX ||
+           (tracker->keys_max > 0 && tracker->index.keys.count > (uint64_t)tracker->keys_max))
+        invalidate_entry(tracker, LIST_ITEM(list_take_first(&tracker->index.by_age),
+                                            struct tracked_read, by_age));
 }
 
 void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max)
@@ -117,28 +80,10 @@ void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max)
     enforce_limits(tracker);
 }
 
-static struct tracked_key *new_key(struct tracker *tracker, struct tracking *tracking,
-                                   struct slice key)
-{
-    struct tracked_key *entry = memory_zeroed(1, sizeof *entry + key.length);
-    entry->tracking = tracking;
-    entry->length = key.length;
-    if (key.length > 0)
-        memcpy(entry->bytes, key.bytes, key.length);
-    tracker->key_count += find_key(tracker, key, NULL) == NULL;
-    table_add(&tracker->keys, &entry->node, hash64(key, 0));
-    list_append(&tracking->keys, &entry->of_client);
-    list_append(&tracker->keys_by_age, &entry->by_age);
-    tracker->key_bytes += sizeof *entry + key.length;
-    return entry;
-}
-
 static void add_key(struct tracker *tracker, struct tracking *tracking, struct slice key,
                     bool is_remote)
 {
-    struct tracked_key *entry = find_key(tracker, key, tracking);
-    if (entry == NULL)
-        entry = new_key(tracker, tracking, key);
+    struct tracked_read *entry = tracked_keys_add(&tracker->index, key, tracking, &tracking->keys);
     tracker->remote_count += is_remote && !entry->is_remote;
     entry->is_remote |= is_remote;
     enforce_limits(tracker);
@@ -162,10 +107,9 @@ static void report_gap(struct tracking *tracking, const struct slot_set *slots)
     tracking->must_disconnect |= tracking->options.is_broadcast;
     client_schedule(tracking->client);
     for (struct list *at = tracking->keys.next, *next; at != &tracking->keys; at = next) {
-        struct tracked_key *entry = LIST_ITEM(at, struct tracked_key, of_client);
+        struct tracked_read *entry = LIST_ITEM(at, struct tracked_read, of_client);
         next = at->next;
-        if (slots == NULL ||
-            slot_set_has(slots, slot_of_key(slice_of(entry->bytes, entry->length))))
+        if (slots == NULL || slot_set_has(slots, slot_of_key(tracked_read_key(entry))))
             invalidate_entry(tracking->client->resp->tracker, entry);
     }
 }
@@ -188,41 +132,37 @@ size_t tracking_count_prefixes(struct slice prefixes)
     return count;
 }
 
-size_t tracker_prefix_count(const struct tracker *tracker)
+void tracking_add_prefixes(struct client *client, struct slice prefixes)
 {
-    const struct list *clients = &tracker->broadcast_clients;
-    size_t count = 0;
-    for (struct list *at = clients->next; at != clients; at = at->next)
-        count +=
-            tracking_count_prefixes(buf_slice(&LIST_ITEM(at, struct tracking, link)->prefixes));
-    return count;
+    buf_append_slice(&client->tracking->prefixes, prefixes);
+    client->resp->tracker->prefix_count += tracking_count_prefixes(prefixes);
 }
 
 // --- the feeds of other primaries
 
 // The primary sends a write's reply before a page with its commit, so NOLOOP needs no review.
-static bool is_outdated_by(const struct table_node *node, const void *context)
+static bool is_outdated_by(const struct tracked_read *entry, const struct commit *commit)
 {
-    const struct tracked_key *entry = (const void *)node;
-    const struct commit *commit = context;
-    return entry->is_remote && slice_equal(slice_of(entry->bytes, entry->length), commit->key) &&
-           !(entry->tracking->options.has_no_loop &&
-             own_writes_include(&entry->tracking->own_writes, commit));
+    return entry->is_remote && !(entry->tracking->options.has_no_loop &&
+                                 own_writes_include(&entry->tracking->own_writes, commit));
 }
 
 static void on_remote_commit(struct resp *resp, const struct commit *commit)
 {
-    struct table_node *node;
-    while ((node = table_find(&resp->tracker->keys, hash64(commit->key, 0), is_outdated_by,
-                              commit)) != NULL)
-        invalidate_entry(resp->tracker, (void *)node);
+    struct tracked_read *next = tracked_keys_first(&resp->tracker->index, commit->key);
+    for (struct tracked_read *entry; (entry = next) != NULL;) {
+        next = tracked_read_next(entry);
+        if (is_outdated_by(entry, commit))
+            invalidate_entry(resp->tracker, entry);
+    }
 }
 
 static void on_remote_gap(struct resp *resp)
 {
     struct tracker *tracker = resp->tracker;
-    for (struct list *at = tracker->keys_by_age.next, *next; tracker->remote_count > 0; at = next) {
-        struct tracked_key *entry = LIST_ITEM(at, struct tracked_key, by_age);
+    for (struct list *at = tracker->index.by_age.next, *next; tracker->remote_count > 0;
+         at = next) {
+        struct tracked_read *entry = LIST_ITEM(at, struct tracked_read, by_age);
         next = at->next;
         if (entry->is_remote)
             invalidate_entry(tracker, entry);
@@ -242,7 +182,7 @@ static void update_remote_feeds(struct tracker *tracker, uint64_t now_us)
 
 static bool has_clients(const struct tracker *tracker)
 {
-    return !list_empty(&tracker->clients) || !list_empty(&tracker->broadcast_clients);
+    return tracker->client_count > 0;
 }
 
 bool tracker_can_broadcast(const struct resp *resp, uint32_t database)
@@ -294,26 +234,21 @@ static void schedule_review(struct tracking *tracking, uint64_t after_commit)
     client_schedule(tracking->client);
 }
 
-static bool is_unreviewed(const struct table_node *node, const void *wanted)
-{
-    const struct tracked_key *entry = (const void *)node;
-    return !entry->is_in_review && is_wanted(node, wanted);
-}
-
 // A commit can arrive before the reply that shows who wrote it, so NOLOOP postpones the decision.
 static void handle_commit(struct tracker *tracker, const struct commit *commit)
 {
     const struct list *clients = &tracker->broadcast_clients;
-    struct tracked_key *entry;
     if (commit_is_flush(commit)) {
         flush_clients(&tracker->clients);
         flush_clients(clients);
     }
     if (commit->kind == COMMIT_MISSED) // the slots that the node catches up on are not covered
         return;
-    const struct wanted_key wanted = {.key = commit->key};
-    while ((entry = (void *)table_find(&tracker->keys, hash64(commit->key, 0), is_unreviewed,
-                                       &wanted)) != NULL) {
+    struct tracked_read *next = tracked_keys_first(&tracker->index, commit->key);
+    for (struct tracked_read *entry; (entry = next) != NULL;) {
+        next = tracked_read_next(entry);
+        if (entry->is_in_review)
+            continue;
         entry->is_in_review = entry->tracking->options.has_no_loop;
         if (entry->is_in_review)
             schedule_review(entry->tracking, tracker->last_commit - 1);
@@ -334,7 +269,7 @@ static void handle_commit(struct tracker *tracker, const struct commit *commit)
 static void review_commit(struct tracker *tracker, struct tracking *tracking,
                           const struct commit *commit)
 {
-    struct tracked_key *entry = find_key(tracker, commit->key, tracking);
+    struct tracked_read *entry = tracked_keys_find(&tracker->index, commit->key, tracking);
     if (entry == NULL && !is_broadcast_to(tracking, commit))
         return;
     bool is_own =
@@ -408,6 +343,8 @@ static struct tracking *tracking_new(struct client *client, bool is_broadcast)
     buf_init(&tracking->prefixes, TRACKING_PREFIXES_BYTES_MAX);
     buf_init(&tracking->invalidated, INVALIDATED_BYTES_MAX);
     list_init(&tracking->keys);
+    list_init(&tracking->of_receiver);
+    tracker->client_count++;
     list_append(is_broadcast ? &tracker->broadcast_clients : &tracker->clients, &tracking->link);
     return tracking;
 }
@@ -418,7 +355,8 @@ void tracking_begin(struct client *client, struct tracking_options options, stru
         client->tracking = tracking_new(client, options.is_broadcast);
     client->tracking->options = options;
     client->tracking->receiver = receiver;
-    receiver->subscriber->receives_redirects |= receiver != client;
+    list_remove(&client->tracking->of_receiver);
+    list_append(&receiver->subscriber->redirections, &client->tracking->of_receiver);
 }
 
 void tracking_end(struct client *client)
@@ -428,6 +366,9 @@ void tracking_end(struct client *client)
         return;
     remove_keys_of(tracking);
     list_remove(&tracking->link);
+    list_remove(&tracking->of_receiver);
+    client->resp->tracker->client_count--;
+    client->resp->tracker->prefix_count -= tracking_count_prefixes(buf_slice(&tracking->prefixes));
     buf_release(&tracking->prefixes);
     buf_release(&tracking->invalidated);
     free(tracking->own_writes.ring);
@@ -437,13 +378,8 @@ void tracking_end(struct client *client)
 
 void tracking_forget_receiver(struct client *client)
 {
-    const struct list *clients = &client->resp->clients;
-    for (struct list *at = clients->next; client->subscriber->receives_redirects && at != clients;
-         at = at->next) {
-        struct tracking *tracking = LIST_ITEM(at, struct client, link)->tracking;
-        if (tracking != NULL && tracking->receiver == client)
-            tracking->receiver = NULL;
-    }
+    for (struct list *link; (link = list_take_first(&client->subscriber->redirections)) != NULL;)
+        LIST_ITEM(link, struct tracking, of_receiver)->receiver = NULL;
 }
 
 // --- reads

@@ -17,12 +17,12 @@
 #define BRUSIO_FRONT_RESP_PUBSUB_TRACKING_H
 
 #include "base/list.h"
-#include "base/table.h"
 #include "core/command/command.h"
 #include "core/command/program.h"
 #include "front/resp/pubsub/feed_coverage.h"
 #include "front/resp/pubsub/own_writes.h"
 #include "front/resp/pubsub/remote_feeds.h"
+#include "front/resp/pubsub/tracked_keys.h"
 #include "model/cluster_map.h"
 
 #define TRACKING_CHANNEL "__redis__:invalidate"
@@ -44,6 +44,7 @@ struct tracking {
     struct list link; // in tracker->clients or tracker->broadcast_clients
     struct tracking_options options;
     struct client *receiver; // `client` or the target of the redirection; NULL if that has closed
+    struct list of_receiver; // in the receiver's `redirections`
     struct buf prefixes;     // length-prefixed; only in broadcast mode
     uint32_t database;       // the one that was selected when broadcast mode was enabled
     bool marks_next;         // CLIENT CACHING was the last command
@@ -74,10 +75,9 @@ size_t tracking_count_prefixes(struct slice prefixes);
 struct tracker {
     struct list clients;
     struct list broadcast_clients;
-    struct table keys; // one entry for each key and client
-    struct list keys_by_age;
-    size_t key_bytes;
-    size_t key_count;     // of distinct keys
+    unsigned client_count; // in both lists
+    size_t prefix_count;   // of all clients
+    struct tracked_keys index;
     int64_t keys_max;     // the setting tracking-table-max-keys; 0 for no limit
     uint64_t last_commit; // sequence number of the last commit that was handled
     struct feed_coverage coverage;
@@ -92,8 +92,6 @@ void tracker_release(struct tracker *tracker);
 
 // Changes the limit on distinct keys, and invalidates the oldest keys that exceed it.
 void tracker_set_keys_max(struct tracker *tracker, int64_t keys_max);
-// Returns the number of prefixes, summed over all clients in broadcast mode.
-size_t tracker_prefix_count(const struct tracker *tracker);
 
 // Finds the slots that the change feed covers. Call it periodically and for each new map.
 void tracker_update(struct resp *resp);
@@ -108,6 +106,8 @@ bool tracker_has_work(const struct resp *resp);
 // Enables tracking, or changes its options. The mode must stay the same.
 void tracking_begin(struct client *client, struct tracking_options options,
                     struct client *receiver);
+// Adds a list of length-prefixed prefixes to a client in broadcast mode.
+void tracking_add_prefixes(struct client *client, struct slice prefixes);
 // Disables tracking, if it is enabled.
 void tracking_end(struct client *client);
 // Breaks the redirections to a client that is closing.

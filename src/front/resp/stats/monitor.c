@@ -1,5 +1,6 @@
 #include "front/resp/stats/monitor.h"
 
+#include "front/resp/connection/client_push.h"
 #include "front/resp/connection/client_socket.h"
 
 #include <inttypes.h>
@@ -61,14 +62,16 @@ void monitor_report(const struct client *client, const struct command *command)
         return;
     buf_init(&line, CLIENT_NEWS_BYTES_MAX);
     append_line(&line, client, command);
+    struct push *push = clients_new_push(client->resp, buf_slice(&line));
     for (struct list *at = monitors->next; at != monitors; at = at->next) {
         struct client *monitor = LIST_ITEM(at, struct client, monitor_link);
         // The monitor may have logged in with another token since it sent MONITOR.
         if (line.overflown || !may_monitor(monitor))
             client_evict(monitor, "MONITOR cannot show it a command");
         else
-            client_push(monitor, buf_slice(&line));
+            client_push_shared(monitor, push);
     }
+    push_release(push);
     buf_release(&line);
 }
 
