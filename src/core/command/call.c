@@ -220,6 +220,7 @@ void call_block(struct call *call, size_t first, size_t count, uint64_t timeout_
     // command again.
     if (!txn->setting.may_wait || txn->has_written || !list_empty(&txn->written))
         return;
+    txn->wait_group = 0;
     for (size_t i = first; i < first + count; i++) {
         (void)key_stat(txn, call_argument(call, i), &key);
         key_wait(txn, &key);

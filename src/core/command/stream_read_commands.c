@@ -1,5 +1,6 @@
 // XREAD and XREADGROUP, which read new entries from several streams and may wait for them.
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/integer.h"
 #include "core/command/stream_call.h"
 
@@ -328,6 +329,8 @@ static void block(const struct read *read)
         }
     }
     call_block(read->call, read->first_key, read->key_count, read->timeout_ms);
+    if (read->is_for_group)
+        read->call->txn->wait_group = hash64(call_argument(read->call, read->group), 0);
 }
 
 static void read_streams(struct call *call, bool is_for_group)

@@ -28,6 +28,7 @@
 // How long the other waiters for a key wait for a confirmation.
 #define OFFER_US (20 * 1000)
 #define OFFER_DOUBLINGS_MAX 16
+#define DRAINED_GROUP_SLOTS 64
 // The blocked commands are checked for timeouts less often the more of them there are.
 #define TIMEOUT_CHECK_US_PER_WAITER 5
 // If the store finishes no fetch for this long, requests read on the event loop again. A disk that
@@ -387,6 +388,7 @@ static void postpone(const struct call *call, struct queued_request *waiter, enu
 {
     struct execution *execution = call->execution;
     if (outcome == BLOCKED) {
+        waiter->group = execution->txn.wait_group;
         if (waiter->state != WAITER_BLOCKED)
             waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
     } else if (outcome == STARVED) {
@@ -442,18 +444,29 @@ static bool was_deleted(const struct execution *execution, const struct wait_que
 // Runs the blocking commands that wait for one key, in arrival order. Stops as soon as a command
 // has deleted the key, or has been offered the key's data. The number of offers doubles each time
 // that none is confirmed, so that the many waiters of a crashed node are passed quickly.
+// Once a consumer has found no entry, the other consumers of its group do not run.
 static void serve_queue(struct execution *execution, struct effects *effects,
                         struct wait_queue *queue)
 {
     unsigned offers = 1u << (queue->missed_offers < OFFER_DOUBLINGS_MAX ? queue->missed_offers
                                                                         : OFFER_DOUBLINGS_MAX);
+    uint64_t drained_groups[DRAINED_GROUP_SLOTS] = {0};
     struct wait_place *place = wait_queue_first(queue);
     while (place != NULL && !was_deleted(execution, queue)) {
         struct queued_request *waiter = place->waiter;
         CHECK(waiter->state == WAITER_BLOCKED);
         const struct write_identity identity = waiter->request.identity;
         place = wait_place_next(place);
-        if (try_waiter(execution, effects, waiter) == OFFERED && --offers == 0) {
+        uint64_t group = waiter->group;
+        if (group != 0 && drained_groups[group % DRAINED_GROUP_SLOTS] == group) {
+            if (!queue->has_mixed_groups)
+                return;
+            continue;
+        }
+        enum outcome outcome = try_waiter(execution, effects, waiter);
+        if (outcome == BLOCKED)
+            drained_groups[group % DRAINED_GROUP_SLOTS] = group;
+        if (outcome == OFFERED && --offers == 0) {
             waiting_suspend_queue(&execution->waiting, queue, &identity,
                                   effects->now_us + OFFER_US);
             effects_wake(effects, queue->resume_us);

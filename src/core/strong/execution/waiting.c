@@ -170,6 +170,8 @@ static void enqueue(struct waiting *waiting, struct queued_request *waiter, stru
     // A command may name a key twice.
     if (ordered_find(&queue->places, order) != NULL)
         return;
+    const struct wait_place *first = wait_queue_first(queue);
+    queue->has_mixed_groups |= first != NULL && first->waiter->group != waiter->group;
     ordered_add(&queue->places, &place->node, order);
     waiter->place_count++;
 }

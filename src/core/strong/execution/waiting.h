@@ -27,6 +27,7 @@ struct queued_request {
     uint64_t handle;
     uint64_t deadline_us; // when a blocking command must stop waiting
     uint64_t since_us;
+    uint64_t group;           // of a blocked request; see `wait_group` in struct txn
     uint64_t fetching_us;     // when it last began to wait for fetches
     unsigned fetch_rounds;    // how often it has waited for fetches
     unsigned pending_fetches; // 0 unless it is fetching
@@ -57,6 +58,7 @@ struct wait_queue {
     struct write_identity offered; // the request whose confirmation a suspended queue waits for
     uint64_t resume_us;            // when a suspended queue stops waiting for it
     unsigned missed_offers;        // suspensions in a row that ended without a confirmation
+    bool has_mixed_groups;         // its requests may differ in `group`
     bool is_in_use;                // the queue is being served, so it must not be freed
     struct store_key name;
 };
