@@ -1,6 +1,7 @@
 """What the log and the metrics say after a crash, a flush, or a start with too few descriptors."""
 
 import os
+import pathlib
 import re
 import signal
 import time
@@ -46,6 +47,16 @@ class IncidentLogs(unittest.TestCase):
             self.assertNotIn("private-", report)
             self.nodes.restart(1)
             self.assertGreater(self.start_time(), started)
+
+    def test_no_thread_blocks_the_signals_of_a_crash(self) -> None:
+        def blocks_faults(task: pathlib.Path) -> bool:
+            mask = int(re.findall(r"SigBlk:\s*(\w+)", (task / "status").read_text())[0], 16)
+            return any(mask >> number - 1 & 1
+                       for number in (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE))
+        self.start()
+        tasks = pathlib.Path(f"/proc/{self.nodes.pid(1)}/task")
+        # A thread that is starting blocks all signals for a moment.
+        cluster.wait_for("every thread can report a fault", lambda: not any(map(blocks_faults, tasks.iterdir())))
 
     def test_flushes_and_administrative_commands_name_their_sender(self) -> None:
         self.start()

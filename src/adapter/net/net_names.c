@@ -1,6 +1,7 @@
 #include "adapter/net/net_names.h"
 
 #include "base/check.h"
+#include "base/thread_signals.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -108,7 +109,7 @@ static int start_thread(struct name *name)
     pthread_t thread;
     sigset_t all;
     sigset_t before;
-    sigfillset(&all);
+    thread_signals_to_block(&all);
     CHECK(pthread_attr_init(&attributes) == 0);
     CHECK(pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED) == 0);
     CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);

@@ -3,6 +3,7 @@
 #include "adapter/os/page_guard.h"
 #include "base/check.h"
 #include "base/list.h"
+#include "base/thread_signals.h"
 #include "store/lmdb/store_reader.h"
 
 #include <pthread.h>
@@ -172,9 +173,7 @@ static void start_thread(struct store_fetcher *fetcher)
 {
     sigset_t blocked;
     sigset_t former;
-    sigfillset(&blocked);
-    sigdelset(&blocked, SIGBUS);
-    sigdelset(&blocked, SIGSEGV);
+    thread_signals_to_block(&blocked);
     pthread_sigmask(SIG_SETMASK, &blocked, &former);
     if (pthread_create(&fetcher->threads[fetcher->thread_count], NULL, work, fetcher) == 0)
         fetcher->thread_count++;

@@ -5,6 +5,7 @@
 #include "store/lmdb/store_disk.h"
 #include "store/lmdb/store_flush.h"
 #include "base/check.h"
+#include "base/thread_signals.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -432,9 +433,7 @@ enum err store_writer_start(const struct store_writer_config *config, struct sto
     // Signals are for the loop's thread, but for what this one does itself.
     sigset_t all;
     sigset_t former;
-    sigfillset(&all);
-    sigdelset(&all, SIGBUS);
-    sigdelset(&all, SIGSEGV);
+    thread_signals_to_block(&all);
     pthread_sigmask(SIG_SETMASK, &all, &former);
     int result = pthread_create(&writer->thread, NULL, run, writer);
     pthread_sigmask(SIG_SETMASK, &former, NULL);

@@ -1,6 +1,7 @@
 #include "store/wal/log_syncer.h"
 
 #include "base/check.h"
+#include "base/thread_signals.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -176,7 +177,7 @@ enum err log_syncer_start(const struct log_syncer_config *config, struct log_syn
     // Signals are for the loop's thread.
     sigset_t all;
     sigset_t former;
-    sigfillset(&all);
+    thread_signals_to_block(&all);
     pthread_sigmask(SIG_SETMASK, &all, &former);
     int result = pthread_create(&syncer->thread, NULL, run, syncer);
     pthread_sigmask(SIG_SETMASK, &former, NULL);
