@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 
 enum {
     CONNECT_TIMEOUT_S = 10,
@@ -70,6 +71,13 @@ static enum err connect_to_server(struct redis_link *link)
     return code == CURLE_OK ? ERR_OK : redis_link_fail(link, ERR_NETWORK, curl_easy_strerror(code));
 }
 
+static int unacknowledged_bytes(int socket)
+{
+    int bytes = 0;
+    (void)ioctl(socket, TIOCOUTQ, &bytes);
+    return bytes;
+}
+
 // Handles the result of a send or receive, and waits for the socket if that would have blocked.
 static enum err await_socket(struct redis_link *link, CURLcode code, short events)
 {
@@ -79,7 +87,12 @@ static enum err await_socket(struct redis_link *link, CURLcode code, short event
     if (code != CURLE_AGAIN ||
         curl_easy_getinfo(link->curl, CURLINFO_ACTIVESOCKET, &polled.fd) != CURLE_OK)
         return fail_transfer(link, curl_easy_strerror(code));
+    int unacknowledged = unacknowledged_bytes(polled.fd);
     link->silent_ms += poll(&polled, 1, POLL_MS) == 0 ? POLL_MS : 0;
+    // A server cannot reply while a long command is still arriving. An import sends only
+    // acknowledgements, which the kernel of a frozen server accepts too.
+    if (link->exports && unacknowledged_bytes(polled.fd) < unacknowledged)
+        link->silent_ms = 0;
     if (interrupt_seen())
         return errmsg_set(link->detail, ERR_TIMEOUT, "interrupted");
     if (link->silent_ms >= SILENCE_TIMEOUT_MS)

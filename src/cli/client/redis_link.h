@@ -18,7 +18,7 @@ struct redis_link {
     uint64_t database; // the selected one
     void *curl;        // provides the TCP or TLS connection, and no protocol
     bool has_replied;
-    unsigned silent_ms;  // spent waiting since the last bytes arrived
+    unsigned silent_ms;  // spent waiting since the last bytes arrived or were exported
     struct buf received; // bytes that have not been used yet
     size_t lent;         // the first bytes of `received`, which redis_link_read_value has returned
     struct buf info;     // see redis_link_ask_info
