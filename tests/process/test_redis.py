@@ -185,9 +185,9 @@ class CommandsTest(RedisTest):
         self.assertIsNone(client.object("encoding", "none"))
         self.assertEqual(client.object("refcount", "tools"), 1)
         self.assertIsNotNone(client.randomkey())
-        self.assertEqual(client.execute_command("CLUSTER", "KEYSLOT", "foo"), 12182)
-        self.assertIn("cluster_state:ok", self.cli("cluster", "info"))
-        self.assertEqual(len(client.execute_command("CLUSTER MYID")), 40)
+        for words in "INFO", "MYID", "KEYSLOT foo", "COUNTKEYSINSLOT 1", "GETKEYSINSLOT 1 1", "NODES", "SLOTS":
+            self.assertRaisesRegex(redis.ResponseError, "cluster support disabled",
+                                   client.execute_command, "CLUSTER", *words.split())
         self.assertEqual(client.command_count(), len(client.command()))
         self.assertIn(" Return a value\n", self.cli("help", "get"))
 

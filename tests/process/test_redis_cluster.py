@@ -160,6 +160,8 @@ class RedisClusterTest(RedisClusterCase):
         keys, slot = [f"{number}{{slot}}" for number in range(1500)], redis.crc.key_slot(b"slot")
         owner.mset(dict.fromkeys(keys + KEYS, 1))
         self.addCleanup(owner.delete, *keys, *KEYS)
+        self.assertEqual(owner.execute_command("CLUSTER", "KEYSLOT", "foo"), 12182)
+        self.assertIn("cluster_state:ok", owner.execute_command("CLUSTER", "INFO"))
         self.assertEqual([owner.execute_command("CLUSTER", "COUNTKEYSINSLOT", at) for at in (slot - 1, slot)],
                          [0, 1500])
         for at, count, expected in (slot, 9999, 1500), (slot, 1200, 1200), (slot, 0, 0), (slot - 1, 5, 0):

@@ -12,19 +12,21 @@
 
 enum { ID_BYTES = 40, INFO_BYTES_MAX = 1024, NODES_BYTES_MAX = 4 << 20 };
 
-static void refuse(struct client *client)
+// Clients take a server for a Redis Cluster if any of these commands succeeds.
+static bool require_cluster_port(struct client *client)
 {
-    writer_error(&client->out, "ERR This instance has cluster support disabled");
+    if (!client_finds_nodes(client))
+        writer_error(&client->out, "ERR This instance has cluster support disabled");
+    return client_finds_nodes(client);
 }
 
 static bool finds_nodes(struct client *client, struct routes *routes)
 {
-    if (!client_finds_nodes(client))
-        refuse(client);
-    else if (!routes_find(client, routes))
-        writer_error(&client->out, "LOADING this node has not joined a cluster yet");
-    else
+    if (!require_cluster_port(client))
+        return false;
+    if (routes_find(client, routes))
         return true;
+    writer_error(&client->out, "LOADING this node has not joined a cluster yet");
     return false;
 }
 
@@ -37,6 +39,8 @@ static void write_id(uint64_t store_id, char out[ID_BYTES + 1])
 
 static void cluster_myid(struct client *client)
 {
+    if (!require_cluster_port(client))
+        return;
     char text[ID_BYTES + 1];
     write_id(host_store_id(client->resp->host), text);
     writer_text(&client->out, text);
@@ -44,6 +48,8 @@ static void cluster_myid(struct client *client)
 
 static void cluster_keyslot(struct client *client)
 {
+    if (!require_cluster_port(client))
+        return;
     writer_integer(&client->out, slot_of_key(client_argument(client, 2)));
 }
 
@@ -51,6 +57,8 @@ static void cluster_keyslot(struct client *client)
 
 static void cluster_count_keys(struct client *client)
 {
+    if (!require_cluster_port(client))
+        return;
     int64_t slot = 0;
     if (!integer_read(client_argument(client, 2), &slot))
         client_fail(client, ERR_NOT_INTEGER);
@@ -62,6 +70,8 @@ static void cluster_count_keys(struct client *client)
 
 static void cluster_get_keys(struct client *client)
 {
+    if (!require_cluster_port(client))
+        return;
     int64_t slot = 0;
     int64_t count = 0;
     if (!integer_read(client_argument(client, 2), &slot) ||
@@ -279,16 +289,17 @@ static void cluster_replicas(struct client *client)
 
 static void cluster_info(struct client *client)
 {
+    if (!require_cluster_port(client))
+        return;
     const struct cluster_map *map = host_map(client->resp->host);
     bool serves = host_is_serving(client->resp->host);
     unsigned slots = serves ? SLOTS : 0;
     struct buf text;
     buf_init(&text, INFO_BYTES_MAX);
     buf_append_format(&text,
-                      "cluster_enabled:%d\r\ncluster_state:%s\r\ncluster_slots_assigned:%u\r\n"
+                      "cluster_enabled:1\r\ncluster_state:%s\r\ncluster_slots_assigned:%u\r\n"
                       "cluster_slots_ok:%u\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:%u\r\n",
-                      client_finds_nodes(client), serves ? "ok" : "fail", SLOTS, slots,
-                      SLOTS - slots);
+                      serves ? "ok" : "fail", SLOTS, slots, SLOTS - slots);
     buf_append_format(&text,
                       "cluster_known_nodes:%u\r\ncluster_size:%u\r\n"
                       "cluster_current_epoch:%" PRIu64 "\r\n",
@@ -303,10 +314,8 @@ static void cluster_info(struct client *client)
 
 static void choose_replicas(struct client *client, bool reads_replicas)
 {
-    if (!client_finds_nodes(client)) {
-        refuse(client);
+    if (!require_cluster_port(client))
         return;
-    }
     client->reads_replicas = reads_replicas;
     writer_status(&client->out, "OK");
 }
@@ -324,10 +333,8 @@ static void handle_readwrite(struct client *client)
 // The server never sends ASK redirections, so ASKING has no effect.
 static void handle_asking(struct client *client)
 {
-    if (client_finds_nodes(client))
+    if (require_cluster_port(client))
         writer_status(&client->out, "OK");
-    else
-        refuse(client);
 }
 
 static const struct command cluster_subcommands[] = {
