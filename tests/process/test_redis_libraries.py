@@ -18,7 +18,7 @@ OK, QUEUED = b"+OK", b"+QUEUED"
 # A transaction covers one keyspace. Redis refuses MONITOR too, but only at EXEC.
 NOT_IN_MULTI = {"flushall", "monitor"}
 # A script runs on the primary of one keyspace, and has no connection.
-NOT_IN_SCRIPTS = {"flushall", "info", "command", "lastsave", "asking", "readonly", "readwrite"}
+NOT_IN_SCRIPTS = {"flushall", "command", "lastsave", "asking", "readonly", "readwrite"}
 # WAITAOF is missing in Redis 7.0, and later releases differ in whether scripts may call it.
 NOT_TRIED = {"quit", "reset", "exec", "waitaof"}
 

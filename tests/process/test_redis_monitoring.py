@@ -44,6 +44,39 @@ class MonitoringTest(cluster.ClusterTest):
             self.assertGreater(commands["cmdstat_set"]["usec"], 0)
             self.assertNotIn("cmdstat_get", client.info())
 
+    def test_info_counts_errors_and_latencies(self) -> None:
+        client = self.connect(2)
+        client.config_resetstat()
+        client.set("text", "\r\n-FALSE error\r\n")
+        for is_transaction in False, True:
+            client.pipeline(is_transaction).get("text").incr("text").llen("text").execute(raise_on_error=False)
+        self.assertRaises(redis.ResponseError, client.execute_command, "UNKNOWN")
+        self.assertEqual(self.send(2, "INFO errorstats").read_response().split()[2:],
+                         [b"errorstat_ERR:count=3", b"errorstat_WRONGTYPE:count=2"])
+        info = client.info("all")
+        self.assertEqual(info["total_error_replies"], 5)
+        for name in "p50", "p99", "p99.9":
+            self.assertTrue(1 <= info["latency_percentiles_usec_set"][name] / info["cmdstat_set"]["usec"] <= 1.125)
+
+    def test_a_script_reads_the_info_of_its_clients_node(self) -> None:
+        script = "return {redis.call('INCR', KEYS[1]), redis.call('INFO', 'server'), redis.call('INFO')}"
+        for node in self.cluster.numbers():
+            client, key = self.connect(node), f"runs:{node}"
+            replies = [client.eval(script, 1, key), *client.pipeline().eval(script, 1, key).execute()]
+            self.assertEqual([runs for runs, _, _ in replies], [1, 2])
+            for _, server, everything in replies:
+                self.assertIn(b"tcp_port:%d\r" % self.cluster.described[node - 1]["redis_port"], server)
+                self.assertNotIn(b"# Memory", server)
+                self.assertIn(b"# Memory", everything)
+
+    def test_a_blocked_client_that_hangs_up_is_no_incident(self) -> None:
+        client, incidents = self.connect(1), self.cluster.log(1).count("cannot serve")
+        worker = self.send(1, "BLPOP never 0")
+        cluster.wait_for("the client blocks", lambda: client.info("clients")["blocked_clients"] == 1)
+        worker.disconnect()
+        cluster.wait_for("the client is gone", lambda: client.info("clients")["blocked_clients"] == 0)
+        self.assertEqual(self.cluster.log(1).count("cannot serve"), incidents)
+
     def test_info_counts_the_lookups_of_every_type(self) -> None:
         for node in self.cluster.numbers():
             client = self.connect(node)

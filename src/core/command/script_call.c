@@ -9,11 +9,11 @@
 static bool is_front_command(struct slice name)
 {
     static const char *const names[] = {
-        "acl",       "auth",        "client",       "cluster",      "command",  "config",
-        "discard",   "exec",        "flushall",     "hello",        "info",     "multi",
-        "quit",      "psubscribe",  "punsubscribe", "reset",        "monitor",  "role",
-        "latency",   "module",      "ssubscribe",   "sunsubscribe", "slowlog",  "unwatch",
-        "subscribe", "unsubscribe", "watch",        "script",       "function", "waitaof"};
+        "acl",         "auth",         "client",       "cluster",  "command", "config",
+        "discard",     "exec",         "flushall",     "hello",    "multi",   "quit",
+        "psubscribe",  "punsubscribe", "reset",        "monitor",  "role",    "latency",
+        "module",      "ssubscribe",   "sunsubscribe", "slowlog",  "unwatch", "subscribe",
+        "unsubscribe", "watch",        "script",       "function", "waitaof"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (argument_is(name, names[i]))
             return true;
@@ -33,6 +33,26 @@ static void refuse_unresolved(struct call *call, bool is_dry_run)
     else
         call_error(call, is_unknown ? "Unknown Redis command called from script"
                                     : "Wrong number of args calling Redis command from script");
+}
+
+// Only the gateway has the statistics of the node to which the client is connected.
+static void answer_info(struct call *call)
+{
+    struct scripts *scripts = &call->context->scripts;
+    struct buf query;
+    struct slice text;
+    buf_init(&query, sizeof scripts->query);
+    buf_append_slice(&query, slice_of_text(SCRIPT_INFO_QUERY));
+    for (size_t i = 1; i < call_count(call); i++)
+        buf_append_counted(&query, call_argument(call, i));
+    memcpy(scripts->query, query.bytes, query.length);
+    if (call->txn->setting.level < LEVEL_0_5)
+        call_fail(call, ERR_NOT_YET);
+    else if (query.overflown)
+        call_error(call, "the section names of INFO are too long for a script: use INFO ALL");
+    else if (call_attachment(call, slice_of(scripts->query, query.length), &text))
+        writer_report(call->out, text);
+    buf_release(&query);
 }
 
 // The call through which a script issues its commands.
@@ -72,7 +92,13 @@ static bool execute(void *context, const struct script_command *issued, struct s
     buf_clear(&out->bytes);
     out->version = issued->is_resp3 ? RESP3 : RESP2;
     const struct command *command = command_resolve(&call->context->table, call->arguments, out);
-    if (command == NULL) {
+    if (call_is(call, 0, "info")) {
+        writer_rewind(out, 0);
+        if (issued->is_dry_run)
+            writer_integer(out, 1);
+        else if (call->txn->error == ERR_OK)
+            answer_info(call);
+    } else if (command == NULL) {
         refuse_unresolved(call, issued->is_dry_run);
     } else if (issued->is_dry_run) {
         bool is_allowed = command_is_allowed(command, call->arguments, call->caller, out);

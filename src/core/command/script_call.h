@@ -4,6 +4,10 @@
 
 #include "core/command/scripts.h"
 
+// A script's INFO asks the gateway for an attachment. Its name is this prefix, which no script,
+// digest or function query starts with, and the length-prefixed names of the sections.
+#define SCRIPT_INFO_QUERY "=info"
+
 // Parses the number of keys in argument 2. `not_integer` replaces the default error if it is not
 // NULL. Writes the error reply before it returns false.
 bool script_call_key_count(struct call *call, const char *not_integer, size_t *out);

@@ -16,7 +16,7 @@ struct scripts {
     // How long after the start of their transaction scripts may run. It is lower than the time
     // limit of transactions only while the cluster version has no BUSY message (rule 57).
     uint32_t time_limit_ms;
-    // The name of the attachment that FCALL has asked for (function_lookup.h).
+    // The name of the attachment that FCALL (function_lookup.h) or a script's INFO has asked for.
     uint8_t query[1 + SCRIPT_NAME_BYTES_MAX];
 };
 

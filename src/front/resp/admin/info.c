@@ -1,9 +1,13 @@
 // INFO and MEMORY STATS, with the field names that Redis clients and monitoring tools expect.
+#include "front/resp/admin/info.h"
+
 #include "base/address.h"
 #include "core/command/help.h"
 #include "core/command/memory_usage.h"
+#include "core/command/script_call.h"
 #include "core/strong/storage/expiry.h"
 #include "front/resp/admin/database_limit.h"
+#include "front/resp/keys/batch.h"
 #include "front/resp/keys/key_count.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
@@ -138,6 +142,7 @@ static void info_stats(struct buf *out, const struct client *client)
                       resp->topics->tables[TOPIC_SHARD_CHANNEL].count,
                       resp->tracker->index.keys.count, resp->tracker->index.reads.count,
                       resp->tracker->prefix_count);
+    buf_append_format(out, "total_error_replies:%" PRIu64 "\r\n", resp->stats->errors.total);
 }
 
 static void info_commandstats(struct buf *out, const struct client *client)
@@ -152,6 +157,27 @@ static void info_commandstats(struct buf *out, const struct client *client)
                 stats->command->name, stats->calls, stats->total_us,
                 stats->calls == 0 ? 0 : (double)stats->total_us / (double)stats->calls,
                 stats->rejected, stats->failed);
+    }
+}
+
+static void info_errorstats(struct buf *out, const struct client *client)
+{
+    const struct error_stats *errors = &client->resp->stats->errors;
+    for (unsigned i = 0; i < errors->kind_count; i++)
+        buf_append_format(out, "errorstat_%s:count=%" PRIu64 "\r\n", errors->kinds[i].code,
+                          errors->kinds[i].count);
+}
+
+static void info_latencystats(struct buf *out, const struct client *client)
+{
+    for (size_t i = 0; i < STATS_SLOTS; i++) {
+        const struct command_stats *stats = &client->resp->stats->commands[i];
+        if (stats->latencies != NULL)
+            buf_append_format(out, "latency_percentiles_usec_%s:p50=%.3f,p99=%.3f,p99.9=%.3f\r\n",
+                              stats->command->name,
+                              (double)latencies_percentile_us(stats->latencies, 500),
+                              (double)latencies_percentile_us(stats->latencies, 990),
+                              (double)latencies_percentile_us(stats->latencies, 999));
     }
 }
 
@@ -287,37 +313,55 @@ static const struct {
     {"replication", "Replication", info_replication},
     {"cpu", "CPU", info_cpu},
     {"commandstats", "Commandstats", info_commandstats},
+    {"errorstats", "Errorstats", info_errorstats},
+    {"latencystats", "Latencystats", info_latencystats},
     {"cluster", "Cluster", info_cluster},
     {"keyspace", "Keyspace", info_keyspace},
     {"sentinel", "Sentinel", info_sentinel},
 };
 enum { SECTIONS = sizeof sections / sizeof sections[0] };
 
-static bool is_asked(const struct client *client, const char *name)
+// Returns the sections that one argument of INFO selects, with one bit for each.
+static unsigned sections_named(struct slice word)
 {
-    size_t count = client_argument_count(client);
-    bool is_default = strcmp(name, "commandstats") != 0;
-    if (strcmp(name, "server") != 0 &&
-        (strcmp(name, "sentinel") == 0) != (client->port == PORT_SENTINEL))
-        return false;
-    for (size_t i = 1; i < count; i++)
-        if (client_argument_is(client, i, name) || client_argument_is(client, i, "all") ||
-            client_argument_is(client, i, "everything") ||
-            (is_default && client_argument_is(client, i, "default")))
-            return true;
-    return is_default && count == 1;
+    unsigned chosen = 0;
+    for (unsigned i = 0; i < SECTIONS; i++) {
+        bool is_default =
+            sections[i].append != info_commandstats && sections[i].append != info_latencystats;
+        if (argument_is(word, sections[i].name) || argument_is(word, "all") ||
+            argument_is(word, "everything") || (is_default && argument_is(word, "default")))
+            chosen |= 1u << i;
+    }
+    return chosen;
 }
 
-static void answer(struct client *client)
+static unsigned sections_asked(const struct client *client)
+{
+    unsigned chosen = 0;
+    for (size_t i = 1; i < client_argument_count(client); i++)
+        chosen |= sections_named(client_argument(client, i));
+    return client_argument_count(client) > 1 ? chosen : sections_named(slice_of_text("default"));
+}
+
+// The caller releases the result.
+static struct buf format_sections(const struct client *client, unsigned chosen)
 {
     struct buf text;
     buf_init(&text, INFO_BYTES_MAX);
-    for (int i = 0; i < SECTIONS; i++) {
-        if (!is_asked(client, sections[i].name))
+    for (unsigned i = 0; i < SECTIONS; i++) {
+        bool fits_port = sections[i].append == info_server ||
+                         (sections[i].append == info_sentinel) == (client->port == PORT_SENTINEL);
+        if ((chosen >> i & 1) == 0 || !fits_port)
             continue;
         buf_append_format(&text, "%s# %s\r\n", text.length > 0 ? "\r\n" : "", sections[i].title);
         sections[i].append(&text, client);
     }
+    return text;
+}
+
+static void answer(struct client *client)
+{
+    struct buf text = format_sections(client, sections_asked(client));
     writer_report(&client->out, buf_slice(&text));
     buf_release(&text);
 }
@@ -355,15 +399,15 @@ static void respond_keys(struct client *client, unsigned place, const struct rep
         resp_count_keys(client->resp, place, count);
 }
 
-static void handle_info(struct client *client)
+static void refresh_key_counts(struct client *client, unsigned chosen)
 {
     const struct host *host = client->resp->host;
     struct request request = {.kind = REQUEST_LIST, .list.limit = KEYS_SEEN_MAX};
     struct database database;
     struct slot_set all;
     memset(&all, 0xff, sizeof all);
-    client_then(client, answer);
-    if (!is_asked(client, "keyspace") || !host_is_serving(host))
+    if ((chosen & sections_named(slice_of_text("keyspace"))) == 0 ||
+        client->port == PORT_SENTINEL || !host_is_serving(host))
         return;
     for (uint32_t i = 0; i < CLIENT_ASKED_MAX; i++) {
         if (!find_listed(host, i, &database) ||
@@ -375,6 +419,40 @@ static void handle_info(struct client *client)
         else if (database.is_here)
             client_ask(client, i, &request, respond_keys);
     }
+}
+
+static void handle_info(struct client *client)
+{
+    client_then(client, answer);
+    refresh_key_counts(client, sections_asked(client));
+}
+
+// --- INFO in scripts
+
+static unsigned sections_missing(const struct batch *batch)
+{
+    struct cursor in = cursor_of(buf_slice(&batch->missing));
+    (void)cursor_bytes(&in, strlen(SCRIPT_INFO_QUERY));
+    unsigned chosen = cursor_left(&in) == 0 ? sections_named(slice_of_text("default")) : 0;
+    while (cursor_left(&in) > 0 && !in.failed)
+        chosen |= sections_named(cursor_counted(&in));
+    return chosen;
+}
+
+static void attach(struct client *client)
+{
+    struct buf text = format_sections(client, sections_missing(client->batch));
+    batch_attach(client->batch, buf_slice(&text));
+    buf_release(&text);
+}
+
+bool info_supply(struct client *client)
+{
+    if (!slice_begins(buf_slice(&client->batch->missing), slice_of_text(SCRIPT_INFO_QUERY)))
+        return false;
+    client_then(client, attach);
+    refresh_key_counts(client, sections_missing(client->batch));
+    return true;
 }
 
 // --- MEMORY STATS

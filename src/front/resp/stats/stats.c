@@ -3,6 +3,10 @@
 #include "base/check.h"
 #include "front/resp/connection/client.h"
 #include "front/resp/stats/slowlog.h"
+#include "redis_format/resp.h"
+
+#include <ctype.h>
+#include <stdlib.h>
 
 static bool is_lookup(const struct command *command)
 {
@@ -21,6 +25,20 @@ struct command_stats *stats_of(struct stats *stats, const struct command *comman
     if (slot->command == NULL)
         *slot = (struct command_stats){.command = command, .is_lookup = is_lookup(command)};
     return slot;
+}
+
+void stats_release(struct stats *stats)
+{
+    for (size_t i = 0; i < STATS_SLOTS; i++)
+        free(stats->commands[i].latencies);
+}
+
+static void add_duration(struct command_stats *command, uint64_t duration_us)
+{
+    if (command->latencies == NULL)
+        command->latencies = memory_zeroed(1, sizeof *command->latencies);
+    latencies_add(command->latencies, duration_us);
+    command->total_us += duration_us;
 }
 
 uint64_t stats_lap(struct client *client)
@@ -75,9 +93,52 @@ static bool is_error(struct slice reply)
     return reply.length > 0 && reply.bytes[0] == '-';
 }
 
+static void count_error(struct error_stats *errors, struct slice text)
+{
+    char code[STATS_ERROR_CODE_BYTES_MAX + 1] = "";
+    unsigned kind = 0;
+    for (size_t i = 0; i < text.length && i + 1 < sizeof code && text.bytes[i] != ' '; i++)
+        code[i] = (char)(isalnum(text.bytes[i]) ? text.bytes[i] : '_');
+    while (kind < errors->kind_count && strcmp(errors->kinds[kind].code, code) != 0)
+        kind++;
+    errors->total++;
+    if (kind == STATS_ERROR_KINDS_MAX)
+        return;
+    if (kind == errors->kind_count)
+        memcpy(errors->kinds[errors->kind_count++].code, code, sizeof code);
+    errors->kinds[kind].count++;
+}
+
+// Most replies have no line that starts like an error, and need not be parsed.
+static bool may_have_error(struct slice replies)
+{
+    const uint8_t *end = replies.bytes + replies.length;
+    for (const uint8_t *at = replies.bytes; (at = memchr(at, '-', (size_t)(end - at))) != NULL;
+         at++)
+        if (at == replies.bytes || at[-1] == '\n')
+            return true;
+    return false;
+}
+
+static void count_errors(struct error_stats *errors, struct slice replies)
+{
+    enum { SEARCHED_BYTES_MAX = 16 << 10 };
+    struct resp_item item;
+    // A few long strings are skipped faster than they are searched.
+    bool is_long_string = replies.bytes[0] == '$' && replies.length > SEARCHED_BYTES_MAX;
+    if (!is_long_string && !may_have_error(replies))
+        return;
+    while (resp_read_item(&replies, &item) == RESP_COMPLETE)
+        if (item.type == RESP_ERROR)
+            count_error(errors, item.text);
+}
+
 void stats_count_reply(struct stats *stats, struct command_meter *meter, struct slice reply)
 {
     struct command_stats *command = meter->current;
+    count_errors(&stats->errors, reply);
+    if (command == NULL)
+        return;
     meter->has_failed |= is_error(reply);
     if (is_error(reply))
         command->failed++;
@@ -93,7 +154,7 @@ void stats_end(struct client *client)
         return;
     uint64_t duration_us = stats_lap(client);
     client->meter->current = NULL;
-    stats->total_us += duration_us;
+    add_duration(stats, duration_us);
     if (!client_queues(client)) // a transaction counts once, with its EXEC
         host_count_operation(client->resp->host, class_of(client->meter->flags),
                              client->meter->has_failed, duration_us);
@@ -131,7 +192,7 @@ uint64_t stats_end_in_batch(struct client *client, const struct result *result, 
     struct command_stats *command = &stats->commands[meter->batch[meter->batch_next]];
     uint64_t duration_us = meter->unshared_us / unanswered;
     meter->unshared_us -= duration_us;
-    command->total_us += duration_us;
+    add_duration(command, duration_us);
     bool has_failed = result->kind == RESULT_FAILED || is_error(result->body);
     command->failed += has_failed;
     host_count_operation(client->resp->host, meter->batch_classes[meter->batch_next++], has_failed,
@@ -154,6 +215,8 @@ uint64_t stats_evicted_keys(const struct resp *resp)
 void stats_reset(struct resp *resp)
 {
     struct stats *stats = resp->stats;
+    stats_release(stats);
+    stats->errors = (struct error_stats){0};
     // Reset the counters, but leave each entry assigned to its command, because running commands
     // hold pointers to these entries.
     for (struct command_stats *slot = stats->commands; slot < stats->commands + STATS_SLOTS; slot++)

@@ -10,8 +10,11 @@
 
 #include "core/command/command.h"
 #include "front/resp/connection/client.h"
+#include "front/resp/stats/latencies.h"
 
 #define STATS_SLOTS 1024
+#define STATS_ERROR_KINDS_MAX 128 // scripts can invent error codes
+#define STATS_ERROR_CODE_BYTES_MAX 31
 
 struct command_stats {
     const struct command *command; // NULL if this hash table entry is free
@@ -22,12 +25,23 @@ struct command_stats {
     uint64_t total_us;
     uint64_t rejected;
     uint64_t failed;
+    struct latencies *latencies; // owned; NULL until a call has ended
+};
+
+struct error_stats {
+    uint64_t total;
+    unsigned kind_count;
+    struct {
+        char code[STATS_ERROR_CODE_BYTES_MAX + 1]; // the first word of the reply
+        uint64_t count;
+    } kinds[STATS_ERROR_KINDS_MAX];
 };
 
 // A zeroed struct is empty.
 struct stats {
     // A hash table, keyed by the address of each struct command.
     struct command_stats commands[STATS_SLOTS];
+    struct error_stats errors;
     uint64_t hits;
     uint64_t misses;
     uint64_t expired_before; // the node's count of expired keys at the last CONFIG RESETSTAT
@@ -51,6 +65,8 @@ struct command_meter {
     uint8_t batch_classes[BATCH_COMMANDS_MAX];
 };
 
+void stats_release(struct stats *stats);
+
 // Returns the statistics of a command, and creates them if necessary.
 struct command_stats *stats_of(struct stats *stats, const struct command *command);
 
@@ -60,9 +76,9 @@ void stats_begin(struct client *client, const struct command *command);
 void stats_reject(struct client *client, const struct command *command);
 // Returns the time since the client's measurement started, and restarts it.
 uint64_t stats_lap(struct client *client);
-// Updates the statistics from a reply that the Redis server wrote itself: an error counts as a
-// failed call, and values and nulls count as keyspace hits and misses. Commands that run in a batch
-// (batch.h) report their own hits and misses.
+// Counts the errors in new replies. If the Redis server has run the command itself, an error also
+// counts as a failed call, and values and nulls count as keyspace hits and misses. Commands that
+// run in a batch (batch.h) report their own hits and misses.
 void stats_count_reply(struct stats *stats, struct command_meter *meter, struct slice reply);
 // Records the duration of the client's current command, if one is being measured outside a batch.
 void stats_end(struct client *client);
