@@ -152,8 +152,8 @@ static bool message_is_spared(unsigned kind)
     // A simulated process never crashes within a step.
     if (kind == MESSAGE_CRASHED)
         return true;
-    // Only nodes with a small memory account send this.
-    if (kind == MESSAGE_MEMORY)
+    // Only nodes with a small memory account send these.
+    if (kind == MESSAGE_MEMORY || kind == MESSAGE_LARGE_BACKLOG)
         return true;
     // These need a catch-up during the fault that limits space, which is rare.
     if (kind == MESSAGE_COPY_SIZE_WANT || kind == MESSAGE_COPY_SIZE || kind == MESSAGE_SPACE)

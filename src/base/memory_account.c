@@ -15,6 +15,7 @@ struct share_rule {
 
 static const struct share_rule rules[SHARE_COUNT] = {
     [SHARE_SMALL] = {1, 2048, 1, 64 * KIB},
+    [SHARE_MEDIUM] = {1, 96, 1, 2 * MIB},
     [SHARE_COMMAND] = {1, 12, RECORD_BYTES, 64 * MIB},
     [SHARE_READ] = {1, 8, RECORD_BYTES, 256 * MIB},
     [SHARE_WRITE] = {1, 8, RECORD_BYTES, 256 * MIB},

@@ -23,6 +23,7 @@
 enum memory_share {
     // Limits of one request.
     SHARE_SMALL,      // a request that needs no more than this never waits for memory
+    SHARE_MEDIUM,     // a request up to this size does not wait for the clients of larger ones
     SHARE_COMMAND,    // a Redis command, a queued transaction or an HTTP body
     SHARE_READ,       // a reply, and the records that are loaded at once
     SHARE_WRITE,      // the records that a transaction writes
@@ -30,8 +31,8 @@ enum memory_share {
     SHARE_RECORDS,    // the number of those records
     SHARE_SCRIPT,     // the heap of a script
     // Limits of all requests together.
-    SHARE_INPUT,  // large input of Redis clients
-    SHARE_OUTPUT, // running reads, and replies and messages that have not been sent
+    SHARE_INPUT,  // the input of Redis clients that the node is reading or running
+    SHARE_OUTPUT, // running reads, and the replies that have not been sent
     // all buffers of Redis clients; the excess over the above is for small commands
     SHARE_CLIENTS,
     SHARE_HTTP,     // HTTP bodies
@@ -40,7 +41,7 @@ enum memory_share {
     SHARE_RECEIPTS, // stored replies to writes
     SHARE_SNAPSHOT, // the overwritten records that a backup or the suspended reads still need
     SHARE_HISTORY,  // each of: the journal, deferred batches and recent commits
-    SHARE_MESSAGES, // recent pub/sub messages
+    SHARE_MESSAGES, // each of: recent pub/sub messages, and the keys that clients cache
     SHARE_COUNT
 };
 
@@ -64,8 +65,9 @@ struct memory_account {
     size_t shares[SHARE_COUNT];
     // The servers keep their entries current. host_measure_memory updates the others.
     size_t used[USE_COUNT];
-    uint64_t waits;       // how often a request has had to wait for memory
-    bool is_port_stalled; // the Redis server has long been unable to begin commands
+    size_t large_reply_bytes; // the part of USE_REPLIES for clients with more than SHARE_MEDIUM
+    uint64_t waits;           // how often a request has had to wait for memory
+    bool is_port_stalled;     // the Redis server has long been unable to begin commands
 };
 
 // If `bytes` is 0, the account has the maximum size.
@@ -74,10 +76,21 @@ void memory_account_init(struct memory_account *account, uint64_t bytes);
 size_t memory_share_of(uint64_t account_bytes, enum memory_share share);
 size_t memory_account_used(const struct memory_account *account);
 
-// Returns whether this node's clients must read their replies before it takes further large ones.
-static inline bool memory_account_is_backlogged(const struct memory_account *account)
+// Which requests must wait until a node's clients have read their replies (rule 90). Large replies
+// stop at half of the limit, so that the other half remains for medium ones.
+enum backlog { BACKLOG_NONE, BACKLOG_LARGE, BACKLOG_ALL };
+
+static inline enum backlog memory_account_backlog(const struct memory_account *account)
 {
-    return account->used[USE_REPLIES] > account->shares[SHARE_OUTPUT];
+    if (account->used[USE_REPLIES] > 2 * account->shares[SHARE_OUTPUT])
+        return BACKLOG_ALL;
+    return account->large_reply_bytes > account->shares[SHARE_OUTPUT] ? BACKLOG_LARGE
+                                                                      : BACKLOG_NONE;
+}
+
+static inline bool backlog_delays(enum backlog backlog, bool is_large)
+{
+    return backlog >= (is_large ? BACKLOG_LARGE : BACKLOG_ALL);
 }
 
 #endif

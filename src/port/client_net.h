@@ -83,6 +83,7 @@ struct client_net {
     const struct client_net_ops *ops;
     void *self;
     bool is_encrypted;
+    size_t socket_bytes; // the typical memory of an idle socket in this process
 };
 
 #endif

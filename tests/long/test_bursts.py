@@ -12,11 +12,29 @@ import ports
 STRING_MIB = 90
 FETCH_THREADS = 32
 QUEUED = 128
+SLOW_CLIENTS = 40  # of each kind; disconnecting them in turn would take longer than the timeout
 
 
 class Bursts(bursts.BurstTest):
     def test_small_nodes(self):
         self.run_seed(3, 256, together=7, groups=1)
+
+    def test_slow_clients_do_not_hold_up_a_healthy_one(self):
+        self.mib = 256
+        self.start(random.Random(0))
+        upload = bursts.pack("SET", "upload", bursts.VALUE * 4)[:50_000]
+        for node in 1, 2:
+            for request in bursts.pack("SUBSCRIBE", "news"), upload, bursts.pack("GET", "value") * 4:
+                for _ in range(SLOW_CLIENTS):
+                    self.enterContext(self.nodes.connect(node)).sendall(request)
+        for node, size in itertools.product(self.nodes.numbers(), (100_000, 1_000_000)):
+            value = bursts.VALUE[:size]
+            with self.nodes.connect(node) as link:
+                link.settimeout(bursts.SMALL_SECONDS)
+                self.assertRegex(bursts.exchange(link, bursts.pack("PUBLISH", "news", value) * 2)[0], rb"^:\d")
+                self.assertRegex(bursts.exchange(link, bursts.pack("SET", "page", value))[0], rb"^\+OK")
+                self.assertGreater(bursts.exchange(link, bursts.pack("GET", "page"))[1], size)
+            self.assertLess(bursts.private_mib(self.nodes.pid(node)), self.mib)
 
     def test_a_burst_through_one_node_does_not_hold_up_the_clients_of_another(self):
         self.mib = 1024

@@ -228,7 +228,7 @@ class Https(unittest.TestCase):
         threads = cluster.Threads()
 
         def write(writer: ssl.SSLSocket) -> None:
-            sent = 30000
+            sent = 600000
             writer.sendall(request[:sent])
             while not threads.stopping.wait(0.1):  # a silent writer would be disconnected as stalled
                 sent += writer.send(request[sent:sent + 1])
@@ -237,7 +237,7 @@ class Https(unittest.TestCase):
 
         for writer in writers:
             threads.start(write, writer)
-        cluster.wait_for("most writers wait", lambda: bystander.info("memory")["request_memory_waits"] >= 28)
+        cluster.wait_for("most writers wait", lambda: bystander.info("memory")["request_memory_waits"] >= 24)
         self.assertEqual(bystander.get("k"), b"kept")
         self.assertLess(bystander.memory_stats()["clients.normal"], 16 << 20)
         threads.stop()

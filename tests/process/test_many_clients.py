@@ -10,7 +10,7 @@ import cluster
 import ports
 from bursts import exchange, pack
 
-CLIENTS = 500
+CLIENTS = 900
 
 
 class ManyClients(unittest.TestCase):
@@ -52,7 +52,7 @@ class ManyClients(unittest.TestCase):
         exchange(self.writer, pack("MSET", *(word for key in keys for word in (key, 1))))
         reads = self.cost(lambda: self.everyone(pack("MGET", *keys)))
         self.everyone(pack("CLIENT", "TRACKING", "ON") + pack("MGET", *keys))
-        self.assertLess(self.cost(flush), reads)
+        self.assertLess(self.cost(flush), reads * 2 // 3)
 
     def test_an_entry_wakes_one_consumer_of_each_group(self) -> None:
         def block(consumers: range) -> None:

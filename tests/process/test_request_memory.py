@@ -88,6 +88,37 @@ class Limits(Nodes):
             reader.disconnect()
         self.assertEqual(len(client.get("large")), 8 * MIB)
 
+    def test_a_large_write_survives_a_failover(self):
+        self.start(*[with_account(144)] * 3)
+        client, observer, value = self.connect(2), self.connect(2), os.urandom(10 * MIB)
+        self.nodes.send(1, signal.SIGSTOP)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            written = pool.submit(client.set, "key", value)
+            cluster.wait_for("the write is forwarded", lambda: "cmdstat_set" in observer.info("commandstats"))
+            self.nodes.kill(1)
+            self.assertTrue(written.result())
+        self.assertTrue(client.get("key") == value)
+
+    def test_the_subscribers_that_are_furthest_behind_are_disconnected(self):
+        self.start(with_account(80))
+        publisher, stalled, healthy = self.connect(1), self.connect(1).pubsub(), self.connect(1).pubsub()
+        for subscriber in stalled, healthy:
+            self.enterContext(subscriber).subscribe("news")
+            subscriber.get_message(timeout=cluster.ANSWER_SECONDS)
+        for _ in range(40):
+            publisher.publish("news", bursts.VALUE)
+            self.assertTrue(healthy.get_message(timeout=cluster.ANSWER_SECONDS)["data"] == bursts.VALUE)
+        self.assertEqual(self.nodes.log(1).count("buffers are full, and it reads its push messages too slowly"), 1)
+
+    def test_connections_are_counted_and_limited(self):
+        self.start(with_account(64))
+        client = self.connect(1)
+        before = client.info()
+        self.assertLess(before["maxclients"], 10000)
+        for _ in range(100):
+            self.connect(1).ping()
+        self.assertGreater(client.info()["request_memory"], before["request_memory"] + 100 * 3000)
+
 
 class FatalWrites(Nodes):
     """A script that never ends stands for a write with a fatal bug. The test sends the signal."""

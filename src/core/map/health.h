@@ -11,6 +11,7 @@
 #ifndef BRUSIO_CORE_MAP_HEALTH_H
 #define BRUSIO_CORE_MAP_HEALTH_H
 
+#include "base/memory_account.h"
 #include "model/cluster_map.h"
 
 #define PROGRAM_VERSION_BYTES_MAX 31
@@ -68,7 +69,7 @@ struct status_report {
 // A member's memory account (rule 90).
 struct memory_report {
     uint64_t account_bytes; // 0 if the member has not reported it
-    bool is_backlogged;     // see memory_account_is_backlogged
+    enum backlog backlog;
 };
 
 struct latency_report {

@@ -165,28 +165,37 @@ static void send_memory(const struct health_reporter *reporter, struct effects *
 {
     struct message message = {
         .kind = MESSAGE_MEMORY,
-        .memory = {reporter->memory.account_bytes, reporter->memory.is_backlogged}};
+        .memory = {reporter->memory.account_bytes, reporter->memory.backlog != BACKLOG_NONE}};
+    if (reporter->memory.backlog == BACKLOG_LARGE &&
+        cluster_map_speaks(&reporter->agreement->map, LEVEL_0_5))
+        message = (struct message){.kind = MESSAGE_LARGE_BACKLOG,
+                                   .large_backlog = {reporter->memory.account_bytes}};
     agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
                        &message);
 }
 
 void health_reporter_on_memory(struct health_reporter *reporter, node_id from,
-                               const struct message_memory *message)
+                               const struct message *message)
 {
-    reporter->health->members[from].memory =
-        (struct memory_report){message->account_bytes, message->is_backlogged};
+    struct memory_report *report = &reporter->health->members[from].memory;
+    if (message->kind == MESSAGE_LARGE_BACKLOG)
+        *report = (struct memory_report){message->large_backlog.account_bytes, BACKLOG_LARGE};
+    else
+        *report =
+            (struct memory_report){message->memory.account_bytes,
+                                   message->memory.is_backlogged ? BACKLOG_ALL : BACKLOG_NONE};
 }
 
 void health_reporter_watch_memory(struct health_reporter *reporter, struct effects *effects,
                                   const struct memory_account *account)
 {
-    bool is_backlogged = memory_account_is_backlogged(account);
-    bool has_changed = is_backlogged != reporter->memory.is_backlogged;
+    enum backlog backlog = memory_account_backlog(account);
+    bool has_changed = backlog != reporter->memory.backlog;
     if (has_changed || account->bytes < MEMORY_ACCOUNT_BYTES_MAX)
-        reporter->memory = (struct memory_report){account->bytes, is_backlogged};
+        reporter->memory = (struct memory_report){account->bytes, backlog};
     if (has_changed && agreement_is_named(reporter->agreement))
         send_memory(reporter, effects);
-    if (is_backlogged)
+    if (backlog != BACKLOG_NONE)
         effects_wake(effects, effects->now_us + BACKLOG_POLL_US);
 }
 

@@ -63,7 +63,7 @@ void health_reporter_tick(struct health_reporter *reporter, struct effects *effe
 node_set health_reporter_unreachable(const struct health_reporter *reporter);
 
 void health_reporter_on_memory(struct health_reporter *reporter, node_id from,
-                               const struct message_memory *message);
+                               const struct message *message);
 // Reports the start or end of a backlog of replies at once. Call it in each tick, and while large
 // messages arrive.
 void health_reporter_watch_memory(struct health_reporter *reporter, struct effects *effects,

@@ -15,7 +15,13 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-enum { THREAD_EVENTS_MAX = CLIENT_NET_EVENTS_MAX / 2 };
+enum {
+    THREAD_EVENTS_MAX = CLIENT_NET_EVENTS_MAX / 2,
+    // Measured as the growth of the resident memory per connection.
+    PLAIN_BYTES = 1 << 10,
+    THREAD_BYTES = 6 << 10,
+    TLS_BYTES = 29 << 10
+};
 
 struct tcp_listener {
     int fd; // -1 if it is not open
@@ -319,7 +325,12 @@ struct client_net client_tcp_port(struct client_tcp *tcp)
                                               .address = find_address,
                                               .descriptor = descriptor,
                                               .close = close_socket};
-    return (struct client_net){.ops = &ops, .self = tcp, .is_encrypted = tcp->pipes != NULL};
+    int bytes = PLAIN_BYTES + (tcp->threads != NULL ? THREAD_BYTES : 0) +
+                (tcp->pipes != NULL ? TLS_BYTES : 0);
+    return (struct client_net){.ops = &ops,
+                               .self = tcp,
+                               .is_encrypted = tcp->pipes != NULL,
+                               .socket_bytes = (size_t)bytes};
 }
 
 int client_tcp_fd(const struct client_tcp *tcp)

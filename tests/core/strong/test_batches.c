@@ -182,7 +182,7 @@ TEST(test_batches__a_large_write_waits_for_memory_and_is_refused_in_the_end)
     struct strong *strong = &bench->nodes[P]->strong;
     struct memory_account *account = strong->local.memory;
     memset(value, 'v', sizeof value - 1);
-    account->used[USE_REPLIES] = account->shares[SHARE_OUTPUT] + 1;
+    account->used[USE_REPLIES] = 2 * account->shares[SHARE_OUTPUT] + 1;
     uint64_t refused = bench_put(bench, P, ONE, value);
     uint64_t small = bench_put(bench, P, ONE, "small");
     bench_run(bench);
@@ -206,7 +206,7 @@ TEST(test_batches__a_large_write_keeps_its_place_and_deadline_while_the_tail_is_
     struct memory_account *account = strong->local.memory;
     uint64_t half_turn_us = busy_turn_max_us(&strong->local.agreement->map) / 2;
     memset(value, 'v', sizeof value - 1);
-    account->used[USE_REPLIES] = account->shares[SHARE_OUTPUT] + 1;
+    account->used[USE_REPLIES] = 2 * account->shares[SHARE_OUTPUT] + 1;
     const struct memory_account without_room = *account;
     uint64_t first = bench_put(bench, P, ONE, value);
     bench_pass(bench, 3 * half_turn_us);

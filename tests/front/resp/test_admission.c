@@ -16,8 +16,8 @@ enum {
     HEAD_BYTES = 30 * 1000,
     PARTS = 100,
     TEXT_BYTES_MAX = 1 << 20,
-    // The limit, the overdraft with its copies, and each client's first buffer.
-    PEAK_BYTES_MAX = LIMIT_BYTES + 4 * REQUEST_BYTES + WRITERS * (64 << 10)
+    // The idle input, the overdraft with its copies, and each client's first buffer.
+    PEAK_BYTES_MAX = 2 * LIMIT_BYTES + 4 * REQUEST_BYTES + WRITERS * (64 << 10)
 };
 
 struct caller_end {
@@ -200,22 +200,29 @@ ADMISSION_TEST(test_admission__disconnected_clients_release_their_memory)
 ADMISSION_TEST(test_admission__stalled_clients_are_disconnected_only_if_others_wait)
 {
     append_mset(1, REQUEST_BYTES);
-    begin_burst(2, HEAD_BYTES);
+    enum { STALLED = 5 }; // they fill the memory for idle input, and have the overdraft
+    unsigned connected = 0;
+    begin_burst(STALLED, REQUEST_BYTES);
     run_for(30 * SECOND_US);
-    assert_true(writers[0].connection != NULL && writers[1].connection != NULL);
-    send_part(&writers[2], 0, request.length);
-    await_replies(&writers[2], 1);
-    assert_true(writers[0].connection == NULL || writers[1].connection == NULL);
+    for (unsigned i = 0; i < STALLED; i++)
+        assert_non_null(writers[i].connection);
+    send_part(&writers[STALLED], 0, request.length);
+    await_replies(&writers[STALLED], 1);
+    for (unsigned i = 0; i < STALLED; i++)
+        connected += writers[i].connection != NULL;
+    assert_true(connected < STALLED);
 }
 
 ADMISSION_TEST(test_admission__lasting_full_buffers_are_reported_until_they_are_freed)
 {
     const struct memory_account *account = host_memory(cluster.nodes[0].host);
+    size_t idle_bytes = account->used[USE_CONNECTIONS];
     // Blocked commands hold their memory, and do not count as stalled.
     buf_append_format(&request, "*3\r\n$5\r\nBLPOP\r\n$%d\r\n", 2 * HEAD_BYTES);
     memset(buf_extend(&request, 2 * HEAD_BYTES), 'k', 2 * HEAD_BYTES);
     buf_append_format(&request, "\r\n$1\r\n0\r\n");
-    for (unsigned i = 0; i < WRITERS && account->used[USE_CONNECTIONS] <= LIMIT_BYTES; i++) {
+    for (unsigned i = 0; i < WRITERS && account->used[USE_CONNECTIONS] <= idle_bytes + LIMIT_BYTES;
+         i++) {
         send_part(&writers[i], 0, request.length);
         run_for(SECOND_US / 10);
     }

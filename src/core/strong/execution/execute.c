@@ -123,6 +123,12 @@ static struct shard_view run(const struct call *call, bool may_write, struct rep
     return write.view;
 }
 
+static enum outcome starve(const struct call *call, const struct shard_view *view)
+{
+    call->execution->claims.refused = view->claim.need;
+    return STARVED;
+}
+
 static enum outcome offer(const struct call *call)
 {
     (void)answer(call, &(struct reply){.error = ERR_CONFIRM});
@@ -154,7 +160,7 @@ static enum outcome run_on_primary(const struct call *call)
     if (reply.error == ERR_RETRY && call->needs_confirmation)
         return offer(call);
     if (reply.error == ERR_BUSY)
-        return view.claim.is_refused ? STARVED : PARKED;
+        return view.claim.is_refused ? starve(call, &view) : PARKED;
     if (txn->waits.length > 0 && reply.error == ERR_OK)
         return BLOCKED;
     if (txn->has_written && call->request->identity.number != 0)
@@ -272,7 +278,7 @@ static enum outcome finish_read(const struct call *call, const struct txn *txn,
 {
     uint64_t batch = view->batch;
     if (reply->error == ERR_BUSY && view->claim.is_refused)
-        return STARVED;
+        return starve(call, view);
     if (reply->error == ERR_BUSY && txn->awaits_merge && call->waited_us >= MERGE_WAIT_US &&
         RULE(REFUSE_GATHERING))
         return refuse(call, ERR_BUSY);
@@ -392,6 +398,7 @@ static void postpone(const struct call *call, struct queued_request *waiter, enu
         if (waiter->state != WAITER_BLOCKED)
             waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
     } else if (outcome == STARVED) {
+        waiter->need = execution->claims.refused;
         waiting_starve(&execution->waiting, waiter);
         execution->local->memory->waits++;
         effects_wake(call->effects, call->effects->now_us + MEMORY_POLL_US);

@@ -25,6 +25,8 @@ struct read_pool {
 struct memory_claims {
     size_t bytes;
     bool is_priority_taken;
+    struct memory_need admitted;   // of the request that left the queue last
+    struct memory_need refused;    // of the request that is about to enter it
     uint64_t last_gateway;         // the gateway's store ID in the request that left the queue last
     const struct effects *effects; // borrowed for the step in which a request runs
 };

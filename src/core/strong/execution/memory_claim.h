@@ -3,9 +3,11 @@
 // The size of a reply or a transaction is not known before it runs. Every request therefore starts,
 // and claims memory once it has outgrown SHARE_SMALL. If the claim is refused, its transaction is
 // discarded, and the request waits in a queue, where it holds only its own text.
+// A *medium* request, of up to SHARE_MEDIUM, passes the *large* ones that wait for unread replies.
 //
 // Invariants
-//  1. A request that comes from the queue has *priority*: it is not refused for a shortage again.
+//  1. A request that comes from the queue has *priority*: it is refused again only if it turns
+//     out to be large or suspect, each of which happens once.
 //  2. At most one request has priority, and it gets it only while the output is within its share.
 //     The output thus exceeds its share by at most one request.
 //  3. A request that would not fit on one of its replicas, or whose reply would not fit on its

@@ -9,6 +9,7 @@
 struct memory_claim {
     const struct request *request;
     size_t bytes;
+    struct memory_need need;
     bool has_priority;
     bool is_refused;
 };

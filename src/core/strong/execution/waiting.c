@@ -86,7 +86,7 @@ static void move(struct waiting *waiting, struct queued_request *waiter, enum wa
         [WAITER_PARKED] = POSTPONED | 1 << WAITER_BLOCKED,
         [WAITER_FETCHING] = 1 << WAITER_PARKED,
         [WAITER_BLOCKED] = POSTPONED,
-        [WAITER_STARVED] = 1 << WAITER_PARKED | 1 << WAITER_FETCHING | 1 << WAITER_BLOCKED,
+        [WAITER_STARVED] = POSTPONED | 1 << WAITER_BLOCKED,
     };
     struct list *lists[] = {&waiting->parked, &waiting->fetching, &waiting->blocked,
                             &waiting->starved};

@@ -17,6 +17,12 @@
 #include "base/table.h"
 #include "model/request.h"
 
+// What is known about a request whose claim was refused (memory_claim.h).
+struct memory_need {
+    bool is_large;   // it loads or returns more than SHARE_MEDIUM
+    bool is_suspect; // it may have exhausted the memory of a replica that is missing (rule 91)
+};
+
 enum waiter_state { WAITER_PARKED, WAITER_FETCHING, WAITER_BLOCKED, WAITER_STARVED };
 
 // A request that was postponed ("parked"), or a blocking command that waits for a write.
@@ -35,6 +41,7 @@ struct queued_request {
     bool has_blocked;         // it is or has been in WAITER_BLOCKED
     bool has_starved;         // it is or has been in WAITER_STARVED
     bool has_lost_primary;    // another node may have been this write's primary since it arrived
+    struct memory_need need;  // of a starved request
     size_t size;
     size_t place_count;
     struct wait_place *places; // the request's position in the queue of each key that it waits for

@@ -6,6 +6,9 @@
 #include "front/resp/keys/transaction.h"
 #include "front/resp/pubsub/broker.h"
 
+// All input, including the idle part, may be this many times `input_bytes_max`.
+enum { LARGE_INPUT_FACTOR = 2, MEDIUM_INPUT_FACTOR = 4 };
+
 void admission_init(struct admission *admission)
 {
     *admission = (struct admission){.overdrawn = NULL};
@@ -23,26 +26,47 @@ static size_t needed_bytes(const struct client *client)
     return received_bytes(client) + client->reader.missing;
 }
 
-static void set_share(struct client *client, size_t bytes)
+static size_t idle_bytes(const struct client *client)
+{
+    return client->input.is_idle ? client->input.share_bytes : 0;
+}
+
+static void set_share(struct client *client, size_t bytes, bool is_idle)
 {
     client->resp->input_bytes += bytes - client->input.share_bytes;
+    client->resp->idle_input_bytes += (is_idle ? bytes : 0) - idle_bytes(client);
     client->input.share_bytes = bytes;
+    client->input.is_idle = is_idle;
 }
 
 static bool fits(const struct client *client)
 {
     const struct resp *resp = client->resp;
-    return resp->input_bytes - client->input.share_bytes + needed_bytes(client) <=
-           resp->input_bytes_max;
+    const struct client *overdrawn = resp->admission->overdrawn;
+    size_t needed = needed_bytes(client);
+    size_t total = resp->input_bytes - client->input.share_bytes + needed;
+    size_t idle = resp->idle_input_bytes - idle_bytes(client);
+    if (overdrawn != NULL) {
+        total -= overdrawn->input.share_bytes;
+        idle -= idle_bytes(overdrawn);
+    }
+    size_t factor =
+        needed > resp->memory->shares[SHARE_MEDIUM] ? LARGE_INPUT_FACTOR : MEDIUM_INPUT_FACTOR;
+    return total - idle <= resp->input_bytes_max && total <= factor * resp->input_bytes_max;
+}
+
+static void hold(struct client *client, size_t bytes)
+{
+    set_share(client, bytes > client->input.reserved_bytes ? bytes : client->input.reserved_bytes,
+              false);
 }
 
 static void reserve(struct client *client)
 {
     list_remove(&client->input.link);
-    // A client that has caught up with its pipeline needs nothing, but still has a reservation.
-    client->input.reserved_bytes = needed_bytes(client) + 1;
-    if (client->input.share_bytes < client->input.reserved_bytes)
-        set_share(client, client->input.reserved_bytes);
+    client->input.is_admitted = true;
+    client->input.reserved_bytes = needed_bytes(client);
+    hold(client, client->input.share_bytes);
 }
 
 static void release(struct client *client)
@@ -50,19 +74,24 @@ static void release(struct client *client)
     struct admission *admission = client->resp->admission;
     list_remove(&client->input.link);
     client->input.reserved_bytes = 0;
+    client->input.is_admitted = false;
     if (admission->overdrawn == client)
         admission->overdrawn = NULL;
 }
 
 static bool has_requested(const struct client *client)
 {
-    return client->input.reserved_bytes > 0 || admission_is_waiting(client);
+    return client->input.is_admitted || admission_is_waiting(client);
+}
+
+static bool has_command(const struct client *client)
+{
+    return client->task.under_way || client->batch->count > 0 || client->query != NULL;
 }
 
 static void release_if_used(struct client *client)
 {
-    if (has_requested(client) && client->input.has_consumed && !client->task.under_way &&
-        client->batch->count == 0 && client->query == NULL &&
+    if (has_requested(client) && client->input.has_consumed && !has_command(client) &&
         received_bytes(client) <= CLIENT_SMALL_INPUT_BYTES)
         release(client);
 }
@@ -78,7 +107,7 @@ bool admission_request(struct client *client)
         return true;
     if (admission_is_waiting(client))
         return false;
-    bool grows = input->reserved_bytes > 0;
+    bool grows = input->is_admitted;
     if (!grows)
         input->has_consumed = false;
     if (admission->overdrawn == client ||
@@ -93,7 +122,7 @@ bool admission_request(struct client *client)
 void admission_forget(struct client *client)
 {
     release(client);
-    set_share(client, 0);
+    set_share(client, 0, false);
 }
 
 size_t admission_count(struct client *client)
@@ -108,7 +137,12 @@ size_t admission_count(struct client *client)
                   transaction_queue_held(client) + client->batch->program.capacity +
                   client->batch->resolved.capacity +
                   (client->query != NULL ? client->query->body.capacity : 0);
-    set_share(client, held > client->input.reserved_bytes ? held : client->input.reserved_bytes);
+    if (has_command(client) || (client->stream.readable && !admission_is_waiting(client))) {
+        hold(client, held);
+    } else {
+        client->input.reserved_bytes = 0;
+        set_share(client, held, true);
+    }
     return held;
 }
 
@@ -118,22 +152,31 @@ static void note_advance(struct resp *resp)
     resp->admission->long_turns_us = host_long_turns(resp->host).total_us;
 }
 
-void admission_run(struct resp *resp)
+// Examines a bounded number of clients that do not fit, so that a long queue does not slow a run.
+static void admit_from(struct resp *resp, struct list *queue)
 {
-    struct admission *admission = resp->admission;
-    while (admission_has_queue(admission)) {
-        struct list *queue =
-            list_empty(&admission->growing) ? &admission->arriving : &admission->growing;
-        struct client *client = LIST_ITEM(queue->next, struct client, input.link);
+    enum { PASSED_MAX = 256 };
+    unsigned passed = 0;
+    for (struct list *at = queue->next, *next; at != queue && passed < PASSED_MAX; at = next) {
+        struct client *client = LIST_ITEM(at, struct client, input.link);
+        next = at->next;
         if (!fits(client)) {
-            if (admission->overdrawn != NULL || !RULE(OVERDRAFT))
-                return;
-            admission->overdrawn = client;
+            passed++;
+            if (resp->admission->overdrawn != NULL || !RULE(OVERDRAFT))
+                continue;
+            resp->admission->overdrawn = client;
+            note_advance(resp);
         }
         reserve(client);
         client_schedule(client);
         client->stream.moved_us = resp->run_us; // the wait does not count as a stall
-        note_advance(resp);
     }
-    note_advance(resp);
+}
+
+void admission_run(struct resp *resp)
+{
+    admit_from(resp, &resp->admission->growing);
+    admit_from(resp, &resp->admission->arriving);
+    if (!admission_has_queue(resp->admission))
+        note_advance(resp);
 }

@@ -6,9 +6,12 @@
 #include "front/resp/keys/transaction.h"
 #include "front/resp/pubsub/broker.h"
 #include "front/resp/pubsub/topics.h"
+#include "front/resp/pubsub/tracking.h"
+#include "front/resp/stats/stats.h"
 
 enum {
     STALLED_US = 3 * 1000 * 1000,
+    STALL_SEARCH_US = 20 * 1000, // a search examines every client
     LONG_RUN_US = STALLED_US / 2,
     FULL_US_MAX = 20 * 1000 * 1000,
     // The replies to commands that were already submitted can exceed the limit by this factor.
@@ -18,10 +21,16 @@ enum {
     SMALL_SHARE_DIVISOR = 4096
 };
 
+size_t client_memory_per_connection(const struct resp *resp)
+{
+    return sizeof(struct client) + sizeof(struct command_meter) + sizeof(struct batch) +
+           resp->net.socket_bytes;
+}
+
 static void set_held(struct client *client, size_t held, size_t unsent, size_t overhead)
 {
     client->resp->held_bytes += held - client->profile.held;
-    client->resp->memory->used[USE_CONNECTIONS] += overhead - client->profile.overhead;
+    client->resp->overhead_bytes += overhead - client->profile.overhead;
     client->profile.held = held;
     client->profile.overhead = overhead;
     client_output_set(client, unsent);
@@ -69,9 +78,9 @@ static bool is_stalled(const struct client *client)
            (has_unread_replies || client->stream.ops->unread(client->stream.socket) == 0);
 }
 
-static bool wastes_reservation(const struct client *client)
+static bool has_stopped_sending(const struct client *client)
 {
-    return client->input.reserved_bytes > 0 && !admission_is_waiting(client) && is_stalled(client);
+    return client->input.is_admitted && !admission_is_waiting(client) && is_stalled(client);
 }
 
 static bool has_output(const struct client *client)
@@ -128,6 +137,8 @@ static uint64_t track_us(const struct resp *resp, bool holds, uint64_t *since_us
 void client_memory_report(const struct resp *resp)
 {
     resp->memory->used[USE_INPUT] = resp->input_bytes;
+    resp->memory->used[USE_CONNECTIONS] = resp->overhead_bytes + resp->tracker->index.bytes +
+                                          resp->client_count * client_memory_per_connection(resp);
     resp->memory->is_port_stalled =
         (resp->full_us != 0 && resp->run_us >= resp->full_us + UNREADY_US) ||
         resp->run_us >= resp->admission->advanced_us + FULL_US_MAX + UNREADY_US;
@@ -139,14 +150,14 @@ static struct client *find_stalled(struct resp *resp, bool is_full, bool is_back
         return find_largest(resp, is_stalled);
     struct client *client = is_backlogged ? find_largest(resp, has_stopped_reading) : NULL;
     return client == NULL && admission_has_queue(resp->admission)
-               ? find_largest(resp, wastes_reservation)
+               ? find_largest(resp, has_stopped_sending)
                : client;
 }
 
 struct client *client_memory_find_excess(struct resp *resp)
 {
     bool is_full = client_memory_is_full(resp);
-    bool is_backlogged = memory_account_is_backlogged(resp->memory);
+    bool is_backlogged = memory_account_backlog(resp->memory) != BACKLOG_NONE;
     uint64_t full_us = track_us(resp, is_full, &resp->full_us);
     uint64_t backlog_us = track_us(resp, is_backlogged, &resp->backlog_us);
     if (!is_full && !is_backlogged && !admission_has_queue(resp->admission))
@@ -160,11 +171,14 @@ struct client *client_memory_find_excess(struct resp *resp)
         return with_reason(find_largest(resp, is_full ? NULL : has_output),
                            "the clients' buffers are full, and its own are the largest");
     // After a long turn, all clients look stalled.
-    if (host_was_long_busy(resp->host))
+    if (host_was_long_busy(resp->host) || resp->run_us < resp->stall_search_us)
         return NULL;
     struct client *slow = find_slow_sender(resp);
     if (slow != NULL)
         return with_reason(slow, "the clients' buffers are full, and it sends too slowly");
-    return with_reason(find_stalled(resp, is_full, is_backlogged),
+    struct client *stalled = find_stalled(resp, is_full, is_backlogged);
+    if (stalled == NULL)
+        resp->stall_search_us = resp->run_us + STALL_SEARCH_US;
+    return with_reason(stalled,
                        "the clients' buffers are full, and it has stopped reading or sending");
 }

@@ -7,6 +7,7 @@
 //
 // Input has a limit of its own (admission.h), and never counts for more than that. Half-read
 // commands alone can therefore not fill the memory and stop the small commands of other clients.
+// Neither can push messages (client_push.h), tracked keys or idle connections.
 #ifndef BRUSIO_FRONT_RESP_DISPATCH_CLIENT_MEMORY_H
 #define BRUSIO_FRONT_RESP_DISPATCH_CLIENT_MEMORY_H
 
@@ -14,7 +15,7 @@
 
 static inline size_t client_memory_counted(const struct resp *resp)
 {
-    return resp->memory->used[USE_REPLIES] + resp->memory->used[USE_CONNECTIONS] +
+    return resp->memory->used[USE_REPLIES] + resp->overhead_bytes +
            (resp->input_bytes < resp->input_bytes_max ? resp->input_bytes : resp->input_bytes_max);
 }
 
@@ -23,12 +24,15 @@ static inline bool client_memory_is_full(const struct resp *resp)
     return client_memory_counted(resp) > resp->held_bytes_max;
 }
 
+// Returns the memory of one connection without its buffers.
+size_t client_memory_per_connection(const struct resp *resp);
+
 // Updates the client's share of `resp->held_bytes`.
 void client_memory_count(struct client *client);
 // Must be called before the client is freed.
 void client_memory_forget(struct client *client);
 
-// Tells the memory account about the input, and whether the server is stalled.
+// Tells the memory account about the input and the connections, and whether the server is stalled.
 void client_memory_report(const struct resp *resp);
 
 // Returns the next client to disconnect and logs the reason, or returns NULL.

@@ -16,7 +16,8 @@ static bool is_next(const struct client *client)
 static bool take_priority(struct client *client)
 {
     struct resp *resp = client->resp;
-    if (resp->assembler == NULL && !memory_account_is_backlogged(resp->memory) && is_next(client))
+    if (resp->assembler == NULL && memory_account_backlog(resp->memory) == BACKLOG_NONE &&
+        is_next(client))
         resp->assembler = client;
     return resp->assembler == client;
 }
@@ -26,10 +27,11 @@ bool assembly_resize(struct client *client, size_t bytes)
     struct resp *resp = client->resp;
     struct memory_account *account = resp->memory;
     resp->assembled_bytes -= client->task.work_bytes;
-    bool fits = bytes <= account->shares[SHARE_SMALL] ||
-                account->used[USE_REPLIES] + resp->assembled_bytes + bytes <=
-                    account->shares[SHARE_OUTPUT] ||
-                take_priority(client);
+    bool is_large = bytes > account->shares[SHARE_MEDIUM];
+    size_t total = (is_large ? account->large_reply_bytes : 0) + resp->assembled_bytes + bytes;
+    bool has_room = total <= account->shares[SHARE_OUTPUT] &&
+                    !backlog_delays(memory_account_backlog(account), is_large);
+    bool fits = bytes <= account->shares[SHARE_SMALL] || has_room || take_priority(client);
     client->task.work_bytes = fits ? bytes : 0;
     resp->assembled_bytes += client->task.work_bytes;
     account->waits += !fits;

@@ -11,7 +11,6 @@
 enum {
     KEYS_MAX_DEFAULT = 1000000,
     REMOTE_IDLE_US = 10 * 1000 * 1000, // unneeded remote feeds are closed after this long
-    KEY_BYTES_TOTAL_MAX = 64 << 20,
     // A client with more pending invalidations than this is disconnected.
     INVALIDATED_BYTES_MAX = 8 << 20
 };
@@ -19,7 +18,7 @@ enum {
 static void on_remote_commit(struct resp *resp, const struct commit *commit);
 static void on_remote_gap(struct resp *resp);
 
-void tracker_init(struct tracker *tracker)
+void tracker_init(struct tracker *tracker, size_t bytes_max)
 {
     tracker->remote_feeds =
         (struct remote_feeds){.on_commit = on_remote_commit, .on_gap = on_remote_gap};
@@ -28,6 +27,7 @@ void tracker_init(struct tracker *tracker)
     list_init(&tracker->broadcast_clients);
     tracked_keys_init(&tracker->index);
     tracker->keys_max = KEYS_MAX_DEFAULT;
+    tracker->bytes_max = bytes_max;
 }
 
 void tracker_release(struct tracker *tracker)
@@ -68,7 +68,7 @@ static void invalidate_entry(struct tracker *tracker, struct tracked_read *entry
 
 static void enforce_limits(struct tracker *tracker)
 {
-    while (tracker->index.bytes > KEY_BYTES_TOTAL_MAX ||
+    while (tracker->index.bytes > tracker->bytes_max ||
            (tracker->keys_max > 0 && tracker->index.keys.count > (uint64_t)tracker->keys_max))
         invalidate_entry(tracker, LIST_ITEM(list_take_first(&tracker->index.by_age),
                                             struct tracked_read, by_age));

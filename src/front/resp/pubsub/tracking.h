@@ -78,6 +78,7 @@ struct tracker {
     unsigned client_count; // in both lists
     size_t prefix_count;   // of all clients
     struct tracked_keys index;
+    size_t bytes_max;     // of the index
     int64_t keys_max;     // the setting tracking-table-max-keys; 0 for no limit
     uint64_t last_commit; // sequence number of the last commit that was handled
     struct feed_coverage coverage;
@@ -86,7 +87,7 @@ struct tracker {
     uint64_t remote_us;  // when those feeds were last needed
 };
 
-void tracker_init(struct tracker *tracker);
+void tracker_init(struct tracker *tracker, size_t bytes_max);
 // All clients must already have disconnected.
 void tracker_release(struct tracker *tracker);
 
