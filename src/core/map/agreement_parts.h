@@ -7,6 +7,9 @@
 // Sends the newest map to all its members.
 void agreement_spread(const struct agreement *agreement, struct effects *effects);
 
+// Writes the promise and the vote of the current instance to the voter store.
+void agreement_store_vote(const struct agreement *agreement, struct effects *effects);
+
 // Whom the accepted map restricts is granted nothing from now on; once it is `synced`, only they.
 void acceptor_withhold(struct agreement *agreement, bool synced);
 

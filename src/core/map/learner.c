@@ -130,13 +130,22 @@ static void end_transfers(const struct cluster_map *before, const struct cluster
     }
 }
 
+void agreement_store_vote(const struct agreement *agreement, struct effects *effects)
+{
+    struct acceptor_state state = {.base_epoch = agreement->map.epoch,
+                                   .promised = agreement->promised,
+                                   .accepted = agreement->accepted,
+                                   .accepted_map = buf_slice(&agreement->accepted_map)};
+    voter_store_put_acceptor(effects, &state);
+}
+
 // Stores the cluster map and discards the finished Paxos instance's acceptor state in one batch
-// (rule 3).
+// (rule 3). A map can be stored a second time, after this node has voted on its successor.
 static void store_map(struct agreement *agreement, struct effects *effects)
 {
     voter_store_put_map(effects, &agreement->map);
     voter_store_put_copy_ages(effects, &agreement->copy_ages);
-    voter_store_put_acceptor(effects, &(struct acceptor_state){.base_epoch = agreement->map.epoch});
+    agreement_store_vote(agreement, effects);
     agreement->kept_token = effects_token(effects, EFFECT_VOTER);
 }
 

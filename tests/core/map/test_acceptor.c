@@ -1,3 +1,4 @@
+#include "core/map/voter_store.h"
 #include "lone_voter.h"
 #include "testing.h"
 
@@ -35,6 +36,34 @@ TEST_WITH(test_acceptor__an_older_sync_answers_nothing, lone_voter_open, lone_vo
     prepare(voter, 2, 1);
     agreement_on_synced(&voter->agreement, &voter->effects, before);
     assert_int_equal(voter->effects.send_count, 0);
+}
+
+static enum err get_last_write(void *self, enum store_table table, struct slice key,
+                               struct slice *out)
+{
+    const struct effects *effects = self;
+    for (size_t i = effects->write_count; i-- > 0;) {
+        const struct effect_write *write = &effects->writes[i];
+        *out = effects_bytes(effects, write->value);
+        if (write->table == table && slice_equal(effects_bytes(effects, write->key), key))
+            return ERR_OK;
+    }
+    return ERR_NOT_FOUND;
+}
+
+TEST_WITH(test_acceptor__a_late_answer_to_the_rollback_check_keeps_the_stored_vote, lone_voter_open,
+          lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    const struct store_ops ops = {.get = get_last_write};
+    const struct store disk = {.ops = &ops, .self = &voter->effects};
+    struct acceptor_state stored;
+    voter->agreement.kept_epoch--; // the map is not synced yet
+    lone_voter_accept(voter, 2, 4, lone_voter_bytes(voter, 7, NODE_NONE));
+    agreement_end_doubt(&voter->agreement, &voter->effects, 0);
+    assert_int_equal(voter_store_acceptor(&disk, &stored), ERR_OK);
+    assert_int_equal(stored.promised.counter, 4);
+    assert_int_equal(stored.accepted.counter, 4);
 }
 
 TEST_WITH(test_acceptor__refuses_lower_ballots, lone_voter_open, lone_voter_close)
