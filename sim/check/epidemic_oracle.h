@@ -33,7 +33,9 @@ struct oracle_operation {
     struct stamp stamp;
     struct sha256 id;
     uint64_t value_hash;
-    uint64_t expiry_ms; // UTC, 0 for never
+    uint64_t expiry_ms;  // UTC, 0 for never
+    uint64_t written_us; // these two are for stability_check.h
+    bool is_confirmed;
     bool dead;
     uint32_t writer;               // the peer's index
     bool acknowledged;             // to whoever asked for it

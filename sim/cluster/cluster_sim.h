@@ -102,6 +102,9 @@ struct sim_node *cluster_sim_add_peer(struct cluster_sim *cluster, bool unreacha
 // A node through which another one joins: a member that stays and runs, if there is one.
 struct sim_node *cluster_sim_other(struct cluster_sim *cluster, unsigned index);
 
+// Returns NULL if no node has that store any more.
+struct sim_node *cluster_sim_node_of_store(struct cluster_sim *cluster, uint64_t store_id);
+
 // A clock rate within the cluster's bound, drawn from its generator.
 int32_t cluster_sim_draw_rate(struct cluster_sim *cluster);
 

@@ -20,6 +20,14 @@ struct store disks_metadata_store(struct pairs *meta)
     return (struct store){.ops = &ops, .self = meta};
 }
 
+struct watermark disks_watermark(struct pairs meta)
+{
+    struct store store = disks_metadata_store(&meta);
+    struct watermarks watermarks;
+    watermarks_init(&watermarks, &store);
+    return watermarks.own;
+}
+
 uint64_t disks_incarnation(const struct sim_node *node)
 {
     struct pairs meta = *store_sim_durable(node->voter, STORE_META);
@@ -39,14 +47,18 @@ uint64_t disks_epoch(const struct sim_node *node)
     return epoch;
 }
 
-struct acceptor_state disks_vote(const struct sim_node *node)
+struct acceptor_state disks_last_vote(const struct sim_node *node)
 {
     struct pairs meta = *store_sim_durable(node->voter, STORE_META);
     struct store store = disks_metadata_store(&meta);
     struct acceptor_state vote;
-    bool is_current = voter_store_acceptor(&store, &vote) == ERR_OK &&
-                      vote.base_epoch == node->cluster->newest.epoch;
-    return is_current ? vote : (struct acceptor_state){0};
+    return voter_store_acceptor(&store, &vote) == ERR_OK ? vote : (struct acceptor_state){0};
+}
+
+struct acceptor_state disks_vote(const struct sim_node *node)
+{
+    struct acceptor_state vote = disks_last_vote(node);
+    return vote.base_epoch == node->cluster->newest.epoch ? vote : (struct acceptor_state){0};
 }
 
 struct ballot disks_promised(const struct cluster_sim *cluster, unsigned count)

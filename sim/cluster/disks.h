@@ -3,10 +3,14 @@
 #define BRUSIO_SIM_CLUSTER_DISKS_H
 
 #include "core/map/voter_state.h"
+#include "core/node/watermark.h"
 #include "sim/cluster/sim_node.h"
 
 // Returns a read-only store with the metadata table `meta`, which it borrows.
 struct store disks_metadata_store(struct pairs *meta);
+
+// Returns the durable position that a process would load from a data store's metadata table.
+struct watermark disks_watermark(struct pairs meta);
 
 // Returns the incarnation of the last process that has started on the node's disk, or 0.
 uint64_t disks_incarnation(const struct sim_node *node);
@@ -17,6 +21,8 @@ uint64_t disks_epoch(const struct sim_node *node);
 // Returns the promise and the vote on the node's disk for the successor of the newest decided map,
 // or zeros. The accepted map is borrowed until the disk changes.
 struct acceptor_state disks_vote(const struct sim_node *node);
+// Does the same for the last epoch in which the node has voted.
+struct acceptor_state disks_last_vote(const struct sim_node *node);
 
 // Returns the highest ballot that the disks of `count` nodes have promised or exceeded for the
 // successor of the newest decided map, or zeros.

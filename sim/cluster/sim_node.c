@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
+#include "sim/cluster/memory_check.h"
 #include "sim/cluster/pop_command.h"
 #include "sim/cluster/rot_trace.h"
 
@@ -176,6 +177,7 @@ static void after_event(struct sim_node *node)
     pop_command_install(node->host);
     cluster_sim_look(node);
     watcher_sim_look(node);
+    memory_check_bound(node);
     if (cluster->watch != NULL)
         cluster->watch(cluster->watch_context, node, false);
     // A map names this process: what its store lacked it holds no more. Nobody counts on a roaming
@@ -462,11 +464,8 @@ static enum err open_host(struct sim_node *node)
 
 static bool has_exited(void *context, uint64_t store_id)
 {
-    const struct cluster_sim *cluster = context;
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        if (cluster->nodes[i].store_id == store_id)
-            return cluster->nodes[i].state == SIM_NODE_DEAD;
-    return false;
+    const struct sim_node *node = cluster_sim_node_of_store(context, store_id);
+    return node != NULL && node->state == SIM_NODE_DEAD;
 }
 
 static void open_redis(struct sim_node *node)

@@ -17,7 +17,9 @@
 
 #include "base/list.h"
 #include "core/node/exit_notice.h"
+#include "core/node/watermark.h"
 #include "host/host.h"
+#include "sim/check/decision_check.h"
 #include "sim/cluster/long_step.h"
 #include "sim/ports/client_net_sim.h"
 #include "sim/ports/clock_sim.h"
@@ -60,7 +62,9 @@ struct sim_node {
     uint64_t lapsed_until_us;
     struct watcher_sim watcher;
     struct long_steps long_steps;
-    struct exit_notice notice; // of an earlier process (notifier_sim.h)
+    struct exit_notice notice;  // of an earlier process (notifier_sim.h)
+    struct watermark announced; // by its last ping
+    struct proposed_entry proposed;
     uint64_t starts;
     uint64_t traced_events; // of its damage and repairs, since its start
     bool lacks_votes;       // an old copy of its stores was restored, and it has not served since

@@ -44,15 +44,6 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
     return true;
 }
 
-// Returns the watermarks that a process would load from this metadata table.
-static struct watermarks saved_watermarks(struct pairs meta)
-{
-    struct store store = disks_metadata_store(&meta);
-    struct watermarks watermarks;
-    watermarks_init(&watermarks, &store);
-    return watermarks;
-}
-
 // Crashes a random subset of the nodes other than `node`, and schedules their restarts.
 static void restart_others(struct faults *faults, const struct sim_node *node, struct rng *rng)
 {
@@ -78,7 +69,7 @@ void fault_put_back_copy(struct fault_event *event)
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
             notifier_sim_crash_at_random(node);
-        struct watermark lost = saved_watermarks(*store_sim_durable(node->data, STORE_META)).own;
+        struct watermark lost = disks_watermark(*store_sim_durable(node->data, STORE_META));
         node->rolled_back_from = watermark_position(&lost);
         ledger_on_loss(node, LOSS_ROLLBACK);
         sim_node_put_back(node, copy->data, copy->voter);

@@ -100,6 +100,31 @@ static void carry_writes(struct epidemic_peer *peer)
     }
 }
 
+static const struct store_sim *find_disk(const void *context, uint64_t store_id)
+{
+    const struct epidemic_world *world = context;
+    const struct epidemic_peer *peer = &world->peers[(uint32_t)store_id - 1];
+    return peer->store_id == store_id ? peer->disk : NULL;
+}
+
+static void check_decision_messages(struct epidemic_peer *peer)
+{
+    const struct voter_disks disks = {find_disk, peer->world};
+    for (size_t i = 0; i < peer->effects.send_count; i++) {
+        struct rope_view view = effects_message(&peer->effects, &peer->effects.sends[i]);
+        uint8_t *bytes = memory_new(view.length);
+        struct message message;
+        rope_view_copy(view, bytes);
+        CHECK(message_decode(slice_of(bytes, view.length), &message) == ERR_OK);
+        const char *problem =
+            decision_check_message(&disks, peer->store_id, &peer->proposed, &message);
+        if (problem != NULL)
+            epidemic_world_violation(peer->world, "peer %" PRIu32 " sends %s, but %s", peer->index,
+                                     message_name(message.kind), problem);
+        free(bytes);
+    }
+}
+
 static void carry_messages(struct epidemic_peer *peer)
 {
     const struct effects *effects = &peer->effects;
@@ -176,6 +201,8 @@ void epidemic_peer_after_step(struct epidemic_peer *peer)
     (void)overlay_token(&peer->core->overlay, &peer->effects);
     epidemic_checks_after_step(world, peer);
     carry_writes(peer);
+    if (world->replica.space.is_first_wins)
+        check_decision_messages(peer);
     carry_messages(peer);
     carry_replies(peer);
     carry_wake(peer);

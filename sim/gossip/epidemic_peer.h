@@ -15,6 +15,7 @@
 #define BRUSIO_SIM_GOSSIP_EPIDEMIC_PEER_H
 
 #include "core/gossip/gossip.h"
+#include "sim/check/decision_check.h"
 #include "sim/check/epidemic_finality.h"
 #include "sim/ports/clock_sim.h"
 #include "sim/check/epidemic_witness.h"
@@ -52,6 +53,7 @@ struct epidemic_peer {
     uint32_t map;     // the newest map that it has heard of, by index
     bool is_damaged;  // its store lost something without a word
     uint64_t starts;
+    struct proposed_entry proposed;
 
     // Of the process.
     struct gossip *core; // NULL: it is down

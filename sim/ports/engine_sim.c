@@ -14,6 +14,7 @@ struct engine_sim {
     struct hot_store *store;
     uint64_t committed;
     uint64_t reported;
+    uint64_t unsynced_promise; // the first batch that needs an fsync and has had none, or 0
 };
 
 uint64_t engine_sim_fill_base(const struct store *base, struct rng *rng,
@@ -55,6 +56,7 @@ static void on_reported(void *context, uint64_t batch, enum err error)
 {
     struct engine_sim *engine = context;
     CHECK(error == ERR_OK);
+    CHECK(engine->unsynced_promise == 0 || batch < engine->unsynced_promise);
     engine->reported = batch;
 }
 
@@ -65,6 +67,7 @@ void engine_sim_sync(struct engine_sim *engine)
     hot_store_log_files(engine->store, logs);
     for (int i = 0; i < LOG_FILES; i++)
         CHECK(files->ops->sync(files->self, logs[i]) == ERR_OK);
+    engine->unsynced_promise = 0;
     hot_store_synced(engine->store, hot_store_position(engine->store).sequence);
 }
 
@@ -82,7 +85,7 @@ static void recover(struct engine_sim *engine)
     engine->config.seed = rng_u64(&engine->rng);
     engine->config.base = store_sim_open(engine->base, on_flushed, engine);
     engine->store = hot_store_new(&engine->config);
-    engine->committed = engine->reported = 0;
+    engine->committed = engine->reported = engine->unsynced_promise = 0;
     CHECK(hot_store_recover(engine->store, "the simulated disk", NULL) == ERR_OK);
 }
 
@@ -135,9 +138,14 @@ struct store engine_sim_port(struct engine_sim *engine)
     return hot_store_port(engine->store);
 }
 
-void engine_sim_commit(struct engine_sim *engine)
+void engine_sim_commit(struct engine_sim *engine, bool is_barrier)
 {
     struct store port = engine_sim_port(engine);
+    if (is_barrier)
+        store_barrier(&port);
+    if (engine->unsynced_promise == 0 &&
+        (is_barrier || engine->config.durability == DURABILITY_COMMIT))
+        engine->unsynced_promise = engine->committed + 1;
     engine->committed = port.ops->commit(port.self);
     if (rng_one_in(&engine->rng, 2))
         (void)timeline_step(engine->timeline);
@@ -145,9 +153,13 @@ void engine_sim_commit(struct engine_sim *engine)
 
 void engine_sim_await_reports(struct engine_sim *engine)
 {
-    if (engine->config.durability == DURABILITY_COMMIT)
-        engine_sim_sync(engine);
     hot_store_poll(engine->store);
+    // With `commit`, the daemon's thread syncs without a request, but the event loop can poll
+    // first.
+    if (engine->reported < engine->committed && engine->config.durability == DURABILITY_COMMIT) {
+        engine_sim_sync(engine);
+        hot_store_poll(engine->store);
+    }
     while (engine->reported < engine->committed) {
         advance(engine);
         hot_store_poll(engine->store);

@@ -20,9 +20,10 @@ void engine_sim_free(struct engine_sim *engine);
 
 // Returns the port for the writes of a batch, which engine_sim_commit ends.
 struct store engine_sim_port(struct engine_sim *engine);
-void engine_sim_commit(struct engine_sim *engine);
+void engine_sim_commit(struct engine_sim *engine, bool is_barrier);
 
-// Runs the engine until it has reported all batches. It syncs only if it asks for that itself.
+// Runs the engine until it has reported all batches. The WAL is synced only while the engine
+// withholds a report. The process aborts if a report precedes the fsync that it promises.
 void engine_sim_await_reports(struct engine_sim *engine);
 void engine_sim_sync(struct engine_sim *engine);
 

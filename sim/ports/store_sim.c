@@ -39,6 +39,7 @@ struct store_sim {
     enum store_sim_sight sight;
     struct pairs durable[STORE_TABLE_COUNT]; // what a crash leaves: every reported batch
     struct pairs seen[STORE_TABLE_COUNT];    // what get and scan show: every visible batch
+    struct pairs altered;                    // see store_sim_altered
     struct engine_sim *engine;               // has every visible batch; may be NULL
 
     // Of a steady store: what a loss of power leaves, and what was reported since.
@@ -124,9 +125,7 @@ static void batch_give_to_engine(const struct batch *batch, struct engine_sim *e
             store_put_delta(&port, write->table, write->key, value, write->delta);
         shared_release(owner);
     }
-    if (batch->is_barrier)
-        store_barrier(&port);
-    engine_sim_commit(engine);
+    engine_sim_commit(engine, batch->is_barrier);
 }
 
 // How long a steady store leaves what was reported without a sync.
@@ -545,6 +544,7 @@ struct store_sim *store_sim_new(struct timeline *timeline, uint64_t seed, const 
         pairs_init(&store->seen[table]);
         pairs_init(&store->synced[table]);
     }
+    pairs_init(&store->altered);
     list_init(&store->unreported);
     list_init(&store->unsynced);
     list_init(&store->fetches);
@@ -719,6 +719,7 @@ void store_sim_free(struct store_sim *store)
     timeline_cancel(store->timeline, store->steady_event);
     drop_unsynced(store);
     buf_release(&store->damaged);
+    pairs_release(&store->altered);
     for (int table = 0; table < STORE_TABLE_COUNT; table++) {
         pairs_release(&store->durable[table]);
         pairs_release(&store->seen[table]);
@@ -738,6 +739,21 @@ void store_sim_copy(const struct store_sim *store, struct pairs out[STORE_TABLE_
 const struct pairs *store_sim_durable(const struct store_sim *store, enum store_table table)
 {
     return &store->durable[table];
+}
+
+const struct pairs *store_sim_synced(const struct store_sim *store, enum store_table table)
+{
+    return store->steady ? &store->synced[table] : &store->durable[table];
+}
+
+const struct pairs *store_sim_visible(const struct store_sim *store, enum store_table table)
+{
+    return &store->seen[table];
+}
+
+const struct pairs *store_sim_altered(const struct store_sim *store)
+{
+    return &store->altered;
 }
 
 void store_sim_put_back(struct store_sim *store, const struct pairs copy[STORE_TABLE_COUNT])
@@ -788,6 +804,7 @@ void store_sim_alter(struct store_sim *store, enum store_table table, struct sli
         return;
     if (store->engine != NULL)
         sync_steady(store, UINT64_MAX);
+    pairs_put(&store->altered, key, slice_of_text(""));
     // A copy with another version of the pair is not affected. The durable one changes last.
     struct pairs *copies[] = {&store->synced[table], &store->seen[table], &store->durable[table]};
     const struct pair *durable = pairs_find(&store->durable[table], key);

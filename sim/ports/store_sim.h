@@ -96,6 +96,9 @@ void store_sim_copy(const struct store_sim *store, struct pairs out[STORE_TABLE_
 
 // Returns the contents of a table that survive a crash. The result is valid until the next batch.
 const struct pairs *store_sim_durable(const struct store_sim *store, enum store_table table);
+// These two do the same for what survives a power loss, and for what get and scan show.
+const struct pairs *store_sim_synced(const struct store_sim *store, enum store_table table);
+const struct pairs *store_sim_visible(const struct store_sim *store, enum store_table table);
 
 // Puts such a copy in the place of a closed store's files (checked).
 void store_sim_put_back(struct store_sim *store, const struct pairs copy[STORE_TABLE_COUNT]);
@@ -142,6 +145,9 @@ void store_sim_alter(struct store_sim *store, enum store_table table, struct sli
 
 // Makes a pair, if it exists, fail its checksum until it is written again.
 void store_sim_corrupt(struct store_sim *store, enum store_table table, struct slice key);
+
+// Returns the keys, of any table, that these two functions have ever changed.
+const struct pairs *store_sim_altered(const struct store_sim *store);
 
 // Returns whether store_sim_corrupt has damaged this pair.
 bool store_sim_is_corrupt(const struct pair *pair);

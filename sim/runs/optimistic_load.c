@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/gossip/replica.h"
+#include "sim/check/stability_check.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -63,6 +64,16 @@ static void learn_id(struct optimistic_load *load)
         load->id = map->optimistic[0].id;
 }
 
+static void check_stability(struct optimistic_load *load, const struct sim_node *node,
+                            const struct space *space)
+{
+    const char *problem =
+        stability_check_step(&load->oracle, space, node->data, load->keyspace.retention_ms,
+                             timeline_now_us(load->cluster->timeline));
+    if (problem != NULL)
+        cluster_sim_violation(load->cluster, "node %u: %s", node->index + 1, problem);
+}
+
 static void look(struct optimistic_load *load, const struct sim_node *node, struct space *space,
                  bool even)
 {
@@ -71,8 +82,12 @@ static void look(struct optimistic_load *load, const struct sim_node *node, stru
         load->starts[node->index] = node->starts;
         epidemic_witness_on_start(&load->court, witness, node->index, space);
         witness->written = (struct dot){0};
+        check_stability(load, node, space);
     }
+    bool has_changed = space->revision != witness->revision;
     epidemic_witness_after_step(&load->court, witness, node->index, space);
+    if (has_changed)
+        check_stability(load, node, space);
     if (even)
         epidemic_witness_on_durable(witness, space);
 }
@@ -130,8 +145,9 @@ static void watch(void *context, struct sim_node *node, bool even)
 static void on_written(void *context, uint32_t peer, const struct space *space,
                        const struct oracle_operation *operation)
 {
-    const struct optimistic_load *load = context;
-    (void)space;
+    struct optimistic_load *load = context;
+    load->space_id = space->id;
+    load->oracle.list[operation->number]->written_us = timeline_now_us(load->cluster->timeline);
     cluster_sim_trace(load->cluster,
                       "node %" PRIu32 ": operation %" PRIu32 " is %s of key %" PRIu32
                       ", %016" PRIx64 ".%" PRIu64,
@@ -330,6 +346,11 @@ static void on_answer(void *context, const struct reply *reply)
     if (operation == NULL) {
         cluster_sim_violation(load->cluster,
                               "node %" PRIu32 " acknowledged a write that it did not make",
+                              waiting->node + 1);
+    } else if (!stability_check_is_stored(load->cluster->nodes[waiting->node].data, load->space_id,
+                                          operation->dot)) {
+        cluster_sim_violation(load->cluster,
+                              "node %" PRIu32 " acknowledged a write that its disk lacks",
                               waiting->node + 1);
     } else {
         operation->acknowledged = true;

@@ -21,6 +21,7 @@ struct optimistic_load {
     struct optimistic_keyspace keyspace; // the settings to create the keyspace with
     struct slice channel;                // empty if the keyspace has no channels
     uint32_t id;                         // the keyspace's id in the cluster map
+    uint64_t space_id;                   // of its replicas, once there is a write
     bool has_large;                      // some values are large
     bool carries;                        // clients export and import bundles
     struct buf bundles[OPTIMISTIC_LOAD_BUNDLES_MAX];

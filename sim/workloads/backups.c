@@ -1,7 +1,8 @@
 // Transactions increment two counters and extend a list together, while a client reads snapshots
 // page by page, as `brusio backup` does. A snapshot has all three at one value, which includes the
 // transactions that were acknowledged before it began and none that was sent later. The collections
-// of all other workloads must be complete in it too.
+// of all other workloads must be complete in it too. At the end of the run, snapshots race with
+// FLUSHDB.
 
 #include "sim/workloads/snapshot_client.h"
 #include "sim/workloads/workload.h"
@@ -134,5 +135,30 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del {b}0 {b}1 {b}2");
 }
 
-const struct workload_kind backup_workload = {
-    .choice = CHOICE_BACKUPS, .state_bytes = sizeof(struct backups), .act = act, .check = check};
+static void flush_and_refill(struct workload *workload, unsigned number)
+{
+    struct redis_client *client = workload_open_pipeline(workload, NULL)->client;
+    redis_client_add(client, "flushdb;set f %u;set f%u 1;rpush fl a b c d %u", number, number,
+                     number);
+    redis_client_send(client);
+}
+
+static void conclude(struct workload *workload)
+{
+    enum { FLUSHES = 12, RACE_US = 10 * 1000, POLLS_MAX = 3000 };
+    struct backups *backups = workload->state;
+    backups->acknowledged = 0;
+    for (unsigned i = 0; i < FLUSHES; i++) {
+        workload_after(workload, workload_draw(workload, RACE_US / 2), flush_and_refill, i);
+        workload_wait(workload, workload_draw(workload, RACE_US));
+        begin_backup(workload);
+        for (unsigned polls = 0; polls < POLLS_MAX && workload->pending > 0; polls++)
+            workload_wait(workload, RACE_US);
+    }
+}
+
+const struct workload_kind backup_workload = {.choice = CHOICE_BACKUPS,
+                                              .state_bytes = sizeof(struct backups),
+                                              .act = act,
+                                              .check = check,
+                                              .conclude = conclude};

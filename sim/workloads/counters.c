@@ -191,6 +191,8 @@ static void check(struct workload *workload)
 {
     for (unsigned key = 0; key < KEYS; key++)
         (void)workload_ask(workload, "del " NAME, NAME_OF(key));
+    for (unsigned i = 0; i < CACHES; i++)
+        redis_client_disconnect(&((struct counters *)workload->state)->caches[i].client);
 }
 
 const struct workload_kind counter_workload = {.choice = CHOICE_COUNTERS,

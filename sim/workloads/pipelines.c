@@ -235,7 +235,15 @@ static void review(struct workload *workload)
     }
 }
 
+static void check(struct workload *workload)
+{
+    struct pipelines *pipelines = workload->state;
+    for (unsigned i = 0; i < SENDERS; i++)
+        redis_client_disconnect(&pipelines->senders[i].client);
+}
+
 const struct workload_kind pipeline_workload = {.choice = CHOICE_PIPELINES,
                                                 .state_bytes = sizeof(struct pipelines),
                                                 .act = act,
+                                                .check = check,
                                                 .review = review};

@@ -11,6 +11,9 @@ bool snapshot_client_begin(struct snapshot_client *client, struct sim_node *node
     if (host_snapshot_begin(node->host, &keyspace, 1, 0, &id) == ERR_OK) {
         cluster_sim_trace(node->cluster, "a backup begins at node %u", node->index + 1);
         *client = (struct snapshot_client){.node = node, .starts = node->starts, .id = id};
+        snapshot_model_init(&client->model, host_snapshot(node->host, id),
+                            store_sim_visible(node->data, STORE_RECORDS),
+                            node->cluster->page_entries_max);
     }
     sim_node_after_call(node);
     return client->node != NULL;
@@ -31,13 +34,20 @@ static enum err read_page(struct snapshot_client *client, snapshot_visit *visit,
     enum err error = host_snapshot_read(host, client->id, client->pages + 1, true, &page, &is_last);
     if (error == ERR_OK) {
         struct cursor in = cursor_of(buf_slice(&page));
-        for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);)
+        for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);) {
+            snapshot_model_take(&client->model, &entry);
             visit(context, &entry);
+        }
         CHECK(!in.failed);
         client->pages++;
         error = is_last ? ERR_OK : ERR_BUSY;
     }
     buf_release(&page);
+    unsigned slot;
+    if (error == ERR_OK && snapshot_model_find_difference(&client->model, &slot))
+        cluster_sim_violation(client->node->cluster,
+                              "a snapshot of node %u differs from what slot %u held when it began",
+                              client->node->index + 1, slot);
     if (error != ERR_BUSY) {
         cluster_sim_trace(client->node->cluster, "the backup ends: %s", err_name(error));
         host_snapshot_end(host, client->id);

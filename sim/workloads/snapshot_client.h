@@ -1,8 +1,9 @@
 // Reads a snapshot of the keyspace `default` from one node, page by page, as `brusio backup` does.
+// A complete snapshot that differs from its model fails the run.
 #ifndef BRUSIO_SIM_WORKLOADS_SNAPSHOT_CLIENT_H
 #define BRUSIO_SIM_WORKLOADS_SNAPSHOT_CLIENT_H
 
-#include "model/snapshot_entry.h"
+#include "sim/check/snapshot_model.h"
 #include "sim/cluster/cluster_sim.h"
 
 // A zeroed struct is idle.
@@ -11,6 +12,7 @@ struct snapshot_client {
     uint64_t starts;       // of the node
     uint64_t id;
     uint64_t pages;
+    struct snapshot_model model;
 };
 
 // Receives an entry, which is borrowed.

@@ -32,6 +32,8 @@ struct workload_kind {
     // Runs whenever the cluster has healed and the workloads are idle, and so before `check`. May
     // be NULL.
     void (*review)(struct workload *workload);
+    // Runs after all checks of the keyspace's contents, so it may destroy any key. May be NULL.
+    void (*conclude)(struct workload *workload);
     // Frees what the state owns. May be NULL.
     void (*release)(struct workload *workload);
 };
@@ -79,7 +81,7 @@ void workload_after(struct workload *workload, uint64_t after_us, workload_step 
                     unsigned item);
 void workload_release_timers(struct workload *workload);
 
-// Runs the cluster. Only `check` and `review` may call it.
+// Runs the cluster. `act` and the callbacks must not call it.
 void workload_wait(struct workload *workload, uint64_t duration_us);
 
 // The caller adds commands to the pipeline's client and sends them. The replies free the pipeline.

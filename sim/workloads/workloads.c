@@ -110,6 +110,13 @@ void workloads_check(struct workloads *workloads)
         (void)workload_ask(workloads->all, "script flush");
 }
 
+void workloads_conclude(struct workloads *workloads)
+{
+    for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
+        if (each->kind->conclude != NULL && each->cluster->violation == NULL)
+            each->kind->conclude(each);
+}
+
 uint64_t workloads_operations(const struct workloads *workloads)
 {
     uint64_t operations = 0;

@@ -25,6 +25,8 @@ void workloads_schedule(struct workloads *workloads, unsigned steps, uint64_t sp
 bool workloads_are_idle(const struct workloads *workloads);
 void workloads_review(struct workloads *workloads);
 void workloads_check(struct workloads *workloads);
+// Runs the checks that destroy the keys of other workloads.
+void workloads_conclude(struct workloads *workloads);
 uint64_t workloads_operations(const struct workloads *workloads);
 
 #endif

@@ -1,0 +1,131 @@
+#include "sim/cluster/promise_check.h"
+
+#include "core/strong/strong_state.h"
+#include "sim/cluster/cluster_sim.h"
+
+// --- replication
+
+// Returns NULL if the node has changed its map since it queued the message.
+static const struct shard *find_shard(const struct sim_node *node, const struct message *message,
+                                      uint64_t keyspace, uint64_t slot)
+{
+    if (message->epoch != host_map(node->host)->epoch)
+        return NULL;
+    return shard_find(&host_strong(node->host)->replication, (uint32_t)keyspace, (unsigned)slot);
+}
+
+static bool has_write(const struct store_sim *disk, const struct txn_write *write)
+{
+    const struct pair *pair = pairs_find(store_sim_durable(disk, STORE_RECORDS), write->name);
+    struct record record;
+    if (pair == NULL)
+        return write->record.dead;
+    return record_decode(pair->value, &record) == ERR_OK &&
+           stamp_compare(record.stamp, write->record.stamp) == 0;
+}
+
+// The shard's queue names the writes of each uncommitted batch that no later one has replaced.
+static bool has_batches(const struct sim_node *node, const struct message *message)
+{
+    const struct message_batch_ack *ack = &message->batch_ack;
+    const struct shard *shard = find_shard(node, message, ack->keyspace, ack->slot);
+    if (shard == NULL)
+        return true;
+    const struct list *entries = &shard->queue.entries;
+    for (struct list *link = entries->next; link != entries; link = link->next) {
+        const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+        if (entry->batch <= ack->durable && !has_write(node->data, &entry->write) &&
+            pairs_find(store_sim_altered(node->data), entry->write.name) == NULL)
+            return false;
+    }
+    return true;
+}
+
+static bool has_token(const struct pairs *meta, const struct message *message, uint64_t token)
+{
+    struct watermark stored = disks_watermark(*meta);
+    return token == 0 || (stored.incarnation == message->from_incarnation && stored.token >= token);
+}
+
+static bool has_barrier(const struct sim_node *node, const struct message *message)
+{
+    const struct shard *shard = find_shard(node, message, message->barrier.keyspace, 0);
+    return shard == NULL || shard->barrier.batch > message->barrier.batch ||
+           has_token(store_sim_synced(node->data, STORE_META), message, shard->barrier.token);
+}
+
+// --- the cluster map
+
+// Pings are frequent and decoding a map is slow, so each claim is checked only once.
+static bool has_watermark(struct sim_node *node, const struct message *message)
+{
+    struct watermark last = node->announced;
+    node->announced =
+        (struct watermark){message->from_incarnation, message->durable, message->ping.kept};
+    return (message->ping.kept == last.epoch || disks_epoch(node) >= message->ping.kept) &&
+           (message->durable == last.token ||
+            has_token(store_sim_durable(node->data, STORE_META), message, message->durable));
+}
+
+static bool has_ballot(const struct sim_node *node, const struct message *message,
+                       struct ballot ballot)
+{
+    struct acceptor_state vote = disks_last_vote(node);
+    if (vote.base_epoch != message->epoch)
+        return disks_epoch(node) > message->epoch;
+    return ballot_compare(message->kind == MESSAGE_PROMISE ? &vote.promised : &vote.accepted,
+                          &ballot) >= 0;
+}
+
+// Rule 36: a confirmation claims that the disk is the one that the map has admitted.
+static bool has_admitted_disk(const struct sim_node *node, const struct message *message)
+{
+    const struct cluster_map *map = host_map(node->host);
+    const struct map_node *member = cluster_map_node_of_store(map, node->store_id);
+    return message->epoch != map->epoch ||
+           (member != NULL && member->incarnation == disks_incarnation(node));
+}
+
+static bool is_on_disk(struct sim_node *node, const struct message *message)
+{
+    const struct message_promise *promise = &message->promise;
+    const struct message_accepted *vote = &message->accepted;
+    switch (message->kind) {
+    case MESSAGE_BATCH_ACK:
+        return has_batches(node, message);
+    case MESSAGE_BARRIER:
+        return has_barrier(node, message);
+    case MESSAGE_PING:
+        return has_watermark(node, message);
+    case MESSAGE_PROMISE:
+        return has_ballot(
+            node, message,
+            (struct ballot){promise->counter, promise->store_id, promise->incarnation});
+    case MESSAGE_ACCEPTED:
+        return has_ballot(node, message,
+                          (struct ballot){vote->counter, vote->store_id, vote->incarnation});
+    case MESSAGE_CONFIRM:
+        return has_admitted_disk(node, message);
+    default:
+        return true;
+    }
+}
+
+static const struct store_sim *find_disk(const void *context, uint64_t store_id)
+{
+    const struct sim_node *sender = context;
+    const struct sim_node *node = cluster_sim_node_of_store(sender->cluster, store_id);
+    return node != NULL ? node->data : NULL;
+}
+
+void promise_check_message(struct sim_node *sender, const struct message *message)
+{
+    const struct voter_disks disks = {find_disk, sender};
+    const char *problem =
+        decision_check_message(&disks, sender->store_id, &sender->proposed, message);
+    if (!is_on_disk(sender, message))
+        problem = "its disk lacks what the message claims";
+    if (problem != NULL)
+        cluster_sim_violation(sender->cluster, "node %u sends %s, but %s", sender->index + 1,
+                              message_name(message->kind), problem);
+}
