@@ -16,6 +16,7 @@ void epidemic_witness_release(struct epidemic_witness *witness)
     knowledge_release(&witness->stable);
     knowledge_release(&witness->stable_durable);
     knowledge_release(&witness->known_durable);
+    knowledge_release(&witness->received);
 }
 
 void epidemic_witness_forget(struct epidemic_witness *witness)
@@ -25,6 +26,7 @@ void epidemic_witness_forget(struct epidemic_witness *witness)
     knowledge_clear(&witness->stable);
     knowledge_clear(&witness->stable_durable);
     knowledge_clear(&witness->known_durable);
+    knowledge_clear(&witness->received);
 }
 
 __attribute__((format(printf, 2, 3))) static void wrong(const struct epidemic_court *court,
@@ -61,10 +63,7 @@ void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer)
     struct epidemic_witness *witness = court->witness_of(court->context, peer);
     for (uint32_t i = 0; i < court->oracle->count; i++) {
         struct oracle_operation *operation = court->oracle->list[i];
-        // An operation that was acknowledged to a client was durable on some peer's disk, even if
-        // the simulator has not observed it there yet.
-        bool had = operation->writer == peer || operation->acknowledged ||
-                   knowledge_has(&witness->known_durable, operation->dot);
+        bool had = operation->writer == peer || knowledge_has(&witness->received, operation->dot);
         if (had && !is_kept_elsewhere(court, peer, operation->dot))
             operation->may_be_lost = true;
     }
@@ -189,6 +188,8 @@ static void look_at_change(struct epidemic_court *court, struct epidemic_witness
 {
     struct epidemic_oracle *oracle = court->oracle;
     witness->revision = space->revision;
+    if (!knowledge_contains(&witness->received, &space->known))
+        knowledge_copy(&witness->received, &space->known);
     if (!knowledge_contains(&oracle->horizon, &space->horizon))
         CHECK(knowledge_merge(&oracle->horizon, &space->horizon) == ERR_OK);
     must_hold(court, peer, &space->stable, &witness->stable, "stable");
@@ -224,6 +225,7 @@ void epidemic_witness_on_start(struct epidemic_court *court, struct epidemic_wit
     must_hold(court, peer, &space->known, &witness->known_durable, "known");
     must_hold(court, peer, &space->stable, &witness->stable_durable, "stable");
     knowledge_copy(&witness->stable, &space->stable);
+    knowledge_copy(&witness->received, &space->known);
     epidemic_marks_copy(&witness->marks, &witness->marks_durable);
     epidemic_marks_clear(&witness->marks_stable);
     witness->revision = space->revision;

@@ -28,6 +28,7 @@ struct epidemic_witness {
     struct knowledge stable_durable; // `stable` when the peer's store was last fully durable
     // The operations that the peer had applied when all of its writes were last durable.
     struct knowledge known_durable;
+    struct knowledge received; // the operations that its disk may have
 };
 
 // The state that all witnesses (the per-peer checkers) of a simulation share. All pointers are
@@ -59,8 +60,8 @@ void epidemic_witness_after_step(struct epidemic_court *court, struct epidemic_w
 void epidemic_witness_on_start(struct epidemic_court *court, struct epidemic_witness *witness,
                                uint32_t peer, const struct space *space);
 void epidemic_witness_on_durable(struct epidemic_witness *witness, const struct space *space);
-// Called when a peer's disk was destroyed or rolled back. From then on, operations that no other
-// peer has stored durably are allowed to be lost.
+// Called when a peer's disk was destroyed or rolled back. From then on, its operations that no
+// other peer has stored durably are allowed to be lost.
 void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer);
 
 // Checks every key at the peer.

@@ -34,6 +34,7 @@ uint32_t serial_add_key(struct serial_history *history, const char *name)
 {
     history->keys = grow(history->keys, history->key_count, sizeof *history->keys);
     struct serial_key *key = &history->keys[history->key_count];
+    key->is_excused = false;
     snprintf(key->name, sizeof key->name, "%s", name);
     return history->key_count++;
 }
@@ -105,6 +106,11 @@ void serial_end(struct serial_history *history, uint32_t transaction, enum seria
     ended->end_us = at_us;
     if (outcome == SERIAL_COMMITTED)
         ended->commit_rank = history->commit_count++;
+}
+
+void serial_excuse_key(struct serial_history *history, uint32_t key)
+{
+    history->keys[key].is_excused = true;
 }
 
 void serial_check(const struct serial_history *history, FILE *explanation,

@@ -78,6 +78,9 @@ void serial_read(struct serial_history *history, uint32_t transaction, uint32_t 
 void serial_end(struct serial_history *history, uint32_t transaction, enum serial_outcome outcome,
                 uint64_t at_us);
 
+// Makes the check ignore all reads of the key.
+void serial_excuse_key(struct serial_history *history, uint32_t key);
+
 // Checks the history and stores the first anomaly, if any, in `verdict`. If `explanation` is not
 // NULL, the transactions involved and the reason for each dependency are written to it.
 void serial_check(const struct serial_history *history, FILE *explanation,

@@ -12,6 +12,7 @@
 
 struct serial_key {
     char name[SERIAL_KEY_NAME_BYTES_MAX + 1];
+    bool is_excused;
 };
 
 struct serial_operation {
@@ -67,11 +68,11 @@ struct serial_dependency {
     uint32_t key; // unused for SERIAL_RT
 };
 
-// Whether the operation is a read whose result the client received.
+// Whether the operation is a read whose result the client received, and is to be checked.
 static inline bool serial_is_valid_read(const struct serial_history *history,
                                         const struct serial_operation *operation)
 {
-    return operation->element == SERIAL_NONE &&
+    return operation->element == SERIAL_NONE && !history->keys[operation->key].is_excused &&
            history->transactions[operation->transaction].outcome == SERIAL_COMMITTED;
 }
 

@@ -53,8 +53,6 @@ static const struct {
     {CHOICE_CRASHES, SCRIPTS},
     // It assigns the zones itself.
     {CHOICE_LIVENESS, SCRIPTS | BIT(ZONES)},
-    // These checkers cannot tell a permitted loss from a bug.
-    {CHOICE_UNGUARDED, CHECKED_KEYS | BIT(COMMANDS) | BIT(KEYSPACES)},
     // FLUSHDB would delete the keys of these workloads.
     {CHOICE_COMMANDS, CHECKED_KEYS | BIT(COUNTERS) | BIT(RENAMES)},
     // Their keys with a TTL must live until they expire.

@@ -24,6 +24,13 @@ enum disturbance {
     DISTURBANCE_NONE   // no command may fail
 };
 
+// The functions may be NULL.
+struct cluster_observer {
+    void (*on_step)(void *context, const struct sim_node *node);
+    void (*on_map)(void *context, const struct cluster_map *next); // before it becomes the newest
+    void *context;
+};
+
 struct cluster_sim {
     struct timeline *timeline;
     struct net_sim *net;
@@ -48,10 +55,7 @@ struct cluster_sim {
     bool has_drift;            // a fault has changed the rate of a clock
     bool may_expire_late;      // all nodes have restarted while a clock was wrong (rule 54)
     bool has_had_size_limit;
-    bool has_slot_order; // some map has ordered pipelines only by slot (rule 72)
-    // When a shard last split while an in-sync replica was absent. Its parts can then recover
-    // different halves of a request (rule 72).
-    uint64_t uneven_split_us;
+    bool has_slot_order;    // some map has ordered pipelines only by slot (rule 72)
     uint64_t account_bytes; // the size of each node's memory account; 0: the maximum
     enum disturbance disturbance;
     struct delay sync;
@@ -84,6 +88,7 @@ struct cluster_sim {
     // `removed`: it ended because it had been removed from the cluster. NULL: nobody is.
     void (*on_loss)(void *context, const struct sim_node *node, bool removed);
     void *watch_context;
+    struct cluster_observer observer;
     bool tracing;
     uint64_t trace_hash; // of every line of the trace, printed or not
 };
@@ -127,6 +132,9 @@ void cluster_sim_violation(struct cluster_sim *cluster, const char *format, ...)
 // Does the same for lost or stale data, which a missed rollback can cause (rule 53).
 void cluster_sim_loss(struct cluster_sim *cluster, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+// Like cluster_sim_loss, unless the ledger excuses the reversion of `key`.
+void cluster_sim_key_loss(struct cluster_sim *cluster, const char *key, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 // Returns the number of nodes that have halted because of a rollback.
 unsigned cluster_sim_halted_count(const struct cluster_sim *cluster);

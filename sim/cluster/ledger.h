@@ -46,7 +46,7 @@ struct recent_losses {
 enum tag_state {
     TAG_UNACKNOWLEDGED,
     TAG_ACKNOWLEDGED,
-    TAG_DESTROYED // after its acknowledgement and a loss of data, no disk had it
+    TAG_DESTROYED // after its acknowledgement and the loss of a copy, no disk had it
 };
 
 // A version of a record that bit rot has hit on some disk.
@@ -71,8 +71,11 @@ struct power_loss {
 struct ledger {
     struct power_loss power_losses[LEDGER_POWER_LOSSES_MAX];
     unsigned power_loss_count;
-    struct slot_set unrepairable; // the last intact copy of a record was damaged
-    struct slot_set outdated;     // ledger_excuses_placeholder has excused a record
+    struct slot_set unrepairable;   // the last intact copy of a record was damaged
+    struct slot_set outdated;       // ledger_excuses_placeholder has excused a record
+    struct slot_set unsynced;       // a power loss has taken writes from one disk
+    struct slot_set reverted;       // it has done so in a blackout
+    struct pairs before_power_loss; // the records of the disk that is losing power
     struct rotten_record rotten[LEDGER_ROTTEN_MAX];
     unsigned rotten_count;
     struct recent_losses recent;
@@ -80,8 +83,10 @@ struct ledger {
     // has admitted a later one.
     uint64_t rolled_back[NODES_MAX + 1];
     enum tag_state tags[LEDGER_TAGS_MAX];
+    bool was_on_lost_disk[LEDGER_TAGS_MAX];
     bool has_ended_run; // by a late loss
     bool was_used[EXCUSE_COUNT];
+    struct slot_set excused; // the slots for which an excuse was granted
 };
 
 const char *excuse_row(enum excuse excuse);
@@ -154,8 +159,12 @@ void ledger_search_tags(struct cluster_sim *cluster, uint32_t leaving);
 
 // --- excuses, which are counted when they are granted
 
-// Returns whether a write may have been lost that was sent and acknowledged at these times.
-bool ledger_excuses_write(struct ledger *ledger, uint64_t sent_us, uint64_t acknowledged_us);
+// Returns whether a power loss may have undone acknowledged writes to the key's slot.
+bool ledger_excuses_reversion(struct ledger *ledger, const char *key);
+
+// Does the same for one write that was sent and acknowledged at these times.
+bool ledger_excuses_write(struct ledger *ledger, const char *key, uint64_t sent_us,
+                          uint64_t acknowledged_us);
 
 // Returns whether records of the slot may stay unreadable.
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot);
@@ -163,14 +172,11 @@ bool ledger_excuses_damage(struct ledger *ledger, unsigned slot);
 // Returns whether this unreadable record of the node's disk may stay so, although a copy exists.
 bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *pair);
 
-// Returns whether records have been allowed to stay unreadable.
-static inline bool ledger_has_lost_records(const struct ledger *ledger)
-{
-    return ledger->was_used[EXCUSE_LAST_COPY] || ledger->was_used[EXCUSE_OUTDATED_COPY];
-}
+// Returns whether the key may stay unreadable, because of damage in its slot or that of its pages.
+bool ledger_excuses_key(struct cluster_sim *cluster, const char *key);
 
-// Returns whether an obsolete entry of the node's expiry index may remain, because its record has
-// rotted there and it is not due yet (rule 40). Nothing is lost, so this is not counted.
+// Returns whether an entry of the node's expiry index may remain, because its slot may stay
+// damaged, or because its record has rotted there and it is not due yet (rule 40).
 bool ledger_excuses_expiry(const struct sim_node *node, struct slice entry);
 
 // Returns whether an acknowledged tag may be missing.

@@ -132,6 +132,14 @@ static void check_integrity(struct sim_node *node)
         node->index + 1, event->kind, event->slot, event->keyspace);
 }
 
+static void observe_step(const struct sim_node *node)
+{
+    const struct cluster_observer *observer = &node->cluster->observer;
+    memory_check_bound(node);
+    if (observer->on_step != NULL && host_map(node->host) != NULL)
+        observer->on_step(observer->context, node);
+}
+
 static void after_event(struct sim_node *node);
 
 static bool has_client_work(const struct sim_node *node)
@@ -158,6 +166,7 @@ static void end_turn(void *context, void *argument)
     if (node->state == SIM_NODE_STOPPED)
         return;
     host_turn_end(node->host);
+    observe_step(node);
     check_integrity(node);
     if (node->cluster->tracing)
         rot_trace(node);
@@ -177,7 +186,7 @@ static void after_event(struct sim_node *node)
     pop_command_install(node->host);
     cluster_sim_look(node);
     watcher_sim_look(node);
-    memory_check_bound(node);
+    observe_step(node);
     if (cluster->watch != NULL)
         cluster->watch(cluster->watch_context, node, false);
     // A map names this process: what its store lacked it holds no more. Nobody counts on a roaming

@@ -50,6 +50,7 @@ struct totals {
     struct pair_coverage pairs;
     uint64_t reached[LIMIT_COUNT];
     uint64_t excused[EXCUSE_COUNT];
+    uint64_t excused_slots;
     uint64_t failed;
     uint64_t failed_seed; // the lowest
     char violation[sizeof((struct strong_run_result *)0)->violation];
@@ -375,6 +376,7 @@ static void print_totals(const struct totals *totals)
     for (enum excuse excuse = EXCUSE_ROLLBACK; excuse < EXCUSE_COUNT; excuse++)
         printf("excused: %" PRIu64 " seeds lost data by the row \"%s\"\n", totals->excused[excuse],
                excuse_row(excuse));
+    printf("slots with an excuse: %" PRIu64 "\n", totals->excused_slots);
 }
 
 // Returns the number of pairs that have not met.
@@ -430,6 +432,7 @@ static bool take_result(void *context, uint64_t seed, const struct strong_run_re
         pair_coverage_add(&totals->pairs, &result->choices, result->faults[round]);
     for (unsigned i = 0; i < LIMIT_COUNT; i++)
         totals->reached[i] += result->reached[i];
+    totals->excused_slots += result->excused_slots;
     totals->virtual_us += result->virtual_us;
     totals->operations += result->operations;
     totals->epochs += result->epochs;

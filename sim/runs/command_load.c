@@ -263,6 +263,18 @@ static bool await_success(struct command_load *load, const struct final_reply *r
     return reply->has_succeeded;
 }
 
+static bool uses_excused_key(struct command_load *load,
+                             const struct command_transaction *transaction)
+{
+    char name[MODEL_KEY_BYTES];
+    for (unsigned i = 0; i < transaction->step_count; i++) {
+        model_key_name(transaction->steps[i].family, transaction->steps[i].key, name);
+        if (ledger_excuses_key(load->cluster, name))
+            return true;
+    }
+    return false;
+}
+
 static void commit_at(struct command_load *load, struct sim_node *node,
                       const struct command_transaction *transaction)
 {
@@ -275,14 +287,15 @@ static void commit_at(struct command_load *load, struct sim_node *node,
                                     .on_end = on_final_call,
                                     .context = &reply};
         command_call_send(&call, node);
-        if (await_success(load, &reply))
+        if (await_success(load, &reply) || uses_excused_key(load, transaction))
             return;
     }
     cluster_sim_violation(load->cluster, "node %u runs no transaction after the faults have ended",
                           node->index + 1);
 }
 
-static void request_key(struct command_load *load, enum request_kind kind, const char *key,
+// Returns whether the request has succeeded.
+static bool request_key(struct command_load *load, enum request_kind kind, const char *key,
                         struct buf *value)
 {
     const struct request request = {.kind = kind, .key = slice_of_text(key)};
@@ -290,9 +303,11 @@ static void request_key(struct command_load *load, enum request_kind kind, const
         struct final_reply reply = {.value = value};
         cluster_sim_request(&load->cluster->nodes[0], &request, on_final_request, &reply);
         if (await_success(load, &reply))
-            return;
+            return true;
     }
-    cluster_sim_violation(load->cluster, "%s is unavailable after the faults have ended", key);
+    if (kind != REQUEST_READ || !ledger_excuses_key(load->cluster, key))
+        cluster_sim_violation(load->cluster, "%s is unavailable after the faults have ended", key);
+    return false;
 }
 
 // Reads the workload's keys through `node`. Every transaction also reads the journal key, so keys
@@ -317,9 +332,10 @@ static void check_history(struct command_load *load)
     struct buf journal;
     struct errmsg anomaly;
     buf_init(&journal, VALUE_BYTES_MAX);
-    request_key(load, REQUEST_READ, COMMAND_JOURNAL_KEY, &journal);
-    if (command_history_check(load->history, buf_slice(&journal), &anomaly) != ERR_OK)
-        cluster_sim_loss(load->cluster, "not strictly serializable: %s", anomaly.text);
+    if (request_key(load, REQUEST_READ, COMMAND_JOURNAL_KEY, &journal) &&
+        command_history_check(load->history, buf_slice(&journal), &anomaly) != ERR_OK)
+        cluster_sim_key_loss(load->cluster, COMMAND_JOURNAL_KEY, "not strictly serializable: %s",
+                             anomaly.text);
     buf_release(&journal);
 }
 
@@ -352,10 +368,10 @@ static void delete_everything(struct command_load *load)
     for (enum model_family family = 0; family < FAMILY_COUNT; family++) {
         for (unsigned key = 0; key < MODEL_KEYS; key++) {
             model_key_name(family, key, name);
-            request_key(load, REQUEST_DELETE, name, NULL);
+            (void)request_key(load, REQUEST_DELETE, name, NULL);
         }
     }
-    request_key(load, REQUEST_DELETE, COMMAND_JOURNAL_KEY, NULL);
+    (void)request_key(load, REQUEST_DELETE, COMMAND_JOURNAL_KEY, NULL);
 }
 
 void command_load_check(struct command_load *load)

@@ -79,7 +79,7 @@ static void read_everything(struct workload_sim *workload)
             workload_read(workload, key, &workload->cluster->nodes[i], &answered);
             for (int looks = 0; answered == 0 && looks < READ_LOOKS; looks++)
                 run_for(workload, LOOK_US);
-            if (answered != 1)
+            if (answered != 1 && !ledger_excuses_key(workload->cluster, workload->keys[key].name))
                 cluster_sim_violation(workload->cluster, "%s cannot be read at node %u",
                                       workload->keys[key].name, i + 1);
         }
@@ -95,6 +95,27 @@ static bool may_be_unable_to_join(const struct sim_node *node)
     return is_any_down && node->epoch_seen == 0;
 }
 
+// A damaged key stays unreadable while its intact copies are on nodes that are down (rule 75).
+static bool awaits_copy(const struct cluster_sim *cluster, const char *key)
+{
+    struct store_key name;
+    bool is_damaged = false;
+    uint16_t slot = slot_of_key(slice_of_text(key));
+    node_set in_sync = map_keyspace_slot(&cluster->newest.keyspaces[0], slot)->in_sync;
+    store_key_make(&name, 0, slot, slice_of_text(key));
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct sim_node *node = &cluster->nodes[i];
+        const struct pair *pair =
+            pairs_find(store_sim_durable(node->data, STORE_RECORDS), store_key_slice(&name));
+        if (pair == NULL || !node_set_has(in_sync, sim_node_status(node).self))
+            continue;
+        if (!disks_is_unreadable(pair))
+            return false;
+        is_damaged = true;
+    }
+    return is_damaged;
+}
+
 static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_node *node,
                         uint64_t end_us)
 {
@@ -104,7 +125,8 @@ static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_
         workload_read(workload, key, node, &answered);
         for (int looks = 0; answered == 0 && looks < READ_LOOKS; looks++)
             run_for(workload, LOOK_US);
-        if (answered == 1 || may_be_unable_to_join(node))
+        if (answered == 1 || may_be_unable_to_join(node) ||
+            awaits_copy(workload->cluster, workload->keys[key].name))
             return true;
         run_for(workload, LOOK_US);
     }
@@ -185,6 +207,16 @@ static bool has_expiry_entries(const struct sim_node *node)
     return store_sim_pairs(node->data, STORE_EXPIRIES) > excused;
 }
 
+static bool has_more_records(const struct sim_node *node, size_t most)
+{
+    const struct pairs *records = store_sim_durable(node->data, STORE_RECORDS);
+    size_t count = records->count;
+    for (size_t i = 0; i < records->count && count > most; i++)
+        count -=
+            ledger_excuses_damage(&node->cluster->ledger, store_key_slot(records->items[i]->key));
+    return count > most;
+}
+
 // Marks are cleared, certificates and moved data are gone, and what expires has: in the end only
 // what is alive is stored.
 // The first node where it is not so, or NULL.
@@ -193,8 +225,7 @@ static const struct sim_node *first_unclean(const struct workload_sim *workload)
     for (unsigned i = 0; i < workload->cluster->node_count; i++) {
         const struct sim_node *node = &workload->cluster->nodes[i];
         if (store_sim_pairs(node->data, STORE_MARKS) != 0 || has_expiry_entries(node) ||
-            store_sim_pairs(node->data, STORE_RECORDS) >
-                records_most(workload, sim_node_status(node).self))
+            has_more_records(node, records_most(workload, sim_node_status(node).self)))
             return node;
     }
     return NULL;

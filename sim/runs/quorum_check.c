@@ -31,8 +31,8 @@ static node_set healed_members(const struct quorum_check *check, const struct cl
 static bool is_damaged(const struct sim_node *node)
 {
     return disks_has_bit_rot(node) ||
-           (node->cluster->has_bit_rot && node->host != NULL && host_map(node->host) != NULL &&
-            host_integrity(node->host)->damaged_slots > 0);
+           (store_sim_altered(node->data)->count > 0 && node->host != NULL &&
+            host_map(node->host) != NULL && host_integrity(node->host)->damaged_slots > 0);
 }
 
 // Returns whether the manual promises progress, by the maps that the healed nodes know and the

@@ -16,7 +16,8 @@ struct node_records {
     const struct tail *tail;
     const struct map_keyspace *keyspace;
     node_id self;
-    txn_visit *visit; // the callback of the scan in progress
+    struct ledger *ledger; // if it is not NULL, scans skip the slots that may stay damaged
+    txn_visit *visit;      // the callback of the scan in progress
     void *context;
 };
 
@@ -35,6 +36,8 @@ static bool visit_own(void *source, struct slice name, const struct record *reco
 {
     const struct node_records *replica = source;
     return !has_slot(replica, store_key_slot(name)) ||
+           (replica->ledger != NULL &&
+            ledger_excuses_damage(replica->ledger, store_key_slot(name))) ||
            replica->visit(replica->context, name, record);
 }
 
@@ -55,14 +58,15 @@ static struct stamp never_flushed(void *source)
     return (struct stamp){0};
 }
 
-static const char *check_collections(struct node_records *replica, uint32_t page_entries_max)
+static const char *check_collections(struct node_records replica, struct cluster_sim *cluster)
 {
     static const struct txn_source_ops ops = {
         .get = replica_get, .scan = replica_scan, .flushed = never_flushed};
     struct txn txn;
     txn_init(&txn);
-    txn.page_entries_max = page_entries_max;
-    txn_begin(&txn, &(struct txn_setting){.ops = &ops, .source = replica, .reach = TXN_ALL_SLOTS});
+    txn.page_entries_max = cluster->page_entries_max;
+    replica.ledger = &cluster->ledger;
+    txn_begin(&txn, &(struct txn_setting){.ops = &ops, .source = &replica, .reach = TXN_ALL_SLOTS});
     const char *violation = verify_collections(&txn);
     txn_release(&txn);
     return violation;
@@ -129,7 +133,7 @@ static const char *check_size(struct node_records *replica, const struct storage
 
 // Checks every node's records. Returns NULL if all are valid. Otherwise returns a description of
 // the first problem, and sets `*index` to the node that has it.
-static const char *find_violation(const struct cluster_sim *cluster, unsigned *index)
+static const char *find_violation(struct cluster_sim *cluster, unsigned *index)
 {
     uint64_t *digests = memory_zeroed(SLOTS, sizeof *digests);
     bool *is_set = memory_zeroed(SLOTS, sizeof *is_set);
@@ -141,7 +145,7 @@ static const char *find_violation(const struct cluster_sim *cluster, unsigned *i
         *index = i;
         violation = compare_records(&replica, digests, is_set);
         if (violation == NULL)
-            violation = check_collections(&replica, cluster->page_entries_max);
+            violation = check_collections(replica, cluster);
         if (violation == NULL)
             violation = check_size(&replica, &host_strong(cluster->nodes[i].host)->storage);
     }

@@ -32,6 +32,7 @@ struct strong_run_setting {
 
 struct strong_run_result {
     bool passed;
+    unsigned excused_slots;
     bool excuses[EXCUSE_COUNT]; // that it needed to pass
     char violation[256];
     const char *fault; // of a script, as in struct scripted_run; otherwise NULL

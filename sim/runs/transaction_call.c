@@ -61,7 +61,9 @@ static bool record_step(struct transaction_call *call, const struct transaction_
         transaction_key_record_write(step->key, &step->write, call->history, call->transaction);
         bool found_nothing =
             step->write.kind == TRANSACTION_DELETE && slice_equal(reply->value, slice_of_text("0"));
-        return reply->error == ERR_OK && (!found_nothing || step->key->expires);
+        return reply->error == ERR_OK &&
+               (!found_nothing || step->key->expires ||
+                ledger_excuses_reversion(&call->cluster->ledger, step->key->name));
     }
     if (!transaction_key_observe(step->key, reply, &observation))
         return false;

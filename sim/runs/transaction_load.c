@@ -403,7 +403,7 @@ static void read_through(struct transaction_load *load, struct transaction_key *
     struct transaction_call call = {.kind = TRANSACTION_CALL_PLAIN};
     add_read(&call, key);
     for (unsigned attempt = 0; attempt < FINAL_ATTEMPTS_MAX; attempt++)
-        if (call_succeeds(load, call, node))
+        if (call_succeeds(load, call, node) || ledger_excuses_key(load->cluster, key->name))
             return;
     cluster_sim_violation(load->cluster, "%s cannot be read at node %u", key->name,
                           node->index + 1);
@@ -427,6 +427,17 @@ static void delete_key(struct transaction_load *load, struct transaction_key *ke
     cluster_sim_violation(load->cluster, "%s cannot be deleted", key->name);
 }
 
+static void excuse_if_reverted(struct transaction_load *load, struct transaction_key *key)
+{
+    if (!ledger_excuses_reversion(&load->cluster->ledger, key->name))
+        return;
+    serial_excuse_key(load->history, key->list);
+    if (key->is_temporary) {
+        serial_excuse_key(load->history, key->overwrite_list);
+        serial_excuse_key(load->history, key->delete_list);
+    }
+}
+
 // Calls `visit` for each key that the workload has used in this run, and stops once a violation has
 // been reported.
 static void for_each_key(struct transaction_load *load,
@@ -442,6 +453,9 @@ void transaction_load_check(struct transaction_load *load, FILE *out)
     struct serial_verdict verdict;
     check_transaction_commits(load);
     for_each_key(load, read_everywhere);
+    serial_check(load->history, NULL, &verdict);
+    if (verdict.anomaly != SERIAL_NO_ANOMALY)
+        for_each_key(load, excuse_if_reverted);
     serial_check(load->history, out, &verdict);
     if (verdict.anomaly != SERIAL_NO_ANOMALY)
         cluster_sim_loss(load->cluster, "not strictly serializable: %s", verdict.summary);

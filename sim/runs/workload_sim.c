@@ -381,8 +381,9 @@ void workload_check(struct workload_sim *workload, FILE *out)
         if (verdict.answer == LINEAR_OK)
             continue;
         if (verdict.answer == LINEAR_VIOLATION)
-            cluster_sim_loss(workload->cluster, "%s: not linearizable: %s", workload->keys[i].name,
-                             verdict.reason);
+            cluster_sim_key_loss(workload->cluster, workload->keys[i].name,
+                                 "%s: not linearizable: %s", workload->keys[i].name,
+                                 verdict.reason);
         else
             cluster_sim_violation(workload->cluster, "%s: undecided: %s", workload->keys[i].name,
                                   verdict.reason);

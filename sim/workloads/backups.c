@@ -71,8 +71,9 @@ static void check_values(const struct backup *backup)
 {
     const uint64_t *values = backup->values;
     if (values[FIRST_COUNTER] != values[LIST] || values[LAST_COUNTER] != values[LIST] ||
-        (backup->has_slot && values[LIST] < backup->least) || values[LIST] > backup->most ||
-        backup->position != 0)
+        (backup->has_slot && values[LIST] < backup->least &&
+         !ledger_excuses_reversion(&backup->cluster->ledger, "{b}")) ||
+        values[LIST] > backup->most || backup->position != 0)
         cluster_sim_loss(backup->cluster,
                          "a snapshot has the values %" PRIu64 ", %" PRIu64 " and %" PRIu64
                          " after %" PRIu64 " to %" PRIu64 " transactions",
@@ -123,14 +124,15 @@ static void check(struct workload *workload)
 {
     enum { POLLS_MAX = 1000, POLL_US = 100 * 1000 };
     struct backups *backups = workload->state;
-    if (workload->cluster->violation != NULL || ledger_has_lost_records(&workload->cluster->ledger))
+    if (workload->cluster->violation != NULL)
         return;
+    bool may_fail = snapshot_client_may_fail(workload->cluster);
     backups->completed = 0;
-    for (unsigned i = 0; i < POLLS_MAX && backups->completed == 0; i++) {
+    for (unsigned i = 0; i < POLLS_MAX && backups->completed == 0 && !may_fail; i++) {
         begin_backup(workload);
         workload_wait(workload, POLL_US);
     }
-    if (backups->completed == 0)
+    if (backups->completed == 0 && !may_fail)
         cluster_sim_violation(workload->cluster, "no backup of the healed cluster succeeds");
     (void)workload_ask(workload, "del {b}0 {b}1 {b}2");
 }

@@ -50,7 +50,8 @@ static void check_value(struct workload *workload, unsigned key, uint64_t value,
     for (unsigned i = 0; i < counters->acknowledged_count; i++) {
         const struct increment *known = &counters->acknowledged[i];
         if (known->key == key && known->acknowledged_us < sent_us && value < known->value &&
-            !ledger_excuses_write(&workload->cluster->ledger, known->sent_us,
+            !ledger_excuses_write(&workload->cluster->ledger,
+                                  workload_key(workload, NAME, NAME_OF(key)), known->sent_us,
                                   known->acknowledged_us))
             cluster_sim_loss(workload->cluster,
                              "an acknowledged increment is lost: " NAME " fell from %" PRIu64

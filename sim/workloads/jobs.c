@@ -50,8 +50,8 @@ static void check(struct workload *workload)
     for (unsigned i = 0; i < jobs->count; i++) {
         enum err outcome = jobs->outcomes[i];
         if (outcome == ERR_UNKNOWN ? found[i] > 1 : found[i] != (outcome == ERR_OK))
-            cluster_sim_loss(workload->cluster, "job %u (%s) is stored %u times", i,
-                             err_name(outcome), found[i]);
+            cluster_sim_key_loss(workload->cluster, "{j}", "job %u (%s) is stored %u times", i,
+                                 err_name(outcome), found[i]);
     }
     (void)workload_ask(workload, "del {j}new {j}done");
 }

@@ -61,10 +61,16 @@ static struct pipeline *open_pipeline(struct workload *workload, unsigned number
     return pipeline;
 }
 
+static const char *key_of(struct workload *workload, unsigned n)
+{
+    return is_key(n) ? workload_key(workload, "tk%u", n)
+                     : workload_key(workload, "th%u", n / ITEMS_PER_HASH);
+}
+
 // Takes the reply to GET, GETEX, KEYS, HMGET or HGETEX.
 static void check_presence(const struct pipeline *pipeline, struct slice reply)
 {
-    const struct workload *workload = pipeline->workload;
+    struct workload *workload = pipeline->workload;
     struct item *item = item_of(workload, pipeline->items[NUMBER]);
     struct cursor values = reply.bytes[0] == '*' ? redis_reply_elements(reply) : cursor_of(reply);
     struct slice first = redis_reply_next(&values);
@@ -82,7 +88,8 @@ static void check_presence(const struct pipeline *pipeline, struct slice reply)
     else if (!is_present && now_ms(workload) + tolerance_ms(workload) < item->earliest_ms)
         problem = "has expired early";
     if (problem != NULL)
-        cluster_sim_loss(workload->cluster, "item %u %s", pipeline->items[NUMBER], problem);
+        cluster_sim_key_loss(workload->cluster, key_of(workload, pipeline->items[NUMBER]),
+                             "item %u %s", pipeline->items[NUMBER], problem);
     // A listing hides a key by its own node's clock, and does not delete it.
     item->is_gone |= !is_present && first.length > 0;
 }

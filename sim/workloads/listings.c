@@ -51,15 +51,16 @@ static void write_key(struct workload *workload, unsigned key)
     redis_client_send(pipeline->client);
 }
 
-static void finish_listing(const struct workload *workload)
+static void finish_listing(struct workload *workload)
 {
     const struct listings *listings = workload->state;
     for (unsigned key = 0; key < KEYS; key++) {
         enum key_state before = listings->states_before[key];
         bool has_existed = before == KEY_PRESENT && listings->states[key] == KEY_PRESENT;
         if (listings->seen[key] < has_existed || listings->seen[key] > (before != KEY_DELETED))
-            cluster_sim_loss(workload->cluster, "a listing has " NAME " %u times", NAME_OF(key),
-                             listings->seen[key]);
+            cluster_sim_key_loss(workload->cluster, workload_key(workload, NAME, NAME_OF(key)),
+                                 "a listing has " NAME " %u times", NAME_OF(key),
+                                 listings->seen[key]);
     }
 }
 

@@ -56,6 +56,9 @@ struct series {
     uint64_t sent_us;
     // The server cannot know that bytes in transit belong to the same pipeline.
     bool is_one_segment;
+    // While the outcome was open, the two keys' shard split in the absence of an in-sync replica.
+    // The parts can then recover different halves of a request.
+    bool are_split[KEYS][KEYS];
 };
 
 struct sender {
@@ -151,13 +154,14 @@ static void send_series(struct workload *workload, unsigned index)
             .node = workload_any_node(workload), .on_replies = on_replies, .context = sender};
     struct series *series = sender->series = &pipelines->all[pipelines->count++];
     sender->workload = workload;
-    series->sent_us = workload_now_us(workload);
+    *series = (struct series){.sent_us = workload_now_us(workload)};
     series->is_one_segment = sender->client.sends_one_segment = workload_draw(workload, 4) != 0;
     series->step_count = 1 + workload_draw(workload, STEPS_MAX);
     choose_keys(workload, series);
     for (struct step *step = series->steps; step < series->steps + series->step_count; step++) {
         unsigned kinds = 1 + workload_draw(workload, sizeof step_kinds / sizeof *step_kinds);
         step->kind = &step_kinds[workload_draw(workload, kinds)];
+        step->outcome = ERR_UNKNOWN;
         step->key = workload_draw(workload, KEYS);
         redis_client_add(&sender->client, "%s p%u%s", step->kind->before_key,
                          series->keys[step->key], step->kind->after_key);
@@ -166,6 +170,43 @@ static void send_series(struct workload *workload, unsigned index)
                       sender->client.node->index + 1);
     workload->pending++;
     redis_client_send(&sender->client);
+}
+
+static const char *key_of(struct workload *workload, const struct series *series, unsigned key)
+{
+    return workload_key(workload, "p%u", series->keys[key]);
+}
+
+static void note_splits(struct workload *workload, struct series *series,
+                        const struct cluster_map *next)
+{
+    const struct replica_set *before[KEYS];
+    const struct replica_set *after[KEYS];
+    for (unsigned i = 0; i < KEYS; i++) {
+        uint16_t slot = slot_of_key(slice_of_text(key_of(workload, series, i)));
+        before[i] = map_keyspace_slot(&workload->cluster->newest.keyspaces[0], slot);
+        after[i] = map_keyspace_slot(&next->keyspaces[0], slot);
+    }
+    for (unsigned i = 0; i < KEYS; i++)
+        for (unsigned j = 0; j < KEYS; j++)
+            series->are_split[i][j] |= before[i] == before[j] && after[i] != after[j] &&
+                                       (before[i]->in_sync & ~cluster_map_live(next)) != 0;
+}
+
+static bool is_open(const struct series *series)
+{
+    for (unsigned i = 0; i < series->step_count; i++)
+        if (series->steps[i].outcome == ERR_UNKNOWN)
+            return true;
+    return false;
+}
+
+static void on_map(struct workload *workload, const struct cluster_map *next)
+{
+    struct pipelines *pipelines = workload->state;
+    for (unsigned i = 0; i < pipelines->count; i++)
+        if (is_open(&pipelines->all[i]))
+            note_splits(workload, &pipelines->all[i], next);
 }
 
 static void act(struct workload *workload)
@@ -179,7 +220,6 @@ static const char *find_violation(const struct series *series, const struct clus
 {
     const struct step *end = series->steps + series->step_count;
     bool has_gap[KEYS] = {false};
-    bool has_any_gap = false;
     bool has_refusal = false;
     for (const struct step *step = series->steps; step < end; step++)
         if (step->kind->writes && step->outcome == ERR_OK && counters[step->key]-- == 0)
@@ -189,14 +229,14 @@ static const char *find_violation(const struct series *series, const struct clus
             continue;
         bool is_late = step->outcome == ERR_UNKNOWN && counters[step->key] > 0;
         bool is_applied = is_late || step->outcome == ERR_OK;
-        // After an uneven split, writes with unknown outcomes keep only each slot's order.
-        bool may_pass = is_late && !has_refusal && cluster->uneven_split_us > series->sent_us;
-        bool is_behind = cluster->has_slot_order || may_pass ? has_gap[step->key] : has_any_gap;
+        bool is_behind = has_gap[step->key];
+        for (unsigned i = 0; i < KEYS && !cluster->has_slot_order; i++)
+            is_behind |=
+                has_gap[i] && !(is_late && !has_refusal && series->are_split[i][step->key]);
         if (is_applied && is_behind && series->is_one_segment)
             return "applied a write behind a failed one";
         counters[step->key] -= is_late;
         has_gap[step->key] |= !is_applied;
-        has_any_gap |= !is_applied;
         has_refusal |= !is_applied && step->outcome != ERR_UNKNOWN;
     }
     for (unsigned i = 0; i < KEYS; i++)
@@ -211,23 +251,30 @@ static struct slice ask_keys(struct workload *workload, const char *command, con
                         keys[3]);
 }
 
+static bool is_reverted(struct workload *workload, const struct series *series)
+{
+    for (unsigned i = 0; i < KEYS; i++)
+        if (ledger_excuses_reversion(&workload->cluster->ledger, key_of(workload, series, i)))
+            return true;
+    return false;
+}
+
 static void review(struct workload *workload)
 {
     struct pipelines *pipelines = workload->state;
     while (pipelines->count > 0) {
         const struct series *series = &pipelines->all[--pipelines->count];
         struct cursor values = redis_reply_elements(ask_keys(workload, "mget", series->keys));
-        uint64_t counters[KEYS];
-        if (cursor_left(&values) == 0)
-            continue;
-        for (unsigned key = 0; key < KEYS; key++)
+        uint64_t counters[KEYS] = {0};
+        bool is_readable = cursor_left(&values) > 0;
+        for (unsigned key = 0; key < KEYS && is_readable; key++)
             counters[key] = redis_reply_number(redis_reply_next(&values));
         cluster_sim_trace(workload->cluster,
                           "p%u and the other counters of its pipeline are %" PRIu64 ", %" PRIu64
                           ", %" PRIu64 " and %" PRIu64,
                           series->keys[0], counters[0], counters[1], counters[2], counters[3]);
         const char *violation = find_violation(series, workload->cluster, counters);
-        if (violation != NULL)
+        if (violation != NULL && is_readable && !is_reverted(workload, series))
             cluster_sim_loss(workload->cluster, "the pipeline of p%u p%u p%u p%u %s",
                              series->keys[0], series->keys[1], series->keys[2], series->keys[3],
                              violation);
@@ -246,4 +293,5 @@ const struct workload_kind pipeline_workload = {.choice = CHOICE_PIPELINES,
                                                 .state_bytes = sizeof(struct pipelines),
                                                 .act = act,
                                                 .check = check,
-                                                .review = review};
+                                                .review = review,
+                                                .on_map = on_map};

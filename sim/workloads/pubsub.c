@@ -110,20 +110,18 @@ static void act(struct workload *workload)
 }
 
 // Sets the position of each stored number in its list, starting at 1.
-static bool read_positions(struct workload *workload, unsigned *positions)
+static void read_positions(struct workload *workload, unsigned *positions, bool *is_readable)
 {
-    bool is_complete = true;
     for (unsigned channel = 0; channel < CHANNELS; channel++) {
         struct slice reply = workload_ask(workload, "lrange feed%u 0 -1", channel);
         unsigned position = 0;
-        is_complete = is_complete && reply.length > 0;
+        is_readable[channel] = reply.length > 0;
         for (struct cursor in = redis_reply_elements(reply); cursor_left(&in) > 0;) {
             uint64_t number = redis_reply_number(redis_reply_next(&in));
             CHECK(number <= MESSAGES_MAX);
             positions[number] = ++position;
         }
     }
-    return is_complete;
 }
 
 static void check_subscriber(const struct subscriber *subscriber, const unsigned *positions)
@@ -147,14 +145,16 @@ static void review(struct workload *workload)
         }
     }
     size_t reception_count = pubsub->reception_count;
-    bool is_readable = read_positions(workload, positions);
+    bool is_readable[CHANNELS];
+    read_positions(workload, positions, is_readable);
     workload_wait(workload, DELIVERY_US);
-    for (size_t i = 0; is_readable && i < reception_count; i++) {
+    for (size_t i = 0; i < reception_count; i++) {
         struct reception reception = pubsub->receptions[i];
-        if (positions[reception.number] <= positions[reception.previous])
-            cluster_sim_loss(workload->cluster,
-                             "message %u was delivered after %u, but is not stored after it",
-                             reception.number, reception.previous);
+        unsigned channel = pubsub->channels[reception.number];
+        if (is_readable[channel] && positions[reception.number] <= positions[reception.previous])
+            cluster_sim_key_loss(workload->cluster, workload_key(workload, "feed%u", channel),
+                                 "message %u was delivered after %u, but is not stored after it",
+                                 reception.number, reception.previous);
     }
     for (unsigned i = 0; i < SUBSCRIBERS; i++)
         check_subscriber(&pubsub->subscribers[i], positions);

@@ -62,16 +62,18 @@ static void check_hash(struct workload *workload, unsigned index)
 {
     const struct hash *hash = (struct hash *)workload->state + index;
     unsigned names = 0;
+    bool is_excused = false;
     for (unsigned name = 0; name < 2; name++) {
         struct slice reply = workload_ask(workload, "hkeys r%u.%u", index, name);
-        if (reply.length == 0)
-            return;
+        is_excused |= reply.length == 0;
         names += check_fields(workload, index, reply);
         (void)workload_ask(workload, "del r%u.%u", index, name);
     }
-    if (names > hash->may_exist ||
-        (names == 0 && hash->acknowledged_us != 0 &&
-         !ledger_excuses_write(&workload->cluster->ledger, hash->sent_us, hash->acknowledged_us)))
+    for (unsigned name = 0; name < 2 && names == 0 && hash->acknowledged_us != 0; name++)
+        is_excused |= ledger_excuses_write(&workload->cluster->ledger,
+                                           workload_key(workload, "r%u.%u", index, name),
+                                           hash->sent_us, hash->acknowledged_us);
+    if (names > hash->may_exist || (names == 0 && hash->acknowledged_us != 0 && !is_excused))
         cluster_sim_loss(workload->cluster, "hash %u has %u names", index, names);
 }
 

@@ -167,9 +167,10 @@ static void judge_export(struct workload *workload)
     bool is_explained = explains(workload, &target->acknowledged);
     for (unsigned i = 0; i < target->unknown_count; i++)
         is_explained |= explains(workload, &target->unknown[i]);
+    char name[NAME_BYTES];
     if (!is_explained && !sources[restores->key].loses_fields)
-        cluster_sim_loss(workload->cluster, "restored key %u differs from its snapshot",
-                         restores->key);
+        cluster_sim_key_loss(workload->cluster, target_name(restores->key, name),
+                             "restored key %u differs from its snapshot", restores->key);
 }
 
 static void export_page(struct workload *workload, struct slice cursor);
@@ -352,13 +353,24 @@ static void compare(struct workload *workload, unsigned key, const char *query)
 {
     char name[NAME_BYTES];
     char command[COMMAND_BYTES];
-    uint64_t expected = hash64(
-        workload_ask(workload, "%s", expand(workload, query, source_name(key, name), command)), 0);
+    struct slice source =
+        workload_ask(workload, "%s", expand(workload, query, source_name(key, name), command));
+    // A snapshot does not read the pages of an index, so it can succeed for a damaged source.
+    if (source.length == 0)
+        return;
+    uint64_t expected = hash64(source, 0);
     struct slice found =
         workload_ask(workload, "%s", expand(workload, query, target_name(key, name), command));
     if (hash64(found, 0) != expected)
         cluster_sim_loss(workload->cluster, "\"%s\" differs from its source after a restore",
                          command);
+}
+
+static void compare_key(struct workload *workload, unsigned key)
+{
+    for (unsigned i = 0; i < QUERIES_MAX && sources[key].queries[i] != NULL; i++)
+        compare(workload, key, sources[key].queries[i]);
+    compare(workload, key, "pexpiretime @");
 }
 
 // If another workload has a key in the slot, pages are left to the run's check for empty stores.
@@ -381,13 +393,14 @@ static bool has_leftovers(const struct pairs *records, uint16_t slot)
     return has_pages && !has_other_keys;
 }
 
-static const struct sim_node *find_leak(const struct cluster_sim *cluster)
+static const struct sim_node *find_leak(struct cluster_sim *cluster)
 {
     char name[NAME_BYTES];
     for (unsigned i = 0; i < cluster->node_count; i++)
         for (unsigned key = 0; key < TARGET_SLOTS; key++)
             if (has_leftovers(store_sim_durable(cluster->nodes[i].data, STORE_RECORDS),
-                              slot_of_key(slice_of_text(target_name(key, name)))))
+                              slot_of_key(slice_of_text(target_name(key, name)))) &&
+                !ledger_excuses_key(cluster, name))
                 return &cluster->nodes[i];
     return NULL;
 }
@@ -412,7 +425,7 @@ static void check(struct workload *workload)
     struct cluster_sim *cluster = workload->cluster;
     char source[NAME_BYTES];
     char target[NAME_BYTES];
-    if (cluster->violation != NULL || ledger_has_lost_records(&cluster->ledger))
+    if (cluster->violation != NULL)
         return;
     for (unsigned key = 0; key < KEYS; key++)
         write_source(workload, key);
@@ -423,14 +436,13 @@ static void check(struct workload *workload)
         begin_restore(workload);
         await_idle(workload);
     }
-    if (!restores->is_complete)
+    if (!restores->is_complete && !snapshot_client_may_fail(cluster))
         cluster_sim_violation(cluster, "no restore into the healed cluster succeeds");
     for (unsigned key = 0; key < KEYS; key++) {
         if (sources[key].queries[0] == NULL)
             continue;
-        for (unsigned i = 0; i < QUERIES_MAX && sources[key].queries[i] != NULL; i++)
-            compare(workload, key, sources[key].queries[i]);
-        compare(workload, key, "pexpiretime @");
+        if (restores->is_complete)
+            compare_key(workload, key);
         (void)workload_ask(workload, "del %s", source_name(key, source));
         (void)workload_ask(workload, "del %s", target_name(key, target));
     }

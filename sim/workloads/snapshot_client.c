@@ -25,6 +25,14 @@ bool snapshot_client_covers(const struct snapshot_client *client, const char *ke
                            slot_of_key(slice_of_text(key)));
 }
 
+bool snapshot_client_may_fail(struct cluster_sim *cluster)
+{
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        if (ledger_excuses_damage(&cluster->ledger, slot))
+            return true;
+    return false;
+}
+
 static enum err read_page(struct snapshot_client *client, snapshot_visit *visit, void *context)
 {
     struct host *host = client->node->host;

@@ -24,6 +24,9 @@ bool snapshot_client_begin(struct snapshot_client *client, struct sim_node *node
 // Returns whether the snapshot that has just begun includes the key's slot.
 bool snapshot_client_covers(const struct snapshot_client *client, const char *key);
 
+// Returns whether some slot may stay damaged, which fails every snapshot that includes it.
+bool snapshot_client_may_fail(struct cluster_sim *cluster);
+
 // Tries to read the next page. Returns ERR_BUSY while pages remain. After any other result, the
 // client is idle, and after ERR_OK it has visited all entries.
 WARN_UNUSED enum err snapshot_client_read(struct snapshot_client *client, snapshot_visit *visit,

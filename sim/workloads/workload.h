@@ -21,6 +21,7 @@ struct workload {
     uint64_t operations;
     struct list timers;
     struct buf reply; // of workload_ask
+    char key[32];     // of workload_key
 };
 
 struct workload_kind {
@@ -34,6 +35,9 @@ struct workload_kind {
     void (*review)(struct workload *workload);
     // Runs after all checks of the keyspace's contents, so it may destroy any key. May be NULL.
     void (*conclude)(struct workload *workload);
+    // These are as in struct cluster_observer, and must not change the cluster.
+    void (*on_step)(struct workload *workload, const struct sim_node *node);
+    void (*on_map)(struct workload *workload, const struct cluster_map *next);
     // Frees what the state owns. May be NULL.
     void (*release)(struct workload *workload);
 };
@@ -74,6 +78,10 @@ static inline uint64_t workload_now_us(const struct workload *workload)
     return timeline_now_us(workload->cluster->timeline);
 }
 
+// Formats the name of a key, which is valid until the next call.
+const char *workload_key(struct workload *workload, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 struct sim_node *workload_any_node(struct workload *workload);
 
 // Schedules a step. The workload is not idle before it has run.
@@ -90,7 +98,7 @@ struct pipeline *workload_open_pipeline(struct workload *workload,
 
 // Repeats a command on the healed cluster until it succeeds. Returns its reply, which is valid
 // until the next call. Returns an empty slice after a violation, or if the ledger excuses the
-// failure.
+// damage of one of its keys.
 struct slice workload_ask(struct workload *workload, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

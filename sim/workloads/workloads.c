@@ -15,9 +15,26 @@ static const struct workload_kind *const kinds[] = {&counter_workload,  &job_wor
                                                     &crowd_workload,    &sentinel_workload,
                                                     &pubsub_workload,   NULL};
 
+static void on_step(void *context, const struct sim_node *node)
+{
+    struct workloads *workloads = context;
+    for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
+        if (each->kind->on_step != NULL)
+            each->kind->on_step(each, node);
+}
+
+static void on_map(void *context, const struct cluster_map *next)
+{
+    struct workloads *workloads = context;
+    for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
+        if (each->kind->on_map != NULL)
+            each->kind->on_map(each, next);
+}
+
 void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
                     const struct choices *choices, uint64_t seed)
 {
+    cluster->observer = (struct cluster_observer){on_step, on_map, workloads};
     for (size_t i = 0; kinds[i] != NULL; i++) {
         if (choices->of[kinds[i]->choice] == 0)
             continue;

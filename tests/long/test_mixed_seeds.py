@@ -48,7 +48,7 @@ class Choices(Mixed):
 
     def test_a_pinned_choice_displaces_those_that_exclude_it(self) -> None:
         for seed in range(1, 30):
-            self.assertEqual(self.choices(seed, "--with", "jobs") & {"jobs", "commands", "unguarded"}, {"jobs"})
+            self.assertEqual(self.choices(seed, "--with", "jobs") & {"jobs", "commands"}, {"jobs"})
 
     def test_unusable_choices_are_refused(self) -> None:
         for choices in "zone", "zones=9", "3", "commands,jobs":
