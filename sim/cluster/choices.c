@@ -12,7 +12,7 @@
 #define STORAGE (BIT(INTERVAL) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
-     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB))
+     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB) | BIT(RETRIES))
 
 _Static_assert(CHOICE_FIRST_LIMIT <= 64, "a set of choices is one word");
 
@@ -57,6 +57,8 @@ static const struct {
     {CHOICE_COMMANDS, CHECKED_KEYS | BIT(COUNTERS) | BIT(RENAMES)},
     // Their keys with a TTL must live until they expire.
     {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS) | BIT(LIFETIMES)},
+    // A run has one optimistic keyspace.
+    {CHOICE_GOSSIP, BIT(FIRST_WINS)},
     // Both replace the scene.
     {CHOICE_IDLE_HOURS, BIT(FAILOVERS)},
 };

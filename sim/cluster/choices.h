@@ -52,6 +52,9 @@
     X(ACCOUNT_KIB, "account-kib", 25, 4, 256)                                                      \
     X(GOSSIP, "gossip", 12, 1, 1)                                                                  \
     X(MERGES, "merges", 75, 1, 1)                                                                  \
+    X(FIRST_WINS, "first-wins", 20, 1, 1)                                                          \
+    X(RETRIES, "retries", 30, 1, 1)                                                                \
+    X(WATCHED_KEYS, "watched-keys", 75, 2, 3)                                                      \
     X(HANG_UPS, "hang-ups", 30, 1, 1)                                                              \
     X(SLOW_LINKS, "slow-links", 20, 1, 1)                                                          \
     X(ANY_FAULTS, "any-faults", 25, 1, 4)                                                          \

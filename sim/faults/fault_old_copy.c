@@ -58,6 +58,12 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
     }
 }
 
+// Rule R31 assumes that no member forgets a vote while it keeps its store ID.
+static bool has_decision_log(const struct cluster_map *map)
+{
+    return map->optimistic_count > 0 && map->optimistic[0].is_first_wins;
+}
+
 void fault_put_back_copy(struct fault_event *event)
 {
     struct faults *faults = event->faults;
@@ -65,7 +71,8 @@ void fault_put_back_copy(struct fault_event *event)
     struct sim_node *node = &faults->cluster->nodes[__builtin_ctz(event->from)];
     struct rng rng;
     rng_init(&rng, event->fault->seed + 1);
-    if (node->store_id == copy->store_id && ledger_permits_disk_loss(node)) {
+    if (node->store_id == copy->store_id && ledger_permits_disk_loss(node) &&
+        !has_decision_log(cluster_sim_map(faults->cluster))) {
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
             notifier_sim_crash_at_random(node);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/map/next_slots.h"
+#include "core/strong/storage/expiry.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
 #include "core/strong/strong_state.h"
@@ -198,22 +199,34 @@ static size_t records_most(const struct workload_sim *workload, node_id self)
     return most;
 }
 
+// The results of writes with idempotency keys outlast the run.
+static bool is_stored_result(enum store_kind kind, struct slice name)
+{
+    return kind == RECORD_SYSTEM && name.bytes[0] == SYSTEM_DONE;
+}
+
 static bool has_expiry_entries(const struct sim_node *node)
 {
     const struct pairs *entries = store_sim_durable(node->data, STORE_EXPIRIES);
-    size_t excused = 0;
-    for (size_t i = 0; i < entries->count; i++)
-        excused += ledger_excuses_expiry(node, entries->items[i]->key);
-    return store_sim_pairs(node->data, STORE_EXPIRIES) > excused;
+    for (size_t i = 0; i < entries->count; i++) {
+        struct expiry expiry;
+        bool is_kept = expiry_parse(entries->items[i]->key, &expiry) &&
+                       is_stored_result(expiry.kind, expiry.key);
+        if (!is_kept && !ledger_excuses_expiry(node, entries->items[i]->key))
+            return true;
+    }
+    return false;
 }
 
 static bool has_more_records(const struct sim_node *node, size_t most)
 {
     const struct pairs *records = store_sim_durable(node->data, STORE_RECORDS);
     size_t count = records->count;
-    for (size_t i = 0; i < records->count && count > most; i++)
-        count -=
-            ledger_excuses_damage(&node->cluster->ledger, store_key_slot(records->items[i]->key));
+    for (size_t i = 0; i < records->count && count > most; i++) {
+        struct slice key = records->items[i]->key;
+        count -= is_stored_result(store_key_kind(key), store_key_name(key)) ||
+                 ledger_excuses_damage(&node->cluster->ledger, store_key_slot(key));
+    }
     return count > most;
 }
 

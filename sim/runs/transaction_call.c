@@ -13,7 +13,7 @@ static uint64_t now_us(const struct transaction_call *call)
 
 static bool is_guarded(const struct transaction_call *call)
 {
-    return call->kind == TRANSACTION_CALL_MULTI && call->watch.key != NULL;
+    return call->kind == TRANSACTION_CALL_MULTI && call->watch_count > 0;
 }
 
 // --- the reply
@@ -45,10 +45,12 @@ static enum serial_outcome outcome_of(const struct transaction_call *call, enum 
 static void start_watch(struct transaction_call *call, const struct reply *reply,
                         const struct transaction_observation *observation)
 {
-    call->watch = (struct transaction_watch){.key = call->steps[0].key,
-                                             .exists = reply->error == ERR_OK,
-                                             .stamp = reply->stamp,
-                                             .observation = *observation};
+    CHECK(call->watch_count < TRANSACTION_WATCHES_MAX);
+    call->watches[call->watch_count++] =
+        (struct transaction_watch){.key = call->steps[0].key,
+                                   .exists = reply->error == ERR_OK,
+                                   .stamp = reply->stamp,
+                                   .observation = *observation};
 }
 
 // Records one read or write (a step) of a committed call in the history. Returns false if the
@@ -76,8 +78,9 @@ static bool record_step(struct transaction_call *call, const struct transaction_
 static void record_commit(struct transaction_call *call, const struct reply *reply)
 {
     struct cursor replies = cursor_of(reply->value);
-    if (is_guarded(call))
-        transaction_observation_record(&call->watch.observation, call->history, call->transaction);
+    for (unsigned i = 0; is_guarded(call) && i < call->watch_count; i++)
+        transaction_observation_record(&call->watches[i].observation, call->history,
+                                       call->transaction);
     for (unsigned i = 0; i < call->step_count; i++) {
         struct reply part = *reply;
         if (call->kind == TRANSACTION_CALL_MULTI)
@@ -107,7 +110,8 @@ static void count_coverage(const struct transaction_call *call, enum err error)
     if (error == ERR_MISMATCH)
         coverage_met(coverage, COVERAGE_WATCH_FAILED);
     if (error == ERR_OK && is_guarded(call))
-        coverage_met(coverage, call->watch.exists ? COVERAGE_WATCH_PRESENT : COVERAGE_WATCH_ABSENT);
+        coverage_met(coverage,
+                     call->watches[0].exists ? COVERAGE_WATCH_PRESENT : COVERAGE_WATCH_ABSENT);
 }
 
 static void on_reply(void *context, const struct reply *reply)
@@ -123,7 +127,7 @@ static void on_reply(void *context, const struct reply *reply)
     serial_end(call->history, call->transaction, outcome, now_us(call));
     if (call->kind == TRANSACTION_CALL_MULTI) {
         count_coverage(call, reply->error);
-        call->watch.key = NULL;
+        call->watch_count = 0;
     }
     call->on_end(call->context, outcome);
 }
@@ -168,17 +172,18 @@ static void append_multi(struct buf *program, const struct transaction_call *cal
 {
     struct buf watches;
     buf_init(&watches, VALUE_BYTES_MAX);
-    if (is_guarded(call))
-        watch_append(&watches, &(struct watch){.key = slice_of_text(call->watch.key->name),
-                                               .exists = call->watch.exists,
-                                               .stamp = call->watch.stamp});
+    for (unsigned i = 0; i < call->watch_count; i++)
+        watch_append(&watches, &(struct watch){.key = slice_of_text(call->watches[i].key->name),
+                                               .exists = call->watches[i].exists,
+                                               .stamp = call->watches[i].stamp});
     program_append_multi(program, buf_slice(&watches), call->step_count);
     buf_release(&watches);
 }
 
 static void send_commands(struct transaction_call *call, struct sim_node *node)
 {
-    const struct transaction_key *first = is_guarded(call) ? call->watch.key : call->steps[0].key;
+    const struct transaction_key *first =
+        is_guarded(call) ? call->watches[0].key : call->steps[0].key;
     struct request request = {.kind = REQUEST_RUN,
                               .slot = slot_of_key(slice_of_text(first->name)),
                               .run.for_primary = is_guarded(call)};
@@ -219,8 +224,8 @@ static void trace_call(const struct transaction_call *call, const struct sim_nod
     struct buf text;
     buf_init(&text, VALUE_BYTES_MAX);
     buf_append_format(&text, "%s", calls[call->kind]);
-    if (is_guarded(call))
-        buf_append_format(&text, ", guard %s", call->watch.key->name);
+    for (unsigned i = 0; is_guarded(call) && i < call->watch_count; i++)
+        buf_append_format(&text, ", guard %s", call->watches[i].key->name);
     for (unsigned i = 0; i < call->step_count; i++) {
         const struct transaction_step *step = &call->steps[i];
         buf_append_format(&text, ", %s %s", step->is_write ? writes[step->write.kind] : "read",

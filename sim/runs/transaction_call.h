@@ -13,6 +13,7 @@
 #include "sim/runs/transaction_keys.h"
 
 #define TRANSACTION_STEPS_MAX 5
+#define TRANSACTION_WATCHES_MAX 3
 
 enum transaction_call_kind {
     TRANSACTION_CALL_PLAIN, // one read or write outside a transaction
@@ -27,7 +28,7 @@ struct transaction_step {
 };
 
 struct transaction_watch {
-    struct transaction_key *key; // the watched key (not owned), or NULL
+    struct transaction_key *key; // the watched key (not owned)
     bool exists;
     struct stamp stamp; // the key's version, or its watermark if it is absent
     struct transaction_observation observation;
@@ -43,8 +44,9 @@ struct transaction_call {
     struct transaction_step steps[TRANSACTION_STEPS_MAX];
     unsigned step_count;
 
-    // A successful WATCH sets this. The next TRANSACTION_CALL_MULTI uses it and clears it.
-    struct transaction_watch watch;
+    // A successful WATCH adds one. The next TRANSACTION_CALL_MULTI uses them and clears them.
+    struct transaction_watch watches[TRANSACTION_WATCHES_MAX];
+    unsigned watch_count;
     uint32_t transaction; // the number that serial_begin assigned to this call
 };
 

@@ -55,16 +55,19 @@ struct transaction_load {
     // The newest temporary keys (keys that are written at most twice). The first one has not been
     // created yet.
     struct transaction_key *temporaries[RECENT_TEMPORARIES];
+    unsigned watches_max;
     uint32_t last_element;
     uint64_t large_one_in; // one in this many values is large; 0: no large values
     uint64_t request_count;
 };
 
-struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed)
+struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed,
+                                              unsigned watches_max)
 {
     static const uint64_t large_one_in[] = {0, 30, 10, 10};
     struct transaction_load *load = memory_zeroed(1, sizeof *load);
     load->cluster = cluster;
+    load->watches_max = watches_max;
     load->history = serial_new();
     rng_init(&load->rng, seed);
     list_init(&load->clients);
@@ -177,7 +180,7 @@ static void plan_temporary_write(struct transaction_load *load, struct transacti
                                  struct transaction_key *key, enum transaction_write_kind kind)
 {
     bool is_multi = kind == TRANSACTION_OVERWRITE || rng_one_in(&load->rng, 3);
-    if (is_multi && call->watch.key == NULL) {
+    if (is_multi && call->watch_count == 0) {
         call->kind = TRANSACTION_CALL_MULTI;
         add_write(load, call, draw_list(load, rng_one_in(&load->rng, 2)), TRANSACTION_APPEND);
     }
@@ -188,7 +191,8 @@ static void plan_request(struct client *client)
 {
     struct transaction_load *load = client->load;
     struct transaction_call *call = &client->call;
-    bool is_watching = call->watch.key != NULL;
+    bool is_watching = call->watch_count > 0;
+    bool ends_watch = call->watch_count >= load->watches_max;
     uint64_t choice = rng_below(&load->rng, 10);
     call->kind = TRANSACTION_CALL_PLAIN;
     call->step_count = 0;
@@ -203,9 +207,10 @@ static void plan_request(struct client *client)
         client->chased_input = NULL;
     } else if (client->chased_output != NULL) {
         add_read(call, client->chased_output);
-    } else if (choice < 2 || (is_watching && (choice < 4 || client->requests_left == 0))) {
+    } else if (choice < 2 ||
+               (is_watching && ((choice < 4 && ends_watch) || client->requests_left == 0))) {
         plan_transaction(load, call);
-    } else if (choice < 4) {
+    } else if (choice < 4 || (is_watching && !ends_watch)) {
         call->kind = TRANSACTION_CALL_WATCH;
         add_read(call, rng_one_in(&load->rng, 3) ? next_temporary(load) : draw_any_key(load));
     } else if (choice < 6) {
@@ -295,7 +300,8 @@ static struct client *add_client(struct transaction_load *load, unsigned request
 // node.
 static void chase(struct transaction_load *load, const struct transaction_call *call)
 {
-    struct transaction_key *input = call->watch.key;
+    struct transaction_key *input =
+        call->watch_count > 0 ? call->watches[call->watch_count - 1].key : NULL;
     struct transaction_key *output = NULL;
     for (unsigned i = 0; i < call->step_count; i++)
         *(call->steps[i].is_write ? &output : &input) = call->steps[i].key;

@@ -18,7 +18,9 @@ struct transaction_load;
 
 // Creates the workload, which borrows the simulated cluster. The caller frees the workload with
 // transaction_load_free, after the cluster has been released.
-struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed);
+// A client watches up to `watches_max` keys, or one key if that is 0.
+struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed,
+                                              unsigned watches_max);
 void transaction_load_free(struct transaction_load *load);
 
 // Schedules `burst_count` bursts of clients for the given round of the fault plan. The round must

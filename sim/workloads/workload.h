@@ -27,6 +27,8 @@ struct workload {
 struct workload_kind {
     enum choice choice;
     size_t state_bytes;
+    // Runs after any script and before the random faults. May be NULL.
+    void (*prepare)(struct workload *workload);
     void (*act)(struct workload *workload); // starts one operation
     // Runs after the cluster has healed. Afterwards, no key without a TTL remains. May be NULL.
     void (*check)(struct workload *workload);
@@ -67,6 +69,8 @@ extern const struct workload_kind counter_workload;
 extern const struct workload_kind expiry_workload;
 extern const struct workload_kind job_workload;
 extern const struct workload_kind rename_workload;
+extern const struct workload_kind retry_workload;
+extern const struct workload_kind seat_workload;
 
 static inline unsigned workload_draw(struct workload *workload, uint64_t limit)
 {

@@ -7,13 +7,11 @@
 
 enum { REPLY_BYTES_MAX = 1 << 20, ROUND_ACTS_MAX = 120 };
 
-static const struct workload_kind *const kinds[] = {&counter_workload,  &job_workload,
-                                                    &rename_workload,   &expiry_workload,
-                                                    &pipeline_workload, &worker_workload,
-                                                    &lifetime_workload, &listing_workload,
-                                                    &backup_workload,   &restore_workload,
-                                                    &crowd_workload,    &sentinel_workload,
-                                                    &pubsub_workload,   NULL};
+static const struct workload_kind *const kinds[] = {
+    &counter_workload,  &job_workload,     &rename_workload,   &expiry_workload,
+    &pipeline_workload, &worker_workload,  &lifetime_workload, &listing_workload,
+    &backup_workload,   &restore_workload, &crowd_workload,    &sentinel_workload,
+    &pubsub_workload,   &retry_workload,   &seat_workload,     NULL};
 
 static void on_step(void *context, const struct sim_node *node)
 {
@@ -57,6 +55,13 @@ void workloads_release(struct workloads *workloads)
         free(workloads->all[i].state);
         buf_release(&workloads->all[i].reply);
     }
+}
+
+void workloads_prepare(struct workloads *workloads)
+{
+    for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
+        if (each->kind->prepare != NULL)
+            each->kind->prepare(each);
 }
 
 static void act(struct workload *workload, unsigned item)

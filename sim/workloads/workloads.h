@@ -15,6 +15,8 @@ void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
                     const struct choices *choices, uint64_t seed);
 void workloads_release(struct workloads *workloads);
 
+void workloads_prepare(struct workloads *workloads);
+
 // Schedules about `steps` operations of each workload during a round of faults.
 void workloads_start(struct workloads *workloads, const struct fault_plan *plan, unsigned round,
                      unsigned steps);

@@ -1,0 +1,285 @@
+// Clients at random nodes compete for seats in a first-wins keyspace (rules R30 and R31).
+//
+// All stable reads of a seat return the same booking. In the end, every node reports that booking
+// as final, and every other acknowledged one as rejected.
+
+#include "core/gossip/decisions.h"
+#include "core/space/write_status.h"
+#include "sim/workloads/workload.h"
+#include <stdio.h>
+
+enum {
+    RIVALS = 2,
+    DEPARTED_MAX = 256,
+    RACE_US = 300 * 1000,
+    READ_US = 2 * 1000 * 1000,
+    POLL_US = 500 * 1000,
+    POLLS_MAX = 400,
+    TAG_BYTES_MAX = 16
+};
+
+_Static_assert(RIVALS *WORKLOAD_ACTS_MAX < LEDGER_TAGS_MAX, "each booking has a tag");
+
+struct seat {
+    struct workload *workload;
+    char name[16];
+    unsigned winner; // the tag that stable reads have returned, or 0
+};
+
+struct booking {
+    struct seat *seat;
+    unsigned tag;         // its value
+    struct stamp version; // zero unless it was acknowledged
+};
+
+struct seats {
+    struct seat all[WORKLOAD_ACTS_MAX];
+    struct booking bookings[RIVALS * WORKLOAD_ACTS_MAX];
+    unsigned count;
+    unsigned booking_count;
+    uint64_t departed[DEPARTED_MAX]; // the stores of removed nodes that did not wait for the log
+    unsigned departed_count;
+    struct proposed_entry newest; // that any node has accepted
+    uint32_t keyspace;            // 0 until it exists
+};
+
+// --- the keyspace
+
+static void on_changed(void *context, const struct reply *reply)
+{
+    cluster_sim_trace(context, "change of the first-wins keyspace: %s", err_name(reply->error));
+}
+
+// Repeats a creation or a deletion until the map has `count` optimistic keyspaces.
+static void change_keyspaces(struct workload *workload, const struct change *change, unsigned count)
+{
+    struct cluster_sim *cluster = workload->cluster;
+    const struct request request = {.kind = REQUEST_CHANGE, .change = change};
+    for (unsigned polls = 0; polls < POLLS_MAX && cluster->violation == NULL; polls++) {
+        cluster_sim_request(workload_any_node(workload), &request, on_changed, cluster);
+        workload_wait(workload, POLL_US);
+        if (cluster->newest.optimistic_count == count)
+            return;
+    }
+    cluster_sim_violation(cluster, "the first-wins keyspace cannot be created or deleted");
+}
+
+static void prepare(struct workload *workload)
+{
+    struct seats *seats = workload->state;
+    struct change change = {.kind = CHANGE_OPTIMISTIC_CREATE,
+                            .optimistic = optimistic_keyspace_default()};
+    snprintf(change.optimistic.name, sizeof change.optimistic.name, "seats");
+    change.optimistic.is_first_wins = true;
+    change.optimistic.secret = rng_u64(&workload->rng);
+    change.optimistic.rumor_ms = 200;
+    change.optimistic.anti_entropy_ms = 1000;
+    change.optimistic.stability_ms = 200 + workload_draw(workload, 800);
+    change_keyspaces(workload, &change, 1);
+    if (workload->cluster->violation == NULL)
+        seats->keyspace = workload->cluster->newest.optimistic[0].id;
+}
+
+// --- clients
+
+static void note_winner(struct seat *seat, unsigned tag)
+{
+    if (tag == 0 || (seat->winner != 0 && seat->winner != tag))
+        cluster_sim_violation(seat->workload->cluster, "%s has the final bookings %u and %u",
+                              seat->name, seat->winner, tag);
+    seat->winner = tag;
+}
+
+static void on_read(void *context, const struct reply *reply)
+{
+    struct seat *seat = context;
+    struct cursor value = cursor_of(reply->value);
+    seat->workload->pending--;
+    seat->workload->operations++;
+    if (reply->error == ERR_OK)
+        note_winner(seat, ledger_read_tag(&value));
+}
+
+static void read_seat(struct workload *workload, unsigned number)
+{
+    struct seats *seats = workload->state;
+    struct seat *seat = &seats->all[number];
+    const struct request request = {.kind = REQUEST_READ,
+                                    .keyspace = seats->keyspace,
+                                    .key = slice_of_text(seat->name),
+                                    .only_stable = true};
+    workload->pending++;
+    cluster_sim_request(workload_any_node(workload), &request, on_read, seat);
+}
+
+static void on_booked(void *context, const struct reply *reply)
+{
+    struct booking *booking = context;
+    struct workload *workload = booking->seat->workload;
+    workload->pending--;
+    workload->operations++;
+    cluster_sim_trace(workload->cluster, "booking %u of %s: %s", booking->tag, booking->seat->name,
+                      err_name(reply->error));
+    if (reply->error != ERR_OK)
+        return;
+    booking->version = reply->stamp;
+    ledger_on_tag_acknowledged(&workload->cluster->ledger, booking->tag);
+}
+
+static void book_seat(struct workload *workload, unsigned number)
+{
+    struct seats *seats = workload->state;
+    struct booking *booking = &seats->bookings[seats->booking_count++];
+    struct buf value;
+    *booking = (struct booking){.seat = &seats->all[number], .tag = seats->booking_count};
+    buf_init(&value, TAG_BYTES_MAX);
+    ledger_append_tag(&value, booking->tag);
+    const struct request request = {.kind = REQUEST_PUT,
+                                    .keyspace = seats->keyspace,
+                                    .key = slice_of_text(booking->seat->name),
+                                    .value = buf_slice(&value),
+                                    .item.condition = CONDITION_ABSENT};
+    workload->pending++;
+    cluster_sim_request(workload_any_node(workload), &request, on_booked, booking);
+    buf_release(&value);
+}
+
+static void act(struct workload *workload)
+{
+    struct seats *seats = workload->state;
+    if (seats->keyspace == 0 || workload_draw(workload, 4) != 0)
+        return;
+    unsigned number = seats->count++;
+    seats->all[number].workload = workload;
+    snprintf(seats->all[number].name, sizeof seats->all[number].name, "seat%u", number);
+    for (unsigned i = 0; i < RIVALS; i++) {
+        workload_after(workload, workload_draw(workload, RACE_US), book_seat, number);
+        workload_after(workload, workload_draw(workload, READ_US), read_seat, number);
+    }
+}
+
+// --- the final checks
+
+static struct replica *replica_of(const struct workload *workload, const struct sim_node *node)
+{
+    const struct gossip *gossip = node->host != NULL ? host_gossip(node->host) : NULL;
+    if (gossip == NULL)
+        return NULL;
+    for (struct list *link = gossip->replicas.next; link != &gossip->replicas; link = link->next)
+        if (LIST_ITEM(link, struct replica, link)->keyspace ==
+            ((struct seats *)workload->state)->keyspace)
+            return LIST_ITEM(link, struct replica, link);
+    return NULL;
+}
+
+static bool has_departed(const struct seats *seats, uint64_t store_id)
+{
+    for (unsigned i = 0; i < seats->departed_count; i++)
+        if (seats->departed[i] == store_id)
+            return true;
+    return false;
+}
+
+static void watch_log(struct workload *workload, const struct sim_node *node)
+{
+    struct seats *seats = workload->state;
+    const struct gossip *gossip = host_gossip(node->host);
+    const struct replica *replica = replica_of(workload, node);
+    if (replica == NULL || replica->decisions == NULL)
+        return;
+    const struct decision_entry *entry = &replica->decisions->acceptor.entry;
+    if (entry->index > seats->newest.index)
+        seats->newest = (struct proposed_entry){.index = entry->index,
+                                                .old_voters = entry->old_voters,
+                                                .new_voters = entry->new_voters};
+    if (host_failure(node->host) == ERR_REMOVED && gossip->now_us < gossip->handover_until_us &&
+        !has_departed(seats, node->store_id) && seats->departed_count < DEPARTED_MAX)
+        seats->departed[seats->departed_count++] = node->store_id;
+}
+
+// A voter is lost if its disk was destroyed, or if it has waited in vain after its removal.
+static bool has_lost_majority(const struct workload *workload, const struct store_set *voters)
+{
+    unsigned lost = 0;
+    for (unsigned i = 0; i < voters->count; i++)
+        lost += cluster_sim_node_of_store(workload->cluster, voters->ids[i]) == NULL &&
+                !has_departed(workload->state, voters->ids[i]);
+    return lost > 0 && 2 * lost >= voters->count;
+}
+
+// Returns whether the primary rightly reports that the log needs an operator (rule R32). The
+// primary may know only an older entry.
+static bool awaits_resume(const struct workload *workload)
+{
+    const struct seats *seats = workload->state;
+    for (unsigned i = 0; i < workload->cluster->node_count; i++) {
+        const struct replica *replica = replica_of(workload, &workload->cluster->nodes[i]);
+        if (replica != NULL && decisions_are_stalled(replica))
+            return has_lost_majority(workload, &seats->newest.old_voters) ||
+                   has_lost_majority(workload, &seats->newest.new_voters) ||
+                   has_lost_majority(workload, &replica->decisions->proposer.entry.old_voters) ||
+                   has_lost_majority(workload, &replica->decisions->proposer.entry.new_voters);
+    }
+    return false;
+}
+
+// Returns whether the node has the booking's outcome, which must agree with the stable reads.
+static bool check_outcome(const struct booking *booking, const struct sim_node *node)
+{
+    struct seat *seat = booking->seat;
+    struct replica *replica = replica_of(seat->workload, node);
+    const struct write_id id = {slice_of_text(seat->name), booking->version};
+    struct write_status status;
+    if (replica == NULL)
+        return false;
+    if (write_status_find(&replica->space, id, &status) != ERR_OK)
+        return seat->winner != booking->tag &&
+               ledger_excuses_tag(&node->cluster->ledger, booking->tag);
+    if (status.result.outcome == OUTCOME_FINAL)
+        note_winner(seat, booking->tag);
+    if (outcome_is_rejection(status.result.outcome) && seat->winner == booking->tag)
+        cluster_sim_violation(node->cluster, "the final booking %u is rejected", booking->tag);
+    if (status.result.outcome == OUTCOME_TENTATIVE)
+        return awaits_resume(seat->workload);
+    // An acknowledged booking may have lost to one whose reply was lost.
+    if (seat->winner == 0)
+        read_seat(seat->workload, (unsigned)(seat - ((struct seats *)seat->workload->state)->all));
+    return seat->winner != 0;
+}
+
+// Returns the tag of an acknowledged booking whose outcome some node lacks, or 0.
+static unsigned find_undecided(struct workload *workload)
+{
+    const struct seats *seats = workload->state;
+    for (const struct booking *booking = seats->bookings;
+         booking < seats->bookings + seats->booking_count; booking++)
+        for (unsigned i = 0; i < workload->cluster->node_count; i++)
+            if (!stamp_is_zero(booking->version) &&
+                !check_outcome(booking, &workload->cluster->nodes[i]))
+                return booking->tag;
+    return 0;
+}
+
+static void check(struct workload *workload)
+{
+    struct cluster_sim *cluster = workload->cluster;
+    const struct seats *seats = workload->state;
+    unsigned undecided = 0;
+    ledger_search_tags(cluster, 0);
+    for (unsigned polls = 0; polls < POLLS_MAX && cluster->violation == NULL &&
+                             (undecided = find_undecided(workload)) != 0;
+         polls++)
+        workload_wait(workload, POLL_US);
+    if (undecided != 0)
+        cluster_sim_violation(cluster, "booking %u was acknowledged, but is lost or undecided",
+                              undecided);
+    change_keyspaces(
+        workload, &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = seats->keyspace}, 0);
+}
+
+const struct workload_kind seat_workload = {.choice = CHOICE_FIRST_WINS,
+                                            .state_bytes = sizeof(struct seats),
+                                            .prepare = prepare,
+                                            .act = act,
+                                            .check = check,
+                                            .on_step = watch_log};
