@@ -137,6 +137,7 @@ test-long-programs:
 test-long: test-long-programs ## run many seeds, the models, linters and fuzzers, and all process, browser, upgrade and packaging tests
 	@$(MAKE) --no-print-directory test-programs
 	@$(MAKE) --no-print-directory release
+	$(if $(filter yes,$(DEEP)),$(call compile,build/release,brusio-sim))
 	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
 		--optimized build/release --older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) \
 		$(call thorough,yes) $(if $(filter yes,$(DEEP)),--deep)

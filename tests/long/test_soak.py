@@ -23,7 +23,12 @@ class Soak(unittest.TestCase):
     def test_it_stops_when_the_time_is_up(self) -> None:
         run = soak("--seconds", "1", "--first-seed", "1", "--", *SMALL)
         self.assertEqual(run.returncode, 0, run.stdout)
-        self.assertRegex(run.stdout, r"[1-9]\d* strong and \d+ optimistic seeds passed")
+        self.assertRegex(run.stdout, r"seeds passed in \d+ s: \d+ run, [1-9]\d* strong")
+
+    def test_every_simulator_takes_its_turn(self) -> None:
+        run = soak("--simulator", "/bin/true", "--seconds", "3")
+        for kind in "run", "strong", "optimistic", "commands", "epidemic run", "epidemic run --first-wins", "guests":
+            self.assertRegex(run.stdout, rf" [1-9]\d* {kind}[,\n]")
 
     @seeds.needs_mutants
     def test_a_failure_comes_with_the_command_that_reproduces_it(self) -> None:

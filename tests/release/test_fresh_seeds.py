@@ -1,5 +1,6 @@
 """Runs every simulator on seeds that no earlier run has tried. A failure names its seed."""
 
+import os
 import secrets
 import unittest
 
@@ -17,12 +18,17 @@ PARALLEL_RUNS = [
     (400, "optimistic"),
     (40, "guests"),
     (1000, "epidemic run"),
+    (400, "epidemic run --first-wins"),
     (1, "epidemic run --peers 5000"),
     (3, "epidemic run --quiet-network --peers 1000"),
 ]
 SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks"), (400, "damage"),
              (60, "connections"), (100, "crashes"), (90, "eviction"), (100, "expiry"), (100, "pipelines")]
-SANITIZED_RUNS = [(6, "run"), (6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run")]
+SANITIZED_RUNS = [(6, "run"), (6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run"),
+                  (10, "epidemic run --first-wins"), (2, "guests")]
+# The shipped build has all hash slots, the production limits and no mutants.
+SHIPPED_RUNS = [(200, "run"), (20, "strong"), (20, "commands"), (20, "optimistic"), (40, "epidemic run"),
+                (40, "epidemic run --first-wins"), (5, "guests")]
 
 
 class FreshSeeds(seeds.SeedsTest):
@@ -43,6 +49,10 @@ class FreshSeeds(seeds.SeedsTest):
 
     def test_scenarios(self) -> None:
         self.check(seeds.FAST, SCENARIOS)
+
+    @unittest.skipUnless("BRUSIO_OPTIMIZED_DIR" in os.environ, "BRUSIO_OPTIMIZED_DIR is not set")
+    def test_the_shipped_build(self) -> None:
+        self.check(os.path.join(os.environ["BRUSIO_OPTIMIZED_DIR"], "brusio-sim"), SHIPPED_RUNS)
 
     def test_under_the_sanitizers(self) -> None:
         self.check(seeds.CHECKED, SANITIZED_RUNS)
