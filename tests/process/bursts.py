@@ -29,6 +29,7 @@ SECONDS = 300
 PATIENCE_SECONDS = 100  # a node refuses a request that has waited for memory for this long
 HTTP_TIMEOUT_SECONDS = 30
 SMALL_SECONDS = 10
+TIMEOUTS_MAX = 4  # of one HTTP client; together they outlast PATIENCE_SECONDS
 VALUE = os.urandom(MIB)
 LIMIT_ERROR = rb"^-ERR .*(more than|limit of) \d+ (MiB|records)"
 
@@ -207,11 +208,15 @@ class BurstTest(unittest.TestCase):
             self.at_once(node, self.mib // 4, pack("HGETALL", "hash"), rb"^\*16000", 8_000_000)
 
     def burst_http(self, node):
+        timeouts = []
+
         def is_answered(number):
             begun = time.monotonic()
             with contextlib.closing(self.nodes.new_client(node)) as client:
                 answer = client.put("posted", VALUE * 2) if number % 2 else client.get("value")
             if answer.status == 504 and time.monotonic() >= begun + HTTP_TIMEOUT_SECONDS:
+                timeouts.append(number)
+                self.assertLessEqual(timeouts.count(number), TIMEOUTS_MAX)
                 return False
             self.assertTrue(answer.status < 300 or answer.headers["Retry-After"], (answer.status, answer.body[:200]))
             return True
@@ -219,6 +224,7 @@ class BurstTest(unittest.TestCase):
         for number in range(self.mib // 4):
             threads.start(cluster.wait_for, "a reply", functools.partial(is_answered, number), SECONDS)
         threads.join()
+        print(f"{len(timeouts)} HTTP requests timed out and were retried", flush=True)
 
     def burst_backup(self, _node):
         ran = self.nodes.command("backup", self.nodes.path("backup"), "--keyspace", "default")
