@@ -130,6 +130,7 @@ def lose_power(site: Site, absent: int) -> None:
         ran = site.run(others_of(absent)[0], *words)
         site.test.assertIn(f"--destroyed {absent}", ran.output + ran.errors)
         site.test.assertNotIn("quorum", ran.output + ran.errors)
+    site.test.assertIn(f"node {absent}", site.run(others_of(absent)[0], "call", "GET", "key-0").errors)
 
 
 def power_loss(site: Site, node: int) -> None:

@@ -194,7 +194,7 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
         writer_error(out, "WRONGTYPE Operation against a key holding the wrong kind of value");
         break;
     case ERR_FULL:
-        writer_error(out, "OOM command not allowed: a replica is out of space");
+        writer_error(out, "OOM command not allowed: a replica is out of space; see `brusio nodes`");
         break;
     case ERR_UNKNOWN:
         // Use the plain ERR prefix. Clients retry automatically after TRYAGAIN and similar
