@@ -24,6 +24,19 @@ static bool has_write(const struct store_sim *disk, const struct txn_write *writ
            stamp_compare(record.stamp, write->record.stamp) == 0;
 }
 
+// Rule 26. A receipt's note is in the same store batch as its writes. The node's own requests need
+// none, because they end with its process.
+static bool has_receipts(const struct sim_node *node, const struct shard *shard, uint64_t durable)
+{
+    for (struct list *link = shard->receipts.next; link != &shard->receipts; link = link->next) {
+        const struct receipt *receipt = LIST_ITEM(link, struct receipt, link);
+        if (receipt->batch == durable && durable > shard->committed && receipt->note == NULL &&
+            receipt->data.gateway.store_id != node->store_id)
+            return false;
+    }
+    return true;
+}
+
 // The shard's queue names the writes of each uncommitted batch that no later one has replaced.
 static bool has_batches(const struct sim_node *node, const struct message *message)
 {
@@ -38,7 +51,7 @@ static bool has_batches(const struct sim_node *node, const struct message *messa
             pairs_find(store_sim_altered(node->data), entry->write.name) == NULL)
             return false;
     }
-    return true;
+    return has_receipts(node, shard, ack->durable);
 }
 
 static bool has_token(const struct pairs *meta, const struct message *message, uint64_t token)

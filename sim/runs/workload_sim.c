@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/executor/conditional.h"
+#include "core/strong/strong_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +26,8 @@ struct attempt {
     uint64_t ttl_ms;   // of a put: it expires; 0: it does not
     uint32_t expiring; // the end that it may come to, before its client knows when that is
     int *answered;
+    const struct sim_node *node;
+    uint64_t sent_us;
 };
 
 // A value that is there until some clock says that it has expired.
@@ -176,6 +179,14 @@ static void follow_life(const struct attempt *attempt, const struct linear_outco
     watch_life(life, NULL);
 }
 
+// A node that replies at once has judged the TTL by its own cluster time, so no tolerance applies.
+static bool is_expired_read(const struct attempt *attempt, const struct reply *reply)
+{
+    return attempt->operation.kind == LINEAR_READ && reply->error == ERR_OK &&
+           attempt->sent_us == timeline_now_us(attempt->workload->cluster->timeline) &&
+           execution_is_due(&host_strong(attempt->node->host)->execution, reply->expiry_ms);
+}
+
 static void on_reply(void *context, const struct reply *reply)
 {
     struct attempt *attempt = context;
@@ -184,6 +195,8 @@ static void on_reply(void *context, const struct reply *reply)
     struct workload_key *key = &workload->keys[attempt->key];
     struct linear_outcome outcome = outcome_of(attempt, reply);
     linear_end(key->history, attempt->index, &outcome, timeline_now_us(cluster->timeline));
+    if (is_expired_read(attempt, reply))
+        cluster_sim_violation(cluster, "a read returns %s after its expiry time", key->name);
     follow_life(attempt, &outcome, reply->expiry_ms);
     count(workload, outcome.result);
     if (outcome.result == LINEAR_DONE || outcome.result == LINEAR_MISMATCH)
@@ -263,6 +276,8 @@ static void begin(struct workload_sim *workload, struct attempt *attempt, struct
         request.value = slice_of(value, sizeof value);
     operation->client = attempt->client;
     attempt->workload = workload;
+    attempt->node = node;
+    attempt->sent_us = timeline_now_us(cluster->timeline);
     attempt->index = linear_begin(key->history, operation, timeline_now_us(cluster->timeline));
     if (attempt->ttl_ms != 0)
         attempt->expiring = begin_end(workload, attempt->key, attempt->index);
