@@ -85,7 +85,7 @@ bool warning_of_lag(const struct node_status *status, node_id member, char out[W
     static const char *const texts[] = {
         [LAG_OPTIMISTIC] = "it has not copied all optimistic keyspaces yet",
         [LAG_VOTE] = "all its slots are in sync, but it is not a voter yet",
-        [LAG_DECISIONS] = "it does not vote on the decisions of all first-wins keyspaces yet"};
+        [LAG_DECISIONS] = "a first-wins keyspace has not confirmed its current voters yet"};
     enum lag lag = readiness_lag(status->readiness, member);
     struct shares shares;
     if (lag == LAG_NONE || lag == LAG_DOWN)

@@ -63,5 +63,23 @@ class CatchUp(cluster.ClusterTest):
         self.assertFalse(os.path.exists(self.nodes.path("backup")))
 
 
+class RemovedVoter(cluster.ClusterTest):
+    def test_decisions_continue_as_soon_as_the_only_voter_is_removed(self) -> None:
+        nodes = fleet.Fleet()
+        self.own_clusters = [nodes]
+        self.addCleanup(nodes.end)
+        nodes.begin(2)
+        seats = {"name": "seats", "mode": "optimistic", "first_wins": True}
+        self.expect(nodes.client(1).post("/v1/keyspaces", seats), 201)
+        nodes.kill(1)
+        nodes.start_node(1)
+        self.expect(nodes.client(1).ask("DELETE", "/v1/nodes/1"), 202)
+        cluster.wait_for("the removal", lambda: 1 not in nodes.members(2))
+        nodes.kill(1)
+        self.expect(nodes.client(2).put("1A", b"Anna", keyspace="seats"), 201)
+        cluster.wait_for("the booking is final",
+                         lambda: nodes.client(2).ask("GET", "/v1/kv/seats/1A?view=stable").body == b"Anna")
+
+
 if __name__ == "__main__":
     unittest.main()

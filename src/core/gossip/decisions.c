@@ -16,12 +16,14 @@ static void reset_state(struct decision_state *state)
     state->acceptor = (struct decision_acceptor){.entry = state->acceptor.entry};
 }
 
-void decisions_open(struct replica *replica)
+void decisions_open(struct gossip *gossip, struct replica *replica)
 {
     if (!replica->setting.space.is_first_wins)
         return;
     replica->decisions = memory_zeroed(1, sizeof *replica->decisions);
     reset_state(replica->decisions);
+    // A node that is removed before its next vote must know whether the log still needs it.
+    decision_acceptor_load(gossip, replica);
 }
 
 void decisions_close(struct replica *replica)
@@ -140,6 +142,17 @@ static node_set members_among(const struct cluster_map *map, const uint64_t *ids
     return nodes;
 }
 
+// Until an entry is chosen, a successor may need the voters of the previous one.
+static bool has_only_voters_of(const struct decision_proposer *proposer,
+                               const struct cluster_map *map)
+{
+    struct store_set voters = cluster_map_voter_stores(map);
+    return store_set_equal(&proposer->entry.old_voters, &voters) &&
+           store_set_equal(&proposer->entry.new_voters, &voters) &&
+           (proposer->phase != DECISION_ACCEPTING || proposer->retired.count == 0 ||
+            store_set_equal(&proposer->retired, &voters));
+}
+
 static void report_log(const struct replica *replica, const struct cluster_map *map,
                        struct status_report *out)
 {
@@ -158,12 +171,8 @@ static void report_log(const struct replica *replica, const struct cluster_map *
             .awaited = (old_voters | new_voters) &
                        ~members_among(map, proposer->votes, proposer->vote_count),
             .has_lost_voters = has_lost_voters};
-    if (has_lost_voters)
-        return;
-    out->log_voters &= old_voters & new_voters;
-    // Until this entry is chosen, a successor may need the voters of the previous one.
-    if (proposer->phase == DECISION_ACCEPTING && proposer->retired.count > 0)
-        out->log_voters &= members_among(map, proposer->retired.ids, proposer->retired.count);
+    if (!has_lost_voters && !has_only_voters_of(proposer, map))
+        out->log_voters = 0;
 }
 
 void decisions_report(const struct gossip *gossip, const struct cluster_map *map, node_id self,

@@ -6,7 +6,7 @@
 #include "core/gossip/replica.h"
 #include "core/map/health.h"
 
-void decisions_open(struct replica *replica);
+void decisions_open(struct gossip *gossip, struct replica *replica);
 void decisions_close(struct replica *replica);
 
 void decisions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);

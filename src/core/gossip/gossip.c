@@ -88,7 +88,7 @@ enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t keyspace, stru
     set_clocks(gossip, replica);
     replica_add(gossip, replica);
     publishing_load(gossip, replica);
-    decisions_open(replica);
+    decisions_open(gossip, replica);
     replica_wake_for(gossip, replica);
     hello_tell_anew(gossip);
     return ERR_OK;

@@ -341,6 +341,13 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
     return fate;
 }
 
+// A leaving member may be needed as a source of operations, or for its vote (rules R31 and R40).
+static bool must_delay_removals(const struct health *health, const struct cluster_map *map)
+{
+    node_set waiting = health_lacking_optimistic(health, map) | health_changing_logs(health, map);
+    return (waiting & health->reporting & cluster_map_settlers(map)) != 0;
+}
+
 void coordinator_watch(struct coordinator *coordinator, const struct agreement *agreement,
                        uint64_t now_us)
 {
@@ -359,9 +366,7 @@ void coordinator_watch(struct coordinator *coordinator, const struct agreement *
     struct space_shortages shortages = health_space_shortages(&coordinator->health);
     coordinator->look |= memcmp(&shortages, &coordinator->shortages, sizeof shortages) != 0;
     coordinator->shortages = shortages;
-    bool delays_removals =
-        (health_lacking_optimistic(&coordinator->health, &agreement->map) &
-         coordinator->health.reporting & cluster_map_settlers(&agreement->map)) != 0;
+    bool delays_removals = must_delay_removals(&coordinator->health, &agreement->map);
     coordinator->look |= coordinator->delays_removals && !delays_removals;
     coordinator->delays_removals = delays_removals;
 }
@@ -483,6 +488,7 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
         effects_wake(effects, coordinator->proven_us);
     wants->fate = fate_with_requests(coordinator, &agreement->map);
     wants->shortages = coordinator->shortages;
+    coordinator->delays_removals = must_delay_removals(&coordinator->health, &agreement->map);
     wants->delays_removals = coordinator->delays_removals;
     wants->prefixes = &coordinator->prefixes;
     if (!next_map_compute(&agreement->map, wants, &next))

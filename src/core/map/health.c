@@ -152,6 +152,18 @@ node_set health_lacking_optimistic(const struct health *health, const struct clu
     return nodes;
 }
 
+node_set health_changing_logs(const struct health *health, const struct cluster_map *map)
+{
+    node_set primaries = 0;
+    for (unsigned i = 0; i < map->optimistic_count && cluster_map_speaks(map, LEVEL_0_5); i++) {
+        const struct optimistic_keyspace *keyspace = &map->optimistic[i];
+        if (keyspace->is_first_wins && !keyspace->is_paused &&
+            health->members[keyspace->primary].status.log_voters != map->voters)
+            primaries |= node_bit(keyspace->primary);
+    }
+    return primaries;
+}
+
 const struct stall_report *health_stall(const struct health *health,
                                         const struct optimistic_keyspace *keyspace)
 {

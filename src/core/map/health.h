@@ -60,8 +60,8 @@ struct stall_report {
 struct status_report {
     enum room room;
     bool has_optimistic_data; // the member has synchronized with the others since it came up (R40)
-    // The voters of all decision logs that the member leads. A log that needs an operator is
-    // ignored.
+    // The map's voters if all decision logs that the member leads have changed to them, or else
+    // none. A log that needs an operator is ignored.
     node_set log_voters;
     struct stall_report stall;
 };
@@ -159,6 +159,9 @@ struct space_shortages health_space_shortages(const struct health *health);
 
 // Returns the live members that have not reported a complete copy of the optimistic keyspaces.
 node_set health_lacking_optimistic(const struct health *health, const struct cluster_map *map);
+
+// Returns the primaries of first-wins keyspaces whose logs may still depend on former voters.
+node_set health_changing_logs(const struct health *health, const struct cluster_map *map);
 
 // Returns the current report of the keyspace's primary if its decisions are stalled, or else NULL.
 // The result is borrowed from `health`.

@@ -73,7 +73,7 @@ struct wants {
     char zones[NODES_MAX + 1][ZONE_BYTES_MAX + 1]; // by node id, for the nodes in `zoned`
     // members that may not be learners. Never on the wire
     struct space_shortages shortages;
-    // A remaining member is still copying optimistic keyspaces (rule R40). Never on the wire
+    // Optimistic keyspaces still need the members that are leaving. Never on the wire
     bool delays_removals;
     unsigned admit_count;
     struct want_admit admits[WANT_ADMITS_MAX];

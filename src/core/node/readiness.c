@@ -39,17 +39,9 @@ node_set readiness_sources(const struct readiness *readiness)
 static bool awaits_decision_log(const struct readiness *readiness, node_id member)
 {
     const struct cluster_map *map = readiness->map;
-    if (!node_set_has(map->voters, member) || !cluster_map_speaks(map, LEVEL_0_5))
-        return false;
     node_set reachable = readiness_sources(readiness) | node_bit(readiness->self);
-    for (unsigned i = 0; i < map->optimistic_count; i++) {
-        const struct optimistic_keyspace *keyspace = &map->optimistic[i];
-        if (keyspace->is_first_wins && !keyspace->is_paused &&
-            node_set_has(reachable, keyspace->primary) &&
-            !node_set_has(readiness->health->members[keyspace->primary].status.log_voters, member))
-            return true;
-    }
-    return false;
+    return node_set_has(map->voters, member) &&
+           (health_changing_logs(readiness->health, map) & reachable) != 0;
 }
 
 // A node knows its own state even while the cluster version has no reports of it.

@@ -81,7 +81,7 @@ TEST(test_readiness__needs_the_optimistic_data_and_the_first_wins_vote)
         assert_int_equal(readiness_lag(&scene.readiness, member), LAG_OPTIMISTIC);
         scene.health.members[member].status.has_optimistic_data = true;
         assert_int_equal(readiness_lag(&scene.readiness, member), LAG_DECISIONS);
-        scene.health.members[1].status.log_voters = node_bit(member);
+        scene.health.members[1].status.log_voters = FIRST_THREE;
         assert_int_equal(readiness_lag(&scene.readiness, member), LAG_NONE);
     }
 }
