@@ -58,14 +58,15 @@ static struct stamp never_flushed(void *source)
     return (struct stamp){0};
 }
 
-static const char *check_collections(struct node_records replica, struct cluster_sim *cluster)
+static const char *check_collections(struct node_records replica, const struct cluster_sim *cluster,
+                                     struct ledger *ledger)
 {
     static const struct txn_source_ops ops = {
         .get = replica_get, .scan = replica_scan, .flushed = never_flushed};
     struct txn txn;
     txn_init(&txn);
     txn.page_entries_max = cluster->page_entries_max;
-    replica.ledger = &cluster->ledger;
+    replica.ledger = ledger;
     txn_begin(&txn, &(struct txn_setting){.ops = &ops, .source = &replica, .reach = TXN_ALL_SLOTS});
     const char *violation = verify_collections(&txn);
     txn_release(&txn);
@@ -144,8 +145,9 @@ static const char *find_violation(struct cluster_sim *cluster, unsigned *index)
                                        .self = sim_node_status(&cluster->nodes[i]).self};
         *index = i;
         violation = compare_records(&replica, digests, is_set);
-        if (violation == NULL)
-            violation = check_collections(replica, cluster);
+        // Skipping a slot can hide intact pages of a renamed collection, so the whole comes first.
+        if (violation == NULL && check_collections(replica, cluster, NULL) != NULL)
+            violation = check_collections(replica, cluster, &cluster->ledger);
         if (violation == NULL)
             violation = check_size(&replica, &host_strong(cluster->nodes[i].host)->storage);
     }
