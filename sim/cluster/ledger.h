@@ -1,6 +1,6 @@
 // Decides what a fault may destroy, and what a run may lose. It knows the replies, the decided
 // cluster maps, the contents of the disks and what the faults did, and nothing of the nodes'
-// private state. Every excuse is a row of "What can lose a write" in docs/start/guarantees.md.
+// private state. Every excuse is a row of docs/internals/data-loss.md.
 #ifndef BRUSIO_SIM_CLUSTER_LEDGER_H
 #define BRUSIO_SIM_CLUSTER_LEDGER_H
 
