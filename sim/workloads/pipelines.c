@@ -245,6 +245,23 @@ static const char *find_violation(const struct series *series, const struct clus
     return NULL;
 }
 
+// The replies alone can show a wrong order, also if a counter has become unreadable since.
+static bool has_success_behind_refusal(const struct series *series,
+                                       const struct cluster_sim *cluster)
+{
+    unsigned refused_keys = 0;
+    for (const struct step *step = series->steps; step < series->steps + series->step_count;
+         step++) {
+        if (!step->kind->writes || step->is_out_of_space || step->outcome == ERR_UNKNOWN)
+            continue;
+        if (step->outcome != ERR_OK)
+            refused_keys |= cluster->has_slot_order ? 1U << step->key : ~0U;
+        else if ((refused_keys >> step->key & 1) != 0)
+            return series->is_one_segment;
+    }
+    return false;
+}
+
 static struct slice ask_keys(struct workload *workload, const char *command, const unsigned *keys)
 {
     return workload_ask(workload, "%s p%u p%u p%u p%u", command, keys[0], keys[1], keys[2],
@@ -273,8 +290,12 @@ static void review(struct workload *workload)
                           "p%u and the other counters of its pipeline are %" PRIu64 ", %" PRIu64
                           ", %" PRIu64 " and %" PRIu64,
                           series->keys[0], counters[0], counters[1], counters[2], counters[3]);
-        const char *violation = find_violation(series, workload->cluster, counters);
-        if (violation != NULL && is_readable && !is_reverted(workload, series))
+        const char *violation = NULL;
+        if (is_readable && !is_reverted(workload, series))
+            violation = find_violation(series, workload->cluster, counters);
+        else if (has_success_behind_refusal(series, workload->cluster))
+            violation = "applied a write behind a failed one";
+        if (violation != NULL)
             cluster_sim_loss(workload->cluster, "the pipeline of p%u p%u p%u p%u %s",
                              series->keys[0], series->keys[1], series->keys[2], series->keys[3],
                              violation);
