@@ -305,6 +305,44 @@ TEST(test_rollback_check__an_old_copy_abstains_while_a_member_has_a_newer_map)
     assert_false(an_old_copy_votes_after_a_reply(1));
 }
 
+// Node 2 tells node 3 of a vote and dies. Together with a vote that node 3 has forgotten, it may
+// have decided the next map.
+static bool a_reported_vote_is_overruled(void)
+{
+    struct node_bench *bench = await_admission();
+    struct cluster_map next;
+    struct buf bytes;
+    cluster_map_init(&next);
+    cluster_map_copy(&next, node_map(bench->nodes[3].node));
+    struct message vote = {.kind = MESSAGE_PAST_VOTE,
+                           .epoch = next.epoch++,
+                           .from_incarnation = next.nodes[1].incarnation};
+    next.time_limit_ms = 4321;
+    buf_init(&bytes, CLUSTER_MAP_BYTES_MAX);
+    cluster_map_encode(&bytes, &next);
+    vote.past_vote = (struct message_past_vote){.accepted_counter = 1,
+                                                .accepted_store_id = BENCH_STORE_ID(3),
+                                                .accepted = buf_slice(&bytes)};
+    hear(bench, 3, 2, &vote);
+    node_bench_kill(bench, 2);
+    bench->lost_kind = MESSAGE_KIND_COUNT;
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    const struct cluster_map *map = node_map(bench->nodes[1].node);
+    assert_true(map->epoch >= next.epoch);
+    bool is_overruled = map->time_limit_ms != next.time_limit_ms;
+    buf_release(&bytes);
+    cluster_map_release(&next);
+    node_bench_free(bench);
+    return is_overruled;
+}
+
+TEST_WITH(test_rollback_check__a_restarted_voter_relays_the_votes_of_the_others, NULL,
+          broken_rule_mend)
+{
+    assert_false(a_reported_vote_is_overruled());
+    broken_rule_goes_wrong(RULE_RELAY_VOTE, a_reported_vote_is_overruled);
+}
+
 // The request to be admitted with complete data may still be granted, so the process must no longer
 // be the one that made it.
 TEST(test_rollback_check__late_proof_of_missing_data_changes_the_incarnation)

@@ -138,6 +138,45 @@ static void let_the_others_sweep(struct strong_bench *bench)
     bench_live(bench, 400, PROBE_US);
 }
 
+// Two records of one slot are damaged on P. The followers have missed the commit of one of them, so
+// a takeover sends it back. P is the only replica when it finds the other.
+static bool a_repeated_write_prevents_a_recovery(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    (void)bench_put(bench, P, OTHER, "3");
+    bench_run_until(bench, P, B, MESSAGE_BATCH_COMMIT);
+    bench->cut[P] = ALL;
+    bench_live(bench, 2, PROBE_US);
+    damage_corrupt(bench, P, KEY);
+    damage_corrupt(bench, P, OTHER);
+    bench->cut[P] = 0;
+    damage_map(bench, ALL, ALL, 0, B);
+    for (unsigned i = 0; i < 40 && !bench_holds(bench, P, OTHER, "3"); i++) {
+        bench_pass(bench, 1);
+        for (node_id id = P; id <= (node_id)Q; id++) {
+            (void)bench_deliver(bench, id, B);
+            (void)bench_deliver(bench, B, id);
+            bench_durable(bench, id);
+        }
+    }
+    assert_true(bench_holds(bench, P, OTHER, "3"));
+    bench_lose_all(bench);
+    scenario_map(bench, node_bit(P), bench_set(node_bit(P), 0, 0, P));
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_CORRUPT);
+    let_the_others_sweep(bench);
+    bool is_lost = !shard_reads(bench, P, KEY, "1");
+    bench_free(bench);
+    return is_lost;
+}
+
+TEST_WITH(test_lost_copies__a_key_recovers_after_a_repeated_write, NULL, broken_rule_mend)
+{
+    assert_false(a_repeated_write_prevents_a_recovery());
+    broken_rule_goes_wrong(RULE_SAME_FORMER, a_repeated_write_prevents_a_recovery);
+}
+
 static bool a_shrink_deletes_the_good_copies(void)
 {
     struct strong_bench *bench = damage_bench_new();
