@@ -1,4 +1,4 @@
-// Final decisions in a first-wins keyspace (rules R30 and R31 of docs/internals/optimistic.md).
+// Final decisions in a first-wins keyspace (rules R30 and R31 of docs/internals/optimistic).
 //
 // Three writes compete for one key. Writes 1 and 2 have seen no value, and write 3 is built on
 // write 1. Node p is the primary with ballot p + 1, and all primaries run at the same time. Each

@@ -1,4 +1,4 @@
-// The outcome of a write in a first-wins keyspace (rule R30 of docs/internals/optimistic.md).
+// The outcome of a write in a first-wins keyspace (rule R30 of docs/internals/optimistic).
 //
 // Four puts and deletes of one key are decided in the order of the log, which finality.pml covers.
 // Each has seen any earlier put, or no value. At any step, the value can expire, and the sweep can

@@ -2,7 +2,7 @@
 //
 // In a normal build RULE(x) is the constant true and costs nothing. In the mutants build one rule
 // at a time can be broken by name, so that a test shows that the simulator notices: a check that
-// was never seen to fail is not a check. docs/internals/strong and docs/internals/optimistic.md
+// was never seen to fail is not a check. docs/internals/strong and docs/internals/optimistic
 // say what each name breaks.
 #ifndef BRUSIO_BASE_RULE_H
 #define BRUSIO_BASE_RULE_H

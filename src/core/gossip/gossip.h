@@ -5,7 +5,7 @@
 // Guarantees
 //  1. A write is acknowledged as soon as it is durable locally. It never waits for another peer.
 //  2. Peers that communicate occasionally, directly or through others, converge to the same
-//     contents (docs/internals/optimistic.md).
+//     contents (docs/internals/optimistic).
 //  3. Outgoing traffic is limited to GOSSIP_SESSIONS_MAX sessions and the configured bytes per
 //     second.
 //
