@@ -478,6 +478,7 @@ static void fill_disks(struct run *run)
     bool continues = total - count >= cluster->min_in_sync;
     optimistic_data_create(&run->optimistic, &run->script);
     shuffle_nodes(run, nodes);
+    CHECK(count <= run->script.cluster->node_count);
     for (unsigned i = 0; i < count; i++)
         store_sim_limit_space(nodes[i]->data, 0, RESERVE_BYTES);
     write_for(run, 6 * SECOND_MS, 8 * SECOND_MS);

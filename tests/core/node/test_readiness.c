@@ -72,7 +72,7 @@ TEST(test_readiness__waits_for_a_vote_only_if_it_is_needed)
 
 TEST(test_readiness__needs_the_optimistic_data_and_the_first_wins_vote)
 {
-    for (node_id member = 2; member <= SELF; member++) {
+    for (node_id member = 2; member <= (node_id)SELF; member++) {
         struct scene scene;
         begin(&scene, 3);
         scene.map.optimistic[scene.map.optimistic_count++] =
