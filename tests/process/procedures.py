@@ -8,7 +8,6 @@ import os
 import pathlib
 import re
 import shutil
-import unittest
 from typing import Callable
 
 import cluster
@@ -231,24 +230,14 @@ PROCEDURES: dict[Procedure, tuple[str, ...]] = {
     lost_majority: (), lost_cluster: (), restored_keys: (), snapshot: (), rollback_of_quorum: ()}
 
 
-class Procedures(cluster.ClusterTest):
-    """Has one test for each procedure and node."""
+def add_tests(suite: type[cluster.ClusterTest], node: int) -> None:
+    """Adds one test for each procedure. Each node has a suite of its own, so that they run in parallel."""
+    for listed in PROCEDURES:
+        def test(self: cluster.ClusterTest, procedure: Procedure = listed) -> None:
+            site = Site(self, *PROCEDURES[procedure])
+            self.own_clusters = [site]
+            site.populate()
+            procedure(site, node)
+            site.compare()
 
-
-def add_test(procedure: Procedure, node: int) -> None:
-    def test(self: Procedures) -> None:
-        site = Site(self, *PROCEDURES[procedure])
-        self.own_clusters = [site]
-        site.populate()
-        procedure(site, node)
-        site.compare()
-
-    setattr(Procedures, f"test_{procedure.__name__}_on_node_{node}", cluster.printing_logs(test))
-
-
-for listed in PROCEDURES:
-    for member in MEMBERS:
-        add_test(listed, member)
-
-if __name__ == "__main__":
-    unittest.main()
+        setattr(suite, f"test_{listed.__name__}", cluster.printing_logs(test))
