@@ -94,12 +94,12 @@ class WrongRoamingPeers(unittest.TestCase):
     def test_they_cannot_expire_a_booking_on_a_member(self) -> None:
         nodes = daemons.MemberAndPeers(3)
         self.addCleanup(nodes.end)
+        nodes.programs = dict.fromkeys(nodes.numbers(), PROGRAM)  # a test build has a later cluster version
         nodes.restart(1)
         office = nodes.client(1)
         office.post("/v1/keyspaces", {"name": "seats", "mode": "optimistic", "first_wins": True})
         self.assertEqual(office.ask("PUT", f"/v1/kv/seats/12A?ttl={HOUR_S}", b"Anna").status, 201)
         for van in (2, 3):
-            nodes.programs[van] = PROGRAM
             nodes.prefixes[van - 1] = ["env", f"LD_PRELOAD={FAKETIME}", "FAKETIME=+2h",
                                        "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"]
             nodes.restart(van)
