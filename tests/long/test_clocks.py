@@ -103,6 +103,10 @@ class WrongRoamingPeers(unittest.TestCase):
             nodes.prefixes[van - 1] = ["env", f"LD_PRELOAD={FAKETIME}", "FAKETIME=+2h",
                                        "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"]
             nodes.restart(van)
+            cluster.wait_for("the member knows the van",
+                             lambda van=van: len(office.ask("GET", "/v1/peers").json()["peers"]) == van - 1)
+        # The member greets all peers when it has a new keyspace, and otherwise only a random one now and then.
+        office.post("/v1/keyspaces", {"name": "other", "mode": "optimistic"})
         cluster.wait_for("the member has read both clocks", lambda: sum(
             (peer["clock_ahead_ms"] or 0) > HOUR_S * 1000
             for peer in office.ask("GET", "/v1/peers").json()["peers"]) == 2)
