@@ -156,7 +156,6 @@ size_t net_handshake_wanted(const struct net_handshake *handshake)
     return 0;
 }
 
-// Whether the two can talk at all, and who has to do what if they cannot.
 // Once the cluster has left the oldest version, all members run this release. An older process is
 // then a roaming peer, or a former member that the cluster map does not admit.
 static bool is_older_roaming_peer(const struct net_hello *own, const struct net_hello *other)
@@ -165,6 +164,7 @@ static bool is_older_roaming_peer(const struct net_hello *own, const struct net_
            other->level_spoken <= other->level_known && other->level_known <= LEVEL_OLDEST;
 }
 
+// Whether the two can talk at all, and who has to do what if they cannot.
 static enum err check_release(const struct net_hello *own, const struct net_hello *other,
                               struct errmsg *detail)
 {
