@@ -9,7 +9,9 @@
 #define BIT(id) (UINT64_C(1) << CHOICE_##id)
 
 #define SCRIPTS (BIT(SINGLE_FAULTS) | BIT(LIVENESS) | BIT(CRASHES) | BIT(BUSY))
-#define STORAGE (BIT(INTERVAL) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
+#define STORAGE                                                                                    \
+    (BIT(INTERVAL) | BIT(QUORUM) | BIT(MIXED_DURABILITY) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) |   \
+     BIT(REAL_ENGINE))
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
      BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB) | BIT(RETRIES))
@@ -47,6 +49,7 @@ static const struct {
     {CHOICE_DAMAGE, ~(STORAGE | BIT(ONE_PRIMARY))},
     {CHOICE_RECOVERY, ~(STORAGE | BIT(ONE_PRIMARY))},
     {CHOICE_EVICTION, ~(STORAGE | BIT(ONE_PRIMARY))},
+    {CHOICE_INTERVAL, BIT(QUORUM)},
     // A run has one script, which needs three nodes.
     {CHOICE_FEW_NODES, SCRIPTS},
     {CHOICE_BUSY, SCRIPTS},

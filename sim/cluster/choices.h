@@ -12,6 +12,8 @@
 // the range of the value in those seeds.
 #define CHOICE_TABLE(X)                                                                            \
     X(INTERVAL, "durability-interval", 30, 1, 1)                                                   \
+    X(QUORUM, "durability-quorum", 40, 1, 1)                                                       \
+    X(MIXED_DURABILITY, "mixed-durability", 25, 1, 1)                                              \
     X(ONE_PRIMARY, "one-primary", 40, 1, 1)                                                        \
     X(ZONES, "zones", 15, 2, 4)                                                                    \
     X(UPGRADE, "upgrade", 15, 1, 1)                                                                \

@@ -63,6 +63,8 @@ struct cluster_sim {
     struct delay fetch;        // how long a miss takes
     int32_t rate_ppm_max;      // how far new clocks run fast or slow
     bool steady;               // data stores are of durability `interval`
+    bool uses_quorum;          // nodes run with `--durability quorum`
+    bool mixes_durability;     // except for one start in three
     uint64_t *map_hashes;      // of each epoch; 0: not seen
     struct cluster_map newest; // that any node ever learned
     uint64_t creation_epoch;   // of the last map that created a keyspace

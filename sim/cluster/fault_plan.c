@@ -22,6 +22,8 @@ static const unsigned weights[FAULT_KIND_COUNT] = {
 
 const struct chosen_fault chosen_faults[] = {{CHOICE_INTERVAL, FAULT_POWER_OF_ONE},
                                              {CHOICE_INTERVAL, FAULT_POWER_LOSS},
+                                             {CHOICE_QUORUM, FAULT_SLOW_DISK},
+                                             {CHOICE_QUORUM, FAULT_POWER_LOSS},
                                              {CHOICE_DAMAGED_PAGES, FAULT_PAGE_DAMAGED},
                                              {CHOICE_RAISED_EPOCHS, FAULT_RAISED_EPOCH},
                                              {CHOICE_LONG_STEPS, FAULT_LONG_STEP},

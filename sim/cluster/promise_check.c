@@ -2,6 +2,7 @@
 
 #include "core/strong/strong_state.h"
 #include "sim/cluster/cluster_sim.h"
+#include "sim/cluster/lag_check.h"
 
 // --- replication
 
@@ -90,13 +91,15 @@ static bool has_ballot(const struct sim_node *node, const struct message *messag
                           &ballot) >= 0;
 }
 
-// Rule 36: a confirmation claims that the disk is the one that the map has admitted.
+// Rule 36: a confirmation claims that the disk is the one that the map has admitted, and that it
+// has no lag note (rule 83).
 static bool has_admitted_disk(const struct sim_node *node, const struct message *message)
 {
     const struct cluster_map *map = host_map(node->host);
     const struct map_node *member = cluster_map_node_of_store(map, node->store_id);
     return message->epoch != map->epoch ||
-           (member != NULL && member->incarnation == disks_incarnation(node));
+           (member != NULL && member->incarnation == disks_incarnation(node) &&
+            (member->state != NODE_UP || lag_check_note(node).length == 0));
 }
 
 static bool is_on_disk(struct sim_node *node, const struct message *message)
@@ -106,6 +109,8 @@ static bool is_on_disk(struct sim_node *node, const struct message *message)
     switch (message->kind) {
     case MESSAGE_BATCH_ACK:
         return has_batches(node, message);
+    case MESSAGE_BATCH_LOGGED:
+        return lag_check_note(node).length > 0;
     case MESSAGE_BARRIER:
         return has_barrier(node, message);
     case MESSAGE_PING:

@@ -284,7 +284,7 @@ static void make_stores(struct sim_node *node)
         store_sim_make_steady(node->data);
     if (cluster->has_engine)
         store_sim_add_engine(node->data);
-    if (cluster->takes_snapshots)
+    if (cluster->takes_snapshots || cluster->uses_quorum)
         store_sim_set_sight(node->data, STORE_SIM_SEES_COMMITTED);
     node->voter = store_sim_new(cluster->timeline, rng_u64(&cluster->rng), &cluster->sync);
 }
@@ -456,6 +456,8 @@ static enum err open_host(struct sim_node *node)
                                .voter = store_sim_open(node->voter, on_voter_done, node),
                                .clock = clock_sim_port(node->clock)};
     config.cache_bytes = (size_t)1024 << config.seed % 10; // from a few records to all
+    config.uses_quorum =
+        cluster->uses_quorum && (!cluster->mixes_durability || config.seed % 3 != 0);
     config.script_engine = node->script_engine = script_lua_open();
     if (cluster->miss_one_in != 0)
         store_sim_simulate_misses(node->data, cluster->miss_one_in, &cluster->fetch, on_fetched);

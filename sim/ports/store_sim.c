@@ -325,6 +325,12 @@ static uint64_t store_commit(void *self)
     return store->committed;
 }
 
+static bool has_logged(void *self)
+{
+    const struct store_sim *store = self;
+    return store->visible == store->committed && store->committed < store->fail_from;
+}
+
 // The value of a pair that fails its checksum.
 #define CORRUPT_VALUE slice_of_text("this pair fails its checksum")
 
@@ -520,6 +526,7 @@ static const struct store_ops store_sim_ops = {
     .remove = store_remove,
     .commit = store_commit,
     .barrier = barrier,
+    .has_logged = has_logged,
     .get = store_get,
     .scan = store_scan,
     .limit_values = limit_values,

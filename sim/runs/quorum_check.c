@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "sim/cluster/lag_check.h"
 #include "sim/faults/fault_parts.h"
 
 enum { STEP_US = 250 * 1000, STEPS_MAX = 240, QUIET_STEPS = 12, KEYS = 16, TTL_MS = 1000 };
@@ -62,7 +63,7 @@ static bool must_progress(const struct quorum_check *check)
     for (unsigned i = 0; i < keyspace->set_count; i++)
         if (node_set_count(keyspace->sets[i].in_sync & healed) < keyspace->keyspace.min_in_sync)
             return false;
-    return true;
+    return lag_check_can_resume(cluster, &cluster->newest, healed);
 }
 
 // Prefers the nodes that the round has left dead, paused or cut off.
@@ -153,6 +154,20 @@ static void await_progress(struct quorum_check *check)
                          check->waiting, err_name(check->error));
 }
 
+// With `--durability quorum`, the healed nodes must also resume after all have lost power (rule
+// 83).
+static void restart_all(struct faults *faults)
+{
+    struct cluster_sim *cluster = faults->cluster;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].state != SIM_NODE_DEAD)
+            sim_node_lose_power(&cluster->nodes[i], false);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        fault_start(faults, &cluster->nodes[i]);
+    // A process loads its map after its first sync.
+    timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + STEP_US);
+}
+
 void quorum_check_run(struct quorum_check *check, struct faults *faults, uint64_t seed)
 {
     struct cluster_sim *cluster = check->cluster = faults->cluster;
@@ -160,6 +175,8 @@ void quorum_check_run(struct quorum_check *check, struct faults *faults, uint64_
     rng_init(&check->rng, seed);
     choose_faulty(check, faults);
     faults->away |= check->faulty;
+    if (cluster->uses_quorum && rng_one_in(&check->rng, 2))
+        restart_all(faults);
     faults_stop(faults);
     for (unsigned i = 0; i < cluster->node_count; i++)
         if ((check->faulty >> i & 1) != 0 && cluster->nodes[i].state == SIM_NODE_RUNS)

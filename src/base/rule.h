@@ -100,6 +100,10 @@
     X(RECOUNT_INFERRED, "recount-inferred") /* a check corrects a wrongly inferred digest */       \
     X(INTACT_WITNESS, "intact-witness")     /* a halt recommends no known older copy */            \
     X(EVICT_BY_POLICY, "evict-by-policy")   /* volatile-lru spares the keys without a TTL */       \
+    X(SYNC_MAJORITY, "sync-majority")       /* a majority syncs a batch before it commits */       \
+    X(SYNC_LAG_NOTE, "sync-lag-note")       /* the lag note precedes early acknowledgments */      \
+    X(SYNC_SHRINK, "sync-shrink")           /* the remaining replicas sync before a shrink */      \
+    X(PREFIX_QUORUM, "prefix-quorum")       /* more prefixes than the lag limit are compared */    \
     X(RECLAIM_FIRST, "reclaim-first")       /* deleted pages are freed before a key is evicted */  \
     X(ESTIMATE_SIZES, "estimate-sizes")     /* a missing size report frees no space */             \
     X(REPORT_READS, "report-reads")         /* a read at any replica protects a key */             \

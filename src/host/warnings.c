@@ -80,6 +80,20 @@ bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTE
     return count > 0;
 }
 
+bool warning_of_mixed_durability(const struct cluster_map *map, char out[WARNING_BYTES_MAX])
+{
+    char nodes[NODES_TEXT_BYTES];
+    node_set users = cluster_map_quorum_users(map);
+    node_set others = cluster_map_live(map) & ~users;
+    if (users == 0 || others == 0)
+        return false;
+    snprintf(out, WARNING_BYTES_MAX,
+             "the nodes have different durability settings, so writes wait for the slowest "
+             "replica: restart %s with --durability quorum",
+             nodes_text(others, nodes));
+    return true;
+}
+
 bool warning_of_lag(const struct node_status *status, node_id member, char out[WARNING_BYTES_MAX])
 {
     static const char *const texts[] = {

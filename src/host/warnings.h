@@ -24,6 +24,9 @@ bool warning_of_restore(const struct node_status *status, const struct cluster_m
 // A strong keyspace acknowledges writes with one complete copy in a larger cluster.
 bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
 
+// Only some members run with `--durability quorum`.
+bool warning_of_mixed_durability(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
+
 // A member is up, but is catching up (core/node/readiness.h). The description calls it "it".
 bool warning_of_lag(const struct node_status *status, node_id member, char out[WARNING_BYTES_MAX]);
 

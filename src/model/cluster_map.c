@@ -126,6 +126,27 @@ node_set cluster_map_in_state(const struct cluster_map *map, enum node_state sta
     return nodes;
 }
 
+node_set cluster_map_quorum_users(const struct cluster_map *map)
+{
+    node_set users = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        users |= map->nodes[i].uses_quorum ? node_bit(map->nodes[i].id) : 0;
+    return users;
+}
+
+uint8_t cluster_map_lag_limit(const struct cluster_map *map, const struct map_keyspace *keyspace,
+                              const struct replica_set *set)
+{
+    node_set able = cluster_map_quorum_users(map) & cluster_map_live(map);
+    unsigned count = node_set_count(set->in_sync);
+    unsigned needed = count / 2 + 1;
+    if (needed < keyspace->keyspace.min_in_sync)
+        needed = keyspace->keyspace.min_in_sync;
+    return ((set->in_sync | set->joining) & ~able) == 0 && count > needed
+               ? (uint8_t)(count - needed)
+               : 0;
+}
+
 struct store_set cluster_map_voter_stores(const struct cluster_map *map)
 {
     _Static_assert(STORE_SET_MAX >= VOTERS_MAX, "a store set can hold all voters");

@@ -101,6 +101,7 @@ struct map_node {
     // See core/map/crash_loop.h.
     uint8_t crashes; // in quick succession
     bool is_on_probation;
+    bool uses_quorum; // this process runs with `--durability quorum`
 };
 
 // Who holds a slot. Slots with equal sets share one.
@@ -219,6 +220,14 @@ static inline uint64_t cluster_map_shard_epoch(const struct cluster_map *map,
 {
     return set->unchanged_since != 0 ? set->unchanged_since : map->epoch;
 }
+
+// Returns the members that run with `--durability quorum`.
+node_set cluster_map_quorum_users(const struct cluster_map *map);
+
+// Returns how many in-sync replicas of `set` need not have synced a batch when it commits (rule
+// 82).
+uint8_t cluster_map_lag_limit(const struct cluster_map *map, const struct map_keyspace *keyspace,
+                              const struct replica_set *set);
 
 // Returns whether regrouping would give the keyspace fewer shards.
 static inline bool cluster_map_is_scattered(const struct cluster_map *map,

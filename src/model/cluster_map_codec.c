@@ -6,7 +6,13 @@
 
 // The first format knew neither keys of nodes nor optimistic keyspaces, the second one no levels.
 enum { MAP_FORMAT_FIRST = 1, MAP_FORMAT_KEYS = 2, MAP_FORMAT = 3 };
-enum { NODE_LEAVING = 1, NODE_REPLACED = 2, NODE_ON_PROBATION = 4, NODE_CRASHES_SHIFT = 4 };
+enum {
+    NODE_LEAVING = 1,
+    NODE_REPLACED = 2,
+    NODE_ON_PROBATION = 4,
+    NODE_USES_QUORUM = 8,
+    NODE_CRASHES_SHIFT = 4
+};
 
 static void encode_node(struct buf *out, const struct map_node *node)
 {
@@ -15,6 +21,7 @@ static void encode_node(struct buf *out, const struct map_node *node)
     buf_append_u8(out, (uint8_t)((node->leaving ? NODE_LEAVING : 0) |
                                  (node->replaced ? NODE_REPLACED : 0) |
                                  (node->is_on_probation ? NODE_ON_PROBATION : 0) |
+                                 (node->uses_quorum ? NODE_USES_QUORUM : 0) |
                                  node->crashes << NODE_CRASHES_SHIFT));
     buf_append_u64_be(out, node->store_id);
     buf_append_varint(out, node->incarnation);
@@ -136,8 +143,7 @@ static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
     in->failed |= state >= NODE_STATE_COUNT;
     out->state = in->failed ? NODE_UP : (enum node_state)state;
     uint8_t flags = cursor_u8(in);
-    in->failed |= (flags % (1 << NODE_CRASHES_SHIFT) &
-                   ~(NODE_LEAVING | NODE_REPLACED | NODE_ON_PROBATION)) != 0;
+    out->uses_quorum = (flags & NODE_USES_QUORUM) != 0;
     out->crashes = flags >> NODE_CRASHES_SHIFT;
     out->is_on_probation = (flags & NODE_ON_PROBATION) != 0;
     in->failed |= out->is_on_probation && out->crashes == 0;
@@ -280,6 +286,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
         if (out->level >= STORED_LEVEL_RESTARTS)
             decode_restarts(&in, &out->nodes[i]);
     }
+    in.failed |= !cluster_map_speaks(out, LEVEL_0_5) && cluster_map_quorum_users(out) != 0;
     unsigned keyspaces = cursor_u8(&in);
     in.failed |= keyspaces > KEYSPACES_MAX;
     for (unsigned i = 0; i < keyspaces && !in.failed; i++)

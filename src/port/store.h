@@ -119,6 +119,10 @@ struct store_ops {
     // batches survive a power loss, whatever the durability. NULL: that holds for every batch.
     void (*barrier)(void *store);
 
+    // Returns whether all committed batches are in the WAL and visible to reads, and only their
+    // sync delays their report. NULL: the store has no WAL.
+    bool (*has_logged)(void *store);
+
     // ERR_NOT_FOUND when absent, ERR_CORRUPT when its bytes are damaged. `out` is borrowed: valid
     // until control returns to the event loop, or the next call of get, scan or commit, whichever
     // is first.

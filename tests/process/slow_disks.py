@@ -1,7 +1,9 @@
 """Makes the disks of individual nodes slow, with a preloaded library that delays fdatasync."""
 
+import contextlib
 import os
 import subprocess
+from collections.abc import Iterator
 
 import daemons
 
@@ -14,6 +16,8 @@ int fdatasync(int fd)
 {
     if (access(getenv("SLOW_DISK_SWITCH"), F_OK) == 0)
         usleep(500 * 1000);
+    while (access(getenv("HUNG_DISK_SWITCH"), F_OK) == 0)
+        usleep(1000);
     return (int)syscall(SYS_fdatasync, fd);
 }
 """
@@ -29,7 +33,8 @@ class SlowDisks:
         # By default, the address sanitizer insists on being the first library.
         sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
         nodes.prefixes = [[*nodes.prefixes[node - 1], "env", f"LD_PRELOAD={library}", f"ASAN_OPTIONS={sanitizer}",
-                           f"SLOW_DISK_SWITCH={self.switch(node)}"] for node in nodes.numbers()]
+                           f"SLOW_DISK_SWITCH={self.switch(node)}", f"HUNG_DISK_SWITCH={self.switch(node)}.hung"]
+                          for node in nodes.numbers()]
 
     def switch(self, node: int) -> str:
         return str(self.nodes.path(f"slow-disk-{node}"))
@@ -40,3 +45,12 @@ class SlowDisks:
 
     def set_fast(self, node: int) -> None:
         os.remove(self.switch(node))
+
+    @contextlib.contextmanager
+    def hanging(self, node: int) -> Iterator[None]:
+        """No sync of the node returns until the block ends."""
+        with open(f"{self.switch(node)}.hung", "wb") as switch:
+            try:
+                yield
+            finally:
+                os.remove(switch.name)

@@ -97,9 +97,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_PEER_PORT] =
         SPEC_NUMBER("peer-port", "PORT", 1, 65535,
                     "port of node 1 for traffic between nodes\n(default: HTTP port + 1000)"),
-    [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
+    [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval|quorum",
                                       "commit: fsync before each reply (default);\n"
-                                      "interval: fsync once per second"),
+                                      "interval: fsync once per second;\n"
+                                      "quorum: wait for the fsyncs of a majority"),
     [OPTION_FOREGROUND] = SPEC_FLAG("foreground", "keep running; Ctrl-C stops all nodes"),
     [OPTION_YES] = SPEC_FLAG("yes", "do not ask for confirmation"),
     [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "return instead of waiting"),

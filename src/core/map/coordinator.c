@@ -183,6 +183,20 @@ static node_set out_of_hearing(struct coordinator *coordinator, struct agreement
     return spared;
 }
 
+// Rule 83. A member that has missed a confirmation may be waiting for its disk. No shrink waits for
+// one that has restarted, or that cannot exchange messages with this node.
+static node_set unconfirmed(const struct coordinator *coordinator,
+                            const struct agreement *agreement)
+{
+    node_id self = agreement_self(agreement);
+    node_set reachable =
+        suspects_holders(&agreement->map, &coordinator->wants,
+                         coordinator->wants.lapsed | health_unheard_by(&coordinator->health, self));
+    return agreement_is_named(agreement)
+               ? coordinator->spared & reachable & cluster_map_quorum_users(&agreement->map)
+               : 0;
+}
+
 // Members that have not been there for a lease yet: one that dies sooner is not known to be dead.
 static node_set unproven(struct coordinator *coordinator, const struct cluster_map *map,
                          uint64_t now_us)
@@ -479,6 +493,8 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     coordinator->looked_us = effects->now_us;
     coordinator->spared = out_of_hearing(coordinator, agreement, effects->now_us);
     wants->spared = coordinator->spared;
+    wants->lapsed = agreement_lapsed(agreement, effects->now_us);
+    wants->unconfirmed = unconfirmed(coordinator, agreement);
     wants->unproven = unproven(coordinator, &agreement->map, effects->now_us);
     // Before its own admission, a voter cannot tell who hears it, so it asks no new voter to
     // release.

@@ -211,17 +211,19 @@ static bool *find_splits(const struct map_keyspace *before, const struct map_key
 
 // Returns whether the remaining replicas of a slot must confirm the step (rule 36). They need not
 // if a primary has requested the shrink, or if a learner takes the place of a replica that is down.
+// Replicas that may have acknowledged early confirm every shrink (rule 83).
 static bool needs_confirmation(const struct replica_set *before, const struct replica_set *after,
-                               node_set live, bool merges_or_splits)
+                               node_set live, node_set quorum_users, bool merges_or_splits)
 {
     node_set dropped = before->in_sync & ~after->in_sync;
     bool is_smaller = node_set_count(after->in_sync) < node_set_count(before->in_sync);
     bool is_for_placement = merges_or_splits || (dropped & ~after->target) != 0;
-    return (dropped & live) != 0 || (is_smaller && is_for_placement);
+    bool may_lag = (after->in_sync & quorum_users) != 0;
+    return (dropped & live) != 0 || (is_smaller && (is_for_placement || may_lag));
 }
 
 static node_set staying(const struct map_keyspace *before, const struct map_keyspace *after,
-                        node_set live)
+                        node_set live, node_set quorum_users)
 {
     bool merges_sets = keyspace_has_one_primary(&after->keyspace) && !before->keyspace.together;
     bool *splits = find_splits(before, after);
@@ -230,7 +232,7 @@ static node_set staying(const struct map_keyspace *before, const struct map_keys
         const struct replica_set *old_set = map_keyspace_slot(before, (uint16_t)slot);
         const struct replica_set *new_set = map_keyspace_slot(after, (uint16_t)slot);
         if (old_set->in_sync != new_set->in_sync &&
-            needs_confirmation(old_set, new_set, live,
+            needs_confirmation(old_set, new_set, live, quorum_users,
                                merges_sets || splits[before->set_of_slot[slot]]))
             nodes |= old_set->in_sync & new_set->in_sync;
     }
@@ -245,7 +247,8 @@ node_set map_step_relied_on(const struct cluster_map *base, const struct cluster
     for (unsigned i = 0; i < base->keyspace_count; i++) {
         const struct map_keyspace *before = &base->keyspaces[i];
         const struct map_keyspace *after = cluster_map_keyspace(next, before->keyspace.id);
-        relied_on |= after != NULL ? staying(before, after, live) : 0;
+        relied_on |=
+            after != NULL ? staying(before, after, live, cluster_map_quorum_users(base)) : 0;
     }
     relied_on &= live & cluster_map_live(next);
     // Rule 36: voters that have just died could leave the cluster without a quorum for good.

@@ -111,16 +111,17 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
     // --trust-store until the drill ends.
     if (admit->incarnation <= node->incarnation ||
         (admit->claim == CLAIM_TRUSTED && node->state == NODE_FAILED) ||
-        (admit->claim == CLAIM_SUSPECT && !node_set_has(progress->admissible, node->id)))
+        (claim_is_suspect(admit->claim) && !node_set_has(progress->admissible, node->id)))
         return;
     if (admit->claim != CLAIM_WHOLE)
         progress->suspects |= node_bit(node->id);
     if (admit->claim == CLAIM_TRUSTED)
         progress->trusted |= node_bit(node->id);
-    rollback_note_restart(map, node, admit);
+    rollback_note_restart(map, node, admit, progress->holders);
     crash_loop_note_restart(node, admit->incarnation);
     node->incarnation = admit->incarnation;
     node->level = admit->level;
+    node->uses_quorum = false;
     memcpy(node->peer_address, admit->peer_address, sizeof node->peer_address);
     memcpy(node->http_address, admit->http_address, sizeof node->http_address);
     memcpy(node->key, admit->key, sizeof node->key);
@@ -133,6 +134,10 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
 void next_members_admit(struct cluster_map *map, const struct wants *wants,
                         struct progress *progress)
 {
+    // An announcement is of the process that the previous map records, so an admission revokes it.
+    for (unsigned i = 0; i < map->node_count && cluster_map_speaks(map, LEVEL_0_5); i++)
+        if (node_set_has(wants->quorum_users, map->nodes[i].id) && !map->nodes[i].uses_quorum)
+            progress->changed = map->nodes[i].uses_quorum = true;
     // Existing members are admitted first, because a member that has changed its address frees the
     // old address for a new node.
     for (unsigned fresh = 0; fresh < 2; fresh++)

@@ -169,6 +169,8 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
     node_set stays = in_sync_before & live & (step->holders | step->suspects);
     if (RULE(ADMIT_BEFORE_SHRINK)) // a process that this map admits cannot confirm it (rule 36)
         stays &= ~step->restarted;
+    if ((in_sync_before & live & step->wants->unconfirmed) != 0)
+        stays = 0;
     node_set down = set->in_sync & ~live;
     if (shrink != SHRINK_NONE && stays != 0)
         set->in_sync &= shrink == SHRINK_ALL ? live : live | step->was_live;

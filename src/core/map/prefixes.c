@@ -7,6 +7,9 @@
 
 enum { ASK_AGAIN_US = 300 * 1000 };
 
+// The first byte of a slot's answer. The lag limit is added to PREFIX_INTACT.
+enum { PREFIX_NONE, PREFIX_PRESENT, PREFIX_INTACT };
+
 void prefixes_release(struct prefixes *prefixes)
 {
     free(prefixes->tables);
@@ -39,7 +42,8 @@ static bool lists_longest(const struct prefix_table *table, const struct map_key
 {
     bool all = true;
     for (unsigned slot = 0; all && slot < SLOTS; slot++)
-        all = (table->longest[slot] & ~map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync) == 0;
+        all = ((table->longest[slot] | table->intact[slot]) &
+               ~map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync) == 0;
     return all;
 }
 
@@ -96,13 +100,25 @@ void prefixes_pull(struct prefixes *prefixes, struct effects *effects,
 
 void prefix_put(struct buf *out, const struct stamp *greatest)
 {
-    buf_append_u8(out, greatest != NULL);
+    buf_append_u8(out, greatest != NULL ? PREFIX_PRESENT : PREFIX_NONE);
     if (greatest != NULL)
         stamp_encode(out, *greatest);
 }
 
-static void take_one(struct prefix_table *table, unsigned slot, node_id node, struct stamp greatest)
+void prefix_put_intact(struct buf *out, struct stamp greatest, uint8_t lag_limit)
 {
+    buf_append_u8(out, (uint8_t)(PREFIX_INTACT + lag_limit));
+    stamp_encode(out, greatest);
+}
+
+static void take_one(struct prefix_table *table, unsigned slot, node_id node, uint8_t kind,
+                     struct stamp greatest)
+{
+    if (kind >= PREFIX_INTACT) {
+        if (table->intact[slot] == 0 || kind - PREFIX_INTACT < table->lag_limit[slot])
+            table->lag_limit[slot] = (uint8_t)(kind - PREFIX_INTACT);
+        table->intact[slot] |= node_bit(node);
+    }
     node_set *longest = &table->longest[slot];
     int order = *longest != 0 ? stamp_compare(greatest, table->greatest[slot]) : 1;
     if (order < 0 || (order > 0 && *longest != 0 && !RULE(LONGEST_PREFIX)))
@@ -116,20 +132,19 @@ static bool take(struct prefix_table *table, const struct map_keyspace *keyspace
                  unsigned first, struct slice bytes)
 {
     struct stamp greatest[PREFIX_SLOTS];
-    bool is_there[PREFIX_SLOTS];
+    uint8_t kinds[PREFIX_SLOTS];
     struct cursor in = cursor_of(bytes);
     for (unsigned i = 0; i < PREFIX_SLOTS; i++) {
-        uint8_t flag = cursor_u8(&in);
-        in.failed |= flag > 1;
-        is_there[i] = flag == 1;
-        greatest[i] = is_there[i] ? stamp_decode(&in) : (struct stamp){0};
+        kinds[i] = cursor_u8(&in);
+        in.failed |= kinds[i] > PREFIX_INTACT + NODES_MAX;
+        greatest[i] = kinds[i] != PREFIX_NONE ? stamp_decode(&in) : (struct stamp){0};
     }
     if (cursor_finish(&in) != ERR_OK)
         return false;
     for (unsigned i = 0; i < PREFIX_SLOTS; i++)
-        if (is_there[i] &&
+        if (kinds[i] != PREFIX_NONE &&
             node_set_has(map_keyspace_slot(keyspace, (uint16_t)(first + i))->in_sync, node))
-            take_one(table, first + i, node, greatest[i]);
+            take_one(table, first + i, node, kinds[i], greatest[i]);
     return true;
 }
 
@@ -192,4 +207,15 @@ node_set prefixes_longest(const struct prefixes *prefixes, uint32_t keyspace, un
             return prefixes->tables[i]
                 .longest[slot == SLOTS ? youngest_slot(&prefixes->tables[i]) : slot];
     return 0;
+}
+
+bool prefixes_are_complete(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot)
+{
+    for (unsigned i = 0; i < prefixes->table_count; i++) {
+        const struct prefix_table *table = &prefixes->tables[i];
+        if (table->keyspace == keyspace)
+            return node_set_count(table->intact[slot]) >
+                   (RULE(PREFIX_QUORUM) ? table->lag_limit[slot] : 0u);
+    }
+    return false;
 }

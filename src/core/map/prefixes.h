@@ -40,7 +40,9 @@ struct prefix_source {
 struct prefix_table {
     uint32_t keyspace;
     struct stamp greatest[SLOTS];
-    node_set longest[SLOTS]; // who has it; 0: nobody has a prefix
+    node_set longest[SLOTS];  // who has it; 0: nobody has a prefix
+    node_set intact[SLOTS];   // the replicas that have reported a lag limit
+    uint8_t lag_limit[SLOTS]; // the lowest of those limits
 };
 
 struct prefixes {
@@ -70,6 +72,12 @@ bool prefixes_has_told(const struct prefixes *prefixes, node_id node, uint64_t i
 // 0: nobody that told has a prefix of the slot. SLOTS: of all, which had one primary, so that each
 // store has a prefix of the same writes.
 node_set prefixes_longest(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot);
+
+// Returns whether the longest prefix is known to have every committed write of the slot (rule 83).
+bool prefixes_are_complete(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot);
+
+// Like prefix_put, for a store that has everything that it has synced. Needs LEVEL_0_5.
+void prefix_put_intact(struct buf *out, struct stamp greatest, uint8_t lag_limit);
 
 // One slot of an answer: no prefix (`greatest` NULL), or the greatest stamp in it, zero when
 // nothing was ever stored.

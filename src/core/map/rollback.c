@@ -8,20 +8,23 @@
 
 #include <stdlib.h>
 
-static bool is_in_sync(const struct cluster_map *map, node_id id)
+// Returns whether the node is in an in-sync set that has none of `others`.
+static bool is_in_sync(const struct cluster_map *map, node_id id, node_set others)
 {
     for (unsigned i = 0; i < map->keyspace_count; i++)
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
-            if (node_set_has(map->keyspaces[i].sets[j].in_sync, id))
+            if (node_set_has(map->keyspaces[i].sets[j].in_sync, id) &&
+                (map->keyspaces[i].sets[j].in_sync & others) == 0)
                 return true;
     return false;
 }
 
 void rollback_note_restart(const struct cluster_map *map, struct map_node *node,
-                           const struct want_admit *admit)
+                           const struct want_admit *admit, node_set holders)
 {
     // The cluster relies on this store only after a comparison or a catch-up.
-    if (admit->claim != CLAIM_WHOLE || !is_in_sync(map, node->id)) {
+    if (!claim_is_intact(admit->claim) ||
+        !is_in_sync(map, node->id, admit->claim == CLAIM_SYNCED ? holders : 0)) {
         node->repaired_incarnation = admit->incarnation;
         return;
     }

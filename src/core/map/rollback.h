@@ -10,8 +10,9 @@
 #include "core/map/wants.h"
 
 // Records in `node`, which belongs to `map`, that the process in `admit` is being admitted.
+// `holders` are the members from which a suspect can catch up.
 void rollback_note_restart(const struct cluster_map *map, struct map_node *node,
-                           const struct want_admit *admit);
+                           const struct want_admit *admit, node_set holders);
 
 // Returns whether `node` was admitted without the write at `reported`, which it had reported as
 // durable.

@@ -21,7 +21,7 @@ node_set suspects_holders(const struct cluster_map *map, const struct wants *wan
 
 node_id suspects_who_asks(const struct cluster_map *map, const struct want_admit *admit)
 {
-    return admit->claim == CLAIM_SUSPECT ? started_again(map, admit) : NODE_NONE;
+    return claim_is_suspect(admit->claim) ? started_again(map, admit) : NODE_NONE;
 }
 
 node_set suspects_of(const struct cluster_map *map, const struct wants *wants)
@@ -49,6 +49,7 @@ struct question {
     const struct wants *wants;
     node_set holders;
     node_set told;
+    node_set absent;
     node_set able; // may be what is left of a list
 };
 
@@ -56,10 +57,12 @@ struct question {
 static bool is_settled(const struct question *question, uint32_t keyspace, unsigned slot,
                        node_set listed, node_set group)
 {
-    if ((listed & ~(group & question->told)) != 0)
+    const struct prefixes *prefixes = question->wants->prefixes;
+    node_set present = listed & group & question->told;
+    if (present == 0 || (listed & ~present & ~question->absent) != 0 ||
+        (present != listed && !prefixes_are_complete(prefixes, keyspace, slot)))
         return false;
-    return (prefixes_longest(question->wants->prefixes, keyspace, slot) & listed &
-            question->able) != 0;
+    return (prefixes_longest(prefixes, keyspace, slot) & present & question->able) != 0;
 }
 
 // Those of `group` that a slot of the keyspace keeps out.
@@ -80,6 +83,17 @@ static node_set kept_out(const struct question *question, const struct map_keysp
     return out;
 }
 
+// Returns the members of the in-sync sets that have one of `nodes`.
+static node_set replicas_beside(const struct cluster_map *map, node_set nodes)
+{
+    node_set replicas = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            if ((map->keyspaces[i].sets[j].in_sync & nodes) != 0)
+                replicas |= map->keyspaces[i].sets[j].in_sync;
+    return replicas;
+}
+
 node_set suspects_admissible(const struct cluster_map *map, const struct wants *wants,
                              node_set holders)
 {
@@ -87,7 +101,9 @@ node_set suspects_admissible(const struct cluster_map *map, const struct wants *
     struct question question = {.wants = wants,
                                 .holders = holders,
                                 .told = who_told(map, wants),
+                                .absent = (wants->lapsed | ~cluster_map_live(map)) & ~group,
                                 .able = ~cluster_map_in_state(map, NODE_FAILED)};
+    group &= ~replicas_beside(map, wants->unconfirmed & cluster_map_live(map));
     for (node_set out = group; group != 0 && out != 0;) {
         out = 0;
         // One that this map creates has no lists yet.

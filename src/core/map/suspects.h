@@ -4,7 +4,8 @@
 // One may be named when nothing rests on what it lacks: each slot that it is listed for is held by
 // somebody who surely has everything; or all that are listed are suspects that may be named too and
 // have told what they have, and one with the longest prefix (prefixes.h) is not failed by an
-// operator: it is to serve alone.
+// operator: it is to serve alone. Absent replicas are not awaited if the answers prove that the
+// longest prefix has every committed write (rule 83).
 #ifndef BRUSIO_CORE_MAP_SUSPECTS_H
 #define BRUSIO_CORE_MAP_SUSPECTS_H
 

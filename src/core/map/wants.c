@@ -10,7 +10,8 @@ enum want_kind {
     WANT_STUCK,
     WANT_PART,
     WANT_ZONE,
-    WANT_READMIT // WANT_ADMIT, followed by the store's position
+    WANT_READMIT, // WANT_ADMIT, followed by the store's position
+    WANT_QUORUM
 };
 
 void wants_clear(struct wants *wants)
@@ -22,6 +23,9 @@ void wants_clear(struct wants *wants)
     wants->spared = 0;
     wants->unproven = 0;
     wants->shortages = (struct space_shortages){0};
+    wants->lapsed = 0;
+    wants->unconfirmed = 0;
+    wants->quorum_users = 0;
     wants->zoned = 0;
     wants->admit_count = 0;
     wants->change_count = 0;
@@ -43,7 +47,7 @@ bool wants_empty(const struct wants *wants)
 {
     return !wants->bump && wants->stopping == 0 && !any_stuck(wants) && wants->admit_count == 0 &&
            wants->change_count == 0 && wants->shrink_count == 0 && wants->promote_count == 0 &&
-           wants->part_count == 0 && wants->zoned == 0;
+           wants->part_count == 0 && wants->zoned == 0 && wants->quorum_users == 0;
 }
 
 bool want_admit_is_of(const struct want_admit *before, const struct want_admit *after)
@@ -182,6 +186,10 @@ void wants_encode(struct buf *out, const struct wants *wants)
 {
     if (wants->bump)
         buf_append_u8(out, WANT_BUMP);
+    if (wants->quorum_users != 0) {
+        buf_append_u8(out, WANT_QUORUM);
+        buf_append_varint(out, wants->quorum_users);
+    }
     if (wants->stopping != 0) {
         buf_append_u8(out, WANT_STOP);
         buf_append_varint(out, wants->stopping);
@@ -314,6 +322,8 @@ enum err wants_decode(struct slice bytes, struct wants *out)
             out->bump = true;
         else if (kind == WANT_STOP)
             out->stopping |= cursor_varint(&in);
+        else if (kind == WANT_QUORUM)
+            out->quorum_users |= cursor_varint(&in);
         else if (kind == WANT_STUCK)
             decode_stuck(&in, out);
         else if (kind == WANT_ADMIT || kind == WANT_READMIT)

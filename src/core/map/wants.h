@@ -17,7 +17,20 @@
 
 // What a member that was started again has: all that was reported durable; perhaps less, after a
 // loss of power; or that, and an operator who says that it is to count.
-enum claim { CLAIM_WHOLE, CLAIM_SUSPECT, CLAIM_TRUSTED, CLAIM_COUNT };
+// CLAIM_SYNCED: it has all that it has synced, but it has also acknowledged early (rule 83).
+enum claim { CLAIM_WHOLE, CLAIM_SUSPECT, CLAIM_TRUSTED, CLAIM_SYNCED, CLAIM_COUNT };
+
+// Returns whether the member may lack acknowledged writes, and no operator has accepted that.
+static inline bool claim_is_suspect(enum claim claim)
+{
+    return claim == CLAIM_SUSPECT || claim == CLAIM_SYNCED;
+}
+
+// Returns whether the member claims to have every write that it has reported as durable.
+static inline bool claim_is_intact(enum claim claim)
+{
+    return claim == CLAIM_WHOLE || claim == CLAIM_SYNCED;
+}
 
 struct prefixes;
 
@@ -69,7 +82,11 @@ struct wants {
     // nodes out of hearing: a step that they must release would wait for them in vain
     node_set spared;
     node_set unproven; // members that may not begin to vote yet. Never on the wire
-    node_set zoned;    // members that announce their zone
+    node_set lapsed;   // members whose leases have expired at the coordinator. Never on the wire
+    // Running members that may lag, and cannot confirm a shrink yet (rule 83). Never on the wire
+    node_set unconfirmed;
+    node_set quorum_users;                         // members that announce `--durability quorum`
+    node_set zoned;                                // members that announce their zone
     char zones[NODES_MAX + 1][ZONE_BYTES_MAX + 1]; // by node id, for the nodes in `zoned`
     // members that may not be learners. Never on the wire
     struct space_shortages shortages;

@@ -54,6 +54,7 @@ void membership_init(struct membership *membership, const struct node_config *co
     if (config->zone != NULL)
         CHECK(zone_copy(membership->zone, slice_of_text(config->zone)));
     membership->begins = config->init;
+    membership->uses_quorum = config->uses_quorum;
     membership->roams = config->roams;
     membership->dirty = true;
 }
@@ -111,7 +112,7 @@ static bool is_named(const struct membership *membership, const struct want_admi
 
 bool membership_is_suspect(const struct membership *membership)
 {
-    return membership->self.claim == CLAIM_SUSPECT && !is_named(membership, &membership->self);
+    return claim_is_suspect(membership->self.claim) && !is_named(membership, &membership->self);
 }
 
 // Whether it was told to join, and no map names it yet.
@@ -271,8 +272,8 @@ static bool released_for_long(struct membership *membership, uint64_t now_us)
     return now_us >= membership->released_us + paced(membership, RELEASED_LONG_US);
 }
 
-// The zone is announced after the admission, because only then is the cluster version known.
-static void announce_zone(struct membership *membership)
+// These settings are announced after the admission, because only then is the cluster version known.
+static void announce_settings(struct membership *membership)
 {
     const struct agreement *agreement = membership->agreement;
     if (!agreement_is_named(agreement))
@@ -280,6 +281,9 @@ static void announce_zone(struct membership *membership)
     const struct map_node *self = cluster_map_node(&agreement->map, agreement_self(agreement));
     if (self->awaits_zone || strcmp(self->zone, membership->zone) != 0)
         wants_add_zone(&membership->outgoing, self->id, slice_of_text(membership->zone));
+    if (membership->uses_quorum && !self->uses_quorum &&
+        cluster_map_speaks(&agreement->map, LEVEL_0_5))
+        membership->outgoing.quorum_users = node_bit(self->id);
 }
 
 static void add_own_wants(struct membership *membership, uint64_t now_us)
@@ -296,7 +300,7 @@ static void add_own_wants(struct membership *membership, uint64_t now_us)
         cluster_map_node_of_store(&membership->agreement->map, membership->self.store_id) != NULL;
     if (known && !is_named(membership, &membership->self))
         wants_add_admit(wants, &membership->self);
-    announce_zone(membership);
+    announce_settings(membership);
     wants->bump |= released_for_long(membership, now_us);
 }
 

@@ -26,6 +26,7 @@ struct helped {
 struct membership {
     struct agreement *agreement;
     struct want_admit self;
+    bool uses_quorum;
     char zone[ZONE_BYTES_MAX + 1];
     bool asks; // what was heard of it, and for nothing else yet (rollback_check.h)
     char join_addresses[NET_SEEDS_BYTES_MAX]; // as the port takes them; empty: none

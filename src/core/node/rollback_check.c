@@ -24,10 +24,10 @@ void rollback_check_init(struct rollback_check *check, const struct node_config 
         agreement_doubt(agreement);
 }
 
-void rollback_check_doubt_data(struct rollback_check *check)
+void rollback_check_doubt_data(struct rollback_check *check, enum claim claim)
 {
-    if (check->claim == CLAIM_WHOLE)
-        check->claim = check->trusts ? CLAIM_TRUSTED : CLAIM_SUSPECT;
+    if (claim_is_intact(check->claim))
+        check->claim = check->trusts ? CLAIM_TRUSTED : claim;
 }
 
 static node_set others_of(const struct agreement *agreement, node_set nodes)
@@ -134,12 +134,12 @@ void rollback_check_answer(const struct watermarks *watermarks, const struct agr
 // has already reported a power failure.
 static void judge(struct rollback_check *check, const struct watermark *heard)
 {
-    bool lacks_data = watermark_lacks_data(&check->own, heard) && check->claim == CLAIM_WHOLE;
+    bool lacks_data = watermark_lacks_data(&check->own, heard) && claim_is_intact(check->claim);
     check->is_old_copy |= lacks_data || heard->epoch > check->own.epoch;
     if (heard->epoch > check->heard_epoch)
         check->heard_epoch = heard->epoch;
     if (lacks_data && RULE(KNOWN_DATA))
-        check->claim = check->trusts ? CLAIM_TRUSTED : CLAIM_SUSPECT;
+        rollback_check_doubt_data(check, CLAIM_SUSPECT);
 }
 
 void rollback_check_on_past(struct rollback_check *check, struct agreement *agreement,

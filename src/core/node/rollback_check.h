@@ -64,6 +64,6 @@ void rollback_check_on_past(struct rollback_check *check, struct agreement *agre
                             struct effects *effects, node_id from, const struct message *message);
 
 // Makes the node a suspect (rule 28), unless an operator trusts its store.
-void rollback_check_doubt_data(struct rollback_check *check);
+void rollback_check_doubt_data(struct rollback_check *check, enum claim claim);
 
 #endif

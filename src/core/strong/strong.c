@@ -1,5 +1,6 @@
 #include "core/strong/strong_state.h"
 
+#include "base/rule.h"
 #include "core/strong/catch_up/learner.h"
 #include "core/strong/catch_up/sync_source.h"
 #include "core/strong/cleanup/clear.h"
@@ -12,6 +13,7 @@
 #include "core/strong/execution/reads.h"
 #include "core/strong/replication/commits.h"
 #include "core/strong/replication/continuation.h"
+#include "core/strong/replication/early_ack.h"
 #include "core/strong/replication/failover.h"
 #include "core/strong/replication/follow.h"
 #include "core/strong/replication/primary.h"
@@ -45,6 +47,13 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     execution_init(&strong->execution, &strong->listings, ~seed);
     enum err error = cleanup_init(&strong->cleanup, &strong->execution, &strong->catch_up);
     return stored != ERR_OK ? stored : replicated != ERR_OK ? replicated : error;
+}
+
+enum claim strong_claim(const struct strong *strong)
+{
+    if (strong->replication.intents.names_damaged_record && RULE(DOUBT_TAIL))
+        return CLAIM_SUSPECT;
+    return strong->storage.lag_note.bytes.length > 0 ? CLAIM_SYNCED : CLAIM_WHOLE;
 }
 
 void strong_set_account(struct strong *strong, struct memory_account *account)
@@ -129,6 +138,7 @@ void strong_on_map(struct strong *strong, struct effects *effects)
         sweep_on_map(&strong->cleanup);
     if (named && !strong->failed) {
         strong->cleanup.clears |= prefix_on_map(&strong->storage, effects, node->id);
+        early_ack_on_map(&strong->replication, effects);
         expiries_on_map(&strong->storage.expiries, map);
         key_counts_on_map(&strong->storage, effects);
         key_index_on_map(&strong->storage, effects);
@@ -289,30 +299,15 @@ void strong_on_open_requests(struct strong *strong, struct effects *effects, str
 // --- messages, completions, time
 
 void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
-                        const struct message_prefix_want *want)
+                        const struct message_prefix_want *want, bool is_intact)
 {
-    prefix_tell(&strong->storage, effects, peer, want);
+    prefix_tell(&strong->storage, effects, peer, want, is_intact);
 }
 
-static void route(struct strong *strong, struct effects *effects, node_id from,
-                  const struct message *message)
+static void route_background(struct strong *strong, struct effects *effects, node_id from,
+                             const struct message *message)
 {
     switch (message->kind) {
-    case MESSAGE_BATCH:
-        replica_on_batch(&strong->replication, effects, from, &message->batch);
-        break;
-    case MESSAGE_BATCH_ACK:
-        primary_on_batch_ack(&strong->replication, effects, from, &message->batch_ack);
-        break;
-    case MESSAGE_BATCH_COMMIT:
-        replica_on_commit(&strong->replication, effects, from, &message->batch_commit);
-        break;
-    case MESSAGE_TAIL_WANT:
-        failover_on_tail_want(&strong->replication, effects, from);
-        break;
-    case MESSAGE_TAIL:
-        failover_on_tail(&strong->replication, effects, from, &message->tail);
-        break;
     case MESSAGE_JOURNAL_WANT:
     case MESSAGE_DIGESTS_WANT:
     case MESSAGE_CHECK_WANT:
@@ -363,6 +358,33 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
     }
 }
 
+static void route(struct strong *strong, struct effects *effects, node_id from,
+                  const struct message *message)
+{
+    switch (message->kind) {
+    case MESSAGE_BATCH:
+        replica_on_batch(&strong->replication, effects, from, &message->batch);
+        break;
+    case MESSAGE_BATCH_ACK:
+        primary_on_batch_ack(&strong->replication, effects, from, &message->batch_ack);
+        break;
+    case MESSAGE_BATCH_LOGGED:
+        primary_on_batch_logged(&strong->replication, effects, from, &message->batch_logged);
+        break;
+    case MESSAGE_BATCH_COMMIT:
+        replica_on_commit(&strong->replication, effects, from, &message->batch_commit);
+        break;
+    case MESSAGE_TAIL_WANT:
+        failover_on_tail_want(&strong->replication, effects, from);
+        break;
+    case MESSAGE_TAIL:
+        failover_on_tail(&strong->replication, effects, from, &message->tail);
+        break;
+    default:
+        route_background(strong, effects, from, message);
+    }
+}
+
 bool strong_admits_other_epoch(struct strong *strong, const struct message *message)
 {
     return message->kind == MESSAGE_PUBLISHED || message->kind == MESSAGE_PUBLISHED_ACK ||
@@ -389,6 +411,18 @@ void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t 
     wake_if_needed(strong, effects);
 }
 
+void strong_on_logged(struct strong *strong, struct effects *effects, uint64_t token)
+{
+    early_ack_on_logged(&strong->replication, effects, token);
+    execute_waiting(&strong->execution, effects);
+    wake_if_needed(strong, effects);
+}
+
+bool strong_pause_early_acks(struct strong *strong, struct effects *effects)
+{
+    return early_ack_pause(&strong->replication, effects);
+}
+
 void strong_end_loop_turn(struct strong *strong, struct effects *effects)
 {
     quota_set_count(&strong->execution.quotas, effects->now_us);
@@ -412,6 +446,7 @@ void strong_end_store_batch(struct strong *strong, struct effects *effects)
 void strong_tick(struct strong *strong, struct effects *effects)
 {
     replication_tick(&strong->replication, effects);
+    early_ack_tick(&strong->replication, effects);
     continue_jobs(strong, effects);
     key_counts_tick(&strong->storage, effects);
     key_index_tick(&strong->storage, effects);

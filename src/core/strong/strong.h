@@ -48,7 +48,14 @@ void strong_on_map(struct strong *strong, struct effects *effects);
 // Tells a member what a store that lost its end has of the slots that it asks for, before any map
 // names this process. What asks for slots that there are not is ignored.
 void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
-                        const struct message_prefix_want *want);
+                        const struct message_prefix_want *want, bool is_intact);
+
+// Returns what the notes that strong_init has found say about the store (rules 20 and 83).
+enum claim strong_claim(const struct strong *strong);
+
+// These two implement `--durability quorum` (replication/early_ack.h).
+void strong_on_logged(struct strong *strong, struct effects *effects, uint64_t token);
+bool strong_pause_early_acks(struct strong *strong, struct effects *effects);
 
 // Returns whether a message of another epoch belongs to a shard that has continued since (rule 66).
 bool strong_admits_other_epoch(struct strong *strong, const struct message *message);

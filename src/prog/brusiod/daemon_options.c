@@ -217,9 +217,11 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                        "copies that a write needs, in the strong keyspaces\n"
                                        "that this node creates. With --init, these include\n"
                                        "`default` (default 1)"),
-    [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
+    [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval|quorum",
                                       "commit (default): fsync before acknowledging a write;\n"
-                                      "interval: fsync once per second"),
+                                      "interval: fsync once per second;\n"
+                                      "quorum: like commit, but wait only for the fsyncs of\n"
+                                      "a majority of the replicas"),
     [OPTION_SYNC_RATE] = SPEC_NUMBER("sync-rate", "N", 1, SYNC_MIB_PER_S_MAX,
                                      "limit for copying data while catching up, in MiB per\n"
                                      "second (default 64)"),
@@ -460,7 +462,8 @@ static void take_number(size_t option, uint64_t number, struct daemon_options *o
         out->min_in_sync = (uint8_t)number;
         break;
     case OPTION_DURABILITY:
-        out->durability = (enum durability)number;
+        out->durability = number == DURABILITY_INTERVAL ? DURABILITY_INTERVAL : DURABILITY_COMMIT;
+        out->uses_quorum = number > DURABILITY_INTERVAL;
         break;
     case OPTION_SYNC_RATE:
         out->sync_bytes_per_s = number << 20;

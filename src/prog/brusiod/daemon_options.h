@@ -61,8 +61,9 @@ struct daemon_options {
     char zone[ZONE_BYTES_MAX + 1]; // empty without --zone
     enum strategy strategy;
     uint8_t replication_factor;
-    uint8_t min_in_sync; // 0 if not given
-    enum durability durability;
+    uint8_t min_in_sync;        // 0 if not given
+    enum durability durability; // of the store
+    bool uses_quorum;
     bool trust_store;
     int permanent_exit_status;
     uint64_t repair_delay_ms;

@@ -147,7 +147,7 @@ TEST_WITH(test_map_limits__only_the_newest_restarts_are_kept, map_walk_open, map
     for (uint64_t i = 1; i <= RESTARTS_MAX + 1; i++) {
         const struct want_admit admit = {
             .claim = CLAIM_WHOLE, .incarnation = i + 1, .origin.incarnation = i};
-        rollback_note_restart(&walk->map, node, &admit);
+        rollback_note_restart(&walk->map, node, &admit, 0);
     }
     assert_int_equal(node->restart_count, RESTARTS_MAX);
     assert_int_equal(node->restarts[0].origin.incarnation, 2);

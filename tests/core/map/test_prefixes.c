@@ -234,9 +234,9 @@ TEST_WITH(test_prefixes__take_nothing_of_bad_bytes, open_bench, close_bench)
     teller_row(&bench->teller, 0, &row);
     for (size_t length = 0; length < row.length; length++)
         tell_bytes(bench, slice_of(row.bytes, length));
-    // The last slot's flag is neither yes nor no; all before it is fine.
+    // The last slot's lag limit exceeds any cluster; all before it is fine.
     size_t entry = row.length / PREFIX_SLOTS;
-    row.bytes[row.length - entry] = 2;
+    row.bytes[row.length - entry] = UINT8_MAX;
     tell_bytes(bench, buf_slice(&row));
     row.bytes[row.length - entry] = 1;
     buf_append_u8(&row, 0);

@@ -135,6 +135,9 @@ static void tell_durable(struct node_bench *bench, unsigned number)
     struct bench_node *node = &bench->nodes[number];
     for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++) {
         uint64_t token = node->effects.tokens[store];
+        if (store == EFFECT_DATA && node->hangs && node->uses_quorum)
+            step(bench, number,
+                 &(struct node_event){.kind = NODE_EVENT_DATA_LOGGED, .token = token});
         if (token == node->told[store] || (store == EFFECT_DATA && node->hangs))
             continue;
         if (store == EFFECT_DATA) {
@@ -254,6 +257,7 @@ static void begin(struct node_bench *bench, unsigned number, bool init, bool joi
     voter_store_put_identity(&node->effects, &identity);
     const struct node_config config = {.init = init,
                                        .claim = bench->claim,
+                                       .uses_quorum = node->uses_quorum,
                                        .join_address = join ? "127.0.0.1:5101" : NULL,
                                        .peer_address =
                                            node->is_elusive ? "" : node_bench_address(number),

@@ -33,6 +33,7 @@ struct bench_node {
     struct store readers[EFFECT_STORE_COUNT];
     uint64_t told[EFFECT_STORE_COUNT]; // tokens that were reported durable
     bool hangs;                        // its data disk: nothing gets durable
+    bool uses_quorum;                  // from its next start
     bool sleeps;                       // the process is stopped: nothing is heard, no time passes
     bool roams;                        // a roaming peer
     bool is_elusive;                   // and one that names no address

@@ -315,7 +315,8 @@ void scenario_ask_prefixes(struct strong_bench *bench, node_id id, uint64_t keys
                            uint64_t first_slot)
 {
     struct message_prefix_want want = {.keyspace = keyspace, .slot = first_slot};
-    strong_tell_prefix(strong_of(bench, id), effects_of(bench, id), BENCH_STORE_ID(J), &want);
+    strong_tell_prefix(strong_of(bench, id), effects_of(bench, id), BENCH_STORE_ID(J), &want,
+                       false);
     bench_absorb(bench, id);
 }
 

@@ -17,6 +17,7 @@ void continuation_begin(struct replication *replication, bool is_live)
         if (shard->is_continued) {
             shard->placement = cluster_map_keyspace(&local->agreement->map, shard->keyspace);
             shard->set = set;
+            shard->lag_limit = cluster_map_lag_limit(&local->agreement->map, shard->placement, set);
         }
     }
 }
@@ -28,6 +29,9 @@ static struct shard *addressed_shard(struct replication *replication, const stru
         return shard_of_message(replication, message->batch.keyspace, message->batch.slot);
     if (message->kind == MESSAGE_BATCH_ACK)
         return shard_of_message(replication, message->batch_ack.keyspace, message->batch_ack.slot);
+    if (message->kind == MESSAGE_BATCH_LOGGED)
+        return shard_of_message(replication, message->batch_logged.keyspace,
+                                message->batch_logged.slot);
     if (message->kind == MESSAGE_BATCH_COMMIT)
         return shard_of_message(replication, message->batch_commit.keyspace,
                                 message->batch_commit.slot);

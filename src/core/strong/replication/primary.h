@@ -36,6 +36,8 @@ void primary_end_turn(struct replication *replication, struct effects *effects,
 
 void primary_on_batch_ack(struct replication *replication, struct effects *effects, node_id from,
                           const struct message_batch_ack *ack);
+void primary_on_batch_logged(struct replication *replication, struct effects *effects, node_id from,
+                             const struct message_batch_logged *ack);
 // Commits the batches that all replicas have made durable.
 void primary_advance(struct replication *replication, struct effects *effects, struct shard *shard);
 

@@ -7,7 +7,7 @@
 //     an older epoch counts as part of it (rule 18).
 //  2. A replica applies batches in order and without gaps, each message atomically (rule 16).
 //  3. A batch is committed when every in-sync replica and every replica that is catching up has
-//     acknowledged it or a later batch in this epoch (rule 17).
+//     acknowledged it or a later batch in this epoch (rules 17 and 82).
 //  4. Each in-sync replica's store therefore holds the result of a prefix of the same sequence of
 //     transactions, and nothing is ever rolled back.
 //
@@ -21,7 +21,8 @@
 
 struct replication;
 
-// A batch that this node has written to its store, and does not know to be committed.
+// A batch that this node has written to its store, and does not know to be both committed and
+// durable.
 struct shard_batch {
     struct list link;
     uint64_t number;
@@ -38,11 +39,14 @@ struct shard_batch {
 struct follower {
     uint64_t sent;         // the last batch that was sent to the replica
     uint64_t applied;      // the last batch that the replica has reported as received
+    uint64_t logged;       // the last batch that the replica has acknowledged early
     uint64_t acknowledged; // the last batch that the replica has reported as durable
     uint64_t committed;    // the last batch that the replica knows to be committed
     uint64_t round;    // counts retransmissions, so that repeated reports of a gap cause only one
     uint64_t sequence; // sequence number of the last BATCH message, which may be in transit
     uint64_t moved_us; // when a large batch was last seen in transit
+    uint64_t timed;    // the batch whose acknowledgment is being timed (ack_time.h), or 0
+    uint64_t timed_us; // when it was sent
 };
 
 // The newest request to sync a shard's batches on all replicas (rule 74).
@@ -66,9 +70,11 @@ struct shard {
     node_set absent;      // the replicas that do not receive its writes (journal.h)
     bool has_down_member; // a replica is down, so writes wait for its removal (rule 42)
     bool has_min_in_sync;
-    node_set awaited; // down replicas that cannot be removed, so nothing commits (rule 27)
+    uint8_t lag_limit; // as from cluster_map_lag_limit
+    node_set awaited;  // down replicas that cannot be removed, so nothing commits (rule 27)
 
     uint64_t applied;       // the last batch written to the store; new writes go into the next one
+    uint64_t logged;        // the last batch that this node has acknowledged early
     uint64_t durable;       // the last batch that is durable here
     uint64_t committed;     // the last batch known to be committed
     uint64_t announced;     // the last batch that the primary has announced as committed
@@ -83,6 +89,7 @@ struct shard {
     struct tail_queue queue; // the uncommitted records, ordered by batch
     struct list receipts;    // saved replies to writes (struct receipt), ordered by batch
     struct list batches;     // the uncommitted batches (struct shard_batch)
+    struct list unsynced;    // the committed batches that are not durable here yet
     struct list held;        // replies that wait for a commit (held.h)
     struct buf intent;       // the list of keys (write intent) of the batch that is being written
     struct buf commits;      // the change feed entries of the batch that is being written
@@ -169,6 +176,8 @@ void shard_finish_batch(struct replication *replication, struct effects *effects
                         struct shard *shard, uint64_t number, bool is_complete,
                         struct list *first_receipt);
 
+// Returns the last uncommitted batch that the store writes up to `token` include, or 0.
+uint64_t shard_last_stored(const struct shard *shard, uint64_t token);
 // Advances `shard->durable` to the last batch that the store has made durable. Returns whether the
 // value changed.
 bool shard_update_durable(const struct replication *replication, struct shard *shard);

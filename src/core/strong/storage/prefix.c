@@ -229,6 +229,7 @@ static enum err read_mark(const struct storage *storage, uint32_t keyspace, stru
 // The scan for one answer, which may take several steps.
 struct prefix_job {
     uint64_t peer;
+    bool is_intact;
     uint32_t keyspace;
     unsigned first_slot;
     struct slot_set slots;
@@ -253,6 +254,9 @@ static void send_prefix(const struct storage *storage, struct effects *effects,
     struct slot_set marked;
     struct slot_set default_marked;
     struct buf greatest;
+    uint8_t lag_limits[SLOTS];
+    bool is_intact = job->is_intact && lag_note_decode(buf_slice(&storage->lag_note.bytes),
+                                                       job->keyspace, lag_limits);
     // Every store that has served has a mark for the default keyspace, whose id is 0. Without that
     // mark, the store may have lost everything instead of being older than this keyspace.
     bool is_older = read_mark(storage, job->keyspace, &marked) == ERR_NOT_FOUND &&
@@ -264,7 +268,10 @@ static void send_prefix(const struct storage *storage, struct effects *effects,
         if (stamp_compare(job->greatest[i], stamp) > 0)
             stamp = job->greatest[i];
         bool is_prefix = slot_set_has(&marked, slot) || (is_older && stamp_is_zero(stamp));
-        prefix_put(&greatest, is_prefix && is_readable ? &stamp : NULL);
+        if (is_prefix && is_readable && is_intact)
+            prefix_put_intact(&greatest, stamp, lag_limits[slot]);
+        else
+            prefix_put(&greatest, is_prefix && is_readable ? &stamp : NULL);
     }
     struct message message = {.kind = MESSAGE_PREFIX,
                               .prefix = {.keyspace = job->keyspace,
@@ -293,7 +300,7 @@ void prefix_tick(struct storage *storage, struct effects *effects)
 }
 
 void prefix_tell(struct storage *storage, struct effects *effects, uint64_t peer,
-                 const struct message_prefix_want *want)
+                 const struct message_prefix_want *want, bool is_intact)
 {
     // A coordinator repeats its question until it has the answer.
     if (want->keyspace > UINT32_MAX || want->slot >= SLOTS || want->slot % PREFIX_SLOTS != 0 ||
@@ -301,6 +308,7 @@ void prefix_tell(struct storage *storage, struct effects *effects, uint64_t peer
         return;
     struct prefix_job *job = memory_zeroed(1, sizeof *job);
     job->peer = peer;
+    job->is_intact = is_intact;
     job->keyspace = (uint32_t)want->keyspace;
     job->first_slot = (unsigned)want->slot;
     for (unsigned i = 0; i < PREFIX_SLOTS; i++)

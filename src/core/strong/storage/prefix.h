@@ -25,8 +25,8 @@ bool prefix_find_deleted(const struct storage *storage, uint32_t *keyspace);
 // Nothing is left of it.
 void prefix_forget_keyspace(struct effects *effects, uint32_t keyspace);
 
-// Implements strong_tell_prefix.
+// Implements strong_tell_prefix. `is_intact` says that the store has all that it has synced.
 void prefix_tell(struct storage *storage, struct effects *effects, uint64_t peer,
-                 const struct message_prefix_want *want);
+                 const struct message_prefix_want *want, bool is_intact);
 
 #endif

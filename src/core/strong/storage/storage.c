@@ -29,6 +29,8 @@ enum err storage_init(struct storage *storage, const struct local_node *local,
     buf_init(&storage->note, STORE_VALUE_BYTES_MAX);
     enum err error = expiries_init(&storage->expiries, data);
     if (error == ERR_OK)
+        error = lag_note_load(&storage->lag_note, data);
+    if (error == ERR_OK)
         error = digest_notes_load(storage);
     if (error == ERR_OK)
         error = lost_notes_load(storage);
@@ -44,6 +46,7 @@ void storage_release(struct storage *storage)
     buf_release(&storage->damaged_pairs);
     free(storage->prefix_job);
     collection_cache_release(&storage->cache);
+    lag_note_release(&storage->lag_note);
     tail_release(&storage->tail);
     slot_pasts_release(&storage->pasts);
     buf_release(&storage->note);

@@ -8,6 +8,7 @@
 #include "core/strong/storage/collection_cache.h"
 #include "core/strong/storage/expiry.h"
 #include "core/strong/storage/integrity.h"
+#include "core/strong/storage/lag_note.h"
 #include "core/strong/storage/local_node.h"
 #include "core/strong/storage/read_snapshot.h"
 #include "core/strong/storage/slot_past.h"
@@ -69,6 +70,7 @@ struct storage {
     uint16_t swept_slot; // the last delete that was noted for rule 28
     struct stamp swept_stamp;
     struct prefix_job *prefix_job; // the unfinished answer to a PREFIX_WANT, or NULL
+    struct lag_note lag_note;
 };
 
 // `local` and `data` are borrowed until storage_release, which must be called after an error too.

@@ -397,7 +397,8 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     buf_append_format(&text, ".");
     append_problems(&text, view);
     append_damage(&text, damaged_nodes(view));
-    if (warning_of_single_copy(view->map, warning))
+    if (warning_of_single_copy(view->map, warning) ||
+        warning_of_mixed_durability(view->map, warning))
         append_sentence(&text, warning);
     return take_text(&text);
 }
