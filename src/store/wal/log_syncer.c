@@ -61,8 +61,9 @@ static void gather(const struct log_syncer *syncer)
     if (syncer->config.sync_ms > 0 || syncer->changes < CROWD_CHANGES)
         return;
     uint64_t wait_ns = syncer->took_ns / GATHER_SHARE;
-    struct timespec wait = {.tv_nsec = wait_ns < GATHER_NS_MAX ? (long)wait_ns : GATHER_NS_MAX};
-    nanosleep(&wait, NULL);
+    // More writes have arrived during a slow sync than a pause could add.
+    if (wait_ns <= GATHER_NS_MAX)
+        nanosleep(&(struct timespec){.tv_nsec = (long)wait_ns}, NULL);
 }
 
 static void sync_files(struct log_syncer *syncer)

@@ -44,6 +44,21 @@ TEST(test_batches__writes_to_a_hot_key_share_a_batch_but_not_a_version)
     bench_free(bench);
 }
 
+TEST(test_batches__more_batches_are_in_flight_when_commits_are_slow)
+{
+    struct strong_bench *bench = shard_bench_new();
+    for (unsigned i = 0; i < 10; i++)
+        (void)bench_put(bench, P, ONE, "1");
+    assert_int_equal(bench_count(bench, P, B, MESSAGE_BATCH), 4);
+    bench_pass(bench, 1000);
+    for (unsigned i = 0; i < 40; i++)
+        (void)bench_put(bench, P, ONE, "2");
+    assert_int_equal(bench_count(bench, P, B, MESSAGE_BATCH), 32);
+    bench_run(bench);
+    assert_true(shard_reads(bench, Q, ONE, "2"));
+    bench_free(bench);
+}
+
 static bool loses_a_batch_in_a_gap(void)
 {
     struct strong_bench *bench = shard_bench_new();
