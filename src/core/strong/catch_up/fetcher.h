@@ -6,6 +6,7 @@
 #ifndef BRUSIO_CORE_STRONG_CATCH_UP_FETCHER_H
 #define BRUSIO_CORE_STRONG_CATCH_UP_FETCHER_H
 
+#include "core/strong/catch_up/fetch_mode.h"
 #include "core/strong/catch_up/sync_peer.h"
 #include "core/strong/catch_up/sync_range.h"
 
@@ -16,21 +17,6 @@
 // an answer that takes several steps continues by itself. The number of the next part is that of
 // the last one plus its count of records.
 #define FETCH_BYTES (1u << 20)
-
-enum fetch_mode {
-    FETCH_JOURNALED,   // takes a record only in the version that the peer's journal lists
-    FETCH_UNCOMMITTED, // as FETCH_READABLE, for what this node had not seen committed when it left
-    FETCH_NEWER,       // takes only missing records and newer versions, so the peer may be damaged
-    FETCH_SYSTEM_DELETES, // also takes the deletes of system records
-    FETCH_DELETES,        // also takes all other deletes
-    FETCH_READABLE,       // takes everything except a placeholder of a record that this node has
-    FETCH_EXACT
-};
-
-static inline bool fetch_mode_reconciles(enum fetch_mode mode)
-{
-    return mode != FETCH_JOURNALED && mode != FETCH_UNCOMMITTED;
-}
 
 // The records to fetch. The pointers are borrowed until the fetcher has finished.
 struct fetch_list {

@@ -157,6 +157,9 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     }
     if (set == NULL)
         return;
+    // Rule 23.
+    CHECK(node_set_has(set->joining, catch_up->local->self) &&
+          node_set_has(set->in_sync, set->primary));
     learner->peer.join_epoch = set->join_epoch;
     learner->peer.id = set->primary;
     learner->source_incarnation = incarnation_of(learner, set->primary);
@@ -229,11 +232,13 @@ static void on_checked(struct learner *learner, struct effects *effects,
         learner->resume_us = effects->now_us + PAUSE_US;
         learner->phase = SETTLING;
     } else {
-        enum fetch_mode mode = learner->salvage < FETCH_EXACT ? learner->salvage : FETCH_READABLE;
+        enum fetch_mode mode = learner->salvage != FETCH_EXACT ? learner->salvage : FETCH_READABLE;
         if (result->awaits_replica)
             mode = FETCH_NEWER;
+        // A damaged primary's placeholders must not replace what may be the only good copies.
+        CHECK(fetch_mode_reconciles(mode) && !fetch_steps[mode].takes_placeholders);
         copy(learner, effects, &learner->remaining, mode);
-        learner->salvage = mode + 1;
+        learner->salvage = fetch_steps[mode].fallback;
     }
 }
 
@@ -314,7 +319,8 @@ static void on_digests(struct learner *learner, struct effects *effects,
 
 static void finish_copy(struct learner *learner, struct effects *effects)
 {
-    if (learner->transfer.mode >= FETCH_READABLE)
+    enum fetch_mode mode = learner->transfer.mode;
+    if (fetch_mode_reconciles(mode) && fetch_steps[mode].takes_older_versions)
         slot_set_unite(&learner->copied, &learner->peer.slots);
     if (learner->copies > QUICK_COPIES_MAX)
         learner->resume_us = effects->now_us + PAUSE_US;

@@ -1,5 +1,6 @@
 #include "core/strong/repair/salvage.h"
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
@@ -71,6 +72,7 @@ struct older_copy {
 // Returns a subset whose changes add up to `missing`, as a bit mask, or 0.
 static unsigned find_subset(const struct older_copy *older, unsigned count, uint64_t missing)
 {
+    CHECK(count <= OLDER_COPIES_MAX);
     for (unsigned subset = 1; subset < 1u << count; subset++) {
         uint64_t sum = 0;
         for (unsigned i = 0; i < count; i++)
@@ -159,9 +161,11 @@ static void restore(struct replication *replication, struct shard *shard, struct
     struct storage *storage = replication->storage;
     struct txn_write write;
     unsigned slot = 0;
+    CHECK(shard_takes_writes(shard) && !shard->has_down_member); // rules 18 and 42
     for (struct cursor in = cursor_of(writes); tail_decode_write(&in, &write);) {
         struct tail_entry *old = tail_find(&storage->tail, write.name);
         write.former = tail_former(&storage->tail, old, write.name);
+        CHECK(!write.record.dead && shard_has(shard, write.name));
         slot = store_key_slot(write.name);
         (void)shard_add(replication, shard, old, &write, shard->applied + 1);
     }
