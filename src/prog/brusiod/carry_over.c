@@ -7,22 +7,15 @@
 #include "core/strong/storage/key_index.h"
 #include "host/identity.h"
 #include "prog/brusiod/carry_spaces.h"
-#include "prog/brusiod/service.h"
-#include "store/common/store_budget.h"
 
 #include <stdlib.h>
-#include <sys/statvfs.h>
-#include <time.h>
 
-enum { MIB = 1 << 20, NOTE_NAME_BYTES_MAX = 32 };
+enum { NOTE_NAME_BYTES_MAX = 32 };
 
 struct carry_over {
-    struct progress_hook progress; // first, so that the hook can find `reported_s`
-    time_t reported_s;
     const struct carry_over_config *config;
-    bool logs;
-    struct store_salvage *source;
-    struct store_builder *target;
+    const struct rebuild_source *source;
+    const struct rebuild_target *target;
     struct carry_over_result result;
     bool has_sole_slots;
     struct buf scratch;
@@ -33,16 +26,6 @@ struct carry_over {
     uint64_t sums[SLOTS];
     bool is_complete;
 };
-
-static void tell_service_manager(struct progress_hook *progress)
-{
-    struct carry_over *carry = (struct carry_over *)progress;
-    time_t now_s = time(NULL);
-    if (now_s != carry->reported_s)
-        service_notify(
-            "WATCHDOG=1\nEXTEND_TIMEOUT_USEC=60000000\nSTATUS=reading the damaged store");
-    carry->reported_s = now_s;
-}
 
 static struct slice note_name(uint8_t out[NOTE_NAME_BYTES_MAX], const char *prefix,
                               uint32_t keyspace)
@@ -59,8 +42,9 @@ static bool scan_keyspace(struct carry_over *carry, enum store_table table, cons
 {
     uint8_t first[NOTE_NAME_BYTES_MAX];
     uint8_t end[NOTE_NAME_BYTES_MAX];
-    return store_salvage_scan(carry->source, table, note_name(first, prefix, carry->keyspace),
-                              note_name(end, prefix, carry->keyspace + 1), visit, carry);
+    return carry->source->scan(carry->source->self, table,
+                               note_name(first, prefix, carry->keyspace),
+                               note_name(end, prefix, carry->keyspace + 1), visit, carry);
 }
 
 // --- records
@@ -73,17 +57,17 @@ static void carry_record(void *context, struct slice name, const struct slice *v
     if (!store_key_is_valid(name))
         return;
     if (value == NULL || record_decode(*value, &record) != ERR_OK) {
-        store_builder_put_damaged(carry->target, STORE_RECORDS, name);
+        carry->target->put_damaged(carry->target->self, STORE_RECORDS, name);
         carry->is_complete = false;
         return;
     }
-    store_builder_put(carry->target, STORE_RECORDS, name, *value);
+    carry->target->put(carry->target->self, STORE_RECORDS, name, *value);
     if (record.dead)
         return;
     carry->sums[store_key_slot(name)] += digest_term(hash64(name, 0), record.stamp);
     if (record.expiry_ms != 0)
-        store_builder_put(
-            carry->target, STORE_EXPIRIES,
+        carry->target->put(
+            carry->target->self, STORE_EXPIRIES,
             expiry_key_of_record(&expiry, name, record.expiry_ms - record.extended_ms),
             slice_of(NULL, 0));
 }
@@ -97,8 +81,8 @@ static void carry_records(struct carry_over *carry, enum store_kind kind)
         while (slot < SLOTS && slot_set_has(&carry->slots, slot))
             slot++;
         store_key_of(&end, carry->keyspace, kind, slot, slice_of(NULL, 0));
-        if (!store_salvage_scan(carry->source, STORE_RECORDS, store_key_slice(&first),
-                                store_key_slice(&end), carry_record, carry))
+        if (!carry->source->scan(carry->source->self, STORE_RECORDS, store_key_slice(&first),
+                                 store_key_slice(&end), carry_record, carry))
             carry->is_complete = false;
     }
 }
@@ -113,11 +97,11 @@ static void carry_index_entry(void *context, struct slice key, const struct slic
     if (value == NULL || !key_index_parse(key, *value, &indexed) ||
         !slot_set_has(&carry->slots, indexed.slot))
         return;
-    store_builder_put(carry->target, STORE_KEY_INDEX, key, *value);
+    carry->target->put(carry->target->self, STORE_KEY_INDEX, key, *value);
     key_position_to_record(indexed.position, carry->keyspace, indexed.slot, &name);
-    if (!carry->is_complete && store_salvage_get(carry->source, STORE_RECORDS,
-                                                 store_key_slice(&name), &record) == ERR_CORRUPT)
-        store_builder_put_damaged(carry->target, STORE_RECORDS, store_key_slice(&name));
+    if (!carry->is_complete && carry->source->get(carry->source->self, STORE_RECORDS,
+                                                  store_key_slice(&name), &record) == ERR_CORRUPT)
+        carry->target->put_damaged(carry->target->self, STORE_RECORDS, store_key_slice(&name));
 }
 
 static void carry_digests(void *context, struct slice key, const struct slice *value)
@@ -127,14 +111,14 @@ static void carry_digests(void *context, struct slice key, const struct slice *v
         return;
     buf_clear(&carry->scratch);
     digest_notes_restrict(*value, &carry->slots, carry->sums, &carry->scratch);
-    store_builder_put(carry->target, STORE_META, key, buf_slice(&carry->scratch));
+    carry->target->put(carry->target->self, STORE_META, key, buf_slice(&carry->scratch));
 }
 
 static void copy_note(void *context, struct slice key, const struct slice *value)
 {
     const struct carry_over *carry = context;
     if (value != NULL)
-        store_builder_put(carry->target, STORE_META, key, *value);
+        carry->target->put(carry->target->self, STORE_META, key, *value);
 }
 
 static void carry_slots(struct carry_over *carry)
@@ -144,8 +128,7 @@ static void carry_slots(struct carry_over *carry)
     for (enum store_kind kind = RECORD_KEY; kind < RECORD_KIND_COUNT; kind++)
         carry_records(carry, kind);
     // The node computes what is missing of the index and of the digests.
-    if (scan_keyspace(carry, STORE_KEY_INDEX, "", carry_index_entry) &&
-        store_salvage_is_current(carry->source))
+    if (scan_keyspace(carry, STORE_KEY_INDEX, "", carry_index_entry) && carry->source->is_current)
         (void)scan_keyspace(carry, STORE_META, NOTE_INDEXED, copy_note);
     (void)scan_keyspace(carry, STORE_META, NOTE_DIGESTS, carry_digests);
 }
@@ -156,13 +139,13 @@ static void claim_slots(struct carry_over *carry, struct slice name, const struc
 {
     buf_clear(&carry->scratch);
     slot_set_encode(&carry->scratch, slots);
-    store_builder_put(carry->target, STORE_META, name, buf_slice(&carry->scratch));
+    carry->target->put(carry->target->self, STORE_META, name, buf_slice(&carry->scratch));
 }
 
 static void report_loss(struct carry_over *carry, const struct keyspace *keyspace, const char *loss)
 {
     carry->result.is_incomplete |= !eviction_takes_any_key(keyspace->options.eviction);
-    if (carry->logs)
+    if (carry->config->logs)
         log_line(LOG_ERROR,
                  "rebuild: this node has the only copy of %u slots of keyspace '%s', and %s",
                  slot_set_count(&carry->slots), keyspace->name, loss);
@@ -175,9 +158,9 @@ static bool is_up_to_date(const struct carry_over *carry, struct slice claim_nam
     struct slot_set unclaimed = carry->slots;
     struct slot_set claimed = {0};
     struct slice claim;
-    if (!store_salvage_is_current(carry->source))
+    if (!carry->source->is_current)
         return false;
-    if (store_salvage_get(carry->source, STORE_META, claim_name, &claim) != ERR_OK)
+    if (carry->source->get(carry->source->self, STORE_META, claim_name, &claim) != ERR_OK)
         return true;
     struct cursor in = cursor_of(claim);
     slot_set_decode(&in, &claimed);
@@ -238,7 +221,7 @@ static void copy_receipts(void *context, struct slice key, const struct slice *v
 {
     const struct carry_over *carry = context;
     if (value != NULL)
-        store_builder_put(carry->target, STORE_MARKS, key, *value);
+        carry->target->put(carry->target->self, STORE_MARKS, key, *value);
 }
 
 static void carry_member(struct carry_over *carry)
@@ -246,15 +229,16 @@ static void carry_member(struct carry_over *carry)
     const struct cluster_map *map = carry->config->map;
     struct slice none = slice_of(NULL, 0);
     buf_append_u64_be(&carry->scratch, carry->config->self->store_id);
-    store_builder_put(carry->target, STORE_META, slice_of_text(IDENTITY_OWNER_KEY),
-                      buf_slice(&carry->scratch));
-    (void)store_salvage_scan(carry->source, STORE_META, none, none, carry_note, carry);
+    carry->target->put(carry->target->self, STORE_META, slice_of_text(IDENTITY_OWNER_KEY),
+                       buf_slice(&carry->scratch));
+    (void)carry->source->scan(carry->source->self, STORE_META, none, none, carry_note, carry);
     for (unsigned i = 0; i < map->keyspace_count; i++)
         carry_keyspace(carry, &map->keyspaces[i]);
     // Receipts and write intents span several pairs, so a part of the table would not load.
-    if (carry->has_sole_slots && store_salvage_is_current(carry->source) &&
-        store_salvage_scan(carry->source, STORE_MARKS, none, none, NULL, NULL))
-        (void)store_salvage_scan(carry->source, STORE_MARKS, none, none, copy_receipts, carry);
+    if (carry->has_sole_slots && carry->source->is_current &&
+        carry->source->scan(carry->source->self, STORE_MARKS, none, none, NULL, NULL))
+        (void)carry->source->scan(carry->source->self, STORE_MARKS, none, none, copy_receipts,
+                                  carry);
 }
 
 static void carry_optimistic(struct carry_over *carry)
@@ -263,57 +247,24 @@ static void carry_optimistic(struct carry_over *carry)
     if (carry_spaces(carry->source, carry->target) || (map != NULL && map->optimistic_count == 0))
         return;
     carry->result.is_incomplete = true;
-    if (carry->logs)
+    if (carry->config->logs)
         log_line(LOG_ERROR,
                  "rebuild: some writes to optimistic keyspaces may be unreadable; they are "
                  "fetched again if a peer has them, and are lost otherwise");
 }
 
-// Only measures if `target` is NULL.
-static enum err run_pass(const struct carry_over_config *config, const char *target,
-                         struct carry_over_result *out)
+struct carry_over_result carry_over(const struct carry_over_config *config)
 {
     struct carry_over *carry = memory_zeroed(1, sizeof *carry);
-    carry->progress.report = tell_service_manager;
     carry->config = config;
-    carry->logs = target != NULL;
-    carry->source = store_salvage_open(config->source, &carry->progress);
-    carry->target = store_builder_new(target, config->store_bytes_max);
+    carry->source = &config->source;
+    carry->target = &config->target;
     buf_init(&carry->scratch, STORE_VALUE_BYTES_MAX);
     if (config->map != NULL)
         carry_member(carry);
     carry_optimistic(carry);
-    *out = carry->result;
-    out->bytes = store_builder_bytes(carry->target) + STORE_RESERVE_SHORT_BYTES;
-    enum err error = store_builder_finish(carry->target);
-    store_salvage_close(carry->source);
+    struct carry_over_result result = carry->result;
     buf_release(&carry->scratch);
     free(carry);
-    return error;
-}
-
-struct carry_over_result carry_over_plan(const struct carry_over_config *config)
-{
-    struct carry_over_result plan;
-    enum err error = run_pass(config, NULL, &plan);
-    CHECK(error == ERR_OK);
-    return plan;
-}
-
-enum err carry_over_write(const struct carry_over_config *config, struct carry_over_result *plan,
-                          struct errmsg *detail)
-{
-    struct statvfs disk;
-    uint64_t free_bytes =
-        statvfs(config->target, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : 0;
-    if (free_bytes < plan->bytes)
-        return errmsg_set(
-            detail, ERR_FULL,
-            "the data that may exist only in %.200s does not fit beside it; free %llu MiB on "
-            "its disk and restart the node",
-            config->source, (unsigned long long)(plan->bytes - free_bytes) / MIB + 1);
-    enum err error = run_pass(config, config->target, plan);
-    return error == ERR_OK ? ERR_OK
-                           : errmsg_set(detail, error, "cannot write the new store %.200s: %s",
-                                        config->target, err_sentence(error));
+    return result;
 }

@@ -8,34 +8,28 @@
 //  3. An unreadable key whose name is known is stored as a damaged pair, so reading it fails.
 //  4. If any record may be outdated, the slots of a cache start empty.
 //
-// It does not rename or delete stores (damaged_store.h, rebuild.h).
+// It does not open, rename or delete stores.
 #ifndef BRUSIO_PROG_BRUSIOD_CARRY_OVER_H
 #define BRUSIO_PROG_BRUSIOD_CARRY_OVER_H
 
 #include "model/cluster_map.h"
+#include "port/rebuild.h"
 
 // All pointers are borrowed.
 struct carry_over_config {
-    const char *source; // the directory of the damaged store
-    const char *target; // an existing directory without a store
-    uint64_t store_bytes_max;
+    struct rebuild_source source;
+    struct rebuild_target target;
+    bool logs; // whether losses are logged
     // NULL for a node that gets a new identity, and therefore keeps only the optimistic keyspaces.
     const struct cluster_map *map;
     const struct map_node *self;
 };
 
 struct carry_over_result {
-    uint64_t bytes;          // the most disk space that the new store needs
     unsigned outdated_slots; // carried slots that may lack any number of writes
     bool is_incomplete;      // data that may exist nowhere else is left behind
 };
 
-// Reads the damaged store, and returns what carry_over_write would do.
-struct carry_over_result carry_over_plan(const struct carry_over_config *config);
-
-// Writes and syncs the new store, logs what is lost, and updates `plan`. Returns ERR_FULL before it
-// writes anything if the disk has too little space.
-WARN_UNUSED enum err carry_over_write(const struct carry_over_config *config,
-                                      struct carry_over_result *plan, struct errmsg *detail);
+struct carry_over_result carry_over(const struct carry_over_config *config);
 
 #endif

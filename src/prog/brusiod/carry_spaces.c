@@ -7,8 +7,8 @@
 #define CLOCK_STEP_MAX (UINT64_C(1) << 40)
 
 struct derivation {
-    struct store_salvage *source;
-    struct store_builder *target;
+    const struct rebuild_source *source;
+    const struct rebuild_target *target;
     enum store_table table; // that is being copied
     struct buf scratch;
     bool is_complete;
@@ -51,8 +51,8 @@ static void begin_space(struct derivation *derivation, uint64_t space)
     derivation->space = space;
     derivation->state = (struct space_state){0};
     space_key_range(&first, &end, space);
-    if (store_salvage_scan(derivation->source, STORE_SPACES, space_key_slice(&first),
-                           space_key_slice(&end), load_record, derivation) &&
+    if (derivation->source->scan(derivation->source->self, STORE_SPACES, space_key_slice(&first),
+                                 space_key_slice(&end), load_record, derivation) &&
         knowledge_contains(&derivation->known, &derivation->horizon) &&
         knowledge_contains(&derivation->stable, &derivation->horizon))
         return;
@@ -64,8 +64,8 @@ static void put_record(struct derivation *derivation, enum record_kind kind, uin
 {
     struct space_key key;
     space_key_record(&key, derivation->space, kind, origin, 0);
-    store_builder_put(derivation->target, STORE_SPACES, space_key_slice(&key),
-                      buf_slice(&derivation->scratch));
+    derivation->target->put(derivation->target->self, STORE_SPACES, space_key_slice(&key),
+                            buf_slice(&derivation->scratch));
     buf_clear(&derivation->scratch);
 }
 
@@ -111,8 +111,8 @@ static bool add_version(struct derivation *derivation, const struct stored *stor
         derivation->state.clock = operation->counter;
     space_key_versions(&key, derivation->space, slot_of_key(operation->key), operation->key);
     space_entry_append(&derivation->scratch, &entry);
-    store_builder_append(derivation->target, STORE_VERSIONS, space_key_slice(&key),
-                         buf_slice(&derivation->scratch));
+    derivation->target->append(derivation->target->self, STORE_VERSIONS, space_key_slice(&key),
+                               buf_slice(&derivation->scratch));
     buf_clear(&derivation->scratch);
     return true;
 }
@@ -134,7 +134,7 @@ static void derive_from(void *context, struct slice key, const struct slice *val
     if (space_key_read_operation(key, &dot, &id_head) &&
         stored_decode(*value, space, &stored) == ERR_OK &&
         add_version(derivation, &stored, id_head))
-        store_builder_put(derivation->target, STORE_OPERATIONS, key, *value);
+        derivation->target->put(derivation->target->self, STORE_OPERATIONS, key, *value);
     else
         derivation->is_complete = false;
 }
@@ -143,7 +143,7 @@ static void copy_pair(void *context, struct slice key, const struct slice *value
 {
     const struct derivation *derivation = context;
     if (value != NULL)
-        store_builder_put(derivation->target, derivation->table, key, *value);
+        derivation->target->put(derivation->target->self, derivation->table, key, *value);
 }
 
 // The index of labels is left out, because a node builds a missing one.
@@ -154,22 +154,22 @@ static bool scan_tables(struct derivation *derivation, salvage_visit *visit)
     bool is_intact = true;
     for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
         derivation->table = tables[i];
-        is_intact &=
-            store_salvage_scan(derivation->source, tables[i], none, none, visit, derivation);
+        is_intact &= derivation->source->scan(derivation->source->self, tables[i], none, none,
+                                              visit, derivation);
     }
     return is_intact;
 }
 
-bool carry_spaces(struct store_salvage *source, struct store_builder *target)
+bool carry_spaces(const struct rebuild_source *source, const struct rebuild_target *target)
 {
     struct derivation derivation = {
-        .source = source, .target = target, .is_complete = store_salvage_is_current(source)};
+        .source = source, .target = target, .is_complete = source->is_current};
     struct slice none = slice_of(NULL, 0);
     if (derivation.is_complete && scan_tables(&derivation, NULL))
         return scan_tables(&derivation, copy_pair);
     buf_init(&derivation.scratch, STORE_VALUE_BYTES_MAX);
     bool is_readable =
-        store_salvage_scan(source, STORE_OPERATIONS, none, none, derive_from, &derivation);
+        source->scan(source->self, STORE_OPERATIONS, none, none, derive_from, &derivation);
     finish_space(&derivation);
     buf_release(&derivation.scratch);
     return is_readable && derivation.is_complete;

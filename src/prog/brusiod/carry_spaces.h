@@ -6,10 +6,9 @@
 #ifndef BRUSIO_PROG_BRUSIOD_CARRY_SPACES_H
 #define BRUSIO_PROG_BRUSIOD_CARRY_SPACES_H
 
-#include "store/lmdb/store_builder.h"
-#include "store/lmdb/store_salvage.h"
+#include "port/rebuild.h"
 
 // Returns false if operations may be lost. Both arguments are borrowed.
-bool carry_spaces(struct store_salvage *source, struct store_builder *target);
+bool carry_spaces(const struct rebuild_source *source, const struct rebuild_target *target);
 
 #endif

@@ -1,7 +1,7 @@
 #include "prog/brusiod/damaged_store.h"
 
 #include "base/log.h"
-#include "prog/brusiod/carry_over.h"
+#include "prog/brusiod/new_store.h"
 #include "prog/offline/offline_voter.h"
 #include "store/common/store_suspicion.h"
 
@@ -128,38 +128,39 @@ static enum err check_replaceable(const char *directory, const struct recovery_s
 }
 
 static enum err check_current(const struct daemon_options *options,
-                              const struct carry_over_result *plan, struct errmsg *detail)
+                              const struct new_store_plan *plan, struct errmsg *detail)
 {
-    if (plan->outdated_slots == 0 || options->force)
+    if (plan->carried.outdated_slots == 0 || options->force)
         return ERR_OK;
     return errmsg_set(
         detail, ERR_ILLEGAL,
         "it has the last in-sync copy of %u slots, and the damage hides which of their keys "
         "are missing or outdated; start the node once with --force to continue with what is "
         "readable, or to restore a backup afterwards",
-        plan->outdated_slots);
+        plan->carried.outdated_slots);
 }
 
 // Leaves a synced store in NEW, or nothing. Only `source`, `map` and `self` of `config` are set.
-static enum err create_store(const struct daemon_options *options, struct carry_over_config config,
-                             struct carry_over_result *out, struct errmsg *detail)
+static enum err create_store(const struct daemon_options *options, struct new_store_config config,
+                             struct new_store_plan *out, struct errmsg *detail)
 {
     const char *directory = options->data_directory;
     struct path target = path_of(directory, NEW);
     config.target = target.text;
     config.store_bytes_max = options->store_bytes_max;
-    *out = carry_over_plan(&config);
+    *out = new_store_measure(&config);
     enum err error = check_current(options, out, detail);
     if (error != ERR_OK)
         return error;
     // The store of the previous rebuild may have a readable copy of what is lost now.
     char kept[NAME_BYTES_MAX];
-    bool keeps_previous = (out->is_incomplete || config.map == NULL) && exists(directory, REPLACED);
+    bool keeps_previous =
+        (out->carried.is_incomplete || config.map == NULL) && exists(directory, REPLACED);
     if (!(keeps_previous ? keep_store(directory, REPLACED, kept)
                          : remove_store(directory, REPLACED)) ||
         !remove_store(directory, NEW) || mkdir(target.text, 0700) != 0)
         return file_failure(directory, detail);
-    error = carry_over_write(&config, out, detail);
+    error = new_store_write(&config, out, detail);
     // A failing disk can have become worse since the plan.
     if (error == ERR_OK)
         error = check_current(options, out, detail);
@@ -184,19 +185,19 @@ enum err damaged_store_replace(const struct daemon_options *options, struct errm
     struct path source = path_of(directory, CURRENT);
     struct offline_voter *voter = NULL;
     struct recovery_survivor node = {0};
-    struct carry_over_result result = {0};
+    struct new_store_plan result = {0};
     enum err error = offline_voter_open(directory, &voter, detail);
     if (error == ERR_OK)
         error = offline_voter_read(voter, &node, detail);
     if (error == ERR_OK)
         error = check_replaceable(directory, &node, detail);
-    const struct carry_over_config config = {
+    const struct new_store_config config = {
         .source = source.text,
         .map = &node.map,
         .self = cluster_map_node_of_store(&node.map, node.identity.store_id)};
     if (error == ERR_OK)
         error = create_store(options, config, &result, detail);
-    if (error == ERR_OK && !exchange_stores(directory, result.is_incomplete))
+    if (error == ERR_OK && !exchange_stores(directory, result.carried.is_incomplete))
         error = file_failure(directory, detail);
     cluster_map_release(&node.map);
     offline_voter_close(voter);
@@ -207,11 +208,11 @@ enum err damaged_store_carry_optimistic(const struct daemon_options *options, co
                                         struct errmsg *detail)
 {
     const char *directory = options->data_directory;
-    struct carry_over_result result;
+    struct new_store_plan result;
     if (exists(directory, CURRENT) || exists(directory, "voter") || access(source, F_OK) != 0)
         return ERR_OK;
     enum err error =
-        create_store(options, (struct carry_over_config){.source = source}, &result, detail);
+        create_store(options, (struct new_store_config){.source = source}, &result, detail);
     return error != ERR_OK || rename_store(directory, NEW, CURRENT)
                ? error
                : file_failure(directory, detail);

@@ -11,7 +11,7 @@
 #define BRUSIO_STORE_LMDB_SALVAGE_FILE_H
 
 #include "base/progress.h"
-#include "port/store.h"
+#include "port/rebuild.h"
 
 struct salvage_file;
 
@@ -27,9 +27,6 @@ bool salvage_file_is_current(const struct salvage_file *file);
 // Returns ERR_NOT_FOUND or ERR_CORRUPT if there is no value. `out` is valid until the next get.
 WARN_UNUSED enum err salvage_file_get(struct salvage_file *file, enum store_table table,
                                       struct slice key, struct slice *out);
-
-// `value` is NULL for a damaged pair. Both arguments are borrowed. It may read the file.
-typedef void salvage_visit(void *context, struct slice key, const struct slice *value);
 
 // Visits the pairs with first <= key < end in order. An empty `end` is the end of the table.
 // Returns false if a part of the range was unreadable.

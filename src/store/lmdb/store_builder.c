@@ -105,16 +105,16 @@ static void set_op(struct store_builder *builder, enum store_table table, struct
     builder->op = (struct store_op){.table = table, .key = key, .value = value};
 }
 
-void store_builder_put(struct store_builder *builder, enum store_table table, struct slice key,
-                       struct slice value)
+static void port_put(void *self, enum store_table table, struct slice key, struct slice value)
 {
+    struct store_builder *builder = self;
     set_op(builder, table, key, value);
     run_guarded(builder, write_pair);
 }
 
-void store_builder_put_damaged(struct store_builder *builder, enum store_table table,
-                               struct slice key)
+static void port_put_damaged(void *self, enum store_table table, struct slice key)
 {
+    struct store_builder *builder = self;
     set_op(builder, table, key, slice_of(NULL, 0));
     run_guarded(builder, write_damaged);
 }
@@ -131,9 +131,9 @@ static void commit_if_present(void *context)
         commit(builder);
 }
 
-void store_builder_append(struct store_builder *builder, enum store_table table, struct slice key,
-                          struct slice suffix)
+static void port_append(void *self, enum store_table table, struct slice key, struct slice suffix)
 {
+    struct store_builder *builder = self;
     struct slice former;
     set_op(builder, table, key, suffix);
     run_guarded(builder, commit_if_present);
@@ -169,4 +169,9 @@ enum err store_builder_finish(struct store_builder *builder)
     store_directory_close(&builder->directory);
     free(builder);
     return error;
+}
+
+struct rebuild_target store_builder_port(struct store_builder *builder)
+{
+    return (struct rebuild_target){builder, port_put, port_append, port_put_damaged};
 }

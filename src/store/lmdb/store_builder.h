@@ -5,7 +5,7 @@
 #ifndef BRUSIO_STORE_LMDB_STORE_BUILDER_H
 #define BRUSIO_STORE_LMDB_STORE_BUILDER_H
 
-#include "port/store.h"
+#include "port/rebuild.h"
 
 struct store_builder;
 
@@ -13,16 +13,8 @@ struct store_builder;
 // is as in store_lmdb_config. The caller must pass the result to store_builder_finish.
 struct store_builder *store_builder_new(const char *directory, uint64_t size_bytes_max);
 
-void store_builder_put(struct store_builder *builder, enum store_table table, struct slice key,
-                       struct slice value);
-
-// Extends the key's value, which is empty at first.
-void store_builder_append(struct store_builder *builder, enum store_table table, struct slice key,
-                          struct slice suffix);
-
-// Adds a pair that reads as ERR_CORRUPT.
-void store_builder_put_damaged(struct store_builder *builder, enum store_table table,
-                               struct slice key);
+// The port borrows `builder`.
+struct rebuild_target store_builder_port(struct store_builder *builder);
 
 // Returns an upper bound of the disk space that the pairs take.
 uint64_t store_builder_bytes(const struct store_builder *builder);

@@ -20,9 +20,9 @@ struct store_salvage {
     bool is_current;
 };
 
-enum err store_salvage_get(struct store_salvage *salvage, enum store_table table, struct slice key,
-                           struct slice *out)
+static enum err port_get(void *self, enum store_table table, struct slice key, struct slice *out)
 {
+    struct store_salvage *salvage = self;
     const struct hot_entry *entry = hot_table_find(&salvage->logged, table, key);
     if (entry == NULL)
         return salvage_file_get(salvage->file, table, key, out);
@@ -38,7 +38,7 @@ static void replay_op(struct store_salvage *salvage, struct store_op op)
     uint8_t result[DELTA_RESULT_BYTES_MAX];
     struct slice base;
     if (op.is_delta) {
-        if (store_salvage_get(salvage, op.table, op.key, &base) != ERR_OK ||
+        if (port_get(salvage, op.table, op.key, &base) != ERR_OK ||
             !delta_apply(base, op.value, result))
             return;
         op.value = slice_of(result, delta_result_length(op.value));
@@ -150,11 +150,6 @@ void store_salvage_close(struct store_salvage *salvage)
     free(salvage);
 }
 
-bool store_salvage_is_current(const struct store_salvage *salvage)
-{
-    return salvage->is_current;
-}
-
 // --- scanning
 
 struct merge {
@@ -189,13 +184,19 @@ static void visit_stored(void *context, struct slice key, const struct slice *va
         merge->visit(merge->context, key, value);
 }
 
-bool store_salvage_scan(struct store_salvage *salvage, enum store_table table, struct slice first,
-                        struct slice end, salvage_visit *visit, void *context)
+static bool port_scan(void *self, enum store_table table, struct slice first, struct slice end,
+                      salvage_visit *visit, void *context)
 {
+    struct store_salvage *salvage = self;
     struct merge merge = {.logged = hot_table_seek(&salvage->logged, table, first),
                           .visit = visit,
                           .context = context};
     bool is_complete = salvage_file_scan(salvage->file, table, first, end, visit_stored, &merge);
     (void)visit_logged(&merge, end);
     return is_complete && !merge.has_damage;
+}
+
+struct rebuild_source store_salvage_port(struct store_salvage *salvage)
+{
+    return (struct rebuild_source){salvage, salvage->is_current, port_get, port_scan};
 }

@@ -13,16 +13,8 @@ struct store_salvage;
 struct store_salvage *store_salvage_open(const char *directory, struct progress_hook *progress);
 void store_salvage_close(struct store_salvage *salvage);
 
-// Returns false if any pair may be outdated, because a part of the WAL or of the file's own
+// The port borrows `salvage`. It is not current if a part of the WAL or of the file's own
 // description is unreadable.
-bool store_salvage_is_current(const struct store_salvage *salvage);
-
-// As salvage_file_get.
-WARN_UNUSED enum err store_salvage_get(struct store_salvage *salvage, enum store_table table,
-                                       struct slice key, struct slice *out);
-
-// As salvage_file_scan, but also returns false after a damaged pair. `visit` may be NULL.
-bool store_salvage_scan(struct store_salvage *salvage, enum store_table table, struct slice first,
-                        struct slice end, salvage_visit *visit, void *context);
+struct rebuild_source store_salvage_port(struct store_salvage *salvage);
 
 #endif

@@ -62,13 +62,14 @@ static int count_lost(void)
     struct slice value;
     unsigned intact = 0;
     int lost = -1;
-    if (store_salvage_is_current(salvage)) {
-        bool is_complete =
-            store_salvage_scan(salvage, STORE_RECORDS, none, none, count_intact, &intact);
+    if (store_salvage_port(salvage).is_current) {
+        bool is_complete = store_salvage_port(salvage).scan(salvage, STORE_RECORDS, none, none,
+                                                            count_intact, &intact);
         assert_int_equal(is_complete, intact == PAIRS);
         lost = 0;
         for (unsigned i = 0; i < PAIRS; i++)
-            lost += store_salvage_get(salvage, STORE_RECORDS, key_of(i), &value) == ERR_CORRUPT;
+            lost += store_salvage_port(salvage).get(salvage, STORE_RECORDS, key_of(i), &value) ==
+                    ERR_CORRUPT;
         assert_int_equal(lost, PAIRS - intact);
     }
     store_salvage_close(salvage);
@@ -118,10 +119,12 @@ TEST_WITH(test_store_salvage__a_built_store_opens, make_scratch, remove_scratch)
 {
     struct store_builder *builder = store_builder_new(scratch.path, 0);
     for (unsigned i = 0; i < PAIRS; i++)
-        store_builder_put(builder, STORE_RECORDS, key_of(i), value_of(i, 2));
-    store_builder_put_damaged(builder, STORE_RECORDS, key_of(2));
-    store_builder_append(builder, STORE_VERSIONS, slice_of_text("list"), slice_of_text("a"));
-    store_builder_append(builder, STORE_VERSIONS, slice_of_text("list"), slice_of_text("b"));
+        store_builder_port(builder).put(builder, STORE_RECORDS, key_of(i), value_of(i, 2));
+    store_builder_port(builder).put_damaged(builder, STORE_RECORDS, key_of(2));
+    store_builder_port(builder).append(builder, STORE_VERSIONS, slice_of_text("list"),
+                                       slice_of_text("a"));
+    store_builder_port(builder).append(builder, STORE_VERSIONS, slice_of_text("list"),
+                                       slice_of_text("b"));
     assert_int_equal(store_builder_finish(builder), ERR_OK);
     assert_int_equal(count_lost(), 1);
     assert_int_equal(store_fixture_open(&fixture, KIND_LOGGED, scratch.path, 0, NULL), ERR_OK);
