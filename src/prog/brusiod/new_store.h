@@ -3,7 +3,7 @@
 #ifndef BRUSIO_PROG_BRUSIOD_NEW_STORE_H
 #define BRUSIO_PROG_BRUSIOD_NEW_STORE_H
 
-#include "prog/brusiod/carry_over.h"
+#include "host/carry_over.h"
 
 // All pointers are borrowed.
 struct new_store_config {

@@ -1,4 +1,4 @@
-#include "prog/brusiod/carry_spaces.h"
+#include "host/carry_spaces.h"
 
 #include "core/causal/knowledge.h"
 #include "core/space/space_store.h"

@@ -3,8 +3,8 @@
 // Intact tables are copied as they are. Otherwise, the lists of versions and the version vectors
 // are derived from the readable operations, and every keyspace is marked as damaged, so that its
 // node computes the digests again and repairs it in an audit (rule R17).
-#ifndef BRUSIO_PROG_BRUSIOD_CARRY_SPACES_H
-#define BRUSIO_PROG_BRUSIOD_CARRY_SPACES_H
+#ifndef BRUSIO_HOST_CARRY_SPACES_H
+#define BRUSIO_HOST_CARRY_SPACES_H
 
 #include "port/rebuild.h"
 

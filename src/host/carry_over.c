@@ -1,4 +1,4 @@
-#include "prog/brusiod/carry_over.h"
+#include "host/carry_over.h"
 
 #include "base/check.h"
 #include "base/hash.h"
@@ -6,7 +6,7 @@
 #include "core/strong/storage/digest_notes.h"
 #include "core/strong/storage/key_index.h"
 #include "host/identity.h"
-#include "prog/brusiod/carry_spaces.h"
+#include "host/carry_spaces.h"
 
 #include <stdlib.h>
 

@@ -9,8 +9,8 @@
 //  4. If any record may be outdated, the slots of a cache start empty.
 //
 // It does not open, rename or delete stores.
-#ifndef BRUSIO_PROG_BRUSIOD_CARRY_OVER_H
-#define BRUSIO_PROG_BRUSIOD_CARRY_OVER_H
+#ifndef BRUSIO_HOST_CARRY_OVER_H
+#define BRUSIO_HOST_CARRY_OVER_H
 
 #include "model/cluster_map.h"
 #include "port/rebuild.h"
