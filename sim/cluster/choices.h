@@ -25,6 +25,7 @@
     X(IDLE_HOURS, "idle-hours", 1, 1, 1)                                                           \
     X(FAILOVERS, "failovers", 12, 1, 1)                                                            \
     X(DAMAGED_PAGES, "damaged-pages", 12, 1, 1)                                                    \
+    X(REBUILDS, "rebuilds", 20, 1, 1)                                                              \
     X(MAINTENANCE, "maintenance", 50, 1, 1)                                                        \
     X(RAISED_EPOCHS, "raised-epochs", 20, 1, 1)                                                    \
     X(LONG_STEPS, "long-steps", 66, 1, 1)                                                          \

@@ -54,7 +54,8 @@
     X(SLOW_LINKS, "slow links", 0) /* to and from one node */                                      \
     X(SCRUB, "scrub", 0)                                                                           \
     X(BIT_ROT, "bit rot", 0)   /* of a few records on one node */                                  \
-    X(BLACKOUT, "blackout", 0) /* a power loss of all nodes that spares nothing */
+    X(BLACKOUT, "blackout", 0) /* a power loss of all nodes that spares nothing */                 \
+    X(REBUILD, "rebuild", 0)   /* of a data store that has lost a page */
 
 enum fault_kind {
 #define X(name, text, weight) FAULT_##name,

@@ -103,6 +103,10 @@ bool ledger_has_other_quorum(const struct sim_node *node);
 // Returns whether both hold, so that the node's disk may be destroyed or rolled back.
 bool ledger_permits_disk_loss(const struct sim_node *node);
 
+// Returns whether the node has stored the newest map, and each of its slots has either no other
+// in-sync replica or a complete one.
+bool ledger_permits_rebuild(const struct sim_node *node);
+
 // Returns whether the node runs, and has a complete copy of every slot.
 bool ledger_has_everything(const struct sim_node *node);
 
@@ -120,6 +124,7 @@ void ledger_on_loss(const struct sim_node *node, enum loss loss);
 
 // Must be called before any disk is replaced, which may have the last intact copy of a record.
 void ledger_on_disk_replaced(const struct sim_node *node);
+void ledger_on_rebuild(const struct sim_node *node);
 
 // Must be called before and after a disk loses its unsynced writes, for the same reason.
 void ledger_before_power_loss(const struct sim_node *node);

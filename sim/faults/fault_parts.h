@@ -36,6 +36,7 @@ bool fault_strategy(struct faults *faults, struct rng *rng);
 bool fault_settings(struct faults *faults, struct rng *rng);
 bool fault_scrub(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_bit_rot(struct faults *faults, const struct fault *fault, struct rng *rng);
+bool fault_rebuild(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_blackout(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_raise_epoch(struct faults *faults, struct rng *rng);
 bool fault_leave(struct faults *faults, const struct fault *fault, struct rng *rng);

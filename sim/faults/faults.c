@@ -342,6 +342,35 @@ static void mend_node(struct faults *faults, uint32_t hit)
 
 // --- the course of a fault
 
+static bool begin_disk_fault(struct fault_event *event, struct rng *rng)
+{
+    struct faults *faults = event->faults;
+    switch (event->fault->kind) {
+    case FAULT_SLOW_DISK:
+        return slow_disk(faults, event->fault, rng);
+    case FAULT_PAGE_DAMAGED:
+        return fault_damage_page(faults, event, rng);
+    case FAULT_DISK_BREAKS:
+        return break_disk(faults, event, rng);
+    case FAULT_DISK_FULL:
+        return rng_one_in(rng, 2) ? fill_disks(faults, rng) : break_disk(faults, event, rng);
+    case FAULT_READS_FAIL:
+        return fail_reads(faults, event, rng);
+    case FAULT_DISK_LOOP:
+        return fault_lose_disks(faults, event->fault, rng);
+    case FAULT_OLD_COPY:
+        return fault_copy_stores(event, rng);
+    case FAULT_SCRUB:
+        return fault_scrub(faults, event->fault, rng);
+    case FAULT_BIT_ROT:
+        return fault_bit_rot(faults, event->fault, rng);
+    case FAULT_REBUILD:
+        return fault_rebuild(faults, event->fault, rng);
+    default:
+        CHECK(false);
+    }
+}
+
 static bool take_effect(struct fault_event *event, struct rng *rng)
 {
     struct faults *faults = event->faults;
@@ -350,15 +379,11 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return fault_drill(faults, event->fault, rng);
     case FAULT_STRATEGY:
         return fault_strategy(faults, rng);
-    case FAULT_SLOW_DISK:
-        return slow_disk(faults, event->fault, rng);
     case FAULT_CRASH:
         return crash(faults, event->fault, rng);
     case FAULT_CRASH_SEVERAL:
     case FAULT_POWER_LOSS:
         return crash_several(faults, event->fault, rng);
-    case FAULT_PAGE_DAMAGED:
-        return fault_damage_page(faults, event, rng);
     case FAULT_POWER_OF_ONE:
         return fault_power_of_one(faults, event->fault);
     case FAULT_SHUT_DOWN:
@@ -379,18 +404,8 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
     case FAULT_KINDS_LATE:
     case FAULT_KINDS_LOST:
         return hold_kinds(faults, event->fault, rng);
-    case FAULT_DISK_BREAKS:
-        return break_disk(faults, event, rng);
-    case FAULT_DISK_FULL:
-        return rng_one_in(rng, 2) ? fill_disks(faults, rng) : break_disk(faults, event, rng);
-    case FAULT_READS_FAIL:
-        return fail_reads(faults, event, rng);
     case FAULT_STOP_ALL:
         return fault_stop_all(faults, rng);
-    case FAULT_DISK_LOOP:
-        return fault_lose_disks(faults, event->fault, rng);
-    case FAULT_OLD_COPY:
-        return fault_copy_stores(event, rng);
     case FAULT_RAISED_EPOCH:
         return fault_raise_epoch(faults, rng);
     case FAULT_LONG_STEP:
@@ -399,18 +414,13 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return fault_settings(faults, rng);
     case FAULT_SLOW_LINKS:
         return slow_links(event, rng);
-    case FAULT_SCRUB:
-        return fault_scrub(faults, event->fault, rng);
-    case FAULT_BIT_ROT:
-        return fault_bit_rot(faults, event->fault, rng);
     case FAULT_BLACKOUT:
         return fault_blackout(faults, event->fault, rng);
     case FAULT_JOIN:
         return join(faults);
-    case FAULT_KIND_COUNT:
-        break;
+    default:
+        return begin_disk_fault(event, rng);
     }
-    CHECK(false);
 }
 
 static void end_fault(struct fault_event *event)

@@ -331,9 +331,6 @@ static bool has_logged(void *self)
     return store->visible == store->committed && store->committed < store->fail_from;
 }
 
-// The value of a pair that fails its checksum.
-#define CORRUPT_VALUE slice_of_text("this pair fails its checksum")
-
 static bool meets_damaged_page(struct store_sim *store, enum store_table table, struct slice key)
 {
     bool meets = (table == STORE_RECORDS || table == STORE_OPERATIONS) && !store->hides_damage &&
@@ -364,7 +361,7 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
         engine_sim_check_get(store->engine, table, key, pair);
     if (pair == NULL)
         return ERR_NOT_FOUND;
-    if (meets_damaged_page(store, table, key) || slice_equal(pair->value, CORRUPT_VALUE))
+    if (meets_damaged_page(store, table, key) || slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE))
         return ERR_CORRUPT;
     store->lent = copy_value(store, pair);
     *out = slice_of(store->lent, pair->value.length);
@@ -401,7 +398,7 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
         if (end.length > 0 && slice_compare(pairs->items[i]->key, end) >= 0)
             break;
         const struct pair *pair = pairs->items[i];
-        bool is_corrupt = slice_equal(pair->value, CORRUPT_VALUE);
+        bool is_corrupt = slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE);
         if (meets_damaged_page(store, table, pair->key) ||
             (is_corrupt && store->visit_damaged == NULL))
             error = ERR_CORRUPT;
@@ -711,6 +708,11 @@ bool store_sim_is_suspect(const struct store_sim *store)
     return store->suspect;
 }
 
+void store_sim_distrust(struct store_sim *store)
+{
+    store->suspect = true;
+}
+
 void store_sim_trust(struct store_sim *store)
 {
     store->suspect = false;
@@ -831,14 +833,14 @@ void store_sim_alter(struct store_sim *store, enum store_table table, struct sli
 
 void store_sim_corrupt(struct store_sim *store, enum store_table table, struct slice key)
 {
-    const struct slice value = CORRUPT_VALUE;
+    const struct slice value = STORE_SIM_CORRUPT_VALUE;
     if (pairs_find(&store->durable[table], key) != NULL)
         store_sim_alter(store, table, key, &value);
 }
 
 bool store_sim_is_corrupt(const struct pair *pair)
 {
-    return slice_equal(pair->value, CORRUPT_VALUE);
+    return slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE);
 }
 
 void store_sim_mend_page(struct store_sim *store)

@@ -32,6 +32,7 @@
 #define STORE_SIM_BATCH_WRITES_MAX (1u << 20)
 #define STORE_SIM_UNREPORTED_MAX (1u << 16) // batches (checked)
 #define STORE_SIM_FLOOR_BYTES (1u << 20)
+#define STORE_SIM_CORRUPT_VALUE slice_of_text("this pair fails its checksum")
 
 enum store_sim_sight {
     STORE_SIM_SEES_REPORTED,
@@ -88,6 +89,7 @@ void store_sim_lose_power(struct store_sim *store, uint64_t survivors);
 // How many batches such a loss could take.
 uint64_t store_sim_unsynced(const struct store_sim *store);
 bool store_sim_is_suspect(const struct store_sim *store);
+void store_sim_distrust(struct store_sim *store);
 void store_sim_trust(struct store_sim *store);
 
 // What a copy of the store's files holds that is made at this moment: a table each, to be released

@@ -279,6 +279,9 @@ class BrokenRules(Strong):
     def test_prefixes_that_forget_the_deletes_swept_from_them(self):
         self.caught("prefix-swept", "--only", "power-loss", "--with", "durability-interval")
 
+    def test_early_acknowledgments_before_the_lag_note_is_synced(self):
+        self.caught("sync-lag-note", "--only", "slow-disk,crash,power-loss", "--with", "durability-quorum")
+
     def test_deleted_keyspaces_that_leave_their_data(self):
         self.caught("clear-deleted", "--with", "keyspaces")
 
