@@ -90,6 +90,13 @@ groups:
         annotations:
           summary: The disk of the node at {{ $labels.instance }} is slow.
           description: Check the disk and what else uses it.
+      - alert: BrusioDiskOutlier
+        expr: brusio_disk_outlier == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of the node at {{ $labels.instance }} is several times slower than the others.
+          description: Run `brusio nodes` to see its fsync time, and check the disk, its IOPS limit and what else uses it.
       - alert: BrusioStoreAlmostFull
         expr: brusio_store_room_bytes < 1e9
         for: 1m

@@ -61,6 +61,22 @@ class PartialFailuresTest(cluster.ClusterTest):
         state = self.nodes.client(1).ask("GET", "/v1/cluster").json()
         self.assertEqual(state["nodes"][2]["reason"], "it is running but excluded, because its disk is slow")
 
+    def test_a_slower_disk_is_named_even_if_no_write_waits_for_it(self) -> None:
+        self.adopt(daemons.Daemons(3, "--durability", "interval"))
+        disks = slow_disks.SlowDisks(self.nodes)
+        self.nodes.start()
+        disks.set_slow(3)
+        self.addCleanup(disks.set_fast, 3)
+
+        def is_named() -> bool:
+            self.await_write(1)
+            return all(self.member(3, through)["disk_outlier"] for through in (1, 3))
+        cluster.wait_for("the disk of node 3 is an outlier", is_named)
+        self.assertIn("the disk of node 3 is several times slower than the others", self.listing(through=1))
+        self.assertEqual(self.member(3, through=1)["state"], "up")
+        for node, value in (1, 0), (3, 1):
+            self.assertIn(b"\nbrusio_disk_outlier %d\n" % value, self.nodes.client(node).ask("GET", "/metrics").body)
+
     def test_the_other_zones_serve_every_key_after_the_loss_of_a_zone(self) -> None:
         nodes = fleet.Fleet()
         self.adopt(nodes)

@@ -76,6 +76,8 @@ static bool decode_entry(struct node_entry *entry, const json_t *object)
         (uint64_t)json_integer_value(json_object_get(object, "missing_space_bytes"));
     entry->has_slow_disk = json_is_true(json_object_get(object, "slow_disk"));
     entry->disk_latency_s = json_number_value(json_object_get(object, "disk_latency_seconds"));
+    entry->is_disk_outlier = json_is_true(json_object_get(object, "disk_outlier"));
+    entry->fsync_s = json_number_value(json_object_get(object, "fsync_seconds"));
     entry->ack_s = json_number_value(json_object_get(object, "ack_seconds"));
     entry->broken_links = decode_nodes(json_object_get(object, "broken_links"));
     entry->slow_links = decode_nodes(json_object_get(object, "slow_links"));

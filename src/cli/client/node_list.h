@@ -38,7 +38,9 @@ struct node_entry {
     char catching_up[96]; // what it still lacks although it is up; empty if nothing
     uint64_t missing_space_bytes;
     bool has_slow_disk;
+    bool is_disk_outlier;
     double disk_latency_s;
+    double fsync_s;
     double ack_s;          // 0 if the node has not acknowledged a write recently
     uint64_t slow_links;   // like `broken_links`
     uint64_t broken_links; // bit i - 1 is set if it cannot exchange messages with node i

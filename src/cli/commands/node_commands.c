@@ -125,6 +125,10 @@ static void print_faults(const struct node_list *list)
         else if (entry->has_slow_disk)
             printf("node %llu has a slow disk: a write takes %.0f ms to become durable\n", id,
                    entry->disk_latency_s * 1000);
+        else if (entry->is_disk_outlier)
+            printf("the disk of node %llu is several times slower than the others: an fsync takes "
+                   "%.0f ms; check the disk and what else uses it\n",
+                   id, entry->fsync_s * 1000);
         for (node_id other = node_set_after(entry->broken_links, (node_id)id); other != NODE_NONE;
              other = node_set_after(entry->broken_links, other))
             printf("the network link between nodes %llu and %u is broken\n", id, other);

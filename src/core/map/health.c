@@ -125,6 +125,28 @@ node_set health_hung_disks(const struct health *health)
     return hung;
 }
 
+uint64_t health_sync_us(const struct health *health, node_id id)
+{
+    return node_set_has(health->reporting, id) ? health->members[id].status.sync_us : 0;
+}
+
+bool health_disk_is_outlier(const struct health *health, node_id id)
+{
+    // Fast disks differ by large factors that no client notices.
+    enum { TIMES_MIN = 3, DIFFERENCE_US_MIN = 2000 };
+    uint64_t own_us = health_sync_us(health, id);
+    unsigned measured = 0;
+    unsigned faster = 0;
+    for (node_id other = 1; other <= NODES_MAX; other++) {
+        uint64_t other_us = health_sync_us(health, other);
+        if (other == id || other_us == 0)
+            continue;
+        measured++;
+        faster += other_us <= own_us / TIMES_MIN && own_us - other_us >= DIFFERENCE_US_MIN;
+    }
+    return 2 * faster > measured;
+}
+
 struct space_shortages health_space_shortages(const struct health *health)
 {
     node_set reporting = health->reporting;

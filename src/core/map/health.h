@@ -64,6 +64,7 @@ struct status_report {
     // none. A log that needs an operator is ignored.
     node_set log_voters;
     struct stall_report stall;
+    uint64_t sync_us; // the typical duration of a WAL fsync (core/node/sync_times.h); 0 if unknown
 };
 
 // A member's memory account (rule 90).
@@ -154,6 +155,13 @@ static inline bool health_disk_is_recovering(const struct health_report *report)
 #define DISK_HUNG_LATENCY_US UINT64_C(2000000)
 
 node_set health_hung_disks(const struct health *health);
+
+// Returns the member's typical fsync time, or 0 if it has no current report of one.
+uint64_t health_sync_us(const struct health *health, node_id id);
+
+// Returns whether the member's fsyncs take several times as long as those of most other members.
+// Unlike a slow disk, that excludes no node.
+bool health_disk_is_outlier(const struct health *health, node_id id);
 
 struct space_shortages health_space_shortages(const struct health *health);
 

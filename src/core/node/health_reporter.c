@@ -131,7 +131,8 @@ void health_reporter_on_status(struct health_reporter *reporter, node_id from,
         .has_optimistic_data = message->has_optimistic_data,
         .log_voters = message->log_voters,
         .stall = {message->stalled_log_epoch, (uint32_t)message->stalled_keyspace,
-                  message->stalled_by, message->has_lost_voters}};
+                  message->stalled_by, message->has_lost_voters},
+        .sync_us = message->sync_us};
 }
 
 static void send_status(const struct health_reporter *reporter, struct effects *effects)
@@ -140,7 +141,8 @@ static void send_status(const struct health_reporter *reporter, struct effects *
     struct message message = {.kind = MESSAGE_STATUS,
                               .status = {own->room, own->has_optimistic_data, own->log_voters,
                                          own->stall.keyspace, own->stall.log_epoch,
-                                         own->stall.awaited, own->stall.has_lost_voters}};
+                                         own->stall.awaited, own->stall.has_lost_voters,
+                                         own->sync_us}};
     agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
                        &message);
 }
@@ -156,8 +158,9 @@ static bool update_status(struct health_reporter *reporter, node_id self)
                        known->log_voters != own->log_voters ||
                        known->stall.log_epoch != own->stall.log_epoch;
     *known = *own;
-    reporter->sends_status |= cluster_map_speaks(map, LEVEL_0_5) &&
-                              (map->optimistic_count > 0 || own->room != ROOM_AMPLE);
+    reporter->sends_status |=
+        cluster_map_speaks(map, LEVEL_0_5) &&
+        (map->optimistic_count > 0 || own->room != ROOM_AMPLE || own->sync_us != 0);
     return has_changed && reporter->sends_status;
 }
 

@@ -249,3 +249,24 @@ TEST(test_exclusion__keeps_the_only_copy_in_another_zone_despite_a_slow_link)
     assert_int_equal(excluded(), NODE_NONE);
     cluster_map_release(&map);
 }
+
+static bool is_outlier_among(uint64_t own_us, uint64_t second_us, uint64_t third_us)
+{
+    health.members[1].status.sync_us = own_us;
+    health.members[2].status.sync_us = second_us;
+    health.members[3].status.sync_us = third_us;
+    return health_disk_is_outlier(&health, 1);
+}
+
+TEST(test_exclusion__a_disk_that_is_slower_than_most_is_an_outlier_but_no_fault)
+{
+    begin(3);
+    assert_false(is_outlier_among(5000, 2000, 2000));
+    assert_false(is_outlier_among(1000, 50, 50));
+    assert_false(is_outlier_among(20000, 20000, 2000));
+    assert_false(is_outlier_among(20000, 0, 0));
+    assert_true(is_outlier_among(6000, 2000, 0));
+    assert_true(is_outlier_among(6000, 2000, 2000));
+    assert_false(health_has_faults(&health, &map));
+    cluster_map_release(&map);
+}

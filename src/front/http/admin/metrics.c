@@ -108,6 +108,9 @@ static void add_health(struct buf *out, const struct health *health, const struc
     const struct health_report *own = &health->members[self].report;
     exposition_add(out, "brusio_disk_slow", EXPOSITION_GAUGE, "1 if this node's disk is slow.",
                    own->has_slow_disk);
+    exposition_add(out, "brusio_disk_outlier", EXPOSITION_GAUGE,
+                   "1 if this node's disk stays several times slower than most others.",
+                   health_disk_is_outlier(health, self));
     exposition_add(out, "brusio_disk_latency_seconds", EXPOSITION_GAUGE,
                    "Time that a recent write needed to become durable on this node.",
                    (double)own->disk_latency_us / 1e6);

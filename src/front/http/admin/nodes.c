@@ -106,6 +106,10 @@ static json_t *member_json(const struct host *host, const struct map_node *node,
     uint64_t ack_us =
         node_set_has(health->reporting, node->id) ? health->members[node->id].latency.ack_us : 0;
     members_put(object, "ack_seconds", ack_us != 0 ? json_real((double)ack_us / 1e6) : json_null());
+    uint64_t sync_us = health_sync_us(health, node->id);
+    members_put(object, "fsync_seconds",
+                sync_us != 0 ? json_real((double)sync_us / 1e6) : json_null());
+    members_put(object, "disk_outlier", json_boolean(health_disk_is_outlier(health, node->id)));
     node_health_put(object, health, map, node);
     struct node_status status = host_status(host);
     char lag[WARNING_BYTES_MAX];
