@@ -7,7 +7,8 @@
 #include "model/request.h"
 
 // Once a request has read, written or replied this many bytes, its remaining transactions are not
-// started. The sender resends them in a new request.
+// started. The sender resends them in a new request. On a node with enough memory, a request that
+// writes may read and write up to eight times as much.
 #define RUNNER_REQUEST_BYTES (1u << 20)
 
 // Runs the transactions of a REQUEST_RUN and writes their results to `txn->output`. Returns

@@ -116,6 +116,6 @@ bool multi_block_add(struct client *client)
     for (size_t i = 0; i <= block.count + 1; i++)
         take_command(client, i > 0 && i <= block.count);
     client->meter->flags = block.flags;
-    stats_add_to_batch(client, batch->count - 1);
+    batch_end_block(client);
     return true;
 }

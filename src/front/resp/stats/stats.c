@@ -165,15 +165,15 @@ void stats_end(struct client *client)
         slowlog_add(client, client->reader.arguments, duration_us);
 }
 
-void stats_add_to_batch(struct client *client, size_t index)
+struct batched_call stats_add_to_batch(struct client *client)
 {
     struct command_meter *meter = client->meter;
-    CHECK(meter->current != NULL && index < BATCH_COMMANDS_MAX);
-    meter->batch[index] = (uint16_t)(meter->current - client->resp->stats->commands);
-    meter->batch_next = 0;
-    meter->batch_classes[index] = (uint8_t)class_of(meter->flags);
+    CHECK(meter->current != NULL);
+    struct batched_call call = {(uint16_t)(meter->current - client->resp->stats->commands),
+                                (uint8_t)class_of(meter->flags)};
     meter->unshared_us = meter->batch_us = 0;
     meter->current = NULL;
+    return call;
 }
 
 void stats_on_batch_reply(struct client *client, bool was_blocked)
@@ -185,18 +185,18 @@ void stats_on_batch_reply(struct client *client, bool was_blocked)
     client->meter->batch_us += duration_us;
 }
 
-uint64_t stats_end_in_batch(struct client *client, const struct result *result, size_t unanswered)
+uint64_t stats_end_in_batch(struct client *client, struct batched_call call,
+                            const struct result *result, size_t unanswered)
 {
     struct command_meter *meter = client->meter;
     struct stats *stats = client->resp->stats;
-    struct command_stats *command = &stats->commands[meter->batch[meter->batch_next]];
+    struct command_stats *command = &stats->commands[call.command];
     uint64_t duration_us = meter->unshared_us / unanswered;
     meter->unshared_us -= duration_us;
     add_duration(command, duration_us);
     bool has_failed = result->kind == RESULT_FAILED || is_error(result->body);
     command->failed += has_failed;
-    host_count_operation(client->resp->host, meter->batch_classes[meter->batch_next++], has_failed,
-                         meter->batch_us);
+    host_count_operation(client->resp->host, call.operation_class, has_failed, meter->batch_us);
     return duration_us;
 }
 

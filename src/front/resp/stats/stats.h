@@ -59,10 +59,11 @@ struct command_meter {
     uint64_t batch_us; // the duration of the batch so far
     // The part of the batch's duration that has not been attributed to a command yet.
     uint64_t unshared_us;
-    unsigned batch_next; // the index in `batch` of the first unanswered command
-    // For each command in the batch, its index in stats->commands.
-    uint16_t batch[BATCH_COMMANDS_MAX];
-    uint8_t batch_classes[BATCH_COMMANDS_MAX];
+};
+
+struct batched_call {
+    uint16_t command; // an index in stats->commands
+    uint8_t operation_class;
 };
 
 void stats_release(struct stats *stats);
@@ -83,14 +84,15 @@ void stats_count_reply(struct stats *stats, struct command_meter *meter, struct 
 // Records the duration of the client's current command, if one is being measured outside a batch.
 void stats_end(struct client *client);
 
-// Notes that the current command has become number `index` in the client's batch of pipelined
-// commands. Its duration is then recorded when the batch is answered.
-void stats_add_to_batch(struct client *client, size_t index);
+// Notes that the current command has joined the client's batch of pipelined commands. Pass the
+// result to stats_end_in_batch when the command is answered.
+struct batched_call stats_add_to_batch(struct client *client);
 // Call it when a reply to the client's batch of commands arrives. Adds the elapsed time to the
 // batch's duration, unless the time was spent waiting in a blocking command.
 void stats_on_batch_reply(struct client *client, bool was_blocked);
 // Ends the measurement of the batch's first unanswered command, and returns its duration.
-uint64_t stats_end_in_batch(struct client *client, const struct result *result, size_t unanswered);
+uint64_t stats_end_in_batch(struct client *client, struct batched_call call,
+                            const struct result *result, size_t unanswered);
 
 // Returns the number of keys that have expired on this node.
 uint64_t stats_expired_keys(const struct resp *resp);
