@@ -17,6 +17,7 @@ static bool receives(struct strong_bench *bench, node_id id, const char *expecte
     buf_init(&text, 100);
     for (struct cursor in = cursor_of(buf_slice(&items)); cursor_left(&in) > 0;) {
         buf_append_slice(&text, slice_of_text(marks[cursor_u8(&in)]));
+        (void)stamp_decode(&in);
         buf_append_slice(&text, cursor_counted(&in));
     }
     bool is_equal = slice_equal(buf_slice(&text), slice_of_text(expected));

@@ -89,11 +89,13 @@ static void remember(struct inbox *inbox, struct stamp stamp)
     list_append(&inbox->seen_by_age, &seen->by_age);
 }
 
-static void add_item(struct inbox *inbox, enum inbox_item kind, struct slice messages)
+static void add_item(struct inbox *inbox, enum inbox_item kind, struct stamp stamp,
+                     struct slice messages)
 {
     if (!inbox->has_reader)
         return;
     buf_append_u8(&inbox->items, (uint8_t)kind);
+    stamp_encode(&inbox->items, stamp);
     buf_append_counted(&inbox->items, messages);
 }
 
@@ -107,7 +109,7 @@ void inbox_add(struct inbox *inbox, const struct cluster_map *map, struct messag
         return;
     remember(inbox, id.stamp);
     if (keyspace == NULL) {
-        add_item(inbox, INBOX_MISSED, messages);
+        add_item(inbox, INBOX_MISSED, id.stamp, messages);
         return;
     }
     if (progress == NULL) {
@@ -116,7 +118,7 @@ void inbox_add(struct inbox *inbox, const struct cluster_map *map, struct messag
         list_append(&inbox->keyspaces, &progress->link);
     }
     uint64_t last = keyspace->keyspace.together ? progress->newest : progress->slots[id.slot];
-    add_item(inbox, counter > last ? INBOX_DELIVERED : INBOX_MISSED, messages);
+    add_item(inbox, counter > last ? INBOX_DELIVERED : INBOX_MISSED, id.stamp, messages);
     if (counter > progress->slots[id.slot])
         progress->slots[id.slot] = counter;
     if (counter > progress->newest)
@@ -126,13 +128,13 @@ void inbox_add(struct inbox *inbox, const struct cluster_map *map, struct messag
 void inbox_add_doubtful(struct inbox *inbox, struct message_id id, struct slice messages)
 {
     if (!was_seen(inbox, id.stamp))
-        add_item(inbox, INBOX_MISSED, messages);
+        add_item(inbox, INBOX_MISSED, id.stamp, messages);
 }
 
 void inbox_add_gap(struct inbox *inbox, uint64_t epoch)
 {
     inbox->gap_epoch = epoch;
-    add_item(inbox, INBOX_GAP, slice_of(NULL, 0));
+    add_item(inbox, INBOX_GAP, (struct stamp){0}, slice_of(NULL, 0));
 }
 
 bool inbox_has_passed(const struct inbox *inbox, struct message_id id)
@@ -146,7 +148,7 @@ struct buf inbox_take(struct inbox *inbox)
 {
     if (inbox->items.overflown) {
         buf_clear(&inbox->items);
-        add_item(inbox, INBOX_GAP, slice_of(NULL, 0));
+        add_item(inbox, INBOX_GAP, (struct stamp){0}, slice_of(NULL, 0));
     }
     struct buf items = inbox->items;
     buf_init(&inbox->items, ITEMS_BYTES_MAX);

@@ -15,7 +15,7 @@
 #include "core/txn/message_record.h"
 #include "model/cluster_map.h"
 
-// An item is its kind (1 byte) and the length-prefixed messages of one record.
+// An item is its kind (1 byte), and the version and the length-prefixed messages of one record.
 enum inbox_item {
     INBOX_DELIVERED,
     INBOX_MISSED, // the subscribers of these messages must be disconnected

@@ -6,6 +6,7 @@
 #include "front/resp/dispatch/permission.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/watches.h"
+#include "front/resp/pubsub/pubsub.h"
 #include "front/resp/pubsub/tracking.h"
 #include "front/resp/stats/stats.h"
 
@@ -74,7 +75,7 @@ static bool look_ahead(struct client *client, struct block *block)
             client_read_pipelined(client, offset) ? resolve(client) : NULL;
         if (command == NULL || permission_check(client, command) != PERMITTED)
             return false;
-        if (command->serve != NULL)
+        if (command->serve != NULL && !pubsub_is_valid_message(client, client->arguments))
             return needs_keyspace && client_argument_is(client, 0, "exec");
         if (!fits_slot(block, command, client->arguments))
             return false;
@@ -82,6 +83,15 @@ static bool look_ahead(struct client *client, struct block *block)
         needs_keyspace |= !command_is_local(command);
     }
     return false;
+}
+
+// Only a transaction that may write commits its messages (transaction.h).
+static bool fits_batch(const struct client *client, const struct block *block)
+{
+    if ((block->flags & PUBLISHES) == 0)
+        return batch_accepts_slot(client, block->slot);
+    return (block->flags & (WRITES | SCRIPTED)) != 0 &&
+           batch_accepts_message(client->batch, block->slot);
 }
 
 static void parse_again(struct client *client)
@@ -106,7 +116,7 @@ bool multi_block_add(struct client *client)
     struct block block;
     if (!may_begin(client) || !place(client, &block))
         return false;
-    if (!look_ahead(client, &block) || !batch_accepts_slot(client, block.slot)) {
+    if (!look_ahead(client, &block) || !fits_batch(client, &block)) {
         parse_again(client);
         return false;
     }

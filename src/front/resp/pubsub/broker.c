@@ -1,3 +1,4 @@
+#include "core/txn/message_record.h"
 #include "front/resp/pubsub/broker.h"
 
 #include "base/check.h"
@@ -56,6 +57,13 @@ static void append_names(const struct table *topics, struct slice pattern, struc
     }
 }
 
+static uint64_t take_receivers(struct broker *broker, struct slice encoded_id)
+{
+    struct cursor in = cursor_of(encoded_id);
+    struct message_id id = message_id_decode(&in);
+    return in.failed ? 0 : deliveries_take(&broker->deliveries, id.stamp);
+}
+
 static void execute_item(struct resp *resp, enum query_kind kind, struct cursor *in,
                          struct buf *answer)
 {
@@ -63,9 +71,11 @@ static void execute_item(struct resp *resp, enum query_kind kind, struct cursor 
     enum topic_kind topic_kind = kinds[kind].topics;
     struct slice name = cursor_counted(in);
     struct slice text = query_kind_publishes(kind) ? cursor_counted(in) : slice_of(NULL, 0);
-    if (in->failed || kind == QUERY_DELIVERED)
+    if (in->failed)
         return;
-    if (query_kind_publishes(kind))
+    if (kind == QUERY_DELIVERED)
+        buf_append_varint(answer, take_receivers(resp->broker, name));
+    else if (query_kind_publishes(kind))
         buf_append_varint(answer, topics_publish(topics, topic_kind, name, text));
     else if (resp->broker->handlers[kind] != NULL)
         resp->broker->handlers[kind](resp, name, answer);
@@ -173,7 +183,7 @@ static void take_answer(struct broker *broker, const struct post *post)
 static void deliver_committed(struct resp *resp)
 {
     const struct list *queries = &resp->broker->in_flight;
-    committed_deliver(resp);
+    committed_deliver(resp, &resp->broker->deliveries);
     answer_postponed(resp);
     for (struct list *at = queries->next; at != queries; at = at->next) {
         const struct query *query = LIST_ITEM(at, struct query, link);
@@ -294,15 +304,21 @@ static void follow_map(struct broker *broker, const struct cluster_map *map)
         LIST_ITEM(at, struct query, link)->awaited &= ~restarted;
 }
 
+static void add_own_answer(struct resp *resp, struct query *query)
+{
+    struct buf answer = execute(resp, buf_slice(&query->body));
+    add_answer(query, buf_slice(&answer));
+    buf_release(&answer);
+}
+
 // Executes a query on this node, and sends it to the other cluster members.
 static void send_query(struct resp *resp, struct query *query)
 {
     struct broker *broker = resp->broker;
     broker_run(resp); // subscribers must first get the messages that arrived earlier
-    struct buf answer = execute(resp, buf_slice(&query->body));
     query->counts = memory_zeroed(query->item_count + 1, sizeof *query->counts);
-    add_answer(query, buf_slice(&answer));
-    buf_release(&answer);
+    if (query->kind != QUERY_DELIVERED) // this node may not have delivered the messages yet
+        add_own_answer(resp, query);
 
     query->id = ++broker->last_id;
     query->deadline_us = resp_now_us(resp) + TIMEOUT_US;
@@ -380,6 +396,8 @@ void query_continue(struct client *client)
         client_delay(client);
         return;
     }
+    if (query->kind == QUERY_DELIVERED)
+        add_own_answer(resp, query);
     if (query->finish != NULL)
         query->finish(client, query);
     query_end(client);
@@ -390,6 +408,7 @@ void broker_update(struct resp *resp)
     struct broker *broker = resp->broker;
     struct list *next;
     answer_postponed(resp);
+    deliveries_expire(&broker->deliveries, resp->run_us);
     if (host_map(resp->host) != NULL)
         follow_map(broker, host_map(resp->host));
     for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = next) {
@@ -404,6 +423,7 @@ void broker_release(struct broker *broker)
 {
     struct list *link;
     buf_release(&broker->postponed);
+    deliveries_release(&broker->deliveries);
     while ((link = list_take_first(&broker->in_flight)) != NULL)
         free_query(broker, LIST_ITEM(link, struct query, link));
 }

@@ -21,7 +21,7 @@
 //   QUERY_CLIENT_LIST         client_filter.h      the lines of CLIENT LIST
 //   QUERY_CLIENT_CONTROL      client_filter.h      the number of affected connections
 //   QUERY_SCAN_POSITION       scan_positions.h     empty
-//   QUERY_DELIVERED           message ID, ...      empty; sent once those messages are delivered
+//   QUERY_DELIVERED           message ID, ...      the number of receivers of each, once delivered
 //   QUERY_SYNC                wait_commands.h      wait_commands.h
 //
 // Numbers are varints.
@@ -30,6 +30,7 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "front/resp/pubsub/deliveries.h"
 #include "model/cluster_map.h"
 
 struct client;
@@ -89,6 +90,7 @@ struct broker {
     unsigned in_flight_count;
     size_t in_flight_bytes;
     struct buf postponed; // the QUERY_DELIVERED of other nodes that cannot be answered yet
+    struct deliveries deliveries;
     uint64_t last_id;
     // The sequence number of the last pub/sub message (core/node/posts.h) that was handled.
     uint64_t last_post;

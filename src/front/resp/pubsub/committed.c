@@ -15,25 +15,30 @@ static void take_in_step(void *items, const struct node_parts *parts)
     *(struct buf *)items = strong_take_messages(parts->strong);
 }
 
-static void handle_item(const struct topics *topics, uint8_t kind, struct cursor messages)
+// Returns the number of receivers.
+static uint64_t handle_item(const struct topics *topics, uint8_t kind, struct cursor messages)
 {
+    uint64_t receivers = 0;
     if (kind == INBOX_GAP)
         topics_disconnect_subscribed_before(topics, UINT64_MAX);
     for (struct published_message message; published_next(&messages, &message);) {
         if (kind == INBOX_DELIVERED)
-            (void)topics_publish(topics, message.kind, message.channel, message.text);
+            receivers += topics_publish(topics, message.kind, message.channel, message.text);
         else
             topics_disconnect_receivers(topics, message.kind, message.channel);
     }
+    return receivers;
 }
 
-void committed_deliver(struct resp *resp)
+void committed_deliver(struct resp *resp, struct deliveries *deliveries)
 {
     struct buf items = {0};
     (void)host_call(resp->host, take_in_step, &items);
     for (struct cursor in = cursor_of(buf_slice(&items)); cursor_left(&in) > 0;) {
         uint8_t kind = cursor_u8(&in);
-        handle_item(resp->topics, kind, cursor_of(cursor_counted(&in)));
+        struct stamp stamp = stamp_decode(&in);
+        uint64_t receivers = handle_item(resp->topics, kind, cursor_of(cursor_counted(&in)));
+        deliveries_add(deliveries, stamp, receivers, resp->run_us);
     }
     buf_release(&items);
 }

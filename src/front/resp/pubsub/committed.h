@@ -3,10 +3,11 @@
 #define BRUSIO_FRONT_RESP_PUBSUB_COMMITTED_H
 
 #include "front/resp/connection/resp.h"
+#include "front/resp/pubsub/deliveries.h"
 
 // These functions need a node that has started.
 bool committed_has_work(const struct resp *resp);
-void committed_deliver(struct resp *resp);
+void committed_deliver(struct resp *resp, struct deliveries *deliveries);
 
 // Returns whether no subscriber of this node still waits for the message records with these
 // length-prefixed IDs.
