@@ -11,6 +11,10 @@
 // writes may read and write up to eight times as much.
 #define RUNNER_REQUEST_BYTES (1u << 20)
 
+// The reply to a request that writes is replicated and logged (rule 26). If the reads before its
+// first write or after its last one return more than this, they become a request of their own.
+#define RUNNER_LOGGED_READ_BYTES (8u << 10)
+
 // Runs the transactions of a REQUEST_RUN and writes their results to `txn->output`. Returns
 // ERR_RETRY or ERR_BUSY if the first transaction cannot run on this node or at this time, and
 // ERR_INVALID if it is malformed.
