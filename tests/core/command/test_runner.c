@@ -65,6 +65,65 @@ COMMAND_TEST(test_runner__stops_when_the_replies_are_large)
     assert_int_equal(cursor_finish(&results), ERR_OK);
 }
 
+static size_t submit_and_count(void)
+{
+    size_t count = 0;
+    assert_int_equal(submit(), ERR_OK);
+    for (struct result result; result_next(&results, &result); count++)
+        assert_int_equal(result.kind, RESULT_REPLY);
+    return count;
+}
+
+// Runs a pipeline of writes (w), small reads (r) and large reads (R).
+static size_t count_answered(const char *pipeline)
+{
+    begin();
+    for (const char *kind = pipeline; *kind != '\0'; kind++)
+        fixture_append(&program, *kind == 'w' ? "incr n" : *kind == 'r' ? "get n" : "get large");
+    return submit_and_count();
+}
+
+COMMAND_TEST(test_runner__separates_large_reads_from_writes_unless_that_costs_a_commit)
+{
+    (void)run_line("setrange large %u x", RUNNER_LOGGED_READ_BYTES);
+    assert_int_equal(count_answered("rwr"), 3);
+    assert_int_equal(count_answered("wrRr"), 2);
+    assert_int_equal(count_answered("Rrw"), 2);
+    assert_int_equal(count_answered("wRRwrR"), 5);
+    EXPECT("get n", "4");
+}
+
+static enum err grant(void *source, const struct txn_demand *demand, struct txn_excess *excess)
+{
+    (void)source;
+    (void)demand;
+    (void)excess;
+    return ERR_OK;
+}
+
+static uint64_t bytes_of_one_request(uint64_t account_bytes)
+{
+    static struct memory_account account;
+    struct txn *txn = memory_source_begin(&fixture.source);
+    struct reply reply;
+    memory_account_init(&account, account_bytes);
+    txn_set_account(txn, &account, grant);
+    begin();
+    for (int i = 0; i < 1024; i++)
+        fixture_append(&program, "copy a b replace");
+    const struct request request = {.kind = REQUEST_RUN, .value = buf_slice(&program)};
+    fixture.executor.run(fixture.executor.context, txn, &request, &reply);
+    buf_release(&program);
+    return txn->request_bytes;
+}
+
+COMMAND_TEST(test_runner__the_work_of_a_request_grows_with_the_memory)
+{
+    EXPECT("setrange a 9999 x", ":10000");
+    assert_int_equal((bytes_of_one_request(144 << 20) + (1 << 19)) >> 20, 1);
+    assert_int_equal((bytes_of_one_request(MEMORY_ACCOUNT_BYTES_MAX) + (1 << 19)) >> 20, 8);
+}
+
 static void submit_multi(const struct watch *watch)
 {
     struct buf watches;
