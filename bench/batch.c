@@ -292,7 +292,7 @@ bool batch_init(struct batch *batch, struct workload *workload, const char *name
     *batch = (struct batch){.workload = workload,
                             .commands = (unsigned)numbers[0],
                             .keys = numbers[1],
-                            .waits = numbers[2] != 0,
+                            .waits = (unsigned)numbers[2],
                             .fills = fills,
                             .limiter = sha1_hex_of(slice_of_text(LIMITER))};
     for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++)
@@ -304,7 +304,7 @@ bool batch_init(struct batch *batch, struct workload *workload, const char *name
 
 unsigned batch_replies(const struct batch *batch)
 {
-    return batch->commands * batch->kind->replies + batch->waits;
+    return batch->commands * batch->kind->replies + (batch->waits > 0);
 }
 
 void batch_next(void *context, struct buf *out)
@@ -314,6 +314,6 @@ void batch_next(void *context, struct buf *out)
         batch->first_member = rng_below(&batch->workload->rng, batch->workload->keys);
     for (unsigned i = 0; i < batch->commands; i++, batch->sent++)
         batch->kind->append(batch, out);
-    if (batch->waits)
-        begin(out, 3, "WAIT 2 0");
+    if (batch->waits > 0)
+        begin(out, 3, batch->waits == 1 ? "WAIT 1 0" : "WAIT 2 0");
 }

@@ -17,7 +17,7 @@ struct batch {
     const struct batch_kind *kind;
     unsigned commands; // per pipeline
     uint64_t keys;     // chosen uniformly; 0 means all keys, with a Zipf distribution
-    bool waits;
+    unsigned waits;    // the replicas that a WAIT awaits: 0, 1 or 2
     bool fills;
     uint64_t sent;
     uint64_t first_member;

@@ -43,7 +43,7 @@ def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsy
     writes = kind not in READS
     groups = (COMMIT, SYNCED) if fsync else (INTERVAL, FILE, MEMORY) if writes else (INTERVAL, MEMORY)
     trial = TRIALS.get(kind, 40 * connections * min(commands, 4))
-    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{int(place > 0 and writes)}",
+    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{2 if place > 0 and writes else 0}",
                                     commands=commands, connections=connections, fill=FILLS.get(kind, ""),
                                     trial=max(trial, 10 * commands, 0 if kind in TRIALS else 200))
                        for place, group in enumerate(groups)])

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs the benchmarks of docs/reference/performance.md, and prints the results as Markdown tables.
 
-usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth] [--rounds 5] [--seconds 3]
+usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth zones] [--rounds 5] [--seconds 3]
                        [--cases WORD ...]
                        [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE]
                        [--bench build/release]
@@ -30,8 +30,9 @@ import compare
 import scale
 import servers
 import shard_scaling
+import zones
 
-PARTS = ("compare", "drain", "bytes", "nodes", "shards", "sizes", "rate", "growth")
+PARTS = ("compare", "drain", "bytes", "nodes", "shards", "sizes", "rate", "growth", "zones")
 RECORDS = (1000, 10000, 100000, 1000000)
 BULLMQ_PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tools/npm/node_modules/bullmq")
 
@@ -51,8 +52,9 @@ def chosen_cases(arguments: argparse.Namespace) -> list[compare.Case]:
 def missing_programs(arguments: argparse.Namespace) -> list[str]:
     sides = [side for case in chosen_cases(arguments) for side in case.sides]
     runs_bullmq = "drain" in arguments.only or any(side.load.startswith(servers.BULLMQ) for side in sides)
-    wanted = {servers.redis_program(): bool(sides) or runs_bullmq or "bytes" in arguments.only,
-              os.environ.get("ETCD", "etcd"): any(side.servers == "etcd" for side in sides),
+    runs_zones = "zones" in arguments.only
+    wanted = {servers.redis_program(): bool(sides) or runs_bullmq or runs_zones or "bytes" in arguments.only,
+              os.environ.get("ETCD", "etcd"): runs_zones or any(side.servers == "etcd" for side in sides),
               "node": runs_bullmq}
     missing = [name for name, is_wanted in wanted.items() if is_wanted and shutil.which(name) is None]
     return missing + (["BullMQ"] if runs_bullmq and not os.path.isdir(BULLMQ_PACKAGE) else [])
@@ -160,6 +162,8 @@ def main() -> None:
     if "shards" in arguments.only:
         with open_bench(arguments) as bench:
             report.add("shards", shard_scaling.table(bench, arguments.rounds * arguments.seconds))
+    if "zones" in arguments.only:
+        report.add("zones", zones.table(os.path.abspath(arguments.bench)))
     report.write()
     if arguments.into:
         report.write_into(arguments.into)

@@ -133,6 +133,7 @@ class Bench:
         self.build = build
         self.directory = directory
         self.drive_path = os.path.join(build, "bench", "drive")
+        self.serving, self.loading = SERVING, LOADING
         self.processes: list[subprocess.Popen[bytes]] = []
         self.clusters: list[str] = []
         self.running: dict[str, Servers] = {}
@@ -155,10 +156,14 @@ class Bench:
         os.makedirs(directory)
         with open(os.path.join(directory, "log"), "wb") as log:
             # Linux shares a CPU between sessions, so give each server its own, as brusio's nodes have.
-            process = subprocess.Popen(on_processors(SERVING, command), cwd=directory, stdout=log, stderr=log,
+            process = subprocess.Popen(on_processors(self.serving, command), cwd=directory, stdout=log, stderr=log,
                                        env=self.environment, start_new_session=True)
         self.processes.append(process)
         return process.pid
+
+    def route_to(self, port: int) -> int:
+        """Returns the port through which the other servers reach a server's `port`."""
+        return port
 
     def stop_brusio(self, directory: str) -> None:
         subprocess.run([os.path.join(self.build, "brusio"), "cluster", "stop", "--dir", directory], check=False,
@@ -177,7 +182,7 @@ class Bench:
 
     def start_brusio(self, durability: str, nodes: int = GROUP) -> Servers:
         directory = tempfile.mkdtemp(prefix="brusio-", dir=self.directory)
-        subprocess.run(on_processors(SERVING, [
+        subprocess.run(on_processors(self.serving, [
             os.path.join(self.build, "brusio"), "cluster", "start", "--nodes", str(nodes), "--dir", directory,
             "--http-port", "0", "--redis-port", str(free_ports(1)[0]), "--durability", durability]),
             check=True, stdout=subprocess.DEVNULL, env=self.environment)
@@ -208,7 +213,7 @@ class Bench:
                        "--appendfsync", FSYNC.get(how, "no"), "--auto-aof-rewrite-percentage", "0",
                        "--client-output-buffer-limit", "replica 0 0 0"]
             if number > 0:
-                command += ["--replicaof", "127.0.0.1", str(ports[0])]
+                command += ["--replicaof", "127.0.0.1", str(self.route_to(ports[0]))]
             pids.append(self.spawn(f"redis-{how}-{number}", command))
 
         def all_follow() -> bool:
@@ -221,14 +226,15 @@ class Bench:
     def start_etcd(self) -> Servers:
         peers = free_ports(GROUP)
         clients = free_ports(GROUP)
-        cluster = ",".join(f"n{number}=http://127.0.0.1:{port}" for number, port in enumerate(peers))
+        routes = [self.route_to(port) for port in peers]
+        cluster = ",".join(f"n{number}=http://127.0.0.1:{port}" for number, port in enumerate(routes))
         program = os.environ.get("ETCD", "etcd")
         pids = []
         for number, (peer, client) in enumerate(zip(peers, clients)):
             pids.append(self.spawn(f"etcd-{number}", [
                 program, "--name", f"n{number}", "--data-dir", "data", "--initial-cluster", cluster,
                 "--initial-cluster-state", "new", "--listen-peer-urls", f"http://127.0.0.1:{peer}",
-                "--initial-advertise-peer-urls", f"http://127.0.0.1:{peer}",
+                "--initial-advertise-peer-urls", f"http://127.0.0.1:{routes[number]}",
                 "--listen-client-urls", f"http://127.0.0.1:{client}",
                 "--advertise-client-urls", f"http://127.0.0.1:{client}"]))
 
@@ -295,7 +301,7 @@ class Bench:
             command = ["node", os.path.join(os.path.dirname(os.path.abspath(__file__)), "bullmq.mjs"), str(ports[0]),
                        str(operations), str(side.connections), side.load.removeprefix(BULLMQ)]
         worked = servers.cpu_seconds()
-        output = subprocess.run(on_processors(LOADING, command + ([servers.token] if servers.token else [])),
+        output = subprocess.run(on_processors(self.loading, command + ([servers.token] if servers.token else [])),
                                 check=True, stdout=subprocess.PIPE).stdout
         result: dict[str, float] = json.loads(output)
         result["per_second"] *= side.commands
