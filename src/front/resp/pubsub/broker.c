@@ -11,6 +11,9 @@
 
 enum {
     TIMEOUT_US = 3 * 1000 * 1000,
+    // A node without subscribers awaits a committed message too, because a client that subscribes
+    // just before the delivery must be counted. That is not worth a long delay.
+    UNSUBSCRIBED_TIMEOUT_US = 50 * 1000,
     // Limits on the pub/sub requests in flight to other nodes. They keep this node's send queues
     // and the other nodes' receive buffers (posts.h) from overflowing.
     IN_FLIGHT_MAX = 512,
@@ -97,10 +100,20 @@ static struct buf execute(struct resp *resp, struct slice body)
     return answer;
 }
 
-static bool awaits_delivery(const struct resp *resp, struct slice body)
+static bool has_subscribers(const struct resp *resp)
+{
+    for (int kind = 0; kind < TOPIC_KINDS; kind++)
+        if (resp->topics->tables[kind].count > 0)
+            return true;
+    return false;
+}
+
+static bool awaits_delivery(const struct resp *resp, struct slice body, uint64_t deadline_us)
 {
     struct cursor in = cursor_of(body);
-    return cursor_u8(&in) == QUERY_DELIVERED && !committed_are_delivered(resp, in);
+    bool is_recent = resp->run_us < deadline_us - TIMEOUT_US + UNSUBSCRIBED_TIMEOUT_US;
+    return cursor_u8(&in) == QUERY_DELIVERED && (is_recent || has_subscribers(resp)) &&
+           !committed_are_delivered(resp, in);
 }
 
 static bool postpone(struct buf *postponed, const struct post *post, uint64_t deadline_us)
@@ -123,7 +136,7 @@ static void answer_member(struct resp *resp, const struct post *post, uint64_t d
         announcements_receive(resp, post->from, &in);
         return;
     }
-    if (resp->run_us < deadline_us && awaits_delivery(resp, post->text) &&
+    if (resp->run_us < deadline_us && awaits_delivery(resp, post->text, deadline_us) &&
         postpone(&resp->broker->postponed, post, deadline_us))
         return;
     struct buf answer = execute(resp, post->text);
@@ -348,7 +361,8 @@ static bool settle(struct resp *resp, struct query *query)
             busy_excuse_us(deadline_us - TIMEOUT_US, host_agreement(resp->host)->busy.any_turn_us,
                            busy_turn_max_us(host_map(resp->host))) +
             TIMEOUT_US;
-    if ((query->awaited != 0 || awaits_delivery(resp, buf_slice(&query->body))) &&
+    if ((query->awaited != 0 ||
+         awaits_delivery(resp, buf_slice(&query->body), query->deadline_us)) &&
         resp->run_us < deadline_us && !resp_is_cut_off(resp))
         return false;
     resp->broker->unresponsive |= query->awaited;

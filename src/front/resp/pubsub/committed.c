@@ -46,10 +46,7 @@ void committed_deliver(struct resp *resp, struct deliveries *deliveries)
 bool committed_are_delivered(const struct resp *resp, struct cursor ids)
 {
     const struct inbox *inbox = strong_inbox(host_strong(resp->host));
-    size_t topic_count = 0;
-    for (int kind = 0; kind < TOPIC_KINDS; kind++)
-        topic_count += resp->topics->tables[kind].count;
-    while (topic_count > 0 && cursor_left(&ids) > 0) {
+    while (cursor_left(&ids) > 0) {
         struct cursor in = cursor_of(cursor_counted(&ids));
         struct message_id id = message_id_decode(&in);
         if (!in.failed && (inbox->items.length > 0 || !inbox_has_passed(inbox, id)))

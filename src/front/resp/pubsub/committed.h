@@ -9,8 +9,7 @@
 bool committed_has_work(const struct resp *resp);
 void committed_deliver(struct resp *resp, struct deliveries *deliveries);
 
-// Returns whether no subscriber of this node still waits for the message records with these
-// length-prefixed IDs.
+// Returns whether this node no longer waits for the message records with these length-prefixed IDs.
 bool committed_are_delivered(const struct resp *resp, struct cursor ids);
 
 #endif
