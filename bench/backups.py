@@ -3,10 +3,13 @@
 Usage: python3 bench/backups.py BUILD_DIRECTORY KEYS...
 
 A client overwrites 4,000 random keys per second, in commands of 10 keys, or of up to 400 when it has fallen behind.
+The node is first filled slot by slot, which is much faster than a random order.
 The restore goes into a second keyspace of the same node.
 Memory is the peak of anonymous memory, which excludes the page cache.
 """
 
+import array
+import binascii
 import contextlib
 import os
 import random
@@ -16,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import typing
 
 import listings
 import servers
@@ -24,11 +28,36 @@ COMMAND_KEYS = 10
 COMMAND_KEYS_MAX = 400
 KEYS_PER_SECOND = 4000
 IDLE_SECONDS = 5
+SLOTS = 16384
 
 
 def anonymous_mib(pid: int) -> float:
     """Returns 0 for a process that has just exited."""
     return sum(map(int, re.findall(r"RssAnon:\s*(\d+)", servers.read_text(f"/proc/{pid}/status")))) / 1024
+
+
+@contextlib.contextmanager
+def writer(group: servers.Servers) -> typing.Iterator[typing.Callable[[typing.Iterable[int]], None]]:
+    """Yields a function that writes the keys with the given numbers in one command."""
+    with socket.create_connection(("127.0.0.1", group.ports["redis"][0])) as connection:
+        replies = connection.makefile("rb")
+
+        def ask(words: list[bytes]) -> None:
+            connection.sendall(b" ".join(words) + b"\r\n")
+            assert replies.readline() == b"+OK\r\n"
+        ask([b"AUTH", group.token.encode()])
+        yield lambda numbers: ask([b"MSET", *(listings.key_of(number) + b" " + listings.VALUE for number in numbers)])
+
+
+def fill(group: servers.Servers, keys: int) -> None:
+    slots = [array.array("I") for _ in range(SLOTS)]
+    for number in range(keys):
+        slots[binascii.crc_hqx(listings.key_of(number), 0) % SLOTS].append(number)
+    ordered = array.array("I", b"".join(slots))
+    with writer(group) as write:
+        for at in range(0, keys, COMMAND_KEYS_MAX):
+            write(ordered[at:at + COMMAND_KEYS_MAX])
+    servers.wait_until("the flush to LMDB", group.is_flushed)
 
 
 def measure(group: servers.Servers, keys: int, command: list[str]) -> str:
@@ -37,19 +66,14 @@ def measure(group: servers.Servers, keys: int, command: list[str]) -> str:
     written = 0
     node_mib = command_mib = 0.0
     began, cpu_before = time.monotonic(), group.cpu_seconds()
-    with (socket.create_connection(("127.0.0.1", group.ports["redis"][0])) as connection,
-          subprocess.Popen(command, stdout=subprocess.DEVNULL) as process):
-        replies = connection.makefile("rb")
-        connection.sendall(f"AUTH {group.token}\r\n".encode())
-        assert replies.readline() == b"+OK\r\n"
+    with writer(group) as write, subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
         while process.poll() is None:
             overdue = int((time.monotonic() - began) * KEYS_PER_SECOND) - written
             count = min(max(overdue, COMMAND_KEYS), COMMAND_KEYS_MAX)
             written += count
-            pairs = [listings.key_of(random.randrange(keys)) + b" " + listings.VALUE for _ in range(count)]
+            numbers = [random.randrange(keys) for _ in range(count)]
             sent = time.monotonic()
-            connection.sendall(b"MSET " + b" ".join(pairs) + b"\r\n")
-            assert replies.readline() == b"+OK\r\n"
+            write(numbers)
             latencies.append(time.monotonic() - sent)
             node_mib = max(node_mib, anonymous_mib(group.pids[0]))
             command_mib = max(command_mib, anonymous_mib(process.pid))
@@ -68,7 +92,7 @@ def run(build: str, keys: int) -> None:
         stack.callback(bench.end)
         bench.environment.update(BRUSIOD_MEMORY="256MiB", BRUSIOD_REQUEST_MEMORY="624MiB")
         group = bench.start_brusio("interval", 1)
-        listings.write(group, range(keys))
+        fill(group, keys)
         brusio = [os.path.join(build, "brusio"), "--dir", group.directory]
         path = os.path.join(bench.directory, "backup")
         for name, command in (("None", ["sleep", str(IDLE_SECONDS)]),
