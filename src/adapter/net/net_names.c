@@ -1,10 +1,9 @@
 #include "adapter/net/net_names.h"
 
 #include "base/check.h"
-#include "base/thread_signals.h"
+#include "base/thread.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -101,24 +100,6 @@ void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data)
     names->bell.data = bell_data;
 }
 
-// The resolver thread starts with all signals blocked, so that only the event loop's thread
-// receives them.
-static int start_thread(struct name *name)
-{
-    pthread_attr_t attributes;
-    pthread_t thread;
-    sigset_t all;
-    sigset_t before;
-    thread_signals_to_block(&all);
-    CHECK(pthread_attr_init(&attributes) == 0);
-    CHECK(pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED) == 0);
-    CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-    int status = pthread_create(&thread, &attributes, run, name);
-    CHECK(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
-    CHECK(pthread_attr_destroy(&attributes) == 0);
-    return status;
-}
-
 static struct name *name_new(struct net_names *names, const char *host)
 {
     size_t host_bytes = strlen(host) + 1;
@@ -130,7 +111,7 @@ static struct name *name_new(struct net_names *names, const char *host)
     CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
     names->mail->references++;
     CHECK(pthread_mutex_unlock(&names->mail->lock) == 0);
-    if (start_thread(name) != 0) {
+    if (thread_start(run, name, NULL) != 0) {
         CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
         unlock_and_release(names->mail);
         name_free(name);

@@ -1,6 +1,7 @@
 #include "front/entry/io_threads.h"
 
 #include "base/check.h"
+#include "base/thread.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -129,7 +130,7 @@ static int add_thread(struct io_threads *threads)
     if (thread->group.epoll < 0)
         return errno;
     int failure = mailbox_open(&thread->requests, thread->group.epoll, thread)
-                      ? pthread_create(&thread->id, NULL, run_thread, thread)
+                      ? thread_start(run_thread, thread, &thread->id)
                       : errno;
     if (failure == 0)
         threads->count++;

@@ -2,10 +2,10 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/thread.h"
 #include "store/lmdb/store_env.h"
 
 #include <limits.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
@@ -57,12 +57,9 @@ static void *close_environment(void *env)
 // The kernel can take seconds to free a large file, so another thread waits for that.
 static void spill_close(struct spill_file *file)
 {
-    pthread_t thread;
     if (file->txn != NULL)
         mdb_txn_abort(file->txn);
-    if (pthread_create(&thread, NULL, close_environment, file->env) == 0)
-        pthread_detach(thread);
-    else
+    if (thread_start(close_environment, file->env, NULL) != 0)
         mdb_env_close(file->env);
     free(file);
 }

@@ -3,11 +3,10 @@
 #include "adapter/os/page_guard.h"
 #include "base/check.h"
 #include "base/list.h"
-#include "base/thread_signals.h"
+#include "base/thread.h"
 #include "store/lmdb/store_reader.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -171,13 +170,8 @@ void store_fetcher_free(struct store_fetcher *fetcher)
 // A worker receives only the signals that its own reads raise.
 static void start_thread(struct store_fetcher *fetcher)
 {
-    sigset_t blocked;
-    sigset_t former;
-    thread_signals_to_block(&blocked);
-    pthread_sigmask(SIG_SETMASK, &blocked, &former);
-    if (pthread_create(&fetcher->threads[fetcher->thread_count], NULL, work, fetcher) == 0)
+    if (thread_start(work, fetcher, &fetcher->threads[fetcher->thread_count]) == 0)
         fetcher->thread_count++;
-    pthread_sigmask(SIG_SETMASK, &former, NULL);
 }
 
 size_t store_fetcher_add(struct store_fetcher *fetcher, const struct store_span *span, uint64_t tag)

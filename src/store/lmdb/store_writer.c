@@ -5,11 +5,10 @@
 #include "store/lmdb/store_disk.h"
 #include "store/lmdb/store_flush.h"
 #include "base/check.h"
-#include "base/thread_signals.h"
+#include "base/thread.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -429,14 +428,7 @@ enum err store_writer_start(const struct store_writer_config *config, struct sto
         free_writer(writer);
         return error;
     }
-
-    // Signals are for the loop's thread, but for what this one does itself.
-    sigset_t all;
-    sigset_t former;
-    thread_signals_to_block(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &former);
-    int result = pthread_create(&writer->thread, NULL, run, writer);
-    pthread_sigmask(SIG_SETMASK, &former, NULL);
+    int result = thread_start(run, writer, &writer->thread);
     if (result != 0) {
         free_writer(writer);
         return errmsg_set(detail, ERR_IO, "cannot start the store's commit thread: %s",

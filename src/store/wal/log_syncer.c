@@ -1,10 +1,9 @@
 #include "store/wal/log_syncer.h"
 
 #include "base/check.h"
-#include "base/thread_signals.h"
+#include "base/thread.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -174,14 +173,7 @@ enum err log_syncer_start(const struct log_syncer_config *config, struct log_syn
     CHECK(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
     CHECK(pthread_cond_init(&syncer->wake, &attributes) == 0);
     pthread_condattr_destroy(&attributes);
-
-    // Signals are for the loop's thread.
-    sigset_t all;
-    sigset_t former;
-    thread_signals_to_block(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &former);
-    int result = pthread_create(&syncer->thread, NULL, run, syncer);
-    pthread_sigmask(SIG_SETMASK, &former, NULL);
+    int result = thread_start(run, syncer, &syncer->thread);
     if (result != 0) {
         free_syncer(syncer);
         return errmsg_set(detail, ERR_IO, "cannot start the WAL sync thread: %s", strerror(result));

@@ -1,6 +1,7 @@
 #include "front/http/server/worker.h"
 
 #include "base/check.h"
+#include "base/thread.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -60,7 +61,7 @@ enum err worker_new(struct worker **out, struct errmsg *detail)
     pthread_mutex_init(&worker->mutex, NULL);
     pthread_cond_init(&worker->given, NULL);
     worker->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    int problem = worker->fd < 0 ? errno : pthread_create(&worker->thread, NULL, run, worker);
+    int problem = worker->fd < 0 ? errno : thread_start(run, worker, &worker->thread);
     if (problem == 0) {
         *out = worker;
         return ERR_OK;
