@@ -153,11 +153,29 @@ void hot_shards_resume(struct hot_shards *shards, struct slice bytes, uint64_t s
 
 // --- flushing
 
-static void open_gap(struct hot_shards *shards, unsigned at, unsigned count)
+// Divides the empty shard at index `at`, so that a new shard starts at `key`.
+static void divide(struct hot_shards *shards, unsigned at, enum store_table table, struct slice key)
 {
-    memmove(shards->shards + at + count, shards->shards + at,
-            (shards->count - at) * sizeof shards->shards[0]);
-    shards->count += count;
+    struct hot_shard *shard = &shards->shards[at + 1];
+    CHECK(shards->count < HOT_SHARDS_MAX && shards->shards[at].table.bytes == 0);
+    memmove(shard, shard - 1, (shards->count - at) * sizeof *shard);
+    shards->count++;
+    shards->next += shards->next > at;
+    shard->first_table = table;
+    shard->first_length = (uint16_t)key.length;
+    memcpy(shard->first_key, key.bytes, key.length);
+}
+
+// Records can arrive in key order while their index entries do not, so the two are flushed at
+// different rates. Returns true if it has divided the shard at index `at` after the records.
+static bool separate_records(struct hot_shards *shards, unsigned at, const struct hot_table *taken)
+{
+    static const uint8_t least_key[] = {0};
+    size_t records = taken->indexes[STORE_RECORDS].count;
+    if (records == 0 || records == taken->load.ops || shards->count == HOT_SHARDS_MAX)
+        return false;
+    divide(shards, at, STORE_RECORDS + 1, slice_of(least_key, sizeof least_key));
+    return true;
 }
 
 // Splits the shard at index `at`, whose contents were just moved to `taken`, into at most `parts`
@@ -170,6 +188,8 @@ static void split(struct hot_shards *shards, unsigned at, size_t parts,
     for (unsigned i = 0; i < STORE_TABLE_COUNT; i++)
         if (taken->indexes[i].count > taken->indexes[most].count)
             most = (enum store_table)i;
+    if (separate_records(shards, at, taken) && most != STORE_RECORDS)
+        at++;
     size_t keys = taken->indexes[most].count;
     if (parts > HOT_SHARDS_MAX + 1 - shards->count)
         parts = HOT_SHARDS_MAX + 1 - shards->count;
@@ -177,19 +197,12 @@ static void split(struct hot_shards *shards, unsigned at, size_t parts,
         parts = keys;
     if (parts < 2)
         return;
-    open_gap(shards, at + 1, (unsigned)parts - 1);
     struct hot_cursor cursor = hot_table_seek(taken, most, slice_of(NULL, 0));
     size_t passed = 0;
     for (size_t i = 1; i < parts; i++) {
-        struct hot_shard *shard = &shards->shards[at + i];
         for (; passed < i * keys / parts; passed++)
             hot_cursor_next(&cursor);
-        struct slice key = hot_entry_key(hot_cursor_entry(&cursor));
-        shard->stored = shards->shards[at].stored;
-        shard->first_table = most;
-        shard->first_length = (uint16_t)key.length;
-        memcpy(shard->first_key, key.bytes, key.length);
-        hot_table_init(&shard->table, taken->seed);
+        divide(shards, at++, most, hot_entry_key(hot_cursor_entry(&cursor)));
     }
 }
 
@@ -198,6 +211,7 @@ static void split(struct hot_shards *shards, unsigned at, size_t parts,
 // The merged shard gets the lower of the two numbers, which holds for its whole range.
 static void merge(struct hot_shards *shards, unsigned at)
 {
+    CHECK(shards->count > 1);
     struct hot_shard *shard = &shards->shards[at];
     struct hot_shard *neighbour = at == 0 ? shard + 1 : shard - 1;
     if (neighbour->stored > shard->stored)
@@ -207,6 +221,7 @@ static void merge(struct hot_shards *shards, unsigned at)
         shard[1].first_length = 0;
     }
     shards->count--;
+    shards->next = (shards->next - (shards->next > at)) % shards->count;
     memmove(shard, shard + 1, (shards->count - at) * sizeof *shard);
 }
 
@@ -215,15 +230,20 @@ bool hot_shards_should_split(const struct hot_shards *shards, size_t usual_bytes
     return shards->count == 1 && shards->bytes >= usual_bytes / FIRST_SHARE;
 }
 
+static void mark_empty_as_flushed(struct hot_shards *shards, uint64_t last)
+{
+    for (unsigned i = 0; i < shards->count; i++)
+        if (shards->shards[i].table.bytes == 0 && shards->shards[i].stored < last)
+            shards->shards[i].stored = last;
+}
+
 // Returns the index of the next non-empty shard in round-robin order, or of an empty shard if all
 // are empty. Marks empty shards as flushed up to WAL sequence number `last`. If `rebalance` is set,
 // each empty shard that is skipped is merged into a neighbour.
 static unsigned choose(struct hot_shards *shards, uint64_t last, bool rebalance)
 {
     unsigned at = shards->next;
-    for (unsigned i = 0; i < shards->count; i++)
-        if (shards->shards[i].table.bytes == 0 && shards->shards[i].stored < last)
-            shards->shards[i].stored = last;
+    mark_empty_as_flushed(shards, last);
     for (unsigned left = shards->count; left > 1 && shards->shards[at].table.bytes == 0; left--) {
         if (rebalance)
             merge(shards, at);
@@ -234,13 +254,11 @@ static unsigned choose(struct hot_shards *shards, uint64_t last, bool rebalance)
     return at;
 }
 
-void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_bytes,
-                     struct hot_table *out)
+static void take_at(struct hot_shards *shards, unsigned at, uint64_t last, size_t usual_bytes,
+                    struct hot_table *out)
 {
     CHECK(out->bytes == 0);
     bool rebalance = usual_bytes > 0;
-    unsigned at = choose(shards, last, rebalance);
-    unsigned former = shards->count;
     bool is_first = rebalance && hot_shards_should_split(shards, usual_bytes);
     struct hot_shard *shard = &shards->shards[at];
     leave_out(shards, &shard->table);
@@ -256,5 +274,36 @@ void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_byte
         split(shards, at, parts, out);
     else if (out->bytes < usual_bytes / FAR_LESS && shards->count > 1)
         merge(shards, at);
-    shards->next = (at + 1 + shards->count - former) % shards->count;
+}
+
+void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_bytes,
+                     struct hot_table *out)
+{
+    unsigned at = choose(shards, last, usual_bytes > 0);
+    shards->next = (at + 1) % shards->count;
+    take_at(shards, at, last, usual_bytes, out);
+}
+
+static unsigned find_largest(const struct hot_shards *shards)
+{
+    unsigned largest = 0;
+    for (unsigned i = 1; i < shards->count; i++)
+        if (shards->shards[i].table.bytes > shards->shards[largest].table.bytes)
+            largest = i;
+    return largest;
+}
+
+bool hot_shards_take_oversized(struct hot_shards *shards, uint64_t last, size_t usual_bytes,
+                               struct hot_table *out)
+{
+    if (usual_bytes == 0 ||
+        shards->shards[find_largest(shards)].table.bytes < FAR_MORE * usual_bytes)
+        return false;
+    // Ascending keys leave all but one of the shards of the last split empty.
+    mark_empty_as_flushed(shards, last);
+    for (unsigned i = shards->count; i-- > 0;)
+        if (shards->shards[i].table.bytes == 0)
+            merge(shards, i);
+    take_at(shards, find_largest(shards), last, usual_bytes, out);
+    return true;
 }

@@ -68,6 +68,12 @@ struct slice hot_shards_end(const struct hot_shards *shards, const struct hot_sh
 void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_bytes,
                      struct hot_table *out);
 
+// Takes a shard that is large enough to be split, like hot_shards_take but out of turn. Returns
+// false if there is none, or if `usual_bytes` is 0. Keys that arrive in ascending order fill one
+// shard however often it is split. They gain nothing by waiting, so the others get their memory.
+bool hot_shards_take_oversized(struct hot_shards *shards, uint64_t last, size_t usual_bytes,
+                               struct hot_table *out);
+
 // Returns true if there is only one shard and it has enough keys to choose split points. Splitting
 // early avoids one large flush across the whole key range, which would write many LMDB pages with
 // few changed keys on each.
