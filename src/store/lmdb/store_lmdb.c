@@ -111,6 +111,11 @@ struct store_budget store_lmdb_budget(const struct store_lmdb *store)
     return store_writer_room(store->writer).budget;
 }
 
+void store_lmdb_pace(struct store_lmdb *store, uint64_t entries)
+{
+    store_writer_pace(store->writer, entries);
+}
+
 void store_lmdb_expect(struct store_lmdb *store, uint64_t used_bytes)
 {
     store_writer_expect(store->writer, used_bytes);

@@ -96,6 +96,9 @@ struct store_budget store_lmdb_budget(const struct store_lmdb *store);
 // See store_writer_expect.
 void store_lmdb_expect(struct store_lmdb *store, uint64_t used_bytes);
 
+// See store_writer_pace.
+void store_lmdb_pace(struct store_lmdb *store, uint64_t entries);
+
 // Starts a compaction, which rewrites the data file without its free pages. Does nothing if one is
 // already running. The compaction advances only while store_lmdb_poll is called.
 void store_lmdb_compact(struct store_lmdb *store);

@@ -39,6 +39,8 @@ struct store_writer {
     struct store_writer_room room_left;
     struct store_progress progress;
     bool stopping;
+    uint64_t flush_target;   // see store_writer_pace
+    uint64_t paused_at;      // the entries that a pausing flush has written, or 0
     uint64_t expected_bytes; // see store_writer_expect
     bool wants_space;        // `expected_bytes` has changed since the last preallocation
     struct compaction_status compaction;
@@ -177,6 +179,32 @@ static enum err write_patiently(struct store_writer *writer, struct store_flush 
     }
 }
 
+static bool has_compaction_work(const struct store_writer *writer)
+{
+    return writer->wants_copy || writer->copy != NULL || writer->old_reader != NULL;
+}
+
+static struct timespec deadline_after(long duration_ms)
+{
+    struct timespec now;
+    CHECK(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
+    long ns = now.tv_nsec + duration_ms * 1000000;
+    return (struct timespec){.tv_sec = now.tv_sec + ns / 1000000000, .tv_nsec = ns % 1000000000};
+}
+
+// A compaction advances only between flushes, so pauses would starve it.
+static void pause_while_ahead(struct store_writer *writer, uint64_t entries)
+{
+    const struct timespec until = deadline_after(STORE_WRITER_PAUSE_MS_MAX);
+    pthread_mutex_lock(&writer->mutex);
+    writer->paused_at = entries;
+    while (entries > writer->flush_target && !writer->stopping && !has_compaction_work(writer) &&
+           pthread_cond_timedwait(&writer->work, &writer->mutex, &until) == 0)
+        continue;
+    writer->paused_at = 0;
+    pthread_mutex_unlock(&writer->mutex);
+}
+
 static enum err write_fill(struct store_writer *writer, const struct store_batch *batch)
 {
     struct store_flush fill;
@@ -186,8 +214,10 @@ static enum err write_fill(struct store_writer *writer, const struct store_batch
         if (error != ERR_OK)
             return error;
         look_after_disk(writer);
-        if (!fill.ended)
+        if (!fill.ended) {
             publish_state(writer);
+            pause_while_ahead(writer, fill.entries);
+        }
     }
     return ERR_OK;
 }
@@ -337,19 +367,12 @@ static void advance_compaction(struct store_writer *writer, const struct store_b
         end_compaction(writer, error);
 }
 
-static bool has_compaction_work(const struct store_writer *writer)
-{
-    return writer->wants_copy || writer->copy != NULL || writer->old_reader != NULL;
-}
-
 // --- the thread
 
 // At most until the disk is to be asked again.
 static void wait_for_work(struct store_writer *writer)
 {
-    struct timespec until;
-    CHECK(clock_gettime(CLOCK_MONOTONIC, &until) == 0);
-    until.tv_sec += STORE_ROOM_STALE_MS / 1000;
+    const struct timespec until = deadline_after(STORE_ROOM_STALE_MS);
     pthread_cond_timedwait(&writer->work, &writer->mutex, &until);
 }
 
@@ -420,6 +443,7 @@ enum err store_writer_start(const struct store_writer_config *config, struct sto
 {
     struct store_writer *writer = memory_zeroed(1, sizeof *writer);
     writer->config = *config;
+    writer->flush_target = UINT64_MAX;
     list_init(&writer->waiting);
     list_init(&writer->spares);
     init_synchronisation(writer);
@@ -500,6 +524,16 @@ void store_writer_expect(struct store_writer *writer, uint64_t used_bytes)
     writer->wants_space = true;
     pthread_mutex_unlock(&writer->mutex);
     pthread_cond_signal(&writer->work);
+}
+
+void store_writer_pace(struct store_writer *writer, uint64_t entries)
+{
+    pthread_mutex_lock(&writer->mutex);
+    writer->flush_target = entries;
+    bool resumes = writer->paused_at > 0 && entries >= writer->paused_at;
+    pthread_mutex_unlock(&writer->mutex);
+    if (resumes)
+        pthread_cond_signal(&writer->work);
 }
 
 void store_writer_compact(struct store_writer *writer)

@@ -21,6 +21,8 @@
 #include "port/compaction.h"
 #include "store/lmdb/store_reader.h"
 
+#define STORE_WRITER_PAUSE_MS_MAX 100
+
 struct store_writer_config {
     const struct store_directory *directory; // needed only for compaction
     struct store_env *env;
@@ -69,6 +71,10 @@ struct store_writer_room store_writer_room(struct store_writer *writer);
 // Makes the thread preallocate disk space for pages in use of `used_bytes` in total, so that no
 // other program can take the space that a later flush needs.
 void store_writer_expect(struct store_writer *writer, uint64_t used_bytes);
+
+// Makes a flush pause between its transactions while it has written more than `entries` entries.
+// Each pause ends after STORE_WRITER_PAUSE_MS_MAX. The initial value is UINT64_MAX.
+void store_writer_pace(struct store_writer *writer, uint64_t entries);
 
 // Starts a compaction (store_copy.h), unless one is running. It proceeds between the batches.
 void store_writer_compact(struct store_writer *writer);
