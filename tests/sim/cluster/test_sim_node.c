@@ -119,6 +119,31 @@ TEST(test_sim_node__survives_a_loss_of_power_with_what_it_acknowledged)
     end();
 }
 
+TEST(test_sim_node__removes_intents_with_the_next_write_or_when_idle)
+{
+    enum { WRITES = 20 };
+    start(1);
+    struct sim_node *node = &cluster.nodes[0];
+    struct answer answer;
+    store_sim_set_sync(node->data, &(struct delay){.us_min = 100, .us_max = 200});
+    put(node, &answer);
+    run_for(SECOND_US);
+    uint64_t before = store_sim_committed(node->data);
+    size_t marks = store_sim_pairs(node->data, STORE_MARKS);
+    for (unsigned i = 0; i < WRITES; i++) {
+        put(node, &answer);
+        run_for(LOOK_US);
+        assert_int_equal(answer.count, 1);
+        host_on_wake(node->host);
+        host_turn_end(node->host);
+    }
+    assert_in_range(store_sim_committed(node->data) - before, WRITES, WRITES + 2);
+    assert_true(store_sim_pairs(node->data, STORE_MARKS) > marks);
+    run_for(SECOND_US);
+    assert_int_equal(store_sim_pairs(node->data, STORE_MARKS), marks);
+    end();
+}
+
 TEST(test_sim_node__does_nothing_while_stopped_and_everything_after)
 {
     start(1);
