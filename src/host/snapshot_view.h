@@ -20,6 +20,7 @@ struct snapshot_view {
     size_t bytes_max;
     struct spill spill;
     struct spill_file *file; // owned; NULL until the memory has been full
+    size_t unchecked_bytes;  // the file's estimated growth since it last caused a check of the disk
     enum err error;
     struct table_scan scan; // the caller seeks it to the start of each range
 };

@@ -85,6 +85,9 @@ void snapshots_keep(struct snapshots *snapshots, const struct store *store, stru
 void snapshots_reclaim(struct snapshots *snapshots, const struct store *store, uint64_t now_us)
 {
     end_idle(snapshots, now_us);
+    if (now_us < snapshots->next_disk_check_us)
+        return;
+    snapshots->next_disk_check_us = now_us + SNAPSHOT_DISK_CHECK_MS * UINT64_C(1000);
     for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
         if (snapshots->items[i].snapshot != NULL)
             snapshot_check_disk(snapshots->items[i].snapshot, store);

@@ -9,6 +9,7 @@
 
 #define SNAPSHOTS_MAX 4
 #define SNAPSHOT_IDLE_MS 60000
+#define SNAPSHOT_DISK_CHECK_MS 20
 
 struct snapshots {
     struct kept_snapshot {
@@ -17,6 +18,7 @@ struct snapshots {
         uint64_t asked_us;
     } items[SNAPSHOTS_MAX];
     uint64_t begun;
+    uint64_t next_disk_check_us;
     uint64_t damage_count; // as last passed to snapshots_on_damage
 };
 
@@ -40,8 +42,8 @@ size_t snapshots_bytes(const struct snapshots *snapshots);
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
                     bool is_removal);
 
-// Closes idle snapshots, and calls snapshot_check_disk on the others. Call it in every iteration of
-// the event loop.
+// Closes idle snapshots, and calls snapshot_check_disk on the others once per
+// SNAPSHOT_DISK_CHECK_MS. Call it in every iteration of the event loop.
 void snapshots_reclaim(struct snapshots *snapshots, const struct store *store, uint64_t now_us);
 
 // Fails the open snapshots if the number of damaged slots that were ever found has grown, because

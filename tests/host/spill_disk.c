@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 uint64_t spill_disk_free_bytes;
+unsigned spill_disk_checks;
 
 static char path[PATH_MAX];
 static struct spill_ops ops;
@@ -16,6 +17,7 @@ static struct spill_ops ops;
 static uint64_t get_free_bytes(const char *directory)
 {
     (void)directory;
+    spill_disk_checks++;
     return spill_disk_free_bytes;
 }
 
@@ -25,6 +27,7 @@ struct spill spill_disk_open(void)
     snprintf(path, sizeof path, "%s/brusio-spill-XXXXXX", parent != NULL ? parent : "/tmp");
     assert_non_null(mkdtemp(path));
     spill_disk_free_bytes = UINT64_MAX;
+    spill_disk_checks = 0;
     ops = spill_lmdb_ops;
     ops.free_bytes = get_free_bytes;
     return (struct spill){&ops, path};

@@ -5,6 +5,7 @@
 #include "port/spill.h"
 
 extern uint64_t spill_disk_free_bytes;
+extern unsigned spill_disk_checks; // how often the free space was read
 
 struct spill spill_disk_open(void);
 // Fails the test if a file has remained in the directory.

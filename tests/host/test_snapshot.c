@@ -1,5 +1,5 @@
 #include "core/strong/storage/record_store.h"
-#include "host/snapshot.h"
+#include "host/snapshots.h"
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"
 #include "spill_disk.h"
@@ -154,6 +154,28 @@ static enum err read_with_space(uint64_t disk_mib, uint64_t store_mib)
     memory_disk_release(&disk);
     spill_disk_close();
     return error;
+}
+
+TEST(test_snapshot__checks_the_disk_only_at_intervals)
+{
+    enum { TURNS = 5 * SNAPSHOT_DISK_CHECK_MS };
+    static const uint32_t keyspaces[] = {KEYSPACE};
+    const struct snapshot_config config = {.spill = spill_disk_open()};
+    struct snapshots snapshots = {.begun = 0};
+    struct memory_disk disk;
+    uint64_t id;
+    memory_disk_init(&disk);
+    struct store store = memory_disk_reader(&disk);
+    struct snapshot *snapshot = snapshot_new(keyspaces, 1, has_all, NULL, &config);
+    assert_int_equal(snapshots_add(&snapshots, snapshot, 0, 0, &id), ERR_OK);
+    for (unsigned ms = 0; ms < TURNS; ms++) {
+        change(snapshot, &store, &disk, ms);
+        snapshots_reclaim(&snapshots, &store, ms * UINT64_C(1000));
+    }
+    assert_in_range(spill_disk_checks, 5, 6);
+    snapshots_end_all(&snapshots);
+    memory_disk_release(&disk);
+    spill_disk_close();
 }
 
 TEST(test_snapshot__leaves_the_last_disk_space_to_the_store)
