@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
+#include "sim/ports/spill_sim.h"
 #include "sim/cluster/memory_check.h"
 #include "sim/cluster/pop_command.h"
 #include "sim/cluster/rot_trace.h"
@@ -454,6 +455,7 @@ static enum err open_host(struct sim_node *node)
         .roams = node->roams};
     struct host_ports ports = {.data = store_sim_open(node->data, on_data_done, node),
                                .voter = store_sim_open(node->voter, on_voter_done, node),
+                               .spill = {.ops = &spill_sim_ops},
                                .clock = clock_sim_port(node->clock)};
     config.cache_bytes = (size_t)1024 << config.seed % 10; // from a few records to all
     config.uses_quorum =

@@ -3,6 +3,8 @@
 // some keys. Between chunks, it exports the target, which must equal a snapshot as a whole: the
 // last one whose restore was acknowledged, or one whose outcome is unknown.
 //
+// Some restores use --if-absent, while a client overwrites or deletes the target between chunks.
+//
 // In the end, Redis commands must find no difference between the sources and their restored copies,
 // and no page of an abandoned restore may stay on a disk.
 
@@ -78,11 +80,13 @@ struct restores {
     bool is_running;
     bool is_final; // no key is abandoned on purpose
     bool is_complete;
+    bool if_absent;
     unsigned failures;
     unsigned key;
     size_t offset; // of the entries that are being loaded,
     size_t end;    // and of the next ones
     struct contents exported;
+    struct contents written; // by the client that races with the restore
 };
 
 static const char *source_name(unsigned key, char name[NAME_BYTES])
@@ -149,10 +153,10 @@ static void send_request(struct workload *workload, const struct request *reques
 static void load_next(struct workload *workload, unsigned item);
 
 // A key with a TTL can be evicted under a size limit that was set after its restore.
-static bool explains(const struct workload *workload, const struct contents *expected)
+static bool explains(const struct workload *workload, const struct contents *expected,
+                     struct hash128 found)
 {
     const struct restores *restores = workload->state;
-    struct hash128 found = restores->exported.sum;
     bool may_vanish =
         sources[restores->key].queries[0] == NULL ||
         (expected->has_ttl && workload->cluster->has_had_size_limit && !expected->is_final);
@@ -160,17 +164,17 @@ static bool explains(const struct workload *workload, const struct contents *exp
            (found.low == 0 && found.high == 0 && may_vanish);
 }
 
-static void judge_export(struct workload *workload)
+static void judge_target(struct workload *workload, struct hash128 found, const char *fault)
 {
     const struct restores *restores = workload->state;
     const struct target *target = &restores->targets[restores->key];
-    bool is_explained = explains(workload, &target->acknowledged);
+    bool is_explained = explains(workload, &target->acknowledged, found);
     for (unsigned i = 0; i < target->unknown_count; i++)
-        is_explained |= explains(workload, &target->unknown[i]);
+        is_explained |= explains(workload, &target->unknown[i], found);
     char name[NAME_BYTES];
     if (!is_explained && !sources[restores->key].loses_fields)
         cluster_sim_key_loss(workload->cluster, target_name(restores->key, name),
-                             "restored key %u differs from its snapshot", restores->key);
+                             "restored key %u %s", restores->key, fault);
 }
 
 static void export_page(struct workload *workload, struct slice cursor);
@@ -189,7 +193,7 @@ static void on_exported(void *context, const struct reply *reply)
         return;
     }
     if (reply->error == ERR_OK)
-        judge_export(workload);
+        judge_target(workload, restores->exported.sum, "differs from its snapshot");
     continue_with(workload, load_next);
 }
 
@@ -214,6 +218,55 @@ static void export_target(struct workload *workload, unsigned item)
 
 // --- loading
 
+static void on_raced(void *context, const struct reply *reply)
+{
+    struct workload *workload = context;
+    struct restores *restores = workload->state;
+    struct target *target = &restores->targets[restores->key];
+    workload->pending--;
+    if (reply->error == ERR_OK)
+        target->acknowledged = restores->written;
+    if (reply->error == ERR_UNKNOWN) {
+        target->unknown[target->unknown_count++] = restores->written;
+        restores->failures++;
+    }
+    continue_with(workload, load_next);
+}
+
+static void race_with_restore(struct workload *workload)
+{
+    struct restores *restores = workload->state;
+    char name[NAME_BYTES];
+    struct request request = {.kind = REQUEST_DELETE,
+                              .key = slice_of_text(target_name(restores->key, name))};
+    restores->written = (struct contents){0};
+    if (restores->offset > 0 && workload_draw(workload, 2) == 0) {
+        request.kind = REQUEST_PUT;
+        request.value = slice_of_text("newer");
+        add_entry(&restores->written,
+                  &(struct snapshot_entry){.key = request.key, .value = request.value});
+    }
+    send_request(workload, &request, on_raced);
+}
+
+// Judges the reply to the last chunk of a restore with --if-absent. Returns whether it has written
+// the key. A key that needs several requests is also skipped if it existed during an earlier one.
+static bool judge_conditional_load(struct workload *workload, const struct reply *reply)
+{
+    const struct restores *restores = workload->state;
+    const struct target *target = &restores->targets[restores->key];
+    struct cursor in = cursor_of(reply->value);
+    bool is_written = cursor_varint(&in) == 0;
+    char name[NAME_BYTES];
+    if (is_written)
+        judge_target(workload, (struct hash128){0}, "has replaced an existing key");
+    else if (restores->offset == 0 && target->acknowledged.sum.low == 0 &&
+             target->unknown_count == 0)
+        cluster_sim_key_loss(workload->cluster, target_name(restores->key, name),
+                             "a restore has skipped the absent key %u", restores->key);
+    return is_written;
+}
+
 static void on_loaded(void *context, const struct reply *reply)
 {
     struct workload *workload = context;
@@ -226,7 +279,8 @@ static void on_loaded(void *context, const struct reply *reply)
                       err_name(reply->error));
     if (reply->error == ERR_INVALID)
         cluster_sim_violation(workload->cluster, "a snapshot of key %u is invalid", restores->key);
-    if (is_last && reply->error == ERR_OK)
+    if (is_last && reply->error == ERR_OK &&
+        (!restores->if_absent || judge_conditional_load(workload, reply)))
         target->acknowledged = target->snapshot;
     if (is_last && reply->error == ERR_UNKNOWN)
         target->unknown[target->unknown_count++] = target->snapshot;
@@ -251,6 +305,20 @@ static size_t draw_end(struct workload *workload, const struct target *target, s
     return target->length - cursor_left(&in);
 }
 
+static void send_load(struct workload *workload, struct slice entries)
+{
+    const struct restores *restores = workload->state;
+    struct buf conditional;
+    buf_init(&conditional, SIZE_MAX);
+    if (restores->if_absent) {
+        snapshot_entries_append_if_absent(&conditional, entries);
+        entries = buf_slice(&conditional);
+    }
+    struct request request = load_request(0, entries);
+    send_request(workload, &request, on_loaded);
+    buf_release(&conditional);
+}
+
 static void load_next(struct workload *workload, unsigned item)
 {
     struct restores *restores = workload->state;
@@ -268,11 +336,16 @@ static void load_next(struct workload *workload, unsigned item)
         return;
     }
     const struct target *target = &restores->targets[restores->key];
-    if (restores->end == restores->offset)
+    bool repeats = restores->end != restores->offset;
+    if (restores->if_absent && !repeats && sources[restores->key].queries[0] != NULL &&
+        workload_draw(workload, 3) == 0) {
+        race_with_restore(workload);
+        return;
+    }
+    if (!repeats)
         restores->end = draw_end(workload, target, restores->offset);
-    struct request request = load_request(
-        0, slice_of(target->entries + restores->offset, restores->end - restores->offset));
-    send_request(workload, &request, on_loaded);
+    send_load(workload,
+              slice_of(target->entries + restores->offset, restores->end - restores->offset));
 }
 
 // --- taking a snapshot
@@ -328,6 +401,7 @@ static void begin_restore(struct workload *workload)
         restores->targets[key].snapshot = (struct contents){0};
     }
     restores->is_running = true;
+    restores->if_absent = !restores->is_final && workload_draw(workload, 3) == 0;
     restores->is_complete = false;
     restores->key = restores->failures = 0;
     restores->offset = restores->end = 0;
