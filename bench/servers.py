@@ -60,15 +60,19 @@ class Servers:
     def written_bytes(self) -> float:
         return sum(number_after("write_bytes:", read_text(f"/proc/{pid}/io")) for pid in self.pids)
 
-    def is_flushed(self) -> bool:
-        """For brusio only. Returns True if the memtables are empty, which they become seconds after the last write."""
+    def metric(self, name: str) -> list[float]:
+        """For brusio only. Returns the value of a metric on each node."""
+        values = []
         for port in self.ports["http"]:
             request = urllib.request.Request(f"http://127.0.0.1:{port}/metrics",
                                              headers={"Authorization": f"Bearer {self.token}"})
             with urllib.request.urlopen(request, timeout=10) as answer:
-                if number_after("brusio_store_backlog_bytes", answer.read().decode()) > 0:
-                    return False
-        return True
+                values.append(number_after(name, answer.read().decode()))
+        return values
+
+    def is_flushed(self) -> bool:
+        """For brusio only. Returns True if the memtables are empty, which they become seconds after the last write."""
+        return not any(self.metric("brusio_store_backlog_bytes"))
 
 
 @dataclasses.dataclass
