@@ -15,6 +15,7 @@ struct store_lmdb {
     struct store_directory directory;
     struct store_writer *writer;
     uint64_t size_bytes_max;
+    uint64_t file_bytes_needed;
     uint64_t disk_reserve_bytes;
     store_done *done;
     void *context;
@@ -201,8 +202,10 @@ static void open_guarded(void *context)
 {
     struct opening *opening = context;
     struct store_lmdb *store = opening->store;
-    opening->error = store_env_open(&store->directory, opening->fresh, store->size_bytes_max,
-                                    store->reader->env, opening->detail);
+    uint64_t bytes = store->size_bytes_max > store->file_bytes_needed ? store->size_bytes_max
+                                                                      : store->file_bytes_needed;
+    opening->error = store_env_open(&store->directory, opening->fresh, bytes, store->reader->env,
+                                    opening->detail);
 }
 
 static enum err open_env(struct store_lmdb *store, bool fresh, struct errmsg *detail)
@@ -220,6 +223,7 @@ static enum err open_disk(struct store_lmdb *store, const struct store_lmdb_conf
                           struct errmsg *detail)
 {
     unsigned format = 0;
+    store->file_bytes_needed = config->file_bytes_needed;
     enum err error = choose_size(config, &store->size_bytes_max, detail);
     if (error == ERR_OK)
         error = store_directory_open(config->directory, &store->directory, detail);

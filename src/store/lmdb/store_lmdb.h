@@ -36,6 +36,9 @@ struct store_lmdb_config {
     // port). It may be lower than before, and than what the store has.
     uint64_t size_bytes_max;
 
+    // The file may grow to this size even if the limit is lower.
+    uint64_t file_bytes_needed;
+
     // What is kept of the disk; 0: STORE_RESERVE_DISK_BYTES, for long values.
     uint64_t disk_reserve_bytes;
 
