@@ -225,10 +225,17 @@ bool staging_skip_if_exists(struct txn *txn, struct slice key, enum value_type t
     struct staging staging;
     struct key current;
     make_name(&staged, &arrival);
-    if (!key_open_target(txn, key, &current))
-        return arrival.header.position > 0 &&
-               !read_staging(txn, store_key_slice(&staged), &staging);
-    staging_discard(txn, store_key_slice(&staged));
+    struct slice name = store_key_slice(&staged);
+    bool is_first = arrival.header.position == 0;
+    // A record without a position or a value says that an earlier chunk was skipped.
+    bool was_skipped = !is_first && read_staging(txn, name, &staging) && staging.position == 0 &&
+                       staging.head.length == 0;
+    if (!was_skipped && !key_open_target(txn, key, &current))
+        return false;
+    staging_discard(txn, name);
+    arrival.header.position = 0;
+    if (!is_first || !arrival.header.is_last)
+        write_staging(&arrival, name);
     return true;
 }
 

@@ -141,6 +141,17 @@ STAGING_TEST(test_staging__a_key_that_appears_between_chunks_cancels_the_rest)
     expire_staging();
 }
 
+STAGING_TEST(test_staging__a_chunk_is_not_skipped_because_earlier_ones_have_expired)
+{
+    uint64_t digest;
+    create("original", VALUE_LIST, false);
+    (void)read_chunks("original", &digest);
+    assert_int_equal(add(VALUE_LIST, 0), ERR_OK);
+    expire_staging();
+    assert_false(is_skipped(1));
+    assert_int_equal(add(VALUE_LIST, 1), ERR_MISMATCH);
+}
+
 STAGING_TEST(test_staging__a_digest_depends_on_the_order_only_in_a_list)
 {
     uint64_t forward;
