@@ -1,9 +1,27 @@
 // Any bytes are refused or are an entry of a decision log, and an entry has one encoding. The same
-// holds for the key of an outcome record.
+// holds for the key of an outcome record, and for a checkpoint.
 #include "base/check.h"
 #include "core/gossip/decision_entry.h"
+#include "core/space/checkpoint.h"
 #include "core/space/decision_outline.h"
 #include "core/space/outcome.h"
+
+static void check_records(struct slice input, struct buf *again)
+{
+    struct checkpoint checkpoint;
+    struct write_outcome outcome;
+    buf_clear(again);
+    if (checkpoint_decode(input, &checkpoint) == ERR_OK) {
+        checkpoint_encode(again, &checkpoint);
+        CHECK(slice_equal(buf_slice(again), input));
+    }
+    checkpoint_release(&checkpoint);
+    buf_clear(again);
+    if (outcome_decode(input, &outcome) == ERR_OK) {
+        outcome_encode(again, &outcome);
+        CHECK(slice_begins(input, buf_slice(again)));
+    }
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
@@ -24,6 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     }
     if (outcome_key_parse(input, &kind, &write))
         CHECK(slice_equal(outcome_key(kind, write, room), input));
+    check_records(input, &again);
     buf_release(&again);
     decision_entry_release(&entry);
     return 0;

@@ -32,9 +32,15 @@ void finality_view_reset(struct finality_view *view)
 void epidemic_finality_add(struct epidemic_finality *oracle, const struct finality_write *write)
 {
     oracle->writes = memory_resize(oracle->writes, (oracle->count + 1) * sizeof *oracle->writes);
+    oracle->has_transactions |=
+        oracle->count > 0 &&
+        stamp_compare(oracle->writes[oracle->count - 1].version, write->version) == 0;
     oracle->writes[oracle->count++] = *write;
+    if (write->key >= oracle->keys)
+        oracle->keys = write->key + 1;
 }
 
+// Returns the first part.
 static struct finality_write *find_write(const struct epidemic_finality *oracle,
                                          struct stamp version)
 {
@@ -44,12 +50,35 @@ static struct finality_write *find_write(const struct epidemic_finality *oracle,
     return NULL;
 }
 
+static struct finality_write *next_part(const struct epidemic_finality *oracle,
+                                        struct finality_write *part)
+{
+    struct finality_write *next = part + 1;
+    return next < oracle->writes + oracle->count && stamp_compare(next->version, part->version) == 0
+               ? next
+               : NULL;
+}
+
+static struct finality_write *find_part(const struct epidemic_finality *oracle, struct write_id id)
+{
+    char text[EPIDEMIC_KEY_BYTES];
+    struct finality_write *part = find_write(oracle, id.version);
+    while (part != NULL && !slice_equal(epidemic_oracle_key(part->key, text), id.key))
+        part = next_part(oracle, part);
+    return part;
+}
+
+static bool has_changed_key(const struct finality_write *write)
+{
+    return write->outcome == OUTCOME_FINAL && !write->is_redundant && !write->is_condition;
+}
+
 static const struct finality_write *last_final(const struct epidemic_finality *oracle, uint32_t key)
 {
     const struct finality_write *last = NULL;
     for (uint32_t i = 0; i < oracle->count; i++) {
         const struct finality_write *write = &oracle->writes[i];
-        if (write->key == key && write->outcome == OUTCOME_FINAL && !write->is_redundant &&
+        if (write->key == key && has_changed_key(write) &&
             (last == NULL || write->rank > last->rank))
             last = write;
     }
@@ -61,26 +90,40 @@ static bool is_expired(const struct epidemic_finality *oracle, const struct fina
     return write->expiry_ms != 0 && write->expiry_ms <= oracle->utc_ms;
 }
 
+static bool is_result_of(const struct epidemic_finality *oracle, const struct finality_write *write,
+                         struct stamp shown)
+{
+    return stamp_is_zero(shown) ? write->is_delete || is_expired(oracle, write)
+                                : stamp_compare(shown, write->version) == 0;
+}
+
 static const char *check_outcome(struct epidemic_finality *oracle, struct finality_write *write,
                                  enum outcome outcome)
 {
+    bool has_put = false;
+    bool has_conflict = false;
     if (write->outcome != OUTCOME_TENTATIVE)
         return write->outcome == outcome ? NULL : "the outcome of a write has changed";
-    const struct finality_write *last = last_final(oracle, write->key);
-    struct stamp current = last == NULL || last->is_delete ? (struct stamp){0} : last->version;
-    bool has_seen = stamp_compare(write->seen, current) == 0;
-    bool may_be_absent = last == NULL || last->is_delete || is_expired(oracle, last);
-    bool accepts_absence = write->is_delete || stamp_is_zero(write->seen);
-    write->outcome = outcome;
-    write->rank = ++oracle->decided;
-    write->is_redundant = outcome == OUTCOME_FINAL && write->is_delete && !has_seen;
-    if (outcome == OUTCOME_FINAL && !has_seen && !(may_be_absent && accepts_absence))
-        return "a write became final without having seen the final value";
-    if (outcome == OUTCOME_CONFLICT && has_seen)
-        return "a write was rejected although it had seen the final value";
-    if (outcome == OUTCOME_CONFLICT && write->is_delete && stamp_is_zero(current))
-        return "a delete was rejected although the key had no value";
-    return NULL;
+    oracle->decided++;
+    if (oracle->first_transaction == 0 && next_part(oracle, write) != NULL)
+        oracle->first_transaction = oracle->decided;
+    for (struct finality_write *part = write; part != NULL; part = next_part(oracle, part))
+        has_put |= !part->is_delete && !part->is_condition;
+    for (struct finality_write *part = write; part != NULL; part = next_part(oracle, part)) {
+        const struct finality_write *last = last_final(oracle, part->key);
+        struct stamp current = last == NULL || last->is_delete ? (struct stamp){0} : last->version;
+        bool has_seen = stamp_compare(part->seen, current) == 0;
+        bool may_be_absent = last == NULL || last->is_delete || is_expired(oracle, last);
+        bool accepts_absence = (part->is_delete && !has_put) || stamp_is_zero(part->seen);
+        part->outcome = outcome;
+        part->rank = oracle->decided;
+        part->is_redundant = outcome == OUTCOME_FINAL && part->is_delete && !has_seen;
+        if (outcome == OUTCOME_FINAL && !has_seen && !(may_be_absent && accepts_absence))
+            return "a write became final without having seen the final value";
+        has_conflict |= !has_seen && !(accepts_absence && stamp_is_zero(current));
+    }
+    return outcome == OUTCOME_CONFLICT && !has_conflict ? "a write was rejected without a conflict"
+                                                        : NULL;
 }
 
 static bool inspect_operation(void *context, const struct operation *operation,
@@ -88,17 +131,18 @@ static bool inspect_operation(void *context, const struct operation *operation,
 {
     struct inspection *inspection = context;
     enum outcome_record kind;
-    struct write_id id = {.version = operation->version};
+    struct write_id id = {operation->key, operation->version};
     bool is_outcome = outcome_key_parse(operation->key, &kind, &id) && kind == RECORD_OUTCOME;
     (void)id_head;
     if (form != OPERATION_PUT || (!is_outcome && operation->role != OPERATION_FINAL))
         return true;
-    struct finality_write *write = find_write(inspection->oracle, id.version);
+    struct finality_write *write = find_part(inspection->oracle, id);
     if (write == NULL)
         inspection->violation = "a write that no peer made was decided";
     else if (is_outcome)
         inspection->violation =
-            check_outcome(inspection->oracle, write, (enum outcome)operation->value.bytes[0]);
+            check_outcome(inspection->oracle, find_write(inspection->oracle, id.version),
+                          (enum outcome)operation->value.bytes[0]);
     else
         inspection->keys |= UINT64_C(1) << write->key;
     return inspection->violation == NULL;
@@ -127,7 +171,9 @@ static const char *check_stable(const struct epidemic_finality *oracle, struct f
                                 struct space *space, uint32_t key)
 {
     struct stable_value value = read_stable(space, key);
-    const struct finality_write *write = find_write(oracle, value.version);
+    char text[EPIDEMIC_KEY_BYTES];
+    const struct finality_write *write =
+        find_part(oracle, (struct write_id){epidemic_oracle_key(key, text), value.version});
     if (write == NULL)
         return NULL;
     if (write->outcome != OUTCOME_FINAL || write->value_hash != value.value_hash)
@@ -137,6 +183,78 @@ static const char *check_stable(const struct epidemic_finality *oracle, struct f
     view->ranks[key] = write->rank;
     return NULL;
 }
+
+// --- transactions
+
+// Returns whether the stable view is the state after some decision. It may lack any decision from
+// before the first transaction.
+static bool is_stable_view_whole(const struct epidemic_finality *oracle, struct space *space)
+{
+    struct stamp shown[FINALITY_KEYS_MAX] = {{0}};
+    uint32_t *by_rank = memory_zeroed(oracle->decided + 1, sizeof *by_rank);
+    uint64_t differing = 0; // one bit for each key
+    for (uint32_t i = oracle->count; i-- > 0;)
+        by_rank[oracle->writes[i].rank] = i;
+    for (uint32_t key = 0; key < oracle->keys; key++) {
+        shown[key] = read_stable(space, key).version;
+        const struct finality_write *write = find_write(oracle, shown[key]);
+        if (write != NULL && write->rank >= oracle->first_transaction)
+            differing |= UINT64_C(1) << key;
+    }
+    for (uint32_t rank = oracle->first_transaction; rank <= oracle->decided && differing != 0;
+         rank++)
+        for (struct finality_write *part = &oracle->writes[by_rank[rank]]; part != NULL;
+             part = next_part(oracle, part)) {
+            uint64_t bit = UINT64_C(1) << part->key;
+            if (has_changed_key(part))
+                differing = is_result_of(oracle, part, shown[part->key]) ? differing & ~bit
+                                                                         : differing | bit;
+        }
+    free(by_rank);
+    return differing == 0;
+}
+
+static bool may_have_vanished(const struct epidemic_finality *oracle,
+                              const struct finality_write *part)
+{
+    for (uint32_t i = 0; i < oracle->count; i++)
+        if (oracle->writes[i].key == part->key &&
+            stamp_compare(oracle->writes[i].seen, part->version) == 0)
+            return true;
+    return part->expiry_ms != 0;
+}
+
+// Returns false if one key shows a transaction, and another still has the state that it replaces.
+static bool is_latest_view_whole(const struct epidemic_finality *oracle, struct space *space)
+{
+    char text[EPIDEMIC_KEY_BYTES];
+    struct stable_value shown[FINALITY_KEYS_MAX] = {{.value_hash = 0}};
+    for (uint32_t key = 0; key < oracle->keys; key++) {
+        enum err error = space_read(space, epidemic_oracle_key(key, text), SPACE_LATEST,
+                                    copy_stable, &shown[key]);
+        CHECK(error == ERR_OK || error == ERR_NOT_FOUND);
+    }
+    for (uint32_t key = 0; key < oracle->keys; key++)
+        for (struct finality_write *part = find_write(oracle, shown[key].version); part != NULL;
+             part = next_part(oracle, part))
+            if (!part->is_condition && stamp_compare(shown[part->key].version, part->seen) == 0 &&
+                (!stamp_is_zero(part->seen) || !may_have_vanished(oracle, part)))
+                return false;
+    return true;
+}
+
+// A replica that lacks its view refuses all reads.
+static const char *check_views(const struct epidemic_finality *oracle, struct space *space)
+{
+    if (!oracle->has_transactions || space->lacks_view || space->forgetting)
+        return NULL;
+    if (oracle->first_transaction != 0 && !is_stable_view_whole(oracle, space))
+        return "the stable view shows a state that the primary never had";
+    return is_latest_view_whole(oracle, space) ? NULL
+                                               : "the latest view shows a part of a transaction";
+}
+
+// --- checks of a peer
 
 const char *epidemic_finality_check_step(struct epidemic_finality *oracle,
                                          struct finality_view *view, struct space *space)
@@ -151,7 +269,7 @@ const char *epidemic_finality_check_step(struct epidemic_finality *oracle,
     for (uint32_t key = 0; key < FINALITY_KEYS_MAX && inspection.violation == NULL; key++)
         if ((inspection.keys >> key & 1) != 0)
             inspection.violation = check_stable(oracle, view, space, key);
-    return inspection.violation;
+    return inspection.violation != NULL ? inspection.violation : check_views(oracle, space);
 }
 
 static const char *check_write(const struct epidemic_finality *oracle, struct space *space,
@@ -160,16 +278,18 @@ static const char *check_write(const struct epidemic_finality *oracle, struct sp
     char text[EPIDEMIC_KEY_BYTES];
     struct write_id id = {epidemic_oracle_key(write->key, text), write->version};
     struct write_status status;
-    if (write_status_find(space, id, &status) != ERR_OK || status.result.outcome != write->outcome)
+    bool keeps_value =
+        outcome_is_rejection(write->outcome) && !write->is_dismissed && !write->is_condition;
+    bool may_forget = space->setting.outcome_retention_ms != 0 && !keeps_value;
+    if (write_status_find(space, id, &status) != ERR_OK ||
+        (status.result.outcome != write->outcome &&
+         !(may_forget && status.result.outcome == OUTCOME_FORGOTTEN)))
         return "the outcome of a write is lost";
-    if (outcome_is_rejection(write->outcome) && !write->is_dismissed &&
-        (!status.has_value || hash64(status.value, 0) != write->value_hash))
+    if (keeps_value && (!status.has_value || hash64(status.value, 0) != write->value_hash))
         return "a rejected value is lost";
     if (write != last_final(oracle, write->key))
         return NULL;
-    struct stamp shown = read_stable(space, write->key).version;
-    bool is_right = stamp_is_zero(shown) ? write->is_delete || is_expired(oracle, write)
-                                         : stamp_compare(shown, write->version) == 0;
+    bool is_right = is_result_of(oracle, write, read_stable(space, write->key).version);
     return is_right ? NULL : "the stable view does not show the last final write";
 }
 

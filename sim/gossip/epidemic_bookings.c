@@ -2,10 +2,12 @@
 
 #include "base/check.h"
 #include "core/space/forecast.h"
-#include "core/space/space_change.h"
+#include "model/conditional_codec.h"
 #include "sim/gossip/epidemic_checks.h"
 
 #include <inttypes.h>
+
+enum { PARTS_MAX = 4 };
 
 static bool copy_version(void *out, const struct space_version *version)
 {
@@ -13,31 +15,90 @@ static bool copy_version(void *out, const struct space_version *version)
     return false;
 }
 
+// Encodes a transaction with a condition, put or delete for each part. Conditions come first.
+static void draw_transaction(struct rng *rng, const struct request *request, uint64_t ttl_ms,
+                             struct finality_write *parts, uint32_t count, struct buf *out)
+{
+    char text[EPIDEMIC_KEY_BYTES];
+    for (uint32_t i = 0; i < count; i++) {
+        struct finality_write *part = &parts[i];
+        bool exists = !stamp_is_zero(part->seen);
+        struct conditional_step step = {
+            .kind = STEP_DELETE, .key = epidemic_oracle_key(part->key, text), .stamp = part->seen};
+        if (i == 0 && rng_one_in(rng, 3)) {
+            step.kind = exists ? STEP_IF_VERSION : STEP_IF_ABSENT;
+        } else if (request->kind == REQUEST_PUT && !rng_one_in(rng, 3)) {
+            step.kind = STEP_PUT;
+            step.value = slice_of(request->value.bytes, request->value.length / (count + i));
+            step.ttl_ms = rng_one_in(rng, 2) ? ttl_ms : 0;
+        }
+        part->value_hash = hash64(step.value, 0);
+        part->is_delete = step.kind == STEP_DELETE && exists;
+        part->is_condition = step.kind != STEP_PUT && !part->is_delete;
+        conditional_append(out, &step);
+    }
+}
+
+// Tells the oracle about the peer's last `count` operations.
+static void add_parts(struct epidemic_peer *peer, struct finality_write *parts, uint32_t count)
+{
+    struct space *space = &epidemic_peer_replica(peer)->space;
+    char text[EPIDEMIC_KEY_BYTES];
+    for (uint64_t sequence = space->next - count; sequence < space->next; sequence++) {
+        struct finality_write *part = parts;
+        struct operation operation;
+        enum operation_form form;
+        enum err error =
+            space_find_dot(space, (struct dot){space->origin, sequence}, &operation, &form);
+        CHECK(error == ERR_OK);
+        while (part < parts + count - 1 &&
+               !slice_equal(epidemic_oracle_key(part->key, text), operation.key))
+            part++;
+        part->version = operation.version;
+        part->expiry_ms = operation.expiry_ms;
+        epidemic_finality_add(&peer->world->finality, part);
+        epidemic_world_trace(
+            peer->world, "peer %" PRIu32 " %s key %" PRIu32 ": %016" PRIx64 " after %016" PRIx64,
+            peer->index,
+            part->is_condition ? "checks"
+            : part->is_delete  ? "deletes"
+                               : "writes",
+            part->key, part->version.id, part->seen.id);
+    }
+}
+
 void epidemic_bookings_write(struct epidemic_world *world, struct epidemic_peer *peer, uint32_t key,
                              const struct request *request)
 {
     struct space *space = &epidemic_peer_replica(peer)->space;
-    struct finality_write write = {.key = key,
-                                   .value_hash = hash64(request->value, 0),
-                                   .is_delete = request->kind == REQUEST_DELETE,
-                                   .handle = ++world->load.handle};
-    struct operation operation;
-    enum operation_form form;
+    struct finality_write parts[PARTS_MAX] = {{.key = 0}};
+    char text[EPIDEMIC_KEY_BYTES];
+    struct buf steps;
+    uint64_t handle = ++world->load.handle;
     uint64_t known = knowledge_dots(&space->known);
+    uint32_t count = 1;
+    while (world->load.has_transactions && count < PARTS_MAX && count < world->keys &&
+           rng_one_in(&world->load.rng, 2))
+        count++;
     space->utc_ms = epidemic_peer_readers_ms(peer);
-    enum err error = space_read(space, request->key, SPACE_LATEST, copy_version, &write.seen);
-    CHECK(error == ERR_OK || error == ERR_NOT_FOUND);
-    epidemic_peer_request(peer, request, write.handle);
-    if (knowledge_dots(&space->known) == known)
-        return;
-    error = space_find_dot(space, (struct dot){space->origin, space->next - 1}, &operation, &form);
-    CHECK(error == ERR_OK);
-    write.version = operation.version;
-    write.expiry_ms = operation.expiry_ms;
-    epidemic_finality_add(&world->finality, &write);
-    epidemic_world_trace(
-        world, "peer %" PRIu32 " %s key %" PRIu32 ": %016" PRIx64 " after %016" PRIx64, peer->index,
-        write.is_delete ? "deletes" : "writes", key, write.version.id, write.seen.id);
+    for (uint32_t i = 0; i < count; i++) {
+        parts[i] = (struct finality_write){.key = (key + i) % world->keys,
+                                           .value_hash = hash64(request->value, 0),
+                                           .is_delete = request->kind == REQUEST_DELETE,
+                                           .handle = handle};
+        enum err error = space_read(space, epidemic_oracle_key(parts[i].key, text), SPACE_LATEST,
+                                    copy_version, &parts[i].seen);
+        CHECK(error == ERR_OK || error == ERR_NOT_FOUND || space->lacks_view);
+    }
+    uint64_t ttl_ms = request->item.expiry_ms != 0 ? request->item.expiry_ms - space->utc_ms : 0;
+    conditional_begin(&steps, (struct operation_id){0});
+    if (count > 1)
+        draw_transaction(&world->load.rng, request, ttl_ms, parts, count, &steps);
+    const struct request transaction = conditional_request(request->keyspace, buf_slice(&steps));
+    epidemic_peer_request(peer, count > 1 ? &transaction : request, handle);
+    buf_release(&steps);
+    if (knowledge_dots(&space->known) != known)
+        add_parts(peer, parts, count);
 }
 
 void epidemic_bookings_dismiss(struct epidemic_world *world, struct epidemic_peer *peer)
@@ -80,8 +141,8 @@ static bool has_decidable_write(struct space *space, uint32_t key)
 {
     char text[EPIDEMIC_KEY_BYTES];
     struct forecast forecast = {0};
-    bool has_write = space_hand_load(space, epidemic_oracle_key(key, text)) != ERR_OK ||
-                     forecast_make(space, FORECAST_TO_DECIDE, &forecast) != ERR_OK ||
+    bool has_write = forecast_make(space, epidemic_oracle_key(key, text), FORECAST_TO_DECIDE,
+                                   &forecast) != ERR_OK ||
                      forecast.count > 0;
     forecast_release(&forecast);
     return has_write;
@@ -110,6 +171,8 @@ void epidemic_bookings_check_end(struct epidemic_world *world)
                                      : "the peers did not converge");
     for (uint32_t i = 0; i < world->peer_count && world->violation == NULL; i++) {
         struct space *space = &epidemic_peer_replica(&world->peers[i])->space;
+        if (checkpoint_is_awaited(space))
+            report_violation(&world->peers[i], "some decisions are still hidden");
         report_violation(&world->peers[i], epidemic_finality_check_end(&world->finality, space,
                                                                        world->disks_lost > 0));
     }

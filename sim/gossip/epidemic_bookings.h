@@ -5,7 +5,8 @@
 
 #include "sim/gossip/epidemic_world.h"
 
-// Sends a put or delete, and tells the oracle what its writer has seen.
+// Sends a put or delete, or a transaction in its place, and tells the oracle what its writer has
+// seen.
 void epidemic_bookings_write(struct epidemic_world *world, struct epidemic_peer *peer, uint32_t key,
                              const struct request *request);
 // Dismisses a random write, if it was rejected.

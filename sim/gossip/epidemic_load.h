@@ -17,6 +17,7 @@ struct epidemic_peer;
 #define EPIDEMIC_LOAD_VALUE_BYTES_MAX (768u << 10)
 
 struct epidemic_load {
+    bool has_transactions; // in a first-wins keyspace
     struct rng rng;
     struct rng expiry_rng; // of its own, so that runs without expiry go as they would
     uint64_t gap_us_max;   // between two actions,

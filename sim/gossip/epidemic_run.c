@@ -6,6 +6,7 @@
 
 enum {
     SECOND_US = 1000000,
+    RETENTIONS_PER_RUN = 20,
     LOOK_US = 500000,
     BURST_GAP_US_MAX = 600000,
     SETTLING_US = 200 * SECOND_US,
@@ -82,10 +83,17 @@ static void set_up(const struct epidemic_run_setting *setting, struct run *run)
         // Rule R31 relies on the store to report a record that it has lost.
         run->scene.weights[EPIDEMIC_FAULT_DAMAGE] = 0;
     }
+    if (setting->has_transactions) {
+        run->scene.world.keys += 2;
+        if (setting->seed % 2 == 1)
+            run->scene.world.replica.space.outcome_retention_ms =
+                run->scene.duration_us / 1000 / RETENTIONS_PER_RUN;
+    }
     epidemic_world_init(&run->world, &run->scene.world);
     epidemic_faults_init(&run->faults, &run->world, &run->scene);
     struct epidemic_load *load = &run->world.load;
     load->gap_us_max = 2 * run->scene.duration_us / run->scene.actions;
+    load->has_transactions = setting->has_transactions;
     load->burst = run->scene.burst;
     load->pause_us_max = run->scene.pause_us_max;
     if (load->burst > 0)

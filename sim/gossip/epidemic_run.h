@@ -11,6 +11,8 @@ struct epidemic_run_setting {
     uint64_t seed;
     uint32_t peers; // 0: drawn
     bool trace;     // print every event
+    // in a first-wins keyspace, which forgets its outcomes if the seed is odd
+    bool has_transactions;
     bool is_first_wins;
 };
 

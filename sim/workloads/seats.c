@@ -1,10 +1,12 @@
 // Clients at random nodes compete for seats in a first-wins keyspace (rules R30 and R31).
 //
 // All stable reads of a seat return the same booking. In the end, every node reports that booking
-// as final, and every other acknowledged one as rejected.
+// as final, and every other acknowledged one as rejected. Every other seat is sold together with a
+// ticket, and no read shows one without the other (rules R41 and R42).
 
 #include "core/gossip/decisions.h"
 #include "core/space/write_status.h"
+#include "model/conditional_codec.h"
 #include "sim/workloads/workload.h"
 #include <stdio.h>
 
@@ -23,6 +25,7 @@ _Static_assert(RIVALS *WORKLOAD_ACTS_MAX < LEDGER_TAGS_MAX, "each booking has a 
 struct seat {
     struct workload *workload;
     char name[16];
+    char ticket[24]; // empty if the seat is sold alone
     unsigned winner; // the tag that stable reads have returned, or 0
 };
 
@@ -100,6 +103,46 @@ static void on_read(void *context, const struct reply *reply)
         note_winner(seat, ledger_read_tag(&value));
 }
 
+static void on_pair_read(void *context, const struct reply *reply)
+{
+    struct seat *seat = context;
+    struct cursor in = cursor_of(reply->value);
+    struct step_result first, second;
+    seat->workload->pending--;
+    if (reply->error == ERR_OK &&
+        (cursor_varint(&in) != 0 || !step_result_next(&in, &first) ||
+         !step_result_next(&in, &second) || stamp_compare(first.stamp, second.stamp) != 0))
+        cluster_sim_violation(seat->workload->cluster, "%s and its ticket differ", seat->name);
+}
+
+// Returns a transaction that runs the step on the seat and on its ticket. The caller releases
+// `room`.
+static struct request pair_request(const struct seat *seat, struct conditional_step step,
+                                   struct buf *room)
+{
+    const struct seats *seats = seat->workload->state;
+    conditional_begin(room, (struct operation_id){0});
+    step.key = slice_of_text(seat->name);
+    if (step.kind == STEP_PUT)
+        conditional_append(room,
+                           &(struct conditional_step){.kind = STEP_IF_ABSENT, .key = step.key});
+    conditional_append(room, &step);
+    step.key = slice_of_text(seat->ticket);
+    conditional_append(room, &step);
+    return conditional_request(seats->keyspace, buf_slice(room));
+}
+
+static void read_pair(struct seat *seat, struct sim_node *node, bool only_stable)
+{
+    struct buf steps;
+    struct request request =
+        pair_request(seat, (struct conditional_step){.kind = STEP_GET}, &steps);
+    request.only_stable = only_stable;
+    seat->workload->pending++;
+    cluster_sim_request(node, &request, on_pair_read, seat);
+    buf_release(&steps);
+}
+
 static void read_seat(struct workload *workload, unsigned number)
 {
     struct seats *seats = workload->state;
@@ -108,8 +151,13 @@ static void read_seat(struct workload *workload, unsigned number)
                                     .keyspace = seats->keyspace,
                                     .key = slice_of_text(seat->name),
                                     .only_stable = true};
+    struct sim_node *node = workload_any_node(workload);
     workload->pending++;
-    cluster_sim_request(workload_any_node(workload), &request, on_read, seat);
+    cluster_sim_request(node, &request, on_read, seat);
+    if (seat->ticket[0] != '\0') {
+        read_pair(seat, node, true);
+        read_pair(seat, node, false);
+    }
 }
 
 static void on_booked(void *context, const struct reply *reply)
@@ -120,7 +168,7 @@ static void on_booked(void *context, const struct reply *reply)
     workload->operations++;
     cluster_sim_trace(workload->cluster, "booking %u of %s: %s", booking->tag, booking->seat->name,
                       err_name(reply->error));
-    if (reply->error != ERR_OK)
+    if (conditional_outcome(reply) != ERR_OK)
         return;
     booking->version = reply->stamp;
     ledger_on_tag_acknowledged(&workload->cluster->ledger, booking->tag);
@@ -139,8 +187,13 @@ static void book_seat(struct workload *workload, unsigned number)
                                     .key = slice_of_text(booking->seat->name),
                                     .value = buf_slice(&value),
                                     .item.condition = CONDITION_ABSENT};
+    struct buf steps;
+    const struct request pair = pair_request(
+        booking->seat, (struct conditional_step){.kind = STEP_PUT, .value = request.value}, &steps);
     workload->pending++;
-    cluster_sim_request(workload_any_node(workload), &request, on_booked, booking);
+    cluster_sim_request(workload_any_node(workload),
+                        booking->seat->ticket[0] != '\0' ? &pair : &request, on_booked, booking);
+    buf_release(&steps);
     buf_release(&value);
 }
 
@@ -152,6 +205,8 @@ static void act(struct workload *workload)
     unsigned number = seats->count++;
     seats->all[number].workload = workload;
     snprintf(seats->all[number].name, sizeof seats->all[number].name, "seat%u", number);
+    if (number % 2 == 1 && cluster_map_speaks(&workload->cluster->newest, LEVEL_0_5))
+        snprintf(seats->all[number].ticket, sizeof seats->all[number].ticket, "ticket%u", number);
     for (unsigned i = 0; i < RIVALS; i++) {
         workload_after(workload, workload_draw(workload, RACE_US), book_seat, number);
         workload_after(workload, workload_draw(workload, READ_US), read_seat, number);

@@ -143,9 +143,12 @@
     X(GUEST_RELAY_DEVICE, "guest-relay-device") /* nor those who have a revoked device */          \
     X(GUEST_RECOVER, "guest-recover") /* a guest writes its notes again after a restore */         \
     X(GUEST_RECOVER_OBSOLETE, "guest-recover-obsolete") /* and repeats its deletions */            \
-    X(FINAL_BASE, "final-base")     /* only a write that has seen a final value replaces it */     \
-    X(FINAL_QUORUM, "final-quorum") /* a majority stores a decision before it spreads */           \
-    X(MOST_CLOCKS, "most-clocks")   /* what has expired goes when most clocks say so */
+    X(FINAL_BASE, "final-base")         /* only a write that has seen a final value replaces it */ \
+    X(FINAL_QUORUM, "final-quorum")     /* a majority stores a decision before it spreads */       \
+    X(FINAL_TOGETHER, "final-together") /* the parts of a transaction have one outcome */          \
+    X(FINAL_CHECKPOINT, "final-checkpoint") /* decisions are hidden until all have arrived */      \
+    X(FINAL_WATERMARK, "final-watermark")   /* a forgotten write still counts as decided */        \
+    X(MOST_CLOCKS, "most-clocks")           /* what has expired goes when most clocks say so */
 
 enum rule {
 #define X(name, text) RULE_##name,

@@ -38,6 +38,8 @@ static void load_record(void *context, struct slice key, const struct slice *val
         intervals_decode(&in, origin, &derivation->stable);
     else if (kind == RECORD_HORIZON)
         intervals_decode(&in, origin, &derivation->horizon);
+    else if (kind == RECORD_HIDDEN || kind == RECORD_VISIBLE)
+        store_builder_put(derivation->target, STORE_SPACES, key, *value);
     else if (kind == RECORD_STATE && space_state_decode(*value, &derivation->state) != ERR_OK)
         derivation->state = (struct space_state){0};
 }

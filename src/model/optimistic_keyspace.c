@@ -1,6 +1,7 @@
 #include "model/optimistic_keyspace.h"
 
 enum { FLAG_FAMILY = 1, FLAG_SIGNED = 2, FLAG_OWNER = 4, FLAG_FIRST_WINS = 8 };
+enum { LOG_PAUSED = 1, LOG_HAS_RETENTION = 2 };
 
 struct optimistic_keyspace optimistic_keyspace_default(void)
 {
@@ -31,6 +32,9 @@ bool optimistic_keyspace_is_valid(const struct optimistic_keyspace *optimistic)
     if (optimistic->is_first_wins ? optimistic->is_family || optimistic->is_signed
                                   : optimistic->is_paused)
         return false;
+    if (optimistic->outcome_retention_ms != 0 &&
+        (!optimistic->is_first_wins || !pace_is_valid(optimistic->outcome_retention_ms)))
+        return false;
     return name_is_valid(optimistic) && optimistic->primary <= NODES_MAX &&
            optimistic->rumor_k >= 1 && optimistic->rumor_k <= OPTIMISTIC_RUMOR_K_MAX &&
            pace_is_valid(optimistic->rumor_ms) && pace_is_valid(optimistic->anti_entropy_ms) &&
@@ -58,7 +62,11 @@ void optimistic_keyspace_encode(struct buf *out, const struct optimistic_keyspac
     if (optimistic->has_owner)
         buf_append(out, optimistic->owner.bytes, SIGNING_KEY_BYTES);
     if (optimistic->is_first_wins) {
-        buf_append_u8(out, optimistic->is_paused);
+        bool has_retention = optimistic->outcome_retention_ms != 0;
+        buf_append_u8(out, (uint8_t)((optimistic->is_paused ? LOG_PAUSED : 0) |
+                                     (has_retention ? LOG_HAS_RETENTION : 0)));
+        if (has_retention)
+            buf_append_varint(out, optimistic->outcome_retention_ms);
         buf_append_varint(out, optimistic->log_epoch);
         store_set_encode(out, &optimistic->first_voters);
     }
@@ -84,7 +92,12 @@ void optimistic_keyspace_decode(struct cursor *in, struct optimistic_keyspace *o
     in->failed |= (flags & ~(FLAG_FAMILY | FLAG_SIGNED | FLAG_OWNER | FLAG_FIRST_WINS)) != 0;
     out->is_first_wins = (flags & FLAG_FIRST_WINS) != 0;
     if (out->is_first_wins) {
-        out->is_paused = cursor_varint_max(in, 1) == 1;
+        uint64_t log_flags = cursor_varint_max(in, LOG_PAUSED | LOG_HAS_RETENTION);
+        out->is_paused = (log_flags & LOG_PAUSED) != 0;
+        if ((log_flags & LOG_HAS_RETENTION) != 0) {
+            out->outcome_retention_ms = cursor_varint(in);
+            in->failed |= out->outcome_retention_ms == 0;
+        }
         out->log_epoch = cursor_varint(in);
         store_set_decode(in, &out->first_voters);
     }

@@ -37,6 +37,7 @@ struct optimistic_keyspace {
     bool is_paused;                // the primary decides nothing until CHANGE_RESUME
     uint64_t log_epoch;            // the map that started the decision log
     struct store_set first_voters; // the voters of that map
+    uint64_t outcome_retention_ms; // 0 keeps the outcomes forever (rule R43)
 };
 
 // With the paces that a keyspace has when nobody chose others; without id, name and secret.

@@ -162,7 +162,7 @@ struct bundle_request {
     uint64_t since; // the store id of a peer, 0 for none
     struct bundle_piece piece;
     bool is_untrusted; // of an import: the client lacks the admin role (rule R14)
-    bool restores;     // of an import: the bundle is a replica from a backup (rule R34)
+    bool restores;     // the bundle is the replica in a backup (rules R34 and R42)
 };
 
 // Identifies a write across retries. The gateway numbers its writes, and a primary applies each

@@ -59,6 +59,25 @@ class FirstWins(Epidemic):
         self.caught("cluster-time")
 
 
+class Transactions(Epidemic):
+    command = ["epidemic", "run", "--transactions"]
+
+    def test_no_view_shows_a_part_of_a_transaction(self) -> None:
+        self.run_all(seeds.FAST, 1, 25)
+
+    @seeds.needs_mutants
+    def test_parts_that_are_decided_separately(self) -> None:
+        self.caught("final-together")
+
+    @seeds.needs_mutants
+    def test_decisions_that_are_shown_as_they_arrive(self) -> None:
+        self.caught("final-checkpoint")
+
+    @seeds.needs_mutants
+    def test_outcomes_that_are_forgotten_without_a_trace(self) -> None:
+        self.caught("final-watermark")
+
+
 class QuietNetwork(Epidemic):
     """One write among peers with the settings that keyspaces have by default: soon everywhere, and sent about once."""
 

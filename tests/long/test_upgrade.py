@@ -222,9 +222,9 @@ class Upgrade(cluster.ClusterTest):
             del nodes.programs[node]
             nodes.restart(node)
 
-        def await_stable(path: str) -> None:
-            cluster.wait_for(f"{path} is stable on the peer",
-                             lambda: nodes.client(2).ask("GET", f"/v1/kv/{path}?view=stable").body == b"Anna")
+        def await_stable(path: str, node: int = 2) -> None:
+            cluster.wait_for(f"{path} is stable on node {node}",
+                             lambda: nodes.client(node).ask("GET", f"/v1/kv/{path}?view=stable").body == b"Anna")
 
         upgrade(1)
         cluster.wait_for("the cluster version is raised",
@@ -235,8 +235,22 @@ class Upgrade(cluster.ClusterTest):
             await_stable(f"carts/by-{node}")
         self.expect(nodes.client(2).put("2B", "Anna", keyspace="seats"), 201)
         await_stable("seats/2B")
+
+        # From the first transaction on, the peer receives no decisions, but still delivers its writes.
+        move = [{"op": "delete", "key": "2B"}, {"op": "put", "key": "3C", "value": "Anna"}]
+        self.expect(nodes.client(1).post("/v1/txn", {"keyspace": "seats", "then": move}), 200)
+        self.expect(nodes.client(1).put("2B", "Bruno", keyspace="seats"), 201)
+        await_stable("seats/3C", 1)
+        self.expect(nodes.client(2).put("4D", "Anna", keyspace="seats"), 201)
+        await_stable("seats/4D", 1)
+        self.expect(nodes.client(2).put("later", "Anna", keyspace="carts"), 201)
+        await_stable("carts/later")
+        for view in ("stable", "latest"):
+            self.assertEqual(nodes.client(2).ask("GET", f"/v1/kv/seats/2B?view={view}").body, b"Anna")
+            self.expect(nodes.client(2).ask("GET", f"/v1/kv/seats/3C?view={view}"), 404)
         upgrade(2)
-        await_stable("seats/1A")
+        for seat in ("1A", "3C", "4D"):
+            await_stable(f"seats/{seat}")
 
     def test_a_guest_of_the_older_release_syncs_with_this_one(self) -> None:
         nodes, guest = self.new_cluster(1), guests.Guest()

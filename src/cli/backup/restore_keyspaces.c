@@ -259,6 +259,8 @@ static struct keyspace_settings settings_of(const struct plan *plan, const struc
                                       .anti_entropy_ms = members_number(saved, "anti_entropy_ms"),
                                       .audit_ms = members_number(saved, "audit_ms"),
                                       .retention_ms = members_number(saved, "retention_ms"),
+                                      .outcome_retention_ms =
+                                          members_number(saved, "outcome_retention_ms"),
                                       .stability_ms = members_number(saved, "stability_ms")};
 }
 
@@ -423,8 +425,9 @@ static void report_setting(struct plan *plan, const struct needed *needed, const
 static void report_differences(struct plan *plan, const struct needed *needed)
 {
     static const char *const names[] = {
-        "strategy", "replication_factor", "min_in_sync", "primaries",    "rumor_k",
-        "rumor_ms", "anti_entropy_ms",    "audit_ms",    "retention_ms", "stability_ms"};
+        "strategy",     "replication_factor", "min_in_sync",         "primaries",
+        "rumor_k",      "rumor_ms",           "anti_entropy_ms",     "audit_ms",
+        "retention_ms", "stability_ms",       "outcome_retention_ms"};
     const json_t *actual = find_existing(plan, needed->name);
     if (needed->id != 0 && !needed->is_family)
         report_setting(plan, needed, actual, "id");

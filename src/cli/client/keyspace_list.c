@@ -130,6 +130,7 @@ static json_t *encode_settings(const struct keyspace_settings *settings)
         {"anti_entropy_ms", settings->anti_entropy_ms},
         {"audit_ms", settings->audit_ms},
         {"retention_ms", settings->retention_ms},
+        {"outcome_retention_ms", settings->outcome_retention_ms},
         {"stability_ms", settings->stability_ms},
     };
     json_t *body = json_object();

@@ -88,6 +88,7 @@ struct keyspace_settings {
     uint64_t anti_entropy_ms;
     uint64_t audit_ms;
     uint64_t retention_ms;
+    uint64_t outcome_retention_ms;
     uint64_t stability_ms;
 };
 

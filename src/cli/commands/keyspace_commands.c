@@ -165,6 +165,7 @@ static struct keyspace_settings settings_of(const struct session *session)
         .anti_entropy_ms = options->number[OPTION_ANTI_ENTROPY],
         .audit_ms = options->number[OPTION_AUDIT],
         .retention_ms = options->number[OPTION_RETENTION],
+        .outcome_retention_ms = options->number[OPTION_OUTCOME_RETENTION],
         .stability_ms = options->number[OPTION_STABILITY],
     };
 }

@@ -23,9 +23,13 @@ static void print_member(const json_t *object, const char *name)
     buf_release(&bytes);
 }
 
-static void print_write(const char *state, const json_t *write)
+static void print_write(const json_t *write)
 {
-    printf("%s ", state);
+    if (members_have(write, "outcome"))
+        print_member(write, "outcome");
+    else
+        printf("conflict");
+    putchar(' ');
     print_member(write, "key");
     printf("  (etag ");
     print_member(write, "version");
@@ -35,12 +39,12 @@ static void print_write(const char *state, const json_t *write)
     else if (member_is(write, "reason", "dependent"))
         printf(": it was built on a rejected write");
     else if (members_have(write, "reason"))
-        printf(": another write to the key became final first");
+        printf(": another write became final first");
     putchar('\n');
 }
 
-static enum err wait_for_outcome(struct session *session, const char *version, json_t **write,
-                                 struct errmsg *detail)
+enum err outcome_wait(struct session *session, struct slice key, const char *version,
+                      json_t **write, struct errmsg *detail)
 {
     uint64_t left_s = session->options.number[OPTION_WAIT];
     enum err e;
@@ -50,30 +54,40 @@ static enum err wait_for_outcome(struct session *session, const char *version, j
         left_s -= wait_s;
         json_decref(*write);
         *write = NULL;
-        e = kv_write_outcome(&session->client, session_keyspace(session),
-                             slice_of_text(session->words[0]), version, wait_s, write, detail);
+        e = kv_write_outcome(&session->client, session_keyspace(session), key, version, wait_s,
+                             write, detail);
     } while (left_s > 0 && (e == ERR_NOT_FOUND || member_is(*write, "outcome", "tentative")));
-    return e;
+    if (e == ERR_OK)
+        return e;
+    const struct errmsg reason = *detail;
+    return errmsg_set(detail, e, "cannot get the outcome of write %.64s: %.400s", version,
+                      reason.text);
+}
+
+enum exit_code outcome_exit_code(const json_t *write)
+{
+    if (member_is(write, "outcome", "final"))
+        return EXIT_CODE_OK;
+    if (member_is(write, "outcome", "forgotten"))
+        return EXIT_CODE_NOT_FOUND;
+    return member_is(write, "outcome", "rejected") ? EXIT_CODE_CONDITION : EXIT_CODE_TENTATIVE;
 }
 
 enum exit_code outcome_report(struct session *session, const char *version)
 {
     struct errmsg detail = {0};
     json_t *write = NULL;
-    enum err e = wait_for_outcome(session, version, &write, &detail);
+    enum err e = outcome_wait(session, slice_of_text(session->words[0]), version, &write, &detail);
     if (e != ERR_OK) {
-        struct errmsg problem;
-        errmsg_set(&problem, e, "cannot get the outcome of write %.64s: %.400s", version,
-                   detail.text);
-        enum exit_code code = session_fail(session, e, &problem);
+        enum exit_code code = session_fail(session, e, &detail);
         return e == ERR_NOT_FOUND ? EXIT_CODE_NOT_FOUND : code;
     }
-    bool is_final = member_is(write, "outcome", "final");
+    enum exit_code outcome = outcome_exit_code(write);
     bool is_rejected = member_is(write, "outcome", "rejected");
     if (session->output.json)
         output_json(json_incref(write));
     else
-        print_write(is_final ? "final" : is_rejected ? "rejected" : "tentative", write);
+        print_write(write);
     if (!session->output.json && is_rejected &&
         (members_have(write, "value") || members_have(write, "value_base64"))) {
         print_member(write, "value");
@@ -81,9 +95,7 @@ enum exit_code outcome_report(struct session *session, const char *version)
     }
     json_decref(write);
     enum exit_code code = session_finish(session);
-    if (code != EXIT_CODE_OK || is_final)
-        return code;
-    return is_rejected ? EXIT_CODE_CONDITION : EXIT_CODE_TENTATIVE;
+    return code != EXIT_CODE_OK ? code : outcome;
 }
 
 enum err outcome_check_wait(struct session *session, struct errmsg *detail)
@@ -154,7 +166,7 @@ enum exit_code conflicts_command(struct session *session)
         output_json(json_pack("{ss,sO}", "status", "success", "conflicts", found));
     for (size_t i = 0; e == ERR_OK && !session->output.json && i < json_array_size(found); i++) {
         const json_t *change = json_array_get(found, i);
-        print_write(members_have(change, "outcome") ? "rejected" : "conflict", change);
+        print_write(change);
     }
     json_decref(found);
     return e == ERR_OK ? session_finish(session) : session_fail(session, e, &detail);

@@ -2,6 +2,7 @@
 
 #include "base/charset.h"
 #include "cli/commands/json_result.h"
+#include "cli/commands/outcome_commands.h"
 #include "json/members.h"
 
 #include <unistd.h>
@@ -41,7 +42,7 @@ static enum err parse(struct slice input, json_t **out, struct errmsg *detail)
     return e;
 }
 
-static enum err set_keyspace(const struct session *session, json_t *body, struct errmsg *detail)
+static enum err apply_options(struct session *session, json_t *body, struct errmsg *detail)
 {
     const char *keyspace = session_keyspace(session);
     if (!members_have(body, "keyspace"))
@@ -50,7 +51,35 @@ static enum err set_keyspace(const struct session *session, json_t *body, struct
              !slice_equal(members_slice(body, "keyspace"), slice_of_text(keyspace)))
         return errmsg_set(detail, ERR_INVALID,
                           "the transaction names another keyspace than --keyspace");
-    return ERR_OK;
+    // The requests for the outcome go to the transaction's keyspace.
+    if (json_is_string(json_object_get(body, "keyspace")))
+        session->options.text[OPTION_KEYSPACE] =
+            json_string_value(json_object_get(body, "keyspace"));
+    if (options_have(&session->options, OPTION_STABLE))
+        json_object_set_new(body, "view", json_string("stable"));
+    return outcome_check_wait(session, detail);
+}
+
+// Replaces the reply's tentative outcome with the one that a written key has after --wait.
+static enum err update_outcome(struct session *session, json_t *reply, struct errmsg *detail)
+{
+    const json_t *results = json_object_get(reply, "results");
+    const char *version = json_string_value(json_object_get(reply, "version"));
+    json_t *write = NULL;
+    struct buf key;
+    if (version == NULL || !options_have(&session->options, OPTION_WAIT))
+        return ERR_OK;
+    buf_init(&key, ANSWER_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(results) && key.length == 0; i++)
+        if (!slice_equal(members_slice(json_array_get(results, i), "op"), slice_of_text("get")))
+            output_read_bytes(&key, json_array_get(results, i), "key");
+    enum err e = outcome_wait(session, buf_slice(&key), version, &write, detail);
+    json_object_set(reply, "outcome", json_object_get(write, "outcome"));
+    if (members_have(write, "reason"))
+        json_object_set(reply, "reason", json_object_get(write, "reason"));
+    json_decref(write);
+    buf_release(&key);
+    return e;
 }
 
 static void print_result(const json_t *result)
@@ -92,7 +121,16 @@ static enum exit_code report(struct session *session, json_t *reply)
     }
     if (session->output.json)
         output_json(json_incref(reply));
+    if (!session->output.json && members_have(reply, "outcome")) {
+        json_result_print(reply, "outcome");
+        putchar('\t');
+        json_result_print(reply, "version");
+        putchar('\n');
+    }
     enum exit_code code = session_finish(session);
+    if (code == EXIT_CODE_OK && members_have(reply, "outcome") &&
+        options_have(&session->options, OPTION_WAIT))
+        code = outcome_exit_code(reply);
     if (code != EXIT_CODE_OK || json_is_true(json_object_get(reply, "succeeded")))
         return code;
     if (!session->output.json)
@@ -114,9 +152,11 @@ enum exit_code txn_command(struct session *session)
     if (e == ERR_OK)
         e = parse(buf_slice(&input), &body, &detail);
     if (e == ERR_OK)
-        e = set_keyspace(session, body, &detail);
+        e = apply_options(session, body, &detail);
     if (e == ERR_OK)
         e = client_ask_json(&session->client, METHOD_POST, "/v1/txn", body, &reply, &detail);
+    if (e == ERR_OK)
+        e = update_outcome(session, reply, &detail);
     enum exit_code code = e == ERR_OK ? report(session, reply) : session_fail(session, e, &detail);
     buf_release(&input);
     json_decref(body);

@@ -146,6 +146,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                        "all data with a peer (default 1d)"),
     [OPTION_RETENTION] = DURATION("retention", "how long tombstones are kept (default 7d);\n"
                                                "a peer offline for longer does a full repair"),
+    [OPTION_OUTCOME_RETENTION] =
+        DURATION("outcome-retention", "how long a first-wins keyspace keeps the\n"
+                                      "outcomes of writes (default: forever)"),
     [OPTION_STABILITY] = DURATION("stability", "how often the keyspace's primary tells\n"
                                                "peers which writes it has stored, which\n"
                                                "makes those writes stable (default 1s)"),

@@ -10,7 +10,8 @@
 //                of a put: value hash, 32; the value's length; expiry;
 //                of what is signed: author, 32;
 //                of a tentative or final put: version;
-//                of a tentative one: whether it is a delete; base; parent; previous
+//                of a tentative one: whether it is a delete; base; parent; previous;
+//                of a part of a transaction: whether it is a condition; the next key, counted
 //     signature  64 bytes, of what is signed
 //     value      of OPERATION_PUT; its length is in the header
 //
@@ -21,11 +22,16 @@ enum {
     FLAG_DEAD = 1,
     FLAG_SIGNED = 2,
     ROLE_SHIFT = 2,
+    ROLE_MASK = 3,
+    // Release 0.4.0 refuses a header with either of these flags (rule R42).
+    FLAG_PART = 16,
+    FLAG_AWAITS_CHECKPOINT = 32,
+    FLAGS_END = 64,
     DOMAIN_BYTES_MAX = 32,
     VARINT_BYTES_MAX = 10,
     HEADER_BYTES = 1 + 8 + 2 * VARINT_BYTES_MAX + CONTEXT_BYTES_MAX + 2 + KEY_BYTES_MAX +
                    SHA256_BYTES + 2 * VARINT_BYTES_MAX + SIGNING_KEY_BYTES + 1 +
-                   8 * VARINT_BYTES_MAX,
+                   8 * VARINT_BYTES_MAX + 1 + 2 + KEY_BYTES_MAX,
     // What is hashed or signed.
     MESSAGE_BYTES = DOMAIN_BYTES_MAX + 8 + HEADER_BYTES,
 };
@@ -48,7 +54,9 @@ static struct buf fixed_buf(uint8_t *bytes, size_t length)
 static void append_header(struct buf *out, const struct operation *operation)
 {
     uint8_t flags =
-        (uint8_t)((operation->dead ? FLAG_DEAD : 0) | (operation->is_signed ? FLAG_SIGNED : 0));
+        (uint8_t)((operation->dead ? FLAG_DEAD : 0) | (operation->is_signed ? FLAG_SIGNED : 0) |
+                  (operation->next_key_bytes > 0 ? FLAG_PART : 0) |
+                  (operation->awaits_checkpoint ? FLAG_AWAITS_CHECKPOINT : 0));
     buf_append_u8(out, (uint8_t)(flags | (unsigned)operation->role << ROLE_SHIFT));
     buf_append_u64_be(out, operation->dot.origin);
     buf_append_varint(out, operation->dot.sequence);
@@ -69,6 +77,10 @@ static void append_header(struct buf *out, const struct operation *operation)
         stamp_encode(out, operation->base);
         stamp_encode(out, operation->parent);
         stamp_encode(out, operation->previous);
+    }
+    if (operation->next_key_bytes > 0) {
+        buf_append_u8(out, operation->is_condition);
+        buf_append_counted(out, operation_next_key(operation));
     }
 }
 
@@ -157,6 +169,11 @@ enum err operation_check(const struct operation *operation)
     if (operation->role != OPERATION_PLAIN &&
         (operation->dead || operation->is_signed || stamp_is_zero(operation->version)))
         return ERR_INVALID;
+    if (operation->role == OPERATION_TENTATIVE ? operation->awaits_checkpoint
+                                               : operation->next_key_bytes > 0)
+        return ERR_INVALID;
+    if (operation->is_condition && (operation->is_delete || operation->value_bytes > 0))
+        return ERR_INVALID;
     if (operation_covers(operation, operation->dot))
         return ERR_INVALID;
     if (operation->key.length > KEY_BYTES_MAX)
@@ -212,10 +229,12 @@ static void read_exactly(struct cursor *in, uint8_t *bytes, size_t length)
 static void decode_header(struct cursor *in, struct operation *out)
 {
     uint8_t flags = cursor_u8(in);
-    if (flags >> ROLE_SHIFT > OPERATION_FINAL)
+    int role = flags >> ROLE_SHIFT & ROLE_MASK;
+    if (role > OPERATION_FINAL || flags >= FLAGS_END)
         in->failed = true;
     else
-        out->role = (enum operation_role)(flags >> ROLE_SHIFT);
+        out->role = (enum operation_role)role;
+    out->awaits_checkpoint = (flags & FLAG_AWAITS_CHECKPOINT) != 0;
     out->dead = (flags & FLAG_DEAD) != 0;
     out->is_signed = (flags & FLAG_SIGNED) != 0;
     out->dot.origin = cursor_u64_be(in);
@@ -237,6 +256,12 @@ static void decode_header(struct cursor *in, struct operation *out)
         out->base = stamp_decode(in);
         out->parent = stamp_decode(in);
         out->previous = stamp_decode(in);
+    }
+    if ((flags & FLAG_PART) != 0) {
+        out->is_condition = cursor_varint_max(in, 1) == 1;
+        out->next_key_bytes = (uint16_t)cursor_varint_max(in, KEY_BYTES_MAX);
+        read_exactly(in, out->next_key, out->next_key_bytes);
+        in->failed |= out->next_key_bytes == 0;
     }
 }
 

@@ -64,7 +64,18 @@ struct operation {
     struct stamp base;     // the value that the writer saw
     struct stamp parent;   // the tentative write that it is built on
     struct stamp previous; // its origin's preceding tentative write to the key
+    // The parts of a transaction have one version, and each names the key of the next (rule R41).
+    // That key is copied, because a loaded header outlives the bytes that it was decoded from.
+    uint16_t next_key_bytes; // 0 unless the write is such a part
+    uint8_t next_key[KEY_BYTES_MAX];
+    bool is_condition;      // the part requires its base, and writes nothing
+    bool awaits_checkpoint; // set on the primary's decisions under rule R42
 };
+
+static inline struct slice operation_next_key(const struct operation *operation)
+{
+    return slice_of(operation->next_key, operation->next_key_bytes);
+}
 
 static inline struct stamp operation_stamp(const struct operation *operation)
 {

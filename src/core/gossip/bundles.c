@@ -5,6 +5,7 @@
 #include "core/gossip/bundle_import.h"
 #include "core/gossip/deferred.h"
 #include "core/gossip/publishing.h"
+#include "core/space/checkpoint.h"
 
 #include <stdlib.h>
 
@@ -18,6 +19,7 @@ enum {
     // A bundle import or export whose client has sent no request for this long can be dropped to
     // make room for a new one.
     ABANDONED_US = 120 * 1000 * 1000,
+    BACKUP_WAIT_US = 5 * 1000 * 1000, // for the decisions that the replica lacks
 };
 
 // A running export or import of a bundle (a file of operations).
@@ -25,6 +27,8 @@ struct carried {
     struct list link;
     struct replica *replica; // not owned; the transfer fails when the replica's removal begins
     bool imports;
+    bool is_backup;
+    uint64_t asked_us;         // when the latest request arrived
     struct bundle_piece piece; // the transfer ID, offset and flags of the client's latest request
     uint64_t handle;           // identifies the client's latest request, for the reply
     bool is_paused;            // the latest request has been answered
@@ -39,6 +43,14 @@ struct carried {
     uint64_t restored;
     struct bundle_import import;
 };
+
+// A backup must not end among the decisions of one batch, because a restored cluster would never
+// get the others (rule R42).
+static bool awaits_decisions(const struct carried *carried)
+{
+    return carried->is_backup && !carried->export.over &&
+           checkpoint_is_awaited(&carried->replica->space);
+}
 
 static uint64_t end_offset(const struct carried *carried)
 {
@@ -106,6 +118,7 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
     if (request->bundle.since != 0 && friend == NULL)
         return ERR_NOT_FOUND;
     name_space(replica, &header);
+    carried->is_backup = request->bundle.restores;
     carried->restored = gossip->world.restored;
     if (friend != NULL)
         header.since = friend->known; // shallow copy; the replica still owns the memory
@@ -119,6 +132,8 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
 static enum err export_more(struct gossip *gossip, struct carried *carried)
 {
     struct bundle_export *export = &carried->export;
+    if (awaits_decisions(carried))
+        return ERR_UNAVAILABLE;
     discard_done(carried);
     export->is_unsure |= carried->restored != gossip->world.restored;
     enum err error = bundle_export_next(export, gossip->config.step_bytes,
@@ -196,6 +211,8 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
 // because too many writes are waiting to become durable.
 static bool waits(const struct gossip *gossip, const struct carried *carried)
 {
+    if (awaits_decisions(carried) && gossip->now_us - carried->asked_us < BACKUP_WAIT_US)
+        return true;
     bool applies = carried->imports && carried->done < carried->import.intact_bytes;
     return carried->is_paused || (applies && deferred_is_busy(gossip));
 }
@@ -250,6 +267,8 @@ static bool go_on_importing(struct gossip *gossip, struct effects *effects, stru
 static void go_on(struct gossip *gossip, struct effects *effects, struct carried *carried)
 {
     size_t budget_bytes = gossip->config.step_bytes;
+    if (waits(gossip, carried))
+        return;
     if (!carried->imports)
         go_on_exporting(gossip, effects, carried);
     else
@@ -348,6 +367,7 @@ void bundles_answer(struct gossip *gossip, struct effects *effects, struct repli
         return;
     }
     carried->handle = handle;
+    carried->asked_us = gossip->now_us;
     carried->piece = request->bundle.piece;
     carried->is_paused = false;
     if (error == ERR_OK)

@@ -38,7 +38,7 @@ struct decision_proposer {
     uint32_t vote_count;
     uint32_t attempts; // in this phase
     struct decision_batches batches;
-    bool has_markers;         // the last batch consists of expiry markers
+    bool has_markers;         // the last batch was one of decision_batch_expire
     struct knowledge settled; // the operations that may become stable
 };
 

@@ -12,6 +12,7 @@
 #include "core/gossip/publishing.h"
 #include "core/gossip/rumors.h"
 #include "core/gossip/sessions.h"
+#include "core/gossip/transactions.h"
 #include "core/gossip/upkeep.h"
 
 #include <stdlib.h>
@@ -372,6 +373,9 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
         break;
     case MESSAGE_RUMOR_OPERATIONS:
         rumors_on_operations(gossip, effects, replica, &message->rumor_operations);
+        // Rumors omit superseded operations, so they may never complete a checkpoint (rule R42).
+        if (checkpoint_is_awaited(&replica->space))
+            (void)sessions_exchange(gossip, effects, replica->space.id, peer, false);
         break;
     case MESSAGE_SESSION_OPEN:
         sessions_on_open(gossip, effects, replica, peer, &message->session_open);
@@ -430,7 +434,8 @@ void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t han
     if (replica != NULL)
         replica->space.utc_ms = pace_utc_ms(gossip);
     bool writes = request->kind == REQUEST_PUT || request->kind == REQUEST_DELETE ||
-                  request->kind == REQUEST_IMPORT;
+                  request->kind == REQUEST_IMPORT ||
+                  (request->kind == REQUEST_CONDITIONAL && request->run.for_primary);
     bool continues_import = request->kind == REQUEST_IMPORT && request->bundle.piece.offset > 0;
     if (request_kinds[request->kind].member == MEMBER_ITEM && !key_is_valid(request->key))
         error = ERR_INVALID;
@@ -454,6 +459,8 @@ void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t han
         answer_exchange(gossip, effects, replica, handle, request);
     else if (request->kind == REQUEST_PUT || request->kind == REQUEST_DELETE)
         answers_write(gossip, effects, replica, handle, request);
+    else if (request->kind == REQUEST_CONDITIONAL && replica->space.setting.is_first_wins)
+        transactions_answer(gossip, effects, replica, handle, request);
     else
         answer(effects, handle, ERR_INVALID);
 }

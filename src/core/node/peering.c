@@ -41,6 +41,7 @@ static struct replica_setting setting_of(const struct peering *peering,
     bool holds_notes = optimistic->is_signed && !optimistic->has_owner;
     return (struct replica_setting){
         .space = {.secret = optimistic->secret,
+                  .outcome_retention_ms = optimistic->outcome_retention_ms,
                   .is_signed = optimistic->is_signed,
                   .fits = holds_notes ? peering->signed_fits : NULL,
                   .labelling = holds_notes ? peering->signed_labelling : NULL,

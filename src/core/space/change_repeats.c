@@ -1,7 +1,8 @@
 #include "core/space/change_repeats.h"
 
+#include "core/space/checkpoint.h"
 #include "core/space/forecast.h"
-#include "core/space/space_change.h"
+#include "core/space/key_list.h"
 
 // At this many intervals of one origin, a timer fills their gaps. That bounds the cursor's size,
 // and only repeats more keys.
@@ -25,26 +26,25 @@ static bool has_rival(const struct space *space, const struct version *version)
     return false;
 }
 
-static enum err set_timer(struct change_cursor *cursor, uint64_t now_ms,
-                          const struct operation *expiring)
+static enum err set_timer(struct change_cursor *cursor, uint64_t now_ms, uint64_t expiry_ms,
+                          struct dot dot)
 {
-    struct change_timer *timer =
-        &cursor->timers[63 - __builtin_clzll(expiring->expiry_ms ^ now_ms)];
-    const struct intervals *origin = knowledge_of(&timer->dots, expiring->dot.origin);
+    struct change_timer *timer = &cursor->timers[63 - __builtin_clzll(expiry_ms ^ now_ms)];
+    const struct intervals *origin = knowledge_of(&timer->dots, dot.origin);
     enum err error = ERR_OK;
-    if (timer->due_ms == 0 || expiring->expiry_ms < timer->due_ms)
-        timer->due_ms = expiring->expiry_ms;
+    if (timer->due_ms == 0 || expiry_ms < timer->due_ms)
+        timer->due_ms = expiry_ms;
     if (origin != NULL && origin->count >= TIMER_INTERVALS_MAX) {
         struct interval span = {origin->list[0].first, origin->list[origin->count - 1].last};
         error = knowledge_add_interval(&timer->dots, origin->origin, span);
     }
-    return error == ERR_OK ? knowledge_add(&timer->dots, expiring->dot) : error;
+    return error == ERR_OK ? knowledge_add(&timer->dots, dot) : error;
 }
 
 enum err change_repeats_on_key(struct space *space, struct change_cursor *cursor, struct slice key)
 {
     const struct operation *first = NULL;
-    enum err error = space_hand_load(space, key);
+    enum err error = checkpoint_load_visible(space, key, &space->versions);
     for (uint32_t i = 0; i < space->versions.count; i++) {
         const struct version *version = &space->versions.list[i];
         uint64_t expiry_ms = version->header.expiry_ms;
@@ -52,7 +52,7 @@ enum err change_repeats_on_key(struct space *space, struct change_cursor *cursor
             (first == NULL || expiry_ms < first->expiry_ms) && has_rival(space, version))
             first = &version->header;
     }
-    return first != NULL ? set_timer(cursor, space->utc_ms, first) : error;
+    return first != NULL ? set_timer(cursor, space->utc_ms, first->expiry_ms, first->dot) : error;
 }
 
 // The client has seen these operations before, so their garbage collection must not reset it.
@@ -71,7 +71,7 @@ enum err change_repeats_on_outcome(struct space *space, struct change_cursor *cu
                                    struct slice key)
 {
     struct knowledge dots = {0};
-    enum err error = space_hand_load(space, key);
+    enum err error = checkpoint_load_visible(space, key, &space->versions);
     for (uint32_t i = 0; i < space->versions.count && knowledge_is_empty(&dots); i++)
         if (version_is_tentative(&space->versions.list[i]))
             error = knowledge_add(&dots, space->versions.list[i].header.dot);
@@ -80,6 +80,77 @@ enum err change_repeats_on_outcome(struct space *space, struct change_cursor *cu
     knowledge_release(&dots);
     return error;
 }
+
+// --- keys that tentative transactions link (rule R41)
+
+// Returns the next time at which a version of the linked keys expires, or UINT64_MAX.
+static uint64_t next_expiry_ms(const struct space *space, const struct forecast *forecast)
+{
+    uint64_t next_ms = UINT64_MAX;
+    for (const struct forecast_key *key = forecast->first; key != NULL; key = key->next)
+        for (uint32_t i = 0; i < key->versions.count; i++) {
+            const struct version *version = &key->versions.list[i];
+            uint64_t expiry_ms = version->header.expiry_ms;
+            if (version_is_live(version) && expiry_ms > space->utc_ms && expiry_ms < next_ms)
+                next_ms = expiry_ms;
+        }
+    return next_ms;
+}
+
+static enum err set_linked_timers(const struct space *space, struct change_cursor *cursor,
+                                  const struct forecast *forecast)
+{
+    uint64_t expiry_ms = next_expiry_ms(space, forecast);
+    enum err error = ERR_OK;
+    for (uint32_t i = 0; i < forecast->count && expiry_ms != UINT64_MAX && error == ERR_OK; i++)
+        error = set_timer(cursor, space->utc_ms, expiry_ms, forecast->steps[i].write->header.dot);
+    return error;
+}
+
+// Does nothing if the walk will still reach a new write of these keys, and repeat them then.
+static enum err repeat_linked(struct change_cursor *cursor, const struct forecast *forecast,
+                              struct slice reported)
+{
+    struct knowledge dots = {0};
+    struct knowledge unseen = {0};
+    enum err error = ERR_OK;
+    for (const struct forecast_key *key = forecast->first; key != NULL && error == ERR_OK;
+         key = key->next)
+        if (!key_list_has(reported, key->name))
+            error = forecast_add_tentative(key, &dots);
+    knowledge_missing(&dots, &cursor->seen, &unseen);
+    if (error == ERR_OK && knowledge_contains(&cursor->floor, &unseen))
+        error = repeat(cursor, &dots);
+    knowledge_release(&dots);
+    knowledge_release(&unseen);
+    return error;
+}
+
+enum err change_repeats_on_step(struct space *space, struct change_cursor *cursor,
+                                const struct change_step *step)
+{
+    struct buf visited;
+    enum err error = ERR_OK;
+    buf_init(&visited, SIZE_MAX / 2);
+    for (struct cursor in = cursor_of(step->reached); cursor_left(&in) > 0 && error == ERR_OK;) {
+        struct slice name = cursor_counted(&in);
+        struct forecast forecast;
+        if (key_list_has(buf_slice(&visited), name))
+            continue;
+        error = forecast_make(space, name, FORECAST_TO_READ, &forecast);
+        for (const struct forecast_key *key = forecast.first->next; key != NULL; key = key->next)
+            buf_append_counted(&visited, key->name);
+        if (error == ERR_OK && forecast.key_count > 1)
+            error = set_linked_timers(space, cursor, &forecast);
+        if (error == ERR_OK && forecast.key_count > 1 && step->has_news)
+            error = repeat_linked(cursor, &forecast, step->reported);
+        forecast_release(&forecast);
+    }
+    buf_release(&visited);
+    return error;
+}
+
+// --- timers
 
 static bool is_due(const struct space *space, const struct change_timer *timer)
 {

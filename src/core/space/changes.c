@@ -24,6 +24,7 @@ enum err changes_walk(struct space *space, const struct knowledge *all, struct k
     struct knowledge unseen = {0};
     enum err error = ERR_OK;
     knowledge_missing(all, seen, &unseen);
+    knowledge_missing(&unseen, &space->hidden, &unseen);
     for (uint32_t i = 0; i < unseen.count; i++) {
         const struct intervals *origin = &unseen.origins[i];
         for (uint32_t j = 0; j < origin->count && error == ERR_OK && walk.stopped_at == 0; j++) {
@@ -59,12 +60,22 @@ static bool count_operation(void *count, const struct operation *operation,
     return true;
 }
 
+bool changes_are_behind(const struct space *space, const struct change_cursor *cursor)
+{
+    struct knowledge visible = {0};
+    knowledge_missing(&space->known, &space->hidden, &visible);
+    bool is_behind = !knowledge_contains(&visible, &cursor->seen);
+    knowledge_release(&visible);
+    return is_behind;
+}
+
 bool changes_may_miss_deletion(struct space *space, const struct change_cursor *cursor)
 {
     struct knowledge old = {0};
     uint64_t stored = 0;
     knowledge_missing(&space->horizon, &cursor->seen, &old);
     knowledge_missing(&old, &cursor->floor, &old);
+    knowledge_missing(&old, &space->hidden, &old);
     bool may_miss =
         !changes_examine(space, &old, count_operation, &stored) || stored < knowledge_dots(&old);
     knowledge_release(&old);
@@ -95,11 +106,15 @@ void changes_forget_confirmed(const struct space *space, struct change_cursor *c
 
 bool changes_finish(const struct space *space, struct change_cursor *cursor)
 {
-    bool has_more = !knowledge_contains(&cursor->seen, &space->known);
+    struct knowledge unseen = {0};
+    knowledge_missing(&space->known, &cursor->seen, &unseen);
+    bool has_more = !knowledge_contains(&space->hidden, &unseen);
+    bool has_seen_all = knowledge_is_empty(&unseen);
+    knowledge_release(&unseen);
     // In a first-wins keyspace, a decision is an operation of its own.
     if (!space->setting.is_first_wins)
         knowledge_missing(&cursor->seen, &space->stable, &cursor->tentative);
-    cursor->digest = has_more ? 0 : digest_fold(&space->digests.total, 0);
+    cursor->digest = has_seen_all ? digest_fold(&space->digests.total, 0) : 0;
     if (!has_more)
         knowledge_clear(&cursor->floor);
     return has_more;
@@ -114,7 +129,8 @@ bool changes_will_reach(struct space *space, const struct change_cursor *cursor,
     if (overlay_get(space->store, STORE_VERSIONS, space_key_slice(&name), &entries) != ERR_OK)
         return false;
     for (struct cursor in = cursor_of(entries); space_entry_next(&in, &entry);)
-        if (entry.state == VERSION_LIVE && !knowledge_has(&cursor->seen, entry.dot))
+        if (entry.state == VERSION_LIVE && !knowledge_has(&cursor->seen, entry.dot) &&
+            !knowledge_has(&space->hidden, entry.dot))
             return true;
     return false;
 }

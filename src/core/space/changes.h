@@ -19,6 +19,8 @@
 bool changes_examine(struct space *space, const struct knowledge *dots, space_walk *visit,
                      void *context);
 
+// Returns whether the client has seen an operation that this replica lacks or hides (rule R42).
+bool changes_are_behind(const struct space *space, const struct change_cursor *cursor);
 // Returns whether a tombstone that the client has not seen may have been garbage-collected.
 bool changes_may_miss_deletion(struct space *space, const struct change_cursor *cursor);
 // Returns whether a repair has changed the live versions, which adds no operation.
@@ -30,7 +32,7 @@ void changes_restart(const struct space *space, struct change_cursor *cursor);
 void changes_forget_confirmed(const struct space *space, struct change_cursor *cursor);
 
 // Visits the stored operations of `all` that `seen` lacks, until `visit` returns false, and adds
-// the dots that it has passed to `seen`.
+// the dots that it has passed to `seen`. Hidden decisions are left for a later walk.
 WARN_UNUSED enum err changes_walk(struct space *space, const struct knowledge *all,
                                   struct knowledge *seen, space_walk *visit, void *context);
 

@@ -1,47 +1,39 @@
 #include "core/space/decision_batch.h"
 
-#include "core/causal/origin_range.h"
+#include "base/check.h"
 #include "core/space/forecast.h"
+#include "core/space/key_list.h"
+#include "core/space/outcome_retention.h"
 #include "core/space/space_change.h"
 
-// A batch ends after this many keys, or after the first decision that passes this size.
-enum { BATCH_KEYS = 256, BATCH_BYTES = 256 << 10, DECISION_BYTES = 200 };
+#include <stdlib.h>
 
-struct builder {
-    struct decision_batches *batches;
-    struct space *space;
-    struct buf *out;
-    uint64_t clock; // not below the counter of any operation that the batch supersedes
-};
+enum { BATCH_KEYS = 256, DECISION_BYTES = 200 };
 
 // The decisions about one key.
 struct selection {
-    uint32_t count;               // of the forecast's steps
+    bool has_decisions;
     const struct version *result; // the key's final write afterwards, or NULL
-    struct context context;       // what the key's new operation supersedes
+    struct context context;       // the decided writes
+};
+
+// The keys of one batch.
+struct page {
+    struct decision_builder builder;
+    struct decision_batches *batches;
+    struct buf linked; // the keys that were visited together with another, each with its length
 };
 
 void decision_batches_release(struct decision_batches *batches)
 {
     knowledge_release(&batches->known);
     knowledge_release(&batches->waiting);
+    knowledge_release(&batches->examined);
     *batches = (struct decision_batches){.is_in_round = false};
 }
 
-static void append_operation(struct builder *builder, struct operation *operation)
-{
-    struct dot *last = &builder->batches->last;
-    while (last->origin == 0 || origin_person(last->origin) != 0)
-        last->origin = rng_u64(&builder->space->rng);
-    last->sequence++;
-    operation->space = builder->space->id;
-    operation->dot = *last;
-    operation->counter = builder->clock + (builder->clock < OPERATION_COUNTER_MAX);
-    operation_encode(builder->out, operation, operation->dead ? OPERATION_DELETE : OPERATION_PUT);
-}
-
 // Appends `operation` with the value of `source`.
-static enum err append_copy(struct builder *builder, struct operation *operation,
+static enum err append_copy(struct decision_builder *builder, struct operation *operation,
                             const struct version *source)
 {
     struct operation stored;
@@ -51,84 +43,77 @@ static enum err append_copy(struct builder *builder, struct operation *operation
     if (error != ERR_OK)
         return error;
     operation_set_value(operation, stored.value);
-    append_operation(builder, operation);
+    decision_builder_append(builder, &builder->origins->main, operation);
     return ERR_OK;
 }
 
-static enum err append_records(struct builder *builder, const struct forecast_step *step)
+static enum err append_records(struct decision_builder *builder, const struct forecast_step *step)
 {
+    const struct space *space = builder->space;
     const struct operation *header = &step->write->header;
+    const struct write_outcome outcome = {
+        .outcome = step->outcome,
+        .is_delete = header->is_delete,
+        .is_condition = header->is_condition,
+        .decided_ms = space->setting.outcome_retention_ms != 0 ? space->utc_ms : 0};
     struct write_id write = {header->key, header->version};
     uint8_t room[KEY_BYTES_MAX];
-    const uint8_t value[] = {(uint8_t)step->outcome, header->is_delete};
+    struct buf value;
     struct operation record = {.key = outcome_key(RECORD_REJECTED, write, room)};
-    enum err error =
-        outcome_is_rejection(step->outcome) ? append_copy(builder, &record, step->write) : ERR_OK;
+    bool keeps_value = outcome_is_rejection(step->outcome) && !header->is_condition;
+    enum err error = keeps_value ? append_copy(builder, &record, step->write) : ERR_OK;
+    buf_init(&value, DECISION_BYTES);
+    outcome_encode(&value, &outcome);
     record.key = outcome_key(RECORD_OUTCOME, write, room);
-    operation_set_value(&record, slice_of(value, sizeof value));
-    append_operation(builder, &record);
+    operation_set_value(&record, buf_slice(&value));
+    decision_builder_append(builder, &builder->origins->main, &record);
+    buf_release(&value);
     return error;
 }
 
-// Selects as many decisions as the batch and one context can hold.
-static void select_steps(const struct builder *builder, const struct forecast *forecast,
-                         struct selection *out)
+// Selects as many whole writes as the batch and each key's context can hold. Returns the number of
+// their steps.
+static uint32_t select_steps(const struct decision_builder *builder,
+                             const struct forecast *forecast, struct selection *by_key)
 {
     size_t bytes = builder->out->length;
-    *out = (struct selection){.result = forecast->final};
-    if (forecast->final != NULL)
-        out->context = (struct context){.count = 1, .entries = {forecast->final->header.dot}};
-    // The other half of the context is left for older operations.
-    while (out->count < forecast->count && bytes < BATCH_BYTES &&
-           out->context.count < CONTEXT_ENTRIES_MAX / 2) {
-        const struct forecast_step *step = &forecast->steps[out->count];
+    bool is_full = false;
+    uint32_t count = 0;
+    while (count < forecast->count && (!is_full || forecast->steps[count].continues)) {
+        const struct forecast_step *step = &forecast->steps[count++];
         const struct operation *write = &step->write->header;
-        if (context_raise(&out->context, write->dot) != ERR_OK)
-            break;
-        out->result = step->result;
+        struct selection *selection = &by_key[step->key->index];
+        enum err error = context_raise(&selection->context, write->dot);
+        CHECK(error == ERR_OK);
+        selection->has_decisions = true;
+        selection->result = step->result;
         bytes += DECISION_BYTES + 2 * write->key.length + write->value_bytes;
-        out->count++;
+        // The other half of the context is left for older operations.
+        is_full |=
+            bytes >= DECISION_BATCH_BYTES || selection->context.count >= CONTEXT_ENTRIES_MAX / 2;
     }
-}
-
-static void raise_if_room(struct context *context, struct dot dot)
-{
-    // The header that names the dot stays stored instead (rule R8).
-    enum err error = context_raise(context, dot);
-    (void)error;
-}
-
-// Adds the key's older operations. Conflicting final values (rule R32) stay until a write replaces
-// the key's value.
-static void supersede_history(struct builder *builder, bool replaces_value, struct context *context)
-{
-    const struct versions *versions = &builder->space->versions;
-    for (uint32_t i = 0; i < versions->count; i++) {
-        const struct version *version = &versions->list[i];
-        if (version->header.counter > builder->clock)
-            builder->clock = version->header.counter;
-        if (version->header.role != OPERATION_TENTATIVE &&
-            (replaces_value || !version_is_live(version)))
-            raise_if_room(context, version->header.dot);
-    }
-    for (uint32_t i = 0; i < versions->count; i++) {
-        const struct context *inherited = &versions->list[i].header.context;
-        for (uint32_t j = 0; j < inherited->count; j++)
-            raise_if_room(context, inherited->entries[j]);
-    }
+    return count;
 }
 
 // One operation replaces the decided writes with the final value, so that no peer sees the key
-// without both.
-static enum err append_final(struct builder *builder, struct slice key,
-                             const struct forecast *forecast, const struct selection *selection)
+// without both. Checkpoints ensure that too. An unchanged value is then not copied, because the
+// values of all keys of a transaction need not fit into a batch.
+static enum err append_final(struct decision_builder *builder, const struct forecast_key *key,
+                             const struct selection *selection)
 {
+    struct decision_origins *origins = builder->origins;
     const struct version *result = selection->result;
-    struct operation operation = {.key = key, .context = selection->context};
-    supersede_history(builder, result != forecast->final, &operation.context);
-    if (result == NULL || result->header.is_delete) {
+    bool keeps_value = origins->has_checkpoints && result != NULL && result == key->final;
+    struct operation operation = {.key = key->name, .context = selection->context};
+    if (key->final != NULL && !keeps_value) {
+        enum err error = context_raise(&operation.context, key->final->header.dot);
+        CHECK(error == ERR_OK);
+    }
+    decision_builder_supersede(builder, &key->versions, result != key->final, &operation.context);
+    if (keeps_value || result == NULL || result->header.is_delete) {
         operation.dead = true;
-        append_operation(builder, &operation);
+        decision_builder_append(builder, keeps_value ? &origins->cleanup : &origins->main,
+                                &operation);
         return ERR_OK;
     }
     operation.role = OPERATION_FINAL;
@@ -137,35 +122,52 @@ static enum err append_final(struct builder *builder, struct slice key,
     return append_copy(builder, &operation, result);
 }
 
-static enum err note_waiting(struct builder *builder, const struct context *decided)
+static enum err note_waiting(struct decision_batches *batches, const struct versions *versions,
+                             const struct context *decided)
 {
-    const struct versions *versions = &builder->space->versions;
     enum err error = ERR_OK;
     for (uint32_t i = 0; i < versions->count && error == ERR_OK; i++) {
         struct dot dot = versions->list[i].header.dot;
         if (version_is_tentative(&versions->list[i]) && !context_covers(decided, dot))
-            error = knowledge_add(&builder->batches->waiting, dot);
+            error = knowledge_add(&batches->waiting, dot);
     }
     return error;
 }
 
-static enum err decide_key(struct builder *builder, struct slice key)
+static enum err append_decisions(struct page *page, const struct forecast *forecast)
 {
-    struct forecast forecast = {0};
-    struct selection selection;
-    enum err error = space_hand_load(builder->space, key);
+    struct decision_builder *builder = &page->builder;
+    struct selection *by_key = memory_zeroed(forecast->key_count, sizeof *by_key);
+    uint32_t count = select_steps(builder, forecast, by_key);
+    enum err error = ERR_OK;
+    for (const struct forecast_key *key = forecast->first; key != NULL && error == ERR_OK;
+         key = key->next) {
+        const struct selection *selection = &by_key[key->index];
+        if (key != forecast->first)
+            buf_append_counted(&page->linked, key->name);
+        error = note_waiting(page->batches, &key->versions, &selection->context);
+        if (error == ERR_OK && selection->has_decisions)
+            error = append_final(builder, key, selection);
+    }
+    for (uint32_t i = 0; i < count && error == ERR_OK; i++)
+        if (!forecast->steps[i].is_repeat)
+            error = append_records(builder, &forecast->steps[i]);
+    free(by_key);
+    return error;
+}
+
+// Returns ERR_RETRY if the key must be the first of a batch.
+static enum err decide_key(struct page *page, struct slice key)
+{
+    struct forecast forecast;
+    if (key_list_has(buf_slice(&page->linked), key))
+        return ERR_OK;
+    enum err error = forecast_make(page->builder.space, key, FORECAST_TO_DECIDE, &forecast);
+    if (error == ERR_OK && forecast.key_count > 1 &&
+        !decision_builder_use_checkpoints(&page->builder))
+        error = ERR_RETRY;
     if (error == ERR_OK)
-        error = forecast_make(builder->space, FORECAST_TO_DECIDE, &forecast);
-    if (error != ERR_OK)
-        goto done;
-    select_steps(builder, &forecast, &selection);
-    error = note_waiting(builder, &selection.context);
-    if (error == ERR_OK && selection.count > 0)
-        error = append_final(builder, key, &forecast, &selection);
-    for (uint32_t i = 0; i < selection.count && error == ERR_OK; i++)
-        if (!forecast.steps[i].is_repeat)
-            error = append_records(builder, &forecast.steps[i]);
-done:
+        error = append_decisions(page, &forecast);
     forecast_release(&forecast);
     return error;
 }
@@ -178,38 +180,46 @@ static void continue_after(struct decision_batches *batches, struct list_cursor 
         memmove(batches->key, cursor.key.bytes, cursor.key.length);
 }
 
-static enum err decide_page(struct builder *builder)
+static enum err decide_page(struct page *page)
 {
-    struct decision_batches *batches = builder->batches;
+    struct decision_batches *batches = page->batches;
     struct list_cursor cursor = {batches->slot, slice_of(batches->key, batches->key_bytes)};
+    struct list_cursor decided = {0};
     struct list_entry entry;
-    struct buf page;
-    buf_init(&page, (size_t)BATCH_KEYS * 2 * KEY_BYTES_MAX);
-    enum err error = space_list_labelled(builder->space, LABEL_TENTATIVE, slice_of(NULL, 0),
-                                         &cursor, BATCH_KEYS, &page);
+    struct buf keys;
+    buf_init(&keys, (size_t)BATCH_KEYS * 2 * KEY_BYTES_MAX);
+    buf_init(&page->linked, SIZE_MAX / 2);
+    enum err error = space_list_labelled(page->builder.space, LABEL_TENTATIVE, slice_of(NULL, 0),
+                                         &cursor, BATCH_KEYS, &keys);
     continue_after(batches, cursor);
-    struct cursor in = cursor_of(buf_slice(&page));
-    while (error == ERR_OK && builder->out->length < BATCH_BYTES && list_entry_next(&in, &entry)) {
-        error = decide_key(builder, entry.key);
-        if (builder->out->length >= BATCH_BYTES)
-            continue_after(batches, (struct list_cursor){slot_of_key(entry.key), entry.key});
+    struct cursor in = cursor_of(buf_slice(&keys));
+    while (error == ERR_OK && list_entry_next(&in, &entry)) {
+        error = page->builder.out->length < DECISION_BATCH_BYTES ? decide_key(page, entry.key)
+                                                                 : ERR_RETRY;
+        if (error == ERR_RETRY)
+            continue_after(batches, decided);
+        decided = (struct list_cursor){slot_of_key(entry.key), entry.key};
     }
-    buf_release(&page);
-    return builder->out->overflown ? ERR_TOO_LARGE : error;
+    buf_release(&keys);
+    buf_release(&page->linked);
+    return error == ERR_RETRY ? ERR_OK : error;
 }
 
 enum err decision_batch_make(struct decision_batches *batches, struct space *space,
                              struct knowledge *settled, struct buf *out)
 {
-    struct builder builder = {
-        .batches = batches, .space = space, .out = out, .clock = space->clock};
+    struct page page = {.batches = batches};
     if (!batches->is_in_round) {
         batches->is_in_round = true;
         continue_after(batches, (struct list_cursor){0});
         knowledge_copy(&batches->known, &space->known);
         knowledge_clear(&batches->waiting);
     }
-    enum err error = batches->slot < SLOTS ? decide_page(&builder) : ERR_OK;
+    enum err error = decision_builder_begin(&page.builder, &batches->origins, space, out);
+    // Hidden decisions are from an abandoned log. A batch with only a checkpoint adopts them.
+    if (error == ERR_OK && batches->slot < SLOTS && !checkpoint_is_awaited(space))
+        error = decide_page(&page);
+    error = decision_builder_finish(&page.builder, error);
     if (error != ERR_OK || batches->slot < SLOTS || out->length > 0)
         return error;
     batches->is_in_round = false;
@@ -217,24 +227,27 @@ enum err decision_batch_make(struct decision_batches *batches, struct space *spa
     return knowledge_merge(settled, &batches->known);
 }
 
-static void append_marker(struct builder *builder, const struct operation *expired)
+static void append_marker(struct decision_builder *builder, const struct operation *expired)
 {
     struct operation marker = {.key = expired->key,
                                .context = {.count = 1, .entries = {expired->dot}},
                                .role = OPERATION_FINAL,
                                .version = expired->version,
                                .expiry_ms = EXPIRY_MARKER_MS};
-    supersede_history(builder, false, &marker.context);
+    decision_builder_supersede(builder, &builder->space->versions, false, &marker.context);
     operation_set_value(&marker, slice_of(NULL, 0));
-    append_operation(builder, &marker);
+    decision_builder_append(builder, &builder->origins->main, &marker);
 }
 
-void decision_batch_expire(struct decision_batches *batches, struct space *space, struct slice keys,
-                           uint64_t until_ms, struct buf *out)
+enum err decision_batch_expire(struct decision_batches *batches, struct space *space,
+                               struct slice keys, uint64_t until_ms, struct buf *out)
 {
-    struct builder builder = {
-        .batches = batches, .space = space, .out = out, .clock = space->clock};
-    for (struct cursor in = cursor_of(keys); cursor_left(&in) > 0 && out->length < BATCH_BYTES;) {
+    struct decision_builder builder;
+    if (checkpoint_is_awaited(space))
+        return ERR_OK;
+    enum err error = decision_builder_begin(&builder, &batches->origins, space, out);
+    for (struct cursor in = cursor_of(keys);
+         cursor_left(&in) > 0 && out->length < DECISION_BATCH_BYTES;) {
         if (space_hand_load(space, cursor_counted(&in)) != ERR_OK)
             continue;
         const struct version *final = forecast_newest_final(&space->versions);
@@ -242,4 +255,7 @@ void decision_batch_expire(struct decision_batches *batches, struct space *space
             !version_is_expiry_marker(final))
             append_marker(&builder, &final->header);
     }
+    if (error == ERR_OK)
+        error = outcome_retention_forget(&builder, &batches->examined);
+    return decision_builder_finish(&builder, error);
 }

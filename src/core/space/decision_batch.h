@@ -6,16 +6,17 @@
 #ifndef BRUSIO_CORE_SPACE_DECISION_BATCH_H
 #define BRUSIO_CORE_SPACE_DECISION_BATCH_H
 
-#include "core/space/space.h"
+#include "core/space/decision_builder.h"
 
 struct decision_batches {
-    struct dot last; // of the last operation; the origin is used for nothing else
+    struct decision_origins origins;
     bool is_in_round;
     uint16_t slot; // the round continues after this key
     uint16_t key_bytes;
     uint8_t key[KEY_BYTES_MAX];
-    struct knowledge known;   // at the start of the round
-    struct knowledge waiting; // the tentative writes that the round could not decide
+    struct knowledge known;    // at the start of the round
+    struct knowledge waiting;  // the tentative writes that the round could not decide
+    struct knowledge examined; // for outcomes to forget
 };
 
 void decision_batches_release(struct decision_batches *batches);
@@ -27,8 +28,8 @@ WARN_UNUSED enum err decision_batch_make(struct decision_batches *batches, struc
 
 // Appends a batch that replaces the final values that had expired by `until_ms` with expiry
 // markers. `keys` are distinct, and each has a length prefix. Those that fail or do not fit are
-// skipped.
-void decision_batch_expire(struct decision_batches *batches, struct space *space, struct slice keys,
-                           uint64_t until_ms, struct buf *out);
+// skipped. The batch also removes the outcomes that are past their retention period.
+WARN_UNUSED enum err decision_batch_expire(struct decision_batches *batches, struct space *space,
+                                           struct slice keys, uint64_t until_ms, struct buf *out);
 
 #endif

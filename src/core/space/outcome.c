@@ -1,9 +1,14 @@
 #include "core/space/outcome.h"
 
 #include "base/check.h"
+#include "base/rule.h"
+#include "core/causal/origin_range.h"
 #include "core/space/space_store.h"
 
-enum { MARK = 0xff, HEAD_BYTES = 3, VERSION_BYTES = 16 };
+enum { MARK = 0xff, HEAD_BYTES = 3, VERSION_BYTES = 16, VERSION_HASH_BITS = 32 };
+enum { WRITE_PUT, WRITE_DELETE, WRITE_CONDITION };
+
+#define WATERMARK_PREFIX "\377\377w"
 
 _Static_assert(HEAD_BYTES + FIRST_WINS_KEY_BYTES_MAX + VERSION_BYTES <= KEY_BYTES_MAX,
                "every write has a record key");
@@ -52,13 +57,38 @@ bool outcome_key_parse(struct slice key, enum outcome_record *kind, struct write
     return outcome_key_is_writable(write->key);
 }
 
+void outcome_encode(struct buf *out, const struct write_outcome *outcome)
+{
+    buf_append_u8(out, (uint8_t)outcome->outcome);
+    buf_append_u8(out, outcome->is_condition ? WRITE_CONDITION
+                       : outcome->is_delete  ? WRITE_DELETE
+                                             : WRITE_PUT);
+    if (outcome->decided_ms != 0)
+        buf_append_varint(out, outcome->decided_ms);
+}
+
+enum err outcome_decode(struct slice bytes, struct write_outcome *out)
+{
+    struct cursor in = cursor_of(bytes);
+    out->outcome = (enum outcome)cursor_varint_max(&in, OUTCOME_DEPENDENT);
+    uint64_t kind = cursor_varint_max(&in, WRITE_CONDITION);
+    out->is_delete = kind == WRITE_DELETE;
+    out->is_condition = kind == WRITE_CONDITION;
+    out->decided_ms = cursor_left(&in) > 0 ? cursor_varint(&in) : 0;
+    return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
+}
+
+uint64_t outcome_hash_mask(uint64_t id)
+{
+    bool is_guest = id >> (ORIGIN_RANDOM_BITS + ORIGIN_PERSON_BITS) == ORIGIN_MARKER;
+    return (UINT64_C(1) << (is_guest ? ORIGIN_RANDOM_BITS : VERSION_HASH_BITS)) - 1;
+}
+
 // A record has several versions only if a keyspace was resumed too early (rule R32). All peers then
-// read the same one.
-static enum err find_record(struct space *space, enum outcome_record kind, struct write_id write,
+// read the same one. The versions in `hidden` are skipped.
+static enum err find_record(struct space *space, struct slice key, const struct knowledge *hidden,
                             struct slice *value)
 {
-    uint8_t room[KEY_BYTES_MAX];
-    struct slice key = outcome_key(kind, write, room);
     struct space_key name;
     struct slice entries;
     struct space_entry entry;
@@ -70,7 +100,8 @@ static enum err find_record(struct space *space, enum outcome_record kind, struc
         return error;
     struct cursor in = cursor_of(entries);
     while (space_entry_next(&in, &entry))
-        if (entry.state == VERSION_LIVE && entry.dot.origin > found.dot.origin)
+        if (entry.state == VERSION_LIVE && entry.dot.origin > found.dot.origin &&
+            !knowledge_has(hidden, entry.dot))
             found = entry;
     if (found.dot.origin == 0)
         return in.failed ? ERR_CORRUPT : ERR_NOT_FOUND;
@@ -85,20 +116,51 @@ static enum err find_record(struct space *space, enum outcome_record kind, struc
 
 enum err outcome_find(struct space *space, struct write_id write, struct write_outcome *out)
 {
+    uint8_t room[KEY_BYTES_MAX];
     struct slice value = {0};
     *out = (struct write_outcome){.outcome = OUTCOME_TENTATIVE};
-    enum err error = find_record(space, RECORD_OUTCOME, write, &value);
+    enum err error =
+        find_record(space, outcome_key(RECORD_OUTCOME, write, room), &space->hidden, &value);
     if (error != ERR_OK)
         return error == ERR_NOT_FOUND ? ERR_OK : error;
-    struct cursor in = cursor_of(value);
-    out->outcome = (enum outcome)cursor_varint_max(&in, OUTCOME_COUNT - 1);
-    out->is_delete = cursor_varint_max(&in, 1) == 1;
-    return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
+    return outcome_decode(value, out);
 }
 
 enum err outcome_find_rejected(struct space *space, struct write_id write, struct slice *value)
 {
-    return find_record(space, RECORD_REJECTED, write, value);
+    uint8_t room[KEY_BYTES_MAX];
+    return find_record(space, outcome_key(RECORD_REJECTED, write, room), &space->hidden, value);
+}
+
+struct slice outcome_watermark_key(uint64_t writer, uint8_t room[KEY_BYTES_MAX])
+{
+    memcpy(room, WATERMARK_PREFIX, sizeof WATERMARK_PREFIX);
+    put_be(room + HEAD_BYTES, sizeof writer, writer);
+    return slice_of(room, HEAD_BYTES + sizeof writer);
+}
+
+// Neither a watermark nor the removal of an outcome waits for a checkpoint.
+enum err outcome_find_watermark(struct space *space, uint64_t writer, uint64_t *out)
+{
+    static const struct knowledge none;
+    uint8_t room[KEY_BYTES_MAX];
+    struct slice value = {0};
+    *out = 0;
+    enum err error = find_record(space, outcome_watermark_key(writer, room), &none, &value);
+    if (error != ERR_OK)
+        return error == ERR_NOT_FOUND ? ERR_OK : error;
+    struct cursor in = cursor_of(value);
+    *out = cursor_u64_be(&in);
+    return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err outcome_check_forgotten(struct space *space, struct stamp version, enum outcome *outcome)
+{
+    uint64_t watermark;
+    enum err error = outcome_find_watermark(space, outcome_writer(version.id), &watermark);
+    if (watermark != 0 && version.counter <= watermark && RULE(FINAL_WATERMARK))
+        *outcome = OUTCOME_FORGOTTEN;
+    return error;
 }
 
 static bool is_allowed(const struct operation *header)
@@ -108,7 +170,11 @@ static bool is_allowed(const struct operation *header)
     if (header->value_bytes > FIRST_WINS_VALUE_BYTES_MAX)
         return false;
     if (outcome_key_parse(header->key, &kind, &write))
-        return header->role == OPERATION_PLAIN && (!header->dead || kind == RECORD_REJECTED);
+        return header->role == OPERATION_PLAIN &&
+               !(header->dead && kind == RECORD_REJECTED && header->awaits_checkpoint);
+    if (slice_equal(header->key, slice_of_text(CHECKPOINT_KEY)) ||
+        slice_begins(header->key, slice_of_text(WATERMARK_PREFIX)))
+        return header->role == OPERATION_PLAIN && !header->dead;
     return outcome_key_is_writable(header->key) &&
            (header->dead || header->role != OPERATION_PLAIN);
 }

@@ -1,6 +1,7 @@
 #include "core/space/space.h"
 
 #include "base/check.h"
+#include "core/space/checkpoint.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
 #include "core/space/space_signers.h"
@@ -33,6 +34,9 @@ static void init_memory(struct space *space)
     knowledge_init(&space->strays);
     knowledge_init(&space->collected);
     space_digests_init(&space->digests);
+    knowledge_init(&space->visible);
+    knowledge_init(&space->hidden);
+    buf_init(&space->forecast_cache.results, SIZE_MAX / 2);
     versions_init(&space->versions);
     buf_init(&space->entries, STORE_VALUE_BYTES_MAX);
     buf_init(&space->scratch, 1 + OPERATION_BYTES_MAX);
@@ -49,6 +53,9 @@ static void release_memory(struct space *space)
     knowledge_release(&space->strays);
     knowledge_release(&space->collected);
     space_digests_release(&space->digests);
+    knowledge_release(&space->visible);
+    knowledge_release(&space->hidden);
+    buf_release(&space->forecast_cache.results);
     versions_release(&space->versions);
     buf_release(&space->entries);
     buf_release(&space->scratch);
@@ -89,6 +96,7 @@ void space_reset(struct space *space)
     space->certificates = 0;
     space->covered = 0;
     space->damaged = false;
+    space->lacks_view = false;
     space->labels_state = LABELS_CLEARING;
     space->labels_noted = false;
     buf_clear(&space->labelled_after);
@@ -136,6 +144,7 @@ enum err space_apply_close(struct space *space, struct effects *effects,
         space_subtract(&strays, &space->strays); // what is one no more
         space_put_origins(space, effects, RECORD_STRAYS, &space->strays, &strays);
         knowledge_release(&strays);
+        checkpoint_advance(space, effects);
     }
     knowledge_release(&grown);
     knowledge_release(&fresh);

@@ -67,6 +67,8 @@ struct space_setting {
     // If set, a signed space treats the operations of every author except `owner` as forged.
     bool has_owner;
     struct signing_key owner;
+    // A first-wins keyspace forgets outcomes after this time, unless it is 0 (rule R43).
+    uint64_t outcome_retention_ms;
     bool is_first_wins; // set by outcome_configure
     uint32_t person;    // on a guest, the number of the person whose origins it uses (rule R23)
 };
@@ -100,6 +102,13 @@ struct lost_origin {
     uint64_t origin;
     uint64_t next; // the first number that may have to be issued again
     uint64_t last; // the last number written here
+};
+
+// The latest writes of some keys that tentative transactions link (forecast.h).
+struct forecast_cache {
+    uint64_t revision;
+    uint64_t utc_ms;
+    struct buf results; // each key, and 1 + the index of its latest version, or 0
 };
 
 struct space {
@@ -152,6 +161,11 @@ struct space {
     enum labels_state labels_state;
     bool labels_noted;         // the store says how far the index is
     struct buf labelled_after; // where space_label goes on
+    // See checkpoint.h for the next three fields.
+    struct knowledge visible; // the decisions up to the last complete checkpoint
+    struct knowledge hidden;  // the later ones that have begun to arrive
+    bool lacks_view;          // a value that reads need until the next checkpoint is gone
+    struct forecast_cache forecast_cache;
 };
 
 // The id of a keyspace on disk and wire: of its cluster, the keyspace's id in the map, and the

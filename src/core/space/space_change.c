@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/causal/origin_range.h"
+#include "core/space/checkpoint.h"
 #include "core/space/forecast.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_load.h"
@@ -28,7 +29,8 @@ enum err space_hand_load(struct space *space, struct slice key)
 enum err space_hand_load_tidy(struct space *space, struct slice key)
 {
     enum err error = space_hand_load(space, key);
-    if (error == ERR_OK && space->versions.count > 0)
+    // A retained version needs the hidden header that supersedes it (rule R42).
+    if (error == ERR_OK && space->versions.count > 0 && !checkpoint_is_awaited(space))
         versions_collect(&space->versions, &space->horizon, &space->stable);
     return error;
 }
@@ -90,6 +92,7 @@ static void put_version(struct space *space, struct effects *effects, struct ver
     if (had_value && state_has_value(version->state)) {
         if (!encode_with_stored_value(space, version) ||
             (version->state == VERSION_KEPT && !can_retain(space, arrived))) {
+            checkpoint_note_loss(space, version);
             version->state = VERSION_BARE;
             buf_clear(&space->scratch);
         }
@@ -213,7 +216,9 @@ static void spare_stable(struct space *space)
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived)
 {
-    if (!space->setting.is_first_wins)
+    if (space->setting.is_first_wins)
+        checkpoint_retain(space);
+    else
         spare_stable(space);
     space_hand_store_as_is(space, effects, key, arrived);
 }
@@ -302,7 +307,7 @@ static void take_dot(struct space *space, struct operation *operation)
     operation->counter =
         space->clock < OPERATION_COUNTER_MAX ? space->clock + 1 : OPERATION_COUNTER_MAX;
     if (operation->role == OPERATION_TENTATIVE && stamp_is_zero(operation->version))
-        operation->version = forecast_new_version(operation);
+        operation->version = forecast_new_version(operation, 1);
 }
 
 // - issuing new operations
@@ -475,7 +480,7 @@ static enum err make_tentative(struct space *space, const struct space_write *wr
         return ERR_BUSY;
     operation->is_delete = write->dead;
     operation->dead = false;
-    return forecast_link_write(space, operation, winner);
+    return forecast_link_write(space, operation, winner, NULL);
 }
 
 static enum err write_key(struct space *space, struct effects *effects,
@@ -485,17 +490,20 @@ static enum err write_key(struct space *space, struct effects *effects,
     struct operation operation = {.dead = write->dead, .key = write->key};
     *out = (struct space_written){0};
     enum err error = space->forgetting ? ERR_BUSY : check_write(space, write);
-    if (error == ERR_OK)
-        error = space_hand_load_tidy(space, write->key);
     if (error != ERR_OK)
         return error;
-    const struct version *winner = versions_winner(&space->versions, space->utc_ms);
-    if (is_tentative)
-        error = make_tentative(space, write, &operation, &winner);
+    const struct version *winner = NULL;
+    error = is_tentative ? make_tentative(space, write, &operation, &winner)
+                         : space_hand_load_tidy(space, write->key);
+    if (!is_tentative)
+        winner = versions_winner(&space->versions, space->utc_ms);
     if (error == ERR_OK)
         error = check_versions(space, write, winner, out);
     if (error == ERR_OK)
         error = check_room(space, write);
+    // The forecast has loaded only the visible versions.
+    if (error == ERR_OK && is_tentative)
+        error = space_hand_load_tidy(space, write->key);
     if (error != ERR_OK)
         return error;
     if (!operation.dead) {
@@ -528,6 +536,26 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
                      struct space_written *out)
 {
     return write_key(space, effects, write, space->setting.is_first_wins, out);
+}
+
+enum err space_issue_parts(struct space *space, struct effects *effects, struct operation *parts,
+                           uint32_t count, size_t bytes)
+{
+    if (!fits_on_disk(space, bytes))
+        return ERR_FULL;
+    enum err error = ERR_OK;
+    take_dot(space, &parts[0]);
+    struct stamp version = forecast_new_version(parts, count);
+    for (uint32_t i = 0; i < count && error == ERR_OK; i++) {
+        parts[i].version = version;
+        error = space_hand_load_tidy(space, parts[i].key);
+        if (error == ERR_OK)
+            error = issue(space, effects, &parts[i], NULL);
+    }
+    // Reads ignore an incomplete transaction, but its origin's later writes would wait for it.
+    if (error != ERR_OK)
+        leave_origin(space);
+    return error;
 }
 
 enum err space_dismiss(struct space *space, struct effects *effects, struct slice key,
@@ -696,7 +724,8 @@ static bool is_well_formed(const struct space *space, const struct operation *op
                            enum operation_form form)
 {
     return operation->space == space->id && operation_check(operation) == ERR_OK &&
-           (operation->role == OPERATION_PLAIN || space->setting.is_first_wins) &&
+           ((operation->role == OPERATION_PLAIN && !operation->awaits_checkpoint) ||
+            space->setting.is_first_wins) &&
            form_suits(operation, form);
 }
 
@@ -791,6 +820,7 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     if (!changes && !result.learned)
         return SPACE_KNOWN;
     if (!fits_on_disk(space, operation->value.length) ||
+        checkpoint_hide(space, effects, operation) != ERR_OK ||
         note_dot(space, effects, operation->dot, result) != ERR_OK)
         return SPACE_REFUSED;
     space_hand_store(space, effects, operation->key, operation);
@@ -799,6 +829,8 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     space->twins += changes && is_twin;
     space->live_changes += result.arrival == ARRIVAL_LIVE || result.arrival == ARRIVAL_REVIVED;
     space->revision++;
+    if (operation->awaits_checkpoint)
+        checkpoint_advance(space, effects);
     return result.learned ? SPACE_NEWS : SPACE_STORED;
 }
 
@@ -863,6 +895,7 @@ void space_drop(struct space *space, struct effects *effects, struct dot dot, ui
     struct version *version = find_in_hand(space, dot, id_head);
     if (version == NULL || version->state != VERSION_LIVE)
         return;
+    checkpoint_note_loss(space, version);
     version->state = VERSION_BARE;
     space_hand_store(space, effects, key_slice, NULL);
     space_put_state(space, effects);

@@ -28,6 +28,11 @@ WARN_UNUSED enum err space_write_exact(struct space *space, struct effects *effe
                                        const struct space_write *write,
                                        const struct context *context, struct space_written *out);
 
+// Gives the parts of a transaction their dots and their common version, and stores them (rule R41).
+// `bytes` is the size of their values.
+WARN_UNUSED enum err space_issue_parts(struct space *space, struct effects *effects,
+                                       struct operation *parts, uint32_t count, size_t bytes);
+
 // Repeats a batch of this process's writes under a new origin (writer ID). These writes used an
 // origin that was abandoned because a clone also uses it (rule R1). Returns true if no such writes
 // remain.

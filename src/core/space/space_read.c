@@ -1,5 +1,6 @@
 // What readers see of a key, and of all keys.
 
+#include "core/space/checkpoint.h"
 #include "core/space/forecast.h"
 #include "core/space/space_change.h"
 
@@ -25,26 +26,25 @@ static bool is_seen(const struct space *space, const struct version *version)
 
 // Finds the version that a read of a first-wins keyspace returns (rule R30), and hides the others
 // of the loaded key, except for final values that conflict with it (rule R32).
-static enum err choose_first(struct space *space, enum space_view view,
+static enum err choose_first(struct space *space, struct slice key, enum space_view view,
                              const struct version **winner)
 {
-    struct forecast forecast;
-    enum err error = forecast_make(space, FORECAST_TO_READ, &forecast);
-    *winner = forecast_visible(space, view == SPACE_STABLE ? forecast.final : forecast.latest);
+    const struct version *latest = NULL;
+    enum err error = view == SPACE_STABLE ? checkpoint_load_visible(space, key, &space->versions)
+                                          : forecast_latest(space, key, &latest);
+    const struct version *final = forecast_newest_final(&space->versions);
+    *winner = forecast_visible(space, view == SPACE_STABLE ? final : latest);
     for (uint32_t i = 0; i < space->versions.count; i++) {
         struct version *version = &space->versions.list[i];
         bool is_final = version->header.role == OPERATION_FINAL;
         // The header of a final value has arrived without the value.
-        if (view == SPACE_STABLE && is_final && forecast.final == NULL &&
-            version->state == VERSION_BARE &&
+        if (view == SPACE_STABLE && is_final && final == NULL && version->state == VERSION_BARE &&
             !knowledge_has(&space->horizon, version->header.dot) &&
             !versions_cover(&space->versions, version->header.dot))
             error = ERR_UNAVAILABLE;
-        if (version_is_live(version) && version != *winner &&
-            (!is_final || version == forecast.final))
+        if (version_is_live(version) && version != *winner && (!is_final || version == final))
             version->state = VERSION_BARE;
     }
-    forecast_release(&forecast);
     return error;
 }
 
@@ -53,9 +53,11 @@ static enum err load_winner(struct space *space, struct slice key, enum space_vi
                             const struct version **winner)
 {
     *winner = NULL;
-    enum err error = space->forgetting ? ERR_BUSY : space_hand_load(space, key);
-    if (error == ERR_OK && space->setting.is_first_wins)
-        return choose_first(space, view, winner);
+    if (space->forgetting)
+        return ERR_BUSY;
+    if (space->setting.is_first_wins)
+        return choose_first(space, key, view, winner);
+    enum err error = space_hand_load(space, key);
     if (error == ERR_OK)
         *winner = view == SPACE_STABLE
                       ? versions_stable_winner(&space->versions, &space->stable, space->utc_ms)
@@ -256,7 +258,7 @@ static bool visit_key(void *context, struct slice name, struct slice value)
     bool is_live = page->is_labelled;
     struct cursor in = cursor_of(value);
     while (!is_live && space_entry_next(&in, &entry))
-        is_live = entry.state == VERSION_LIVE;
+        is_live = page->shows_first ? state_has_value(entry.state) : entry.state == VERSION_LIVE;
     bool is_name = page->is_labelled ? space_key_read_label(name, &page->last_slot, &key)
                                      : space_key_read_versions(name, &page->last_slot, &key);
     if (in.failed || !is_name) {
@@ -275,20 +277,26 @@ static bool visit_key(void *context, struct slice name, struct slice value)
     return !page->is_full;
 }
 
+static enum err load_listed(struct space *space, const struct page *page, struct slice key,
+                            const struct version **winner)
+{
+    if (page->shows_first)
+        return choose_first(space, key, SPACE_LATEST, winner);
+    enum err error = space_hand_load(space, key);
+    // A tentative write must be found for its decision even if it has expired.
+    *winner = versions_winner(&space->versions, space->setting.is_first_wins ? 0 : space->utc_ms);
+    bool is_missing = versions_live_count(&space->versions) == 0 && !page->is_labelled;
+    return error == ERR_OK && is_missing ? ERR_CORRUPT : error;
+}
+
 static enum err list_keys(struct space *space, const struct page *page, struct buf *out)
 {
     struct cursor in = cursor_of(buf_slice(page->keys));
     while (cursor_left(&in) > 0) {
         struct slice key = cursor_counted(&in);
-        enum err error = space_hand_load(space, key);
+        const struct version *winner;
+        enum err error = load_listed(space, page, key, &winner);
         if (error != ERR_OK)
-            return error;
-        // A tentative write must be found for its decision even if it has expired.
-        const struct version *winner =
-            versions_winner(&space->versions, space->setting.is_first_wins ? 0 : space->utc_ms);
-        if (winner == NULL && versions_live_count(&space->versions) == 0 && !page->is_labelled)
-            return ERR_CORRUPT;
-        if (page->shows_first && (error = choose_first(space, SPACE_LATEST, &winner)) != ERR_OK)
             return error;
         if (winner == NULL) // all that lives has expired
             continue;
@@ -331,6 +339,8 @@ static enum err list(struct space *space, const uint64_t *label, struct slice pr
     CHECK(limit >= 1 && limit <= LIST_LIMIT_MAX);
     if (space->forgetting)
         return ERR_BUSY;
+    if (page.shows_first && space->lacks_view && checkpoint_is_awaited(space))
+        return ERR_UNAVAILABLE;
     if (cursor->slot >= SLOTS || cursor->key.length > KEY_BYTES_MAX)
         return ERR_INVALID;
     bound(space, label, cursor, &first, &end);

@@ -21,6 +21,7 @@ void space_put_state(struct space *space, struct effects *effects)
                                 .certificates = space->certificates,
                                 .covered = space->covered,
                                 .damaged = space->damaged,
+                                .lacks_view = space->lacks_view,
                                 .forgetting = space->forgetting};
     space_key_record(&key, space->id, RECORD_STATE, 0, 0);
     buf_clear(&space->scratch);
@@ -44,8 +45,8 @@ void space_put_digest(struct space *space, struct effects *effects, uint16_t slo
                 buf_slice(&space->scratch));
 }
 
-static void put_origin(struct space *space, struct effects *effects, enum record_kind kind,
-                       const struct knowledge *set, uint64_t origin)
+void space_put_origin(struct space *space, struct effects *effects, enum record_kind kind,
+                      const struct knowledge *set, uint64_t origin)
 {
     struct space_key key;
     const struct intervals *intervals = knowledge_of(set, origin);
@@ -65,7 +66,7 @@ void space_put_origins(struct space *space, struct effects *effects, enum record
                        const struct knowledge *set, const struct knowledge *which)
 {
     for (uint32_t i = 0; i < which->count; i++)
-        put_origin(space, effects, kind, set, which->origins[i].origin);
+        space_put_origin(space, effects, kind, set, which->origins[i].origin);
 }
 
 // --- loading
@@ -91,6 +92,7 @@ static enum err load_state(struct loading *loading, struct slice value)
     space->certificates = state.certificates;
     space->covered = state.covered;
     space->damaged = state.damaged;
+    space->lacks_view = state.lacks_view;
     space->forgetting = state.forgetting;
     return ERR_OK;
 }
@@ -109,6 +111,10 @@ static enum err load_digest(struct space *space, uint16_t slot, struct slice val
 static struct knowledge *set_of(struct space *space, enum record_kind kind)
 {
     switch (kind) {
+    case RECORD_HIDDEN:
+        return &space->hidden;
+    case RECORD_VISIBLE:
+        return &space->visible;
     case RECORD_KNOWN:
         return &space->known;
     case RECORD_STABLE:
@@ -210,7 +216,7 @@ enum err space_learn(struct space *space, struct effects *effects, struct dot do
     enum err error = knowledge_add(&space->known, dot);
     if (error != ERR_OK)
         return error;
-    put_origin(space, effects, RECORD_KNOWN, &space->known, dot.origin);
+    space_put_origin(space, effects, RECORD_KNOWN, &space->known, dot.origin);
     space_remove_stray(space, effects, dot);
     return ERR_OK;
 }
@@ -219,7 +225,7 @@ enum err space_add_stray(struct space *space, struct effects *effects, struct do
 {
     enum err error = knowledge_add(&space->strays, dot);
     if (error == ERR_OK)
-        put_origin(space, effects, RECORD_STRAYS, &space->strays, dot.origin);
+        space_put_origin(space, effects, RECORD_STRAYS, &space->strays, dot.origin);
     return error;
 }
 
@@ -235,5 +241,5 @@ void space_remove_stray(struct space *space, struct effects *effects, struct dot
     CHECK(error == ERR_OK);
     space_subtract(&space->strays, &one);
     knowledge_release(&one);
-    put_origin(space, effects, RECORD_STRAYS, &space->strays, dot.origin);
+    space_put_origin(space, effects, RECORD_STRAYS, &space->strays, dot.origin);
 }

@@ -14,6 +14,8 @@ void space_put_digest(struct space *space, struct effects *effects, uint16_t slo
 // ID) that appears in `which`.
 void space_put_origins(struct space *space, struct effects *effects, enum record_kind kind,
                        const struct knowledge *set, const struct knowledge *which);
+void space_put_origin(struct space *space, struct effects *effects, enum record_kind kind,
+                      const struct knowledge *set, uint64_t origin);
 
 // Adds the operation ID `dot` to the replica's version vector. Returns ERR_TOO_LARGE and changes
 // nothing if a limit is exceeded.

@@ -8,7 +8,8 @@ enum {
     LABEL_BYTES = 8,
     FLAG_DAMAGED = 1,
     FLAG_FORGETTING = 2,
-    FLAGS_ALL = FLAG_DAMAGED | FLAG_FORGETTING,
+    FLAG_LACKS_VIEW = 4,
+    FLAGS_ALL = FLAG_DAMAGED | FLAG_FORGETTING | FLAG_LACKS_VIEW,
 };
 
 // --- keys
@@ -134,6 +135,8 @@ bool space_key_read_record(struct slice bytes, enum record_kind *kind, uint64_t 
     case RECORD_DIGEST:
         *slot = cursor_u16_be(&in);
         return cursor_finish(&in) == ERR_OK && *slot < SLOTS;
+    case RECORD_HIDDEN:
+    case RECORD_VISIBLE:
     case RECORD_STRAYS:
     case RECORD_HORIZON:
     case RECORD_KNOWN:
@@ -202,7 +205,8 @@ bool space_entry_next(struct cursor *in, struct space_entry *out)
 
 void space_state_encode(struct buf *out, const struct space_state *state)
 {
-    int flags = (state->damaged ? FLAG_DAMAGED : 0) | (state->forgetting ? FLAG_FORGETTING : 0);
+    int flags = (state->damaged ? FLAG_DAMAGED : 0) | (state->forgetting ? FLAG_FORGETTING : 0) |
+                (state->lacks_view ? FLAG_LACKS_VIEW : 0);
     buf_append_u8(out, FORMAT);
     buf_append_u8(out, (uint8_t)flags);
     buf_append_u64_be(out, state->origin);
@@ -225,6 +229,7 @@ enum err space_state_decode(struct slice bytes, struct space_state *out)
     out->certificates = cursor_varint(&in);
     out->covered = cursor_varint(&in);
     out->damaged = (flags & FLAG_DAMAGED) != 0;
+    out->lacks_view = (flags & FLAG_LACKS_VIEW) != 0;
     out->forgetting = (flags & FLAG_FORGETTING) != 0;
     bool good = cursor_finish(&in) == ERR_OK && format == FORMAT && (flags & ~FLAGS_ALL) == 0 &&
                 (out->origin != 0) == (out->next != 0) && out->next <= KNOWLEDGE_SEQUENCE_MAX + 1;

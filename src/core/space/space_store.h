@@ -25,6 +25,8 @@
 
 // Kinds of records in STORE_SPACES.
 enum record_kind {
+    RECORD_HIDDEN = 'u',  // of an origin
+    RECORD_VISIBLE = 'v', // of an origin
     RECORD_STRAYS = 'b',  // of an origin: numbers of stored headers that are not known
     RECORD_STATE = 'c',   // struct space_state
     RECORD_DIGEST = 'd',  // of a slot in which something lives
@@ -105,6 +107,7 @@ struct space_state {
     uint64_t certificates;
     uint64_t covered;
     bool damaged;
+    bool lacks_view;
     bool forgetting;
 };
 

@@ -5,6 +5,7 @@
 #include "core/space/space_change.h"
 
 #include "base/check.h"
+#include "core/space/checkpoint.h"
 #include "core/space/space_records.h"
 
 // Keys that one sweep looks at, whatever it is asked for.
@@ -116,7 +117,7 @@ static bool gather_garbage(void *context, const struct operation *operation,
 bool space_collect(struct space *space, struct effects *effects)
 {
     struct sweep sweep = {.space = space, .left = COLLECTED_OPERATIONS_MAX};
-    if (knowledge_contains(&space->collected, &space->horizon))
+    if (knowledge_contains(&space->collected, &space->horizon) || checkpoint_is_awaited(space))
         return true;
     buf_init(&sweep.keys, COLLECTED_OPERATIONS_MAX * (KEY_BYTES_MAX + 2));
     if (space->certificates + space->covered == 0 ||

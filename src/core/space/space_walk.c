@@ -1,7 +1,7 @@
 // What sessions send and compare: stored operations by origin, by dot, by what they cover, and live
 // versions by slot.
 
-#include "core/space/space_change.h"
+#include "core/space/space_load.h"
 
 #include "base/check.h"
 #include "core/space/space_store.h"
@@ -143,7 +143,7 @@ enum err space_find_coverer(struct space *space, struct slice key, struct dot do
     const struct version *best = NULL;
     if (space->forgetting || !key_is_valid(key))
         return ERR_NOT_FOUND;
-    enum err error = space_hand_load(space, key);
+    enum err error = space_load(space, key, &space->versions);
     if (error != ERR_OK)
         return error;
     for (uint32_t i = 0; i < space->versions.count; i++) {

@@ -1,7 +1,7 @@
 #include "core/space/write_status.h"
 
+#include "core/space/checkpoint.h"
 #include "core/space/forecast.h"
-#include "core/space/space_change.h"
 
 // The operation that supersedes a decided write can arrive before the write's outcome.
 static bool may_have_superseded(const struct operation *header, struct stamp version)
@@ -12,10 +12,14 @@ static bool may_have_superseded(const struct operation *header, struct stamp ver
     return false;
 }
 
-static enum err find_undecided(struct space *space, struct write_id write, struct write_status *out)
+static enum err find_unrecorded(struct space *space, struct write_id write,
+                                struct write_status *out)
 {
     bool is_known = false;
-    enum err error = space_hand_load(space, write.key);
+    enum outcome *outcome = &out->result.outcome;
+    enum err error = checkpoint_load_visible(space, write.key, &space->versions);
+    if (error == ERR_OK)
+        error = outcome_check_forgotten(space, write.version, outcome);
     for (uint32_t i = 0; error == ERR_OK && i < space->versions.count; i++) {
         const struct version *version = &space->versions.list[i];
         struct operation stored = {0};
@@ -23,13 +27,19 @@ static enum err find_undecided(struct space *space, struct write_id write, struc
         is_known |= may_have_superseded(&version->header, write.version);
         if (!version_is_live(version) || stamp_compare(version->header.version, write.version) != 0)
             continue;
+        if (*outcome == OUTCOME_FORGOTTEN && !version_is_tentative(version)) {
+            *outcome = OUTCOME_FINAL;
+            return ERR_OK;
+        }
+        *outcome = OUTCOME_TENTATIVE;
         error = space_find(space, version->header.dot, sha256_head(&version->id), &stored, &form);
         out->result.is_delete = version->header.is_delete;
-        out->has_value = true;
+        out->result.is_condition = version->header.is_condition;
+        out->has_value = !version->header.is_condition;
         out->value = stored.value;
         return error;
     }
-    return error == ERR_OK && !is_known ? ERR_NOT_FOUND : error;
+    return error == ERR_OK && !is_known && *outcome != OUTCOME_FORGOTTEN ? ERR_NOT_FOUND : error;
 }
 
 enum err write_status_find(struct space *space, struct write_id write, struct write_status *out)
@@ -41,7 +51,7 @@ enum err write_status_find(struct space *space, struct write_id write, struct wr
     if (error != ERR_OK || out->result.outcome == OUTCOME_FINAL)
         return error;
     if (out->result.outcome == OUTCOME_TENTATIVE)
-        return find_undecided(space, write, out);
+        return find_unrecorded(space, write, out);
     error = outcome_find_rejected(space, write, &out->value);
     out->has_value = error == ERR_OK;
     return error == ERR_NOT_FOUND ? ERR_OK : error;

@@ -37,7 +37,7 @@
     (OPTION_BIT(OPTION_MODE) | OPTION_BIT(OPTION_FAMILY) | OPTION_BIT(OPTION_SIGNED) |             \
      OPTION_BIT(OPTION_FIRST_WINS) | OPTION_BIT(OPTION_RUMOR_K) | OPTION_BIT(OPTION_RUMOR) |       \
      OPTION_BIT(OPTION_ANTI_ENTROPY) | OPTION_BIT(OPTION_AUDIT) | OPTION_BIT(OPTION_RETENTION) |   \
-     OPTION_BIT(OPTION_STABILITY))
+     OPTION_BIT(OPTION_OUTCOME_RETENTION) | OPTION_BIT(OPTION_STABILITY))
 
 static enum exit_code menu_command(struct session *session)
 {
@@ -114,10 +114,12 @@ static const struct command keys[] = {
                "\"value\". An operation has an \"op\" (get, put or delete) and a \"key\". A put\n"
                "also has a \"value\", and may have a \"ttl\" in seconds.\n"
                "Prints one line per operation. The exit code is 4 if a condition failed.\n"
+               "In a first-wins keyspace, all writes share one etag and one outcome.\n"
                "'-' reads the transaction from standard input, and --file from a file.",
      .examples = "brusio txn '{\"then\": [{\"op\": \"get\", \"key\": \"greeting\"}]}'\n"
                  "brusio txn --file transfer.json",
-     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_FILE),
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_FILE) | OPTION_BIT(OPTION_WAIT) |
+                OPTION_BIT(OPTION_STABLE),
      .words_max = 1,
      .connects = true,
      .run = txn_command},
@@ -651,8 +653,9 @@ static const struct command optimistic[] = {
      .operands = "KEY ETAG",
      .summary = "show whether a write is final or rejected",
      .detail = "ETAG is the one that a put or delete in a first-wins keyspace has printed. The\n"
-               "exit status is 0 if the write is final, 4 if it is rejected, and 6 if it is\n"
-               "still tentative. The value of a rejected write is printed too.",
+               "exit status is 0 if the write is final, 4 if it is rejected, 6 if it is still\n"
+               "tentative, and 3 if it is unknown or its outcome was forgotten. The value of\n"
+               "a rejected write is printed too.",
      .examples = "brusio outcome --keyspace seats 12A 5-9c41d07be2a6f318 --wait 1m",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_WAIT),
      .words_min = 2,

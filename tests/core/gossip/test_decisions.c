@@ -144,6 +144,39 @@ TEST_WITH(test_decisions__a_swept_hold_can_be_resold, set_up, tear_down)
     assert_string_equal(gossip_bench_read_stable(*state, VAN, SEAT), "Bruno");
 }
 
+// Leaves the van with one decision of a batch, and starts a backup there. Returns its reply.
+static size_t back_up_half_a_batch(struct gossip_bench *bench)
+{
+    struct operation decision = {.dot = {7, 2},
+                                 .counter = 1,
+                                 .dead = true,
+                                 .key = slice_of_text(SEAT),
+                                 .awaits_checkpoint = true};
+    struct buf bytes;
+    buf_init(&bytes, OPERATION_HEADER_BYTES_MAX);
+    operation_encode(&bytes, &decision, OPERATION_DELETE);
+    struct message rumor = {
+        .kind = MESSAGE_RUMOR_OPERATIONS,
+        .rumor_operations = {gossip_bench_space(bench, VAN)->id, buf_slice(&bytes)}};
+    gossip_bench_deliver(bench, A, VAN, &rumor);
+    buf_release(&bytes);
+    size_t reply = gossip_bench_ask(
+        bench, VAN, &(struct request){.kind = REQUEST_EXPORT, .bundle.restores = true});
+    gossip_bench_run(bench, 3 * SETTLE_US);
+    return reply;
+}
+
+TEST_WITH(test_decisions__a_backup_waits_for_a_checkpoint, set_up, tear_down)
+{
+    assert_int_equal(gossip_bench_error(*state, back_up_half_a_batch(*state)), ERR_OK);
+}
+
+TEST_WITH(test_decisions__a_backup_fails_without_a_checkpoint, set_up, tear_down)
+{
+    gossip_bench_isolate(*state, VAN, true);
+    assert_int_equal(gossip_bench_error(*state, back_up_half_a_batch(*state)), ERR_UNAVAILABLE);
+}
+
 TEST_WITH(test_decisions__wait_for_the_cluster_time, set_up, tear_down)
 {
     struct gossip_bench *bench = *state;

@@ -26,6 +26,7 @@ static const struct pace_field PACES[] = {
     {"anti_entropy_ms", offsetof(struct optimistic_keyspace, anti_entropy_ms)},
     {"audit_ms", offsetof(struct optimistic_keyspace, audit_ms)},
     {"retention_ms", offsetof(struct optimistic_keyspace, retention_ms)},
+    {"outcome_retention_ms", offsetof(struct optimistic_keyspace, outcome_retention_ms)},
     {"stability_ms", offsetof(struct optimistic_keyspace, stability_ms)},
 };
 
@@ -126,6 +127,15 @@ bool optimistic_take_settings(struct exchange *exchange, const json_t *fields,
                       "a first-wins keyspace can be neither a family nor signed");
     else if (good && out->is_paused && !out->is_first_wins)
         exchange_fail(exchange, 400, "invalid", "only a first-wins keyspace can be paused");
+    else if (good && out->outcome_retention_ms != 0 && !out->is_first_wins)
+        exchange_fail(exchange, 400, "invalid",
+                      "only a first-wins keyspace has outcomes to retain");
+    else if (good && out->outcome_retention_ms != 0 &&
+             !cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_5))
+        exchange_fail(
+            exchange, 409, "illegal",
+            "a retention period for outcomes requires that all members run release 0.5.0; "
+            "finish the upgrade first");
     if (exchange_is_answered(exchange))
         return false;
     if (getrandom(&out->secret, sizeof out->secret, 0) == (ssize_t)sizeof out->secret)
@@ -157,7 +167,9 @@ void optimistic_put_settings(json_t *object, const struct optimistic_keyspace *o
         members_put(object, FLAGS[i].name,
                     json_boolean(*(const bool *)(const void *)(base + FLAGS[i].offset)));
     members_put_number(object, RUMOR_K, optimistic->rumor_k);
-    for (size_t i = 0; i < PACE_COUNT; i++)
-        members_put_number(object, PACES[i].name,
-                           *(const uint64_t *)(const void *)(base + PACES[i].offset));
+    for (size_t i = 0; i < PACE_COUNT; i++) {
+        uint64_t ms = *(const uint64_t *)(const void *)(base + PACES[i].offset);
+        if (ms != 0)
+            members_put_number(object, PACES[i].name, ms);
+    }
 }

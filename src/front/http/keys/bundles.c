@@ -170,8 +170,11 @@ void handle_bundle_export(struct exchange *exchange)
 void handle_replica_export(struct exchange *exchange)
 {
     struct named named;
-    if (target_any_space(exchange, &named) && target_replica(exchange, &named) != NULL)
-        ask_first_piece(exchange, new_transfer(exchange, REQUEST_EXPORT, named));
+    if (!target_any_space(exchange, &named) || target_replica(exchange, &named) == NULL)
+        return;
+    struct transfer *transfer = new_transfer(exchange, REQUEST_EXPORT, named);
+    transfer->request.bundle.restores = true;
+    ask_first_piece(exchange, transfer);
 }
 
 // --- import

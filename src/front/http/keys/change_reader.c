@@ -2,6 +2,8 @@
 
 #include "core/gossip/replica.h"
 #include "core/space/change_repeats.h"
+#include "core/space/key_list.h"
+#include "core/space/space_load.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/lifetime.h"
 
@@ -18,7 +20,9 @@ struct step {
     struct change_reader *reader;
     struct space *space;
     struct buf *out;
-    struct buf keys; // each with its length
+    struct buf keys;    // each with its length
+    struct buf reached; // as in struct change_step
+    bool has_news;
     uint32_t key_count;
     uint32_t operation_count;
     size_t value_bytes;
@@ -52,14 +56,13 @@ bool change_reader_is_ahead(const struct exchange *exchange, const struct change
                             const struct space *space)
 {
     return front_now_us(exchange->front) < reader->catch_up_until_us &&
-           reader->cursor.space == space->id &&
-           !knowledge_contains(&space->known, &reader->cursor.seen);
+           reader->cursor.space == space->id && changes_are_behind(space, &reader->cursor);
 }
 
 bool change_reader_reset_if_needed(struct change_reader *reader, struct space *space)
 {
     struct change_cursor *cursor = &reader->cursor;
-    bool resets = cursor->space != space->id || !knowledge_contains(&space->known, &cursor->seen) ||
+    bool resets = cursor->space != space->id || changes_are_behind(space, cursor) ||
                   changes_miss_repair(space, cursor) || changes_may_miss_deletion(space, cursor);
     if (resets)
         changes_restart(space, cursor);
@@ -123,19 +126,25 @@ static enum err append_key(struct step *step)
     return error;
 }
 
-static bool has_key(const struct step *step, struct slice key)
-{
-    for (struct cursor in = cursor_of(buf_slice(&step->keys)); cursor_left(&in) > 0;)
-        if (slice_equal(cursor_counted(&in), key))
-            return true;
-    return false;
-}
-
 static enum err repeat_written_key(struct step *step, struct slice key)
 {
-    if (step->reader->only_conflicts || has_key(step, key))
+    if (step->reader->only_conflicts || key_list_has(buf_slice(&step->keys), key))
         return ERR_OK;
     return change_repeats_on_outcome(step->space, &step->reader->cursor, key);
+}
+
+// Returns NULL if the outcome has no event. A forgotten one has an event only in place of that of a
+// dismissal, which the client may have missed.
+static const char *outcome_event(struct space *space, struct slice rejected_key,
+                                 const struct write_outcome *result)
+{
+    if (result->is_condition)
+        return NULL;
+    if (result->outcome != OUTCOME_FORGOTTEN)
+        return result->outcome == OUTCOME_FINAL ? "final" : "rejected";
+    bool was_dismissed =
+        space_load(space, rejected_key, &space->versions) == ERR_OK && space->versions.count > 0;
+    return was_dismissed ? "forgotten" : NULL;
 }
 
 // A rejection consists of two records, and is reported with the one that the walk reaches last.
@@ -143,19 +152,23 @@ static enum err append_outcome(struct step *step, struct write_id write)
 {
     const struct change_cursor *cursor = &step->reader->cursor;
     uint8_t room[KEY_BYTES_MAX];
+    struct slice rejected_key = outcome_key(RECORD_REJECTED, write, room);
     struct write_status status;
     if (!step->reader->with_outcomes)
         return repeat_written_key(step, write.key);
     if (changes_will_reach(step->space, cursor, step->key) ||
-        changes_will_reach(step->space, cursor, outcome_key(RECORD_REJECTED, write, room)))
+        changes_will_reach(step->space, cursor, rejected_key))
         return ERR_OK;
     enum err error = write_status_find(step->space, write, &status);
     if (error != ERR_OK || status.result.outcome == OUTCOME_TENTATIVE ||
         (step->reader->only_conflicts && !status.has_value))
         return error;
-    begin_event(step, status.result.outcome == OUTCOME_FINAL ? "final" : "rejected");
-    local_replica_append_write(step->out, write, &status, step->reader->with_values);
-    end_event(step);
+    const char *event = outcome_event(step->space, rejected_key, &status.result);
+    if (event != NULL) {
+        begin_event(step, event);
+        local_replica_append_write(step->out, write, &status, step->reader->with_values);
+        end_event(step);
+    }
     return repeat_written_key(step, write.key);
 }
 
@@ -182,7 +195,13 @@ static bool gather_key(void *context, const struct operation *operation, enum op
             write.version = (struct stamp){0};
         key = outcome_key(RECORD_OUTCOME, write, room);
     }
-    if (slice_begins(write.key, step->reader->prefix) && !has_key(step, key)) {
+    bool is_first_wins = step->space->setting.is_first_wins;
+    bool is_internal = is_first_wins && outcome_key_is_reserved(write.key);
+    if (is_first_wins && !is_internal && !key_list_has(buf_slice(&step->reached), write.key))
+        buf_append_counted(&step->reached, write.key);
+    step->has_news |= !knowledge_has(&step->reader->cursor.floor, operation->dot);
+    if (!is_internal && slice_begins(write.key, step->reader->prefix) &&
+        !key_list_has(buf_slice(&step->keys), key)) {
         buf_append_counted(&step->keys, key);
         step->key_count++;
     }
@@ -196,6 +215,7 @@ enum err change_reader_step(struct change_reader *reader, struct space *space, s
 {
     struct step step = {.reader = reader, .space = space, .out = out};
     buf_init(&step.keys, (size_t)STEP_KEYS * (KEY_BYTES_MAX + 2));
+    buf_init(&step.reached, (size_t)STEP_OPERATIONS * (KEY_BYTES_MAX + 2));
     if (!reader->only_conflicts)
         changes_forget_confirmed(space, &reader->cursor);
     enum err error = change_repeats_start_due(space, &reader->cursor);
@@ -208,6 +228,11 @@ enum err change_reader_step(struct change_reader *reader, struct space *space, s
         error =
             is_record(space, step.key, &write) ? append_outcome(&step, write) : append_key(&step);
     }
+    const struct change_step done = {buf_slice(&step.reached), buf_slice(&step.keys),
+                                     step.has_news};
+    if ((error == ERR_OK || error == ERR_NOT_FOUND) && !reader->only_conflicts)
+        error = change_repeats_on_step(space, &reader->cursor, &done);
+    buf_release(&step.reached);
     buf_release(&step.keys);
     reader->has_more = changes_finish(space, &reader->cursor);
     reader->revision = space->revision;

@@ -49,6 +49,7 @@ void local_replica_append_write(struct buf *out, struct write_id write,
     static const char *const outcomes[OUTCOME_COUNT] = {
         [OUTCOME_TENTATIVE] = "\"tentative\"",
         [OUTCOME_FINAL] = "\"final\"",
+        [OUTCOME_FORGOTTEN] = "\"forgotten\"",
         [OUTCOME_CONFLICT] = "\"rejected\",\"reason\":\"conflict\"",
         [OUTCOME_DEPENDENT] = "\"rejected\",\"reason\":\"dependent\""};
     char version[STAMP_TEXT_BYTES];
@@ -58,7 +59,9 @@ void local_replica_append_write(struct buf *out, struct write_id write,
                       outcomes[status->result.outcome]);
     if (status->result.is_delete)
         json_append_raw(out, ",\"delete\":true");
-    if (outcome_is_rejection(status->result.outcome) && !status->has_value)
+    if (status->result.is_condition)
+        json_append_raw(out, ",\"condition\":true");
+    else if (outcome_is_rejection(status->result.outcome) && !status->has_value)
         json_append_raw(out, ",\"dismissed\":true");
     if (with_value && status->has_value && !status->result.is_delete) {
         json_append_raw(out, ",");

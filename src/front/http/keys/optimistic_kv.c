@@ -28,7 +28,8 @@ static void fail_read(struct exchange *exchange, const struct reply *reply)
                 ? "this node has no stable version of the key (one confirmed by the primary) yet; "
                   "read it without view=stable"
                 : "no such key");
-    else if (reply->error == ERR_UNAVAILABLE && exchange->only_stable)
+    else if (reply->error == ERR_UNAVAILABLE && exchange->only_stable &&
+             !target_is_first_wins(exchange))
         exchange_fail(
             exchange, 503, "unavailable",
             "this node does not have the key's stable version (the one confirmed by the primary), "
@@ -170,18 +171,10 @@ void ask_optimistic_get(struct exchange *exchange, struct request *request)
 
 // --- writing
 
-static bool is_first_wins(const struct exchange *exchange)
-{
-    const struct cluster_map *map = host_map(exchange->front->host);
-    const struct optimistic_keyspace *keyspace =
-        map != NULL ? cluster_map_optimistic(map, exchange->asked_keyspace) : NULL;
-    return keyspace != NULL && keyspace->is_first_wins;
-}
-
 // The client needs the version to ask for the write's outcome.
 static void mark_if_tentative(struct exchange *exchange, const struct reply *reply)
 {
-    if (reply->error != ERR_OK || !is_first_wins(exchange))
+    if (reply->error != ERR_OK || !target_is_first_wins(exchange))
         return;
     exchange->answer.tag = reply->stamp;
     exchange->answer.state = state_name(false);
@@ -189,12 +182,12 @@ static void mark_if_tentative(struct exchange *exchange, const struct reply *rep
 
 static void fail_write(struct exchange *exchange, const struct reply *reply)
 {
-    if (reply->error == ERR_INVALID && is_first_wins(exchange))
+    if (reply->error == ERR_INVALID && target_is_first_wins(exchange))
         exchange_fail(exchange, 400, "invalid",
                       "a key of a first-wins keyspace must have at most %u bytes, and must not "
                       "start with two bytes 0xff",
                       FIRST_WINS_KEY_BYTES_MAX);
-    else if (reply->error == ERR_TOO_LARGE && is_first_wins(exchange))
+    else if (reply->error == ERR_TOO_LARGE && target_is_first_wins(exchange))
         exchange_fail(exchange, 413, "too_large",
                       "a first-wins keyspace allows %u MiB per value and %u tentative writes per "
                       "key; shorten the value, or synchronize this node with the primary",

@@ -1,5 +1,6 @@
 // POST /v1/txn checks conditions and then reads and writes keys, as one transaction.
 #include "core/executor/conditional.h"
+#include "core/space/outcome.h"
 #include "front/http/keys/txn_body.h"
 #include "front/http/server/entity_tag.h"
 #include "front/http/server/handlers.h"
@@ -36,16 +37,20 @@ static void append_result(struct buf *out, const struct step_result *result)
     json_append_raw(out, "}");
 }
 
-static void render(struct buf *out, struct slice key, const struct reply *reply)
+static void render(struct buf *out, const struct reply *reply, bool is_tentative)
 {
     struct cursor in = cursor_of(reply->value);
     struct step_result result;
     uint64_t failure = cursor_varint(&in);
-    (void)key;
     buf_append_format(out, "{\"status\":\"success\",\"succeeded\":%s",
                       failure == 0 ? "true" : "false");
     if (failure != 0)
         buf_append_format(out, ",\"failed_condition\":%" PRIu64, failure - 1);
+    if (is_tentative) {
+        char version[STAMP_TEXT_BYTES];
+        stamp_format(reply->stamp, version);
+        buf_append_format(out, ",\"version\":\"%s\",\"outcome\":\"tentative\"", version);
+    }
     json_append_raw(out, ",\"results\":[");
     for (bool is_first = true; step_result_next(&in, &result); is_first = false) {
         if (!is_first)
@@ -55,6 +60,12 @@ static void render(struct buf *out, struct slice key, const struct reply *reply)
     json_append_raw(out, "]}");
 }
 
+static void render_read(struct buf *out, struct slice key, const struct reply *reply)
+{
+    (void)key;
+    render(out, reply, false);
+}
+
 static void fail_transaction(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_ILLEGAL)
@@ -62,6 +73,14 @@ static void fail_transaction(struct exchange *exchange, const struct reply *repl
                       "the keys are in different slots, and this keyspace has several primaries; "
                       "nothing was done: give all keys the same hash tag, as in {user1}:name, or "
                       "use a keyspace with one primary");
+    else if (reply->error == ERR_TOO_LARGE && target_is_first_wins(exchange))
+        exchange_fail(
+            exchange, 413, "too_large",
+            "nothing was done: a first-wins transaction may write or check %u keys, write "
+            "%u MiB and return %u MiB, and a node allows %u tentative writes per key and "
+            "%u among linked keys; split it, or synchronize this node with the primary",
+            FIRST_WINS_TRANSACTION_KEYS_MAX, FIRST_WINS_VALUE_BYTES_MAX >> 20,
+            CONDITIONAL_REPLY_BYTES_MAX >> 20, FIRST_WINS_TENTATIVE_MAX, FIRST_WINS_LINKED_MAX);
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
                       "the transaction is too large, and nothing was done: the limits are %u MiB "
@@ -78,7 +97,7 @@ static void respond_read(struct exchange *exchange, const struct reply *reply)
     if (reply->error != ERR_OK)
         fail_transaction(exchange, reply);
     else
-        offload_answer(exchange, reply, render);
+        offload_answer(exchange, reply, render_read);
 }
 
 // Responds to a transaction that writes. The JSON is rendered here instead of on the worker thread,
@@ -88,10 +107,11 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
     if (reply->error != ERR_OK)
         fail_transaction(exchange, reply);
     else
-        render(exchange_json(exchange, 200, reply->value.length), exchange->key, reply);
+        render(exchange_json(exchange, 200, reply->value.length), reply,
+               target_is_first_wins(exchange) && !stamp_is_zero(reply->stamp));
 }
 
-static bool find_keyspace(struct exchange *exchange, const json_t *body, uint32_t *out)
+static bool find_keyspace(struct exchange *exchange, const json_t *body, struct txn_limits *out)
 {
     struct slice name = slice_of_text("default");
     struct errmsg problem;
@@ -103,14 +123,43 @@ static bool find_keyspace(struct exchange *exchange, const json_t *body, uint32_
     }
     if (!target_named(exchange, name, &named))
         return false;
-    if (named.strong == NULL) {
+    out->is_first_wins = named.strong == NULL && named.optimistic->is_first_wins;
+    if (named.strong == NULL && !out->is_first_wins) {
         exchange_fail(exchange, 400, "invalid",
-                      "\"%s\" is an optimistic keyspace: transactions require a strong one",
+                      "\"%s\" is an optimistic keyspace: transactions require a strong or a "
+                      "first-wins one",
                       exchange->keyspace_path);
         return false;
     }
-    *out = named.strong->keyspace.id;
-    return true;
+    out->keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
+    return named.strong != NULL || target_replica(exchange, &named) != NULL;
+}
+
+// Completes a request for a first-wins keyspace. Returns false after an error response. A guest's
+// map does not show the cluster's version, but only an upgraded cluster shares such a keyspace.
+static bool prepare_first_wins(struct exchange *exchange, const json_t *body,
+                               struct request *request)
+{
+    const struct front *front = exchange->front;
+    struct slice view = members_slice(body, "view");
+    bool writes = request->run.for_primary;
+    request->now_ms = front->clock.ops->wall_ms(front->clock.self);
+    request->only_stable = slice_equal(view, slice_of_text("stable"));
+    if (members_have(body, "view") && !request->only_stable &&
+        !slice_equal(view, slice_of_text("latest")))
+        exchange_fail(exchange, 400, "invalid", "the view must be latest or stable");
+    else if (writes && request->only_stable)
+        exchange_fail(exchange, 400, "invalid",
+                      "a transaction with a put or a delete cannot use the stable view");
+    else if (exchange_header(exchange, "Idempotency-Key").bytes != NULL)
+        exchange_fail(
+            exchange, 400, "invalid",
+            "optimistic keyspaces do not support Idempotency-Key; use conditions instead");
+    else if (writes && !front->is_guest && !cluster_map_speaks(host_map(front->host), LEVEL_0_5))
+        exchange_fail(exchange, 409, "illegal",
+                      "a transaction can write to a first-wins keyspace only when all members run "
+                      "release 0.5.0; finish the upgrade, and connect this node to a member");
+    return !exchange_is_answered(exchange);
 }
 
 // Submits the transaction. The route itself requires only the role "read", so a transaction that
@@ -139,13 +188,14 @@ static void run_body(struct exchange *exchange, const json_t *body)
     struct operation_id operation;
     struct errmsg problem;
     struct buf value;
-    if (!find_keyspace(exchange, body, &limits.keyspace) || !target_operation(exchange, &operation))
+    if (!find_keyspace(exchange, body, &limits) || !target_operation(exchange, &operation))
         return;
     conditional_begin(&value, operation);
     enum err error = txn_body_encode(body, &limits, &value, &problem);
     if (error == ERR_OK) {
         struct request request = conditional_request(limits.keyspace, buf_slice(&value));
-        submit(exchange, &request);
+        if (!limits.is_first_wins || prepare_first_wins(exchange, body, &request))
+            submit(exchange, &request);
     } else if (error == ERR_FORBIDDEN) {
         exchange_log_refusal(exchange, access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
         exchange_fail_reply(exchange, &(struct reply){.error = error});

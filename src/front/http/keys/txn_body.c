@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "core/executor/conditional.h"
+#include "core/space/outcome.h"
 #include "front/http/server/entity_tag.h"
 #include "json/members.h"
 
@@ -106,6 +107,10 @@ static enum err read_operation(struct parser *parser, const json_t *item,
 static enum err check_step(const struct txn_limits *limits, const struct conditional_step *step,
                            struct errmsg *problem)
 {
+    if (limits->is_first_wins && !outcome_key_is_writable(step->key))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the key must have 1 to %u bytes, and must not start with two bytes 0xff",
+                          FIRST_WINS_KEY_BYTES_MAX);
     if (step->key.length > LONG_KEY_BYTES_MAX)
         return errmsg_set(problem, ERR_INVALID, "the key is too long: the limit is %u bytes",
                           LONG_KEY_BYTES_MAX);
@@ -138,10 +143,10 @@ static enum err encode_list(struct parser *parser, const json_t *body, const cha
     return ERR_OK;
 }
 
-static enum err check_shape(const json_t *body, struct errmsg *problem)
+static enum err check_shape(const json_t *body, bool has_views, struct errmsg *problem)
 {
-    static const char *const names[] = {"keyspace", "if", "then", "else"};
-    if (members_only(body, names, sizeof names / sizeof *names, problem) != ERR_OK)
+    static const char *const names[] = {"keyspace", "if", "then", "else", "view"};
+    if (members_only(body, names, sizeof names / sizeof *names - !has_views, problem) != ERR_OK)
         return ERR_INVALID;
     if (json_array_size(json_object_get(body, "if")) > 0)
         return ERR_OK;
@@ -160,7 +165,7 @@ enum err txn_body_encode(const json_t *body, const struct txn_limits *limits, st
     struct parser parser = {.limits = limits, .out = out};
     buf_init(&parser.key, RUN_BYTES_MAX);
     buf_init(&parser.value, RUN_BYTES_MAX);
-    enum err error = check_shape(body, problem);
+    enum err error = check_shape(body, limits->is_first_wins, problem);
     if (error == ERR_OK)
         error = encode_list(&parser, body, "if", read_condition, problem);
     if (error == ERR_OK)

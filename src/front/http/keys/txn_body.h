@@ -13,6 +13,7 @@
 struct txn_limits {
     const struct access *access;
     uint32_t keyspace;
+    bool is_first_wins;
     size_t value_bytes_max;
 };
 

@@ -6,6 +6,7 @@
 #include "front/http/server/node_json.h"
 #include "host/lack.h"
 #include "host/problems.h"
+#include "front/http/server/target.h"
 #include "json/members.h"
 
 #include <microhttpd.h>
@@ -302,7 +303,12 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
     struct problem problem;
     const char *exclusion =
         error == ERR_CUT_OFF ? exclusion_message(exchange->front->host, &problem) : NULL;
-    if (error == ERR_UNAVAILABLE)
+    if (error == ERR_UNAVAILABLE && target_is_first_wins(exchange))
+        exchange_fail(exchange, outcome.status, name_of(error),
+                      "this node has not finished synchronizing keyspace \"%s\"; connect it to a "
+                      "member, or use another node",
+                      exchange->keyspace_path);
+    else if (error == ERR_UNAVAILABLE)
         fail_awaiting(exchange, reply->awaited, &outcome);
     else if (exclusion != NULL)
         exchange_fail(exchange, outcome.status, name_of(error), "%s", exclusion);

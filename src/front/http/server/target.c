@@ -285,3 +285,11 @@ bool target_after(struct exchange *exchange, struct stamp *out)
                   "previous page");
     return false;
 }
+
+bool target_is_first_wins(const struct exchange *exchange)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    const struct optimistic_keyspace *keyspace =
+        map != NULL ? cluster_map_optimistic(map, exchange->asked_keyspace) : NULL;
+    return keyspace != NULL && keyspace->is_first_wins;
+}

@@ -57,4 +57,7 @@ bool target_after(struct exchange *exchange, struct stamp *out);
 // The operation id of the Idempotency-Key header, zero without one.
 bool target_operation(struct exchange *exchange, struct operation_id *out);
 
+// Returns whether the last request of the exchange was for a first-wins keyspace.
+bool target_is_first_wins(const struct exchange *exchange);
+
 #endif

@@ -1,0 +1,302 @@
+// Transactions, checkpoints and forgotten outcomes in a first-wins keyspace (rules R41 to R43).
+#include "core/space/decision_batch.h"
+#include "core/space/transaction.h"
+#include "core/space/write_status.h"
+#include "space_bench.h"
+#include "testing.h"
+
+#include <stdlib.h>
+
+enum { PRIMARY, VAN, OTHER, REPLICAS };
+enum { RETENTION_MS = 1000, BATCH_BYTES_MAX = 4 << 20, SHUFFLES = 40 };
+
+#define SEATS "abcd"
+
+static struct space_bench *new_bench(void)
+{
+    struct space_setting setting = {.secret = 1, .outcome_retention_ms = RETENTION_MS};
+    outcome_configure(&setting);
+    return bench_new(REPLICAS, &setting);
+}
+
+static int set_up(void **state)
+{
+    *state = new_bench();
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    bench_free(*state);
+    return 0;
+}
+
+// Each character is a seat's new holder, or '-' for a delete, '?' for a condition or ' ' for
+// nothing.
+static struct stamp commit(struct space_bench *bench, unsigned replica, const char *row)
+{
+    struct transaction_part parts[sizeof SEATS];
+    struct space_written written;
+    uint32_t count = 0;
+    for (size_t i = 0; row[i] != '\0'; i++) {
+        enum part_kind kind = row[i] == '-'   ? PART_DELETE
+                              : row[i] == '?' ? PART_CONDITION
+                                              : PART_PUT;
+        if (row[i] != ' ')
+            parts[count++] =
+                (struct transaction_part){.kind = kind,
+                                          .key = slice_of(&SEATS[i], 1),
+                                          .value = slice_of(&row[i], kind == PART_PUT)};
+    }
+    assert_int_equal(transaction_write(bench_space(bench, replica), bench_effects(bench, replica),
+                                       parts, count, &written),
+                     ERR_OK);
+    bench_step(bench, replica);
+    return written.stamp;
+}
+
+static void assert_row(struct space_bench *bench, unsigned replica, const char *latest,
+                       const char *stable)
+{
+    char rows[2][sizeof SEATS] = {"", ""};
+    for (size_t i = 0; i < strlen(SEATS); i++) {
+        const char key[] = {SEATS[i], '\0'};
+        rows[0][i] = bench_read(bench, replica, key)[0];
+        rows[1][i] = bench_read_stable(bench, replica, key)[0];
+    }
+    assert_string_equal(rows[0], latest);
+    assert_string_equal(rows[1], stable);
+}
+
+// Starts a new term of a primary, which runs until it has nothing to decide or to forget.
+static void decide(struct space_bench *bench, unsigned replica)
+{
+    struct space *space = bench_space(bench, replica);
+    struct decision_batches batches = {.is_in_round = false};
+    struct knowledge settled = {0};
+    struct buf batch;
+    buf_init(&batch, BATCH_BYTES_MAX);
+    do {
+        buf_clear(&batch);
+        assert_int_equal(decision_batch_expire(&batches, space, slice_of(NULL, 0), 0, &batch),
+                         ERR_OK);
+        if (batch.length == 0)
+            assert_int_equal(decision_batch_make(&batches, space, &settled, &batch), ERR_OK);
+        for (struct cursor in = cursor_of(buf_slice(&batch)); cursor_left(&in) > 0;) {
+            struct operation operation;
+            enum operation_form form;
+            operation_decode(&in, BENCH_SPACE, &operation, &form);
+            assert_int_equal(bench_apply(bench, replica, &operation, form, SPACE_FROM_SESSION),
+                             SPACE_NEWS);
+        }
+        bench_sync(bench, replica);
+    } while (batch.length > 0 || batches.is_in_round);
+    buf_release(&batch);
+    knowledge_release(&settled);
+    decision_batches_release(&batches);
+}
+
+static void book_everywhere(struct space_bench *bench, const char *row)
+{
+    commit(bench, PRIMARY, row);
+    decide(bench, PRIMARY);
+    bench_send(bench, PRIMARY, VAN);
+    bench_send(bench, PRIMARY, OTHER);
+}
+
+static void submit(struct space_bench *bench, unsigned replica)
+{
+    bench_send(bench, replica, PRIMARY);
+    decide(bench, PRIMARY);
+}
+
+static void send_first_operation(struct space_bench *bench, unsigned from, unsigned to)
+{
+    struct bench_parcels parcels = {0};
+    bench_pack(bench, from, &bench_space(bench, to)->known, &parcels);
+    assert_int_equal(bench_deliver(bench, to, &parcels.list[0], SPACE_FROM_SESSION), SPACE_NEWS);
+    bench_parcels_release(&parcels);
+}
+
+static enum outcome outcome_of(struct space_bench *bench, const char *key, struct stamp version)
+{
+    struct write_status status;
+    struct write_id write = {slice_of_text(key), version};
+    assert_int_equal(write_status_find(bench_space(bench, PRIMARY), write, &status), ERR_OK);
+    return status.result.outcome;
+}
+
+// --- decisions
+
+TEST_WITH(test_transaction__a_booking_is_moved_only_once, set_up, tear_down)
+{
+    book_everywhere(*state, "A");
+    commit(*state, VAN, "-A");
+    struct stamp second = commit(*state, OTHER, "- A");
+    submit(*state, VAN);
+    submit(*state, OTHER);
+    assert_int_equal(outcome_of(*state, "a", second), OUTCOME_CONFLICT);
+    assert_row(*state, PRIMARY, "-A--", "-A--");
+}
+
+TEST_WITH(test_transaction__two_cancellations_do_not_conflict, set_up, tear_down)
+{
+    book_everywhere(*state, "AA");
+    commit(*state, VAN, "-");
+    commit(*state, OTHER, "--");
+    submit(*state, VAN);
+    submit(*state, OTHER);
+    assert_row(*state, PRIMARY, "----", "----");
+}
+
+TEST_WITH(test_transaction__waits_for_all_its_parts, set_up, tear_down)
+{
+    commit(*state, VAN, "AA");
+    send_first_operation(*state, VAN, PRIMARY);
+    decide(*state, PRIMARY);
+    assert_row(*state, PRIMARY, "----", "----");
+    submit(*state, VAN);
+    assert_row(*state, PRIMARY, "AA--", "AA--");
+}
+
+TEST_WITH(test_transaction__conditions_leave_no_history_on_their_key, set_up, tear_down)
+{
+    book_everywhere(*state, "S");
+    for (unsigned i = 0; i < 10; i++)
+        book_everywhere(*state, "?A");
+    assert_row(*state, VAN, "SA--", "SA--");
+    assert_int_equal(bench_space(*state, VAN)->certificates, 1);
+}
+
+TEST_WITH(test_transaction__a_forged_one_that_fits_no_batch_is_ignored, set_up, tear_down)
+{
+    uint8_t *value = calloc(1, FIRST_WINS_VALUE_BYTES_MAX);
+    for (size_t i = 0; i < strlen(SEATS); i++) {
+        struct operation part = {.space = BENCH_SPACE,
+                                 .dot = {7, i + 1},
+                                 .counter = 1,
+                                 .key = slice_of(&SEATS[i], 1),
+                                 .role = OPERATION_TENTATIVE,
+                                 .version = {1, 7},
+                                 .next_key_bytes = 1,
+                                 .next_key = {(uint8_t)SEATS[(i + 1) % strlen(SEATS)]}};
+        operation_set_value(&part, slice_of(value, FIRST_WINS_VALUE_BYTES_MAX));
+        assert_int_equal(bench_apply(*state, PRIMARY, &part, OPERATION_PUT, SPACE_FROM_SESSION),
+                         SPACE_NEWS);
+    }
+    free(value);
+    book_everywhere(*state, "AA");
+    assert_row(*state, PRIMARY, "AA--", "AA--");
+}
+
+// --- checkpoints
+
+static void sync_in_random_order(struct space_bench *bench, struct rng *rng)
+{
+    struct bench_parcels parcels = {0};
+    book_everywhere(bench, "A  B");
+    commit(bench, VAN, "-A");
+    submit(bench, VAN);
+    commit(bench, PRIMARY, "B-A-");
+    decide(bench, PRIMARY);
+    bench_pack(bench, PRIMARY, &bench_space(bench, VAN)->known, &parcels);
+    for (uint32_t i = 0; i < 2 * parcels.count; i++) {
+        bench_deliver(bench, VAN, &parcels.list[rng_below(rng, parcels.count)], SPACE_FROM_SESSION);
+        if (rng_one_in(rng, 4))
+            bench_restart(bench, VAN);
+        assert_row(bench, VAN, "-A-B", "A--B");
+    }
+    bench_send(bench, PRIMARY, VAN);
+    assert_row(bench, VAN, "B-A-", "B-A-");
+    bench_check(bench, VAN);
+    bench_parcels_release(&parcels);
+}
+
+TEST(test_transaction__an_interrupted_sync_changes_no_read)
+{
+    struct rng rng;
+    rng_init(&rng, 1);
+    for (unsigned i = 0; i < SHUFFLES; i++) {
+        struct space_bench *bench = new_bench();
+        sync_in_random_order(bench, &rng);
+        bench_free(bench);
+    }
+}
+
+TEST_WITH(test_transaction__a_new_log_ends_the_wait_for_lost_decisions, set_up, tear_down)
+{
+    commit(*state, OTHER, "AA");
+    decide(*state, OTHER);
+    send_first_operation(*state, OTHER, VAN);
+    assert_true(checkpoint_is_awaited(bench_space(*state, VAN)));
+    commit(*state, VAN, "  BB");
+    assert_row(*state, VAN, "--BB", "----");
+    submit(*state, VAN);
+    bench_send(*state, PRIMARY, VAN);
+    assert_string_equal(bench_read_stable(*state, VAN, "d"), "B");
+}
+
+static bool copy_version(void *out, const struct space_version *version)
+{
+    *(struct space_version *)out = *version;
+    return false;
+}
+
+TEST_WITH(test_transaction__reads_fail_while_a_needed_value_is_gone, set_up, tear_down)
+{
+    struct space *van = bench_space(*state, VAN);
+    struct space_version booking;
+    book_everywhere(*state, "A");
+    commit(*state, PRIMARY, "-A");
+    decide(*state, PRIMARY);
+    assert_int_equal(space_read(van, slice_of_text("a"), SPACE_STABLE, copy_version, &booking),
+                     ERR_OK);
+    send_first_operation(*state, PRIMARY, VAN);
+    space_drop(van, bench_effects(*state, VAN), booking.dot, sha256_head(&booking.id));
+    bench_step(*state, VAN);
+    bench_restart(*state, VAN);
+    assert_row(*state, VAN, "????", "????");
+    bench_send(*state, PRIMARY, VAN);
+    assert_row(*state, VAN, "-A--", "-A--");
+}
+
+// --- forgotten outcomes
+
+static void pass_time(struct space_bench *bench, uint64_t ms)
+{
+    bench_space(bench, PRIMARY)->utc_ms += ms;
+    decide(bench, PRIMARY);
+}
+
+TEST_WITH(test_transaction__a_write_after_a_forgotten_one_is_decided, set_up, tear_down)
+{
+    pass_time(*state, 1);
+    struct stamp first = commit(*state, VAN, "AA");
+    commit(*state, VAN, "--");
+    submit(*state, VAN);
+    pass_time(*state, RETENTION_MS - 1);
+    assert_int_equal(outcome_of(*state, "a", first), OUTCOME_FINAL);
+    pass_time(*state, 1);
+    assert_int_equal(outcome_of(*state, "a", first), OUTCOME_FORGOTTEN);
+    commit(*state, VAN, "BB");
+    submit(*state, VAN);
+    assert_row(*state, PRIMARY, "BB--", "BB--");
+}
+
+TEST_WITH(test_transaction__a_forgotten_write_is_not_decided_again, set_up, tear_down)
+{
+    struct space *van = bench_space(*state, VAN);
+    struct knowledge by_clone = {0};
+    struct stamp booking = commit(*state, VAN, "AA");
+    submit(*state, VAN);
+    commit(*state, PRIMARY, "--");
+    pass_time(*state, RETENTION_MS);
+    assert_int_equal(knowledge_add(&by_clone, (struct dot){van->origin, van->next}), ERR_OK);
+    space_hear(van, bench_effects(*state, VAN), &by_clone);
+    bench_step(*state, VAN);
+    knowledge_release(&by_clone);
+    assert_int_equal(van->reissued, 2);
+    submit(*state, VAN);
+    assert_row(*state, PRIMARY, "----", "----");
+    assert_int_equal(outcome_of(*state, "a", booking), OUTCOME_FORGOTTEN);
+}
