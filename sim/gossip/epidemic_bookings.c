@@ -95,10 +95,13 @@ void epidemic_bookings_write(struct epidemic_world *world, struct epidemic_peer 
     if (count > 1)
         draw_transaction(&world->load.rng, request, ttl_ms, parts, count, &steps);
     const struct request transaction = conditional_request(request->keyspace, buf_slice(&steps));
+    world->load.is_booking = true;
     epidemic_peer_request(peer, count > 1 ? &transaction : request, handle);
+    world->load.is_booking = false;
     buf_release(&steps);
     if (knowledge_dots(&space->known) != known)
         add_parts(peer, parts, count);
+    epidemic_bookings_check_step(world, peer);
 }
 
 void epidemic_bookings_dismiss(struct epidemic_world *world, struct epidemic_peer *peer)
@@ -132,6 +135,8 @@ static void report_violation(const struct epidemic_peer *peer, const char *viola
 
 void epidemic_bookings_check_step(struct epidemic_world *world, struct epidemic_peer *peer)
 {
+    if (world->load.is_booking)
+        return;
     world->finality.utc_ms = epidemic_world_utc_ms(world);
     report_violation(peer, epidemic_finality_check_step(&world->finality, &peer->finality,
                                                         &epidemic_peer_replica(peer)->space));

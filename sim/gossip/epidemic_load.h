@@ -17,6 +17,7 @@ struct epidemic_peer;
 #define EPIDEMIC_LOAD_VALUE_BYTES_MAX (768u << 10)
 
 struct epidemic_load {
+    bool is_booking;       // the oracle does not know the current write yet
     bool has_transactions; // in a first-wins keyspace
     struct rng rng;
     struct rng expiry_rng; // of its own, so that runs without expiry go as they would

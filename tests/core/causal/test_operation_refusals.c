@@ -180,12 +180,14 @@ TEST(test_operation_refusals__forms_that_do_not_suit)
 
 TEST(test_operation_refusals__unknown_flags)
 {
+    const unsigned awaits_checkpoint = 32;
     for (unsigned flags = 0; flags < 256; flags++) {
+        unsigned others = flags & ~awaits_checkpoint;
         struct raw raw = raw_put;
         raw.flags = (uint8_t)flags;
-        assert_int_equal(raw_is_taken(&raw), flags == 0 || flags == 2);
+        assert_int_equal(raw_is_taken(&raw), others == 0 || others == 2);
         raw = raw_delete;
         raw.flags = (uint8_t)flags;
-        assert_int_equal(raw_is_taken(&raw), flags == 1 || flags == 3);
+        assert_int_equal(raw_is_taken(&raw), others == 1 || others == 3);
     }
 }
