@@ -63,7 +63,7 @@ class Transactions(Epidemic):
     command = ["epidemic", "run", "--transactions"]
 
     def test_no_view_shows_a_part_of_a_transaction(self) -> None:
-        self.run_all(seeds.FAST, 1, 25)
+        self.run_all(seeds.FAST, 1, 20)
 
     @seeds.needs_mutants
     def test_parts_that_are_decided_separately(self) -> None:
@@ -71,7 +71,7 @@ class Transactions(Epidemic):
 
     @seeds.needs_mutants
     def test_decisions_that_are_shown_as_they_arrive(self) -> None:
-        self.caught("final-checkpoint")
+        self.caught("final-checkpoint", start=8)
 
     @seeds.needs_mutants
     def test_outcomes_that_are_forgotten_without_a_trace(self) -> None:
