@@ -141,6 +141,12 @@
     X(GUEST_RELAY_ORIGIN, "guest-relay-origin") /* a relayed dot is in its author's range */       \
     X(GUEST_RELAY_BAN, "guest-relay-ban")       /* only authors who may write are relayed */       \
     X(GUEST_RELAY_DEVICE, "guest-relay-device") /* nor those who have a revoked device */          \
+    X(GUEST_LATE_DROP, "guest-late-drop")       /* a repair downloads again before it drops */     \
+    X(DEVICE_TENTATIVE, "device-tentative")     /* a device uploads no decisions */                \
+    X(DEVICE_VERSION, "device-version")         /* its versions are in its own range */            \
+    X(DEVICE_CONTEXT, "device-context")         /* its tentative writes supersede nothing */       \
+    X(DEVICE_PARENT, "device-parent")           /* they wait only for writes that exist */         \
+    X(DEVICE_CLOCK, "device-clock")             /* it cannot use up the logical clock */           \
     X(GUEST_RECOVER, "guest-recover") /* a guest writes its notes again after a restore */         \
     X(GUEST_RECOVER_OBSOLETE, "guest-recover-obsolete") /* and repeats its deletions */            \
     X(FINAL_BASE, "final-base")         /* only a write that has seen a final value replaces it */ \

@@ -103,7 +103,9 @@ bool guest_changes_take(struct guest_changes *changes, uint64_t connection,
     memcpy(edit->id, identity->author, sizeof edit->id);
     edit->renames = request.kind == GUEST_RENAME;
     bool is_known = find_person(changes->registry, identity, &edit->person);
-    if (is_known && edit->renames && person_name_copy(request.rename.name, edit->name))
+    // Operators revoke a stolen device by its name, so it must not change that name.
+    if (is_known && edit->renames && !person_has_keyspace(&edit->person) &&
+        person_name_copy(request.rename.name, edit->name))
         submit(change, change_person, edit);
     else if (is_known && !edit->renames && read_decision(&request.moderate, &change->decision) &&
              moderates(changes, identity, request.moderate.channel))

@@ -135,6 +135,10 @@ void guest_restore_load(struct guest_restore *restore, const struct guest_option
 
 static void log_report(const struct guest_former *former, const struct replica *replica)
 {
+    if (replica_is_keyspace(replica)) {
+        log_line(LOG_INFO, "recovered %" PRIu64 " of this device's writes", former->recovered);
+        return;
+    }
     const char *what = replica->space.setting.has_owner ? "access and moderation records"
                                                         : "notes, edits and deletions";
     log_line(LOG_INFO, "recovered %" PRIu64 " %s in channel \"%s\"", former->recovered, what,

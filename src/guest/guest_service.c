@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/exposition.h"
 #include "base/log.h"
+#include "core/guest/guest_keyspaces.h"
 #include "host/guest_host.h"
 #include "guest/guest_admission.h"
 #include "guest/guest_changes.h"
@@ -403,8 +404,9 @@ static void append_lost_channels(const struct guest_service *service, struct buf
         const char *reason = replica->space.setting.has_owner && !replica->leaving
                                  ? reason_for_loss(replica, &service->config.self)
                                  : NULL;
-        const struct exposition_label labels[] = {{"channel", replica->channel},
-                                                  {"reason", reason}};
+        const struct exposition_label labels[] = {
+            {"channel", guest_keyspaces_name(host_map(service->host), replica)},
+            {"reason", reason}};
         if (reason != NULL)
             exposition_value(&family, labels, 2, 1);
     }

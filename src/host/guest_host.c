@@ -165,7 +165,7 @@ static void perform(const struct guest_net *net, const struct guest_action *acti
         log_line(LOG_INFO, "connected to the member at %s", action->bytes);
         break;
     case GUEST_REPORT_OFFLINE:
-        log_line(LOG_INFO, "no member is reachable (%s); new notes will be uploaded later",
+        log_line(LOG_INFO, "no member is reachable (%s); new writes will be uploaded later",
                  action->bytes);
         break;
     case GUEST_REPORT_NO_ACCESS:
@@ -174,13 +174,14 @@ static void perform(const struct guest_net *net, const struct guest_action *acti
                  action->bytes);
         break;
     case GUEST_REPORT_OVER_QUOTA:
-        log_line(LOG_WARNING,
-                 "cannot upload all notes in channel \"%s\": you have reached a quota; delete some "
-                 "of your notes",
-                 action->bytes);
+        log_line(
+            LOG_WARNING,
+            "cannot upload all writes to \"%s\" yet: you have reached a quota; if this persists, "
+            "delete some of your notes or keys",
+            action->bytes);
         break;
     case GUEST_REPORT_DELETED:
-        log_line(LOG_WARNING, "channel \"%s\" was deleted by an administrator; removing this copy",
+        log_line(LOG_WARNING, "\"%s\" was deleted by an administrator; removing this copy",
                  action->bytes);
         break;
     }

@@ -376,6 +376,20 @@ static enum err redeem_again(struct draft *draft, struct redemption *redemption,
     return credential != NULL && !credential->is_revoked ? ERR_OK : refuse_invitation(detail);
 }
 
+// A person's devices share their origins, so they could write as each other (rule R44).
+static enum err check_single_device(const struct person *person, struct errmsg *detail)
+{
+    unsigned devices = 0;
+    for (unsigned i = 0; i < person->credential_count; i++)
+        devices +=
+            person->credentials[i].kind == CREDENTIAL_DEVICE && !person->credentials[i].is_revoked;
+    if (devices == 1)
+        return ERR_OK;
+    return errmsg_set(detail, ERR_DENIED,
+                      "a keyspace is granted to a single device: pass an invitation that was "
+                      "created without --person to `brusio join`, with a new --dir");
+}
+
 enum err change_redeem(struct draft *draft, void *argument, struct errmsg *detail)
 {
     struct redemption *redemption = argument;
@@ -394,6 +408,8 @@ enum err change_redeem(struct draft *draft, void *argument, struct errmsg *detai
         error = grant_channels(draft, &invitation, person, detail);
     if (error == ERR_OK)
         error = add_credential(draft, person, &redemption->credential, detail);
+    if (error == ERR_OK && person_has_keyspace(person))
+        error = check_single_device(person, detail);
     if (error != ERR_OK)
         return error;
     put_person(draft, person);

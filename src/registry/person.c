@@ -1,6 +1,7 @@
 #include "registry/person.h"
 
 #include "base/text.h"
+#include "core/gossip/keyspace_grant.h"
 #include "registry/copy.h"
 
 enum { FORMAT = 1 };
@@ -38,6 +39,15 @@ const struct credential *person_credential(const struct person *person, uint64_t
         if (person->credentials[i].id == id)
             return &person->credentials[i];
     return NULL;
+}
+
+bool person_has_keyspace(const struct person *person)
+{
+    for (unsigned i = 0; i < person->grant_count; i++)
+        if (person->grants[i].role != CHANNEL_ROLE_NONE &&
+            keyspace_grant_is(person->grants[i].channel.name))
+            return true;
+    return false;
 }
 
 bool person_can_sign_in(const struct person *person)
@@ -98,7 +108,8 @@ void channel_name_decode(struct cursor *in, struct channel_name *out)
 {
     struct slice name = cursor_counted(in);
     *out = (struct channel_name){.generation = cursor_varint_max(in, INT64_MAX)};
-    in->failed |= !keyspace_name_is_valid(name) || memchr(name.bytes, '/', name.length) != NULL;
+    in->failed |= !keyspace_name_is_valid(name) ||
+                  (memchr(name.bytes, '/', name.length) != NULL && keyspace_grant_id(name) == 0);
     if (!in->failed)
         memcpy(out->name, name.bytes, name.length);
 }

@@ -66,6 +66,9 @@ bool person_name_copy(struct slice name, char out[PERSON_NAME_BYTES_MAX + 1]);
 const struct grant *person_grant(const struct person *person, struct slice channel);
 const struct credential *person_credential(const struct person *person, uint64_t id);
 
+// Returns whether the person stands for a device that has been granted a keyspace (rule R44).
+bool person_has_keyspace(const struct person *person);
+
 // Returns whether the person has a credential that is not revoked.
 bool person_can_sign_in(const struct person *person);
 
@@ -78,7 +81,7 @@ void person_revoke_credential(struct person *person, uint64_t id);
 
 void channel_name_encode(struct buf *out, const struct channel_name *channel);
 // Decodes a channel's name and generation (deletion count). Sets `in->failed` if the name is not
-// valid for an annotation channel.
+// valid for an annotation channel or a keyspace's control channel.
 void channel_name_decode(struct cursor *in, struct channel_name *out);
 
 // The encoding does not contain the id, which is part of the person's key in the registry.

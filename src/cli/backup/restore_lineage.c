@@ -106,10 +106,22 @@ static void restore_author_key(struct restore *restore)
                       why.text);
 }
 
+static void restore_syncs(struct restore *restore)
+{
+    const json_t *pages = json_object_get(saved_lineage(restore), "syncs");
+    struct errmsg why = {""};
+    enum err error = ERR_OK;
+    for (size_t i = 0; i < json_array_size(pages) && error == ERR_OK; i++)
+        error = send_step(restore, "syncs", json_incref(json_array_get(pages, i)), &why);
+    if (error != ERR_OK)
+        omissions_add(restore->omissions, "the list of roaming peers: %s", why.text);
+}
+
 enum err restore_lineage_finish(struct restore *restore, struct errmsg *detail)
 {
     if (!restore->keeps_lineage)
         return ERR_OK;
     restore_author_key(restore);
+    restore_syncs(restore);
     return send_step(restore, "finish", json_true(), detail);
 }

@@ -2,6 +2,7 @@
 
 #include "base/byte_size.h"
 #include "base/number.h"
+#include "cli/client/device_list.h"
 #include "cli/session/key_pages.h"
 #include "cli/client/keyspace_list.h"
 #include "json/members.h"
@@ -244,6 +245,7 @@ enum exit_code keyspaces_resume_command(struct session *session)
 {
     const char *name = session->words[0];
     struct errmsg detail = {0};
+    device_list_warn(&session->client, name);
     if (!session_confirm(session,
                          "a decision that only an absent peer has may be contradicted; resume "
                          "keyspace %s?",
@@ -313,6 +315,7 @@ enum exit_code keyspaces_delete_command(struct session *session)
     enum err e = count_keys(session, name, &keys, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
+    device_list_warn(&session->client, name);
     if (!session_asks(session) && !options_have(&session->options, OPTION_YES))
         return session_usage(
             session,

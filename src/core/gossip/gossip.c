@@ -12,6 +12,7 @@
 #include "core/gossip/publishing.h"
 #include "core/gossip/rumors.h"
 #include "core/gossip/sessions.h"
+#include "core/gossip/sync_table.h"
 #include "core/gossip/transactions.h"
 #include "core/gossip/upkeep.h"
 
@@ -202,6 +203,7 @@ void gossip_release(struct gossip *gossip)
     table_release(&gossip->replicas_by_name);
     deferred_release(gossip);
     peers_release(&gossip->peers);
+    sync_table_release(gossip);
     recent_release(&gossip->feed);
     overlay_release(&gossip->overlay);
     buf_release(&gossip->scratch);

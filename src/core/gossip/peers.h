@@ -37,6 +37,7 @@ struct peer {
     uint64_t store_id;
     char address[ADDRESS_BYTES_MAX + 1]; // "host:port"; empty: not known, it reaches us
     bool is_member;                      // of the map
+    bool was_member;                     // of an earlier map
     bool is_introduced;                  // by hello_meet, not by a hello or a beacon
     bool told;                           // it was told what this peer keeps now
     bool greeted;                        // it has said what it keeps

@@ -122,6 +122,12 @@ struct replica {
     struct replica_gift entrusted; // to a member, which never leaves the keyspace
 };
 
+// Returns false for a channel.
+static inline bool replica_is_keyspace(const struct replica *replica)
+{
+    return replica->channel[0] == '\0';
+}
+
 // By id; NULL when this peer does not keep it, or is leaving it.
 struct replica *replica_find(const struct gossip *gossip, uint64_t id);
 // The same, also while it is being left.

@@ -3,6 +3,7 @@
 #include "core/gossip/idle.h"
 #include "core/gossip/pace.h"
 #include "core/gossip/publishing.h"
+#include "core/gossip/sync_table.h"
 
 enum {
     // An anti-entropy session that the other peer has not answered can be evicted after this time.
@@ -261,6 +262,8 @@ static void conclude(struct gossip *gossip, struct effects *effects, struct sess
     else if (session->opener && session->wants_audit && session->known_seen)
         replica->has_audit_failed = true;
     note_other(gossip, replica, session);
+    if (session->known_seen || session->verdict == SESSION_EQUAL)
+        sync_table_note_peer(gossip, session->peer, replica);
     record_member_sync(replica, session);
     // The data changed during the session (SESSION_AGAIN), so schedule the next session early.
     if (session->opener && session->verdict == SESSION_AGAIN) {
@@ -316,8 +319,10 @@ void sessions_on_open(struct gossip *gossip, struct effects *effects, struct rep
         return;
     }
     pace_count_control(gossip, control_bytes);
-    if (!busy)
-        replica_remember_known(replica, peer, &replica->space.known);
+    if (busy)
+        return;
+    replica_remember_known(replica, peer, &replica->space.known);
+    sync_table_note_peer(gossip, peer, replica);
 }
 
 // Tells the sender that its session is unknown here, unless its message was ending that session

@@ -76,6 +76,7 @@ struct gossip {
     uint32_t reply_count;
     size_t reply_bytes; // total size of the exported bundles queued in `replies`
     struct peers peers;
+    struct sync_table *syncs; // owned; NULL unless this node is a member (sync_table.h)
     struct rng rng;
     struct session_world world;
     struct effects *effects; // collects the output of the event being handled

@@ -22,11 +22,15 @@ struct guest_access guest_access_of(const struct guest_local *local,
     struct guest_access access = {.replica = replica,
                                   .is_control = replica->space.setting.has_owner,
                                   .is_member = peer->role == GUEST_ROLE_MEMBER};
-    if (!access.is_control && replica->keyspace != notes->id)
+    if (!access.is_control && !replica_is_keyspace(replica) && replica->keyspace != notes->id)
         return denied;
     if (access.is_member)
         return access;
-    struct replica *control = control_find(local->gossip, slice_of_text(replica->channel));
+    // The operations of a keyspace are not signed, so only members pass them on (rule R44).
+    if (!guest_local_is_member(local) &&
+        (replica_is_keyspace(replica) || keyspace_grant_is(replica->channel)))
+        return denied;
+    struct replica *control = keyspace_grant_control(local->gossip, replica);
     access.grant = control_access_of_device(control, peer->device);
     bool is_granted = peer->role == GUEST_ROLE_GUEST && is_of_peer(&access.grant, peer) &&
                       (access.grant.role != CHANNEL_ROLE_NONE || !RULE(GUEST_REVOCATION));
@@ -45,6 +49,12 @@ struct replica *guest_access_next_control(const struct guest_local *local,
             return replica;
     }
     return NULL;
+}
+
+bool guest_access_is_partner(struct replica *control, uint64_t device)
+{
+    return !keyspace_grant_is(control->channel) &&
+           control_access_of_device(control, device).role != CHANNEL_ROLE_NONE;
 }
 
 struct live_versions {

@@ -7,7 +7,7 @@
 #ifndef BRUSIO_CORE_GUEST_GUEST_ACCESS_H
 #define BRUSIO_CORE_GUEST_GUEST_ACCESS_H
 
-#include "core/gossip/control.h"
+#include "core/gossip/keyspace_grant.h"
 #include "core/guest/guest_local.h"
 
 // The access that the other end of a guest connection has to one channel. It is valid only while
@@ -20,8 +20,8 @@ struct guest_access {
 };
 
 // Returns the access of `peer` to the replica with the ID `space`, which may be any number. Access
-// is denied unless the ID belongs to an annotation channel that `peer` may use, or to the control
-// channel that holds that channel's access records.
+// is denied unless the ID belongs to an annotation channel or keyspace that `peer` may use, or to
+// the control channel that holds its access records.
 struct guest_access guest_access_of(const struct guest_local *local,
                                     const struct guest_identity *peer, uint64_t space);
 
@@ -29,6 +29,9 @@ struct guest_access guest_access_of(const struct guest_local *local,
 // Pass NULL as `previous` to get the first one. Returns NULL after the last one.
 struct replica *guest_access_next_control(const struct guest_local *local,
                                           const struct replica *previous);
+
+// Returns whether this guest may exchange the channel of `control` with another guest's device.
+bool guest_access_is_partner(struct replica *control, uint64_t device);
 
 // Appends the signed records that determine the access of `peer` to a channel: the record of its
 // device, and the grant and ban of the device's owner. Appends nothing if `control` has no record

@@ -3,10 +3,14 @@
 #include "base/check.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_relay.h"
+#include "core/space/outcome.h"
 
 // Limits the store scans per batch. Each range of operation IDs costs one scan, even if the range
 // contains no stored operation.
 enum { SCANS_MAX = 2048 };
+
+_Static_assert(GUEST_PUSH_OPERATIONS + FIRST_WINS_TRANSACTION_KEYS_MAX <= GUEST_PUSH_OPERATIONS_MAX,
+               "an upload has room for the rest of a transaction");
 
 void guest_progress_release(struct guest_progress *progress)
 {
@@ -32,7 +36,8 @@ struct walk {
     bool sends_bare;
     uint32_t operations_left;
     uint32_t scans_left;
-    struct dot last;     // the ID of the previous operation in the batch
+    struct dot last; // the ID of the previous operation in the batch
+    struct stamp last_version;
     uint64_t stopped_at; // the first sequence number that did not fit into the batch, or 0
     bool is_full;
 };
@@ -42,13 +47,17 @@ static bool add_operation(void *context, const struct operation *operation,
 {
     struct walk *walk = context;
     (void)id_head;
-    if ((walk->operations_left == 0 || walk->out->length >= GUEST_BATCH_BYTES) &&
+    // A device uploads a transaction in one message (rule R45).
+    bool continues = walk->space->setting.person != 0 && operation->next_key_bytes > 0 &&
+                     stamp_compare(operation->version, walk->last_version) == 0;
+    if ((walk->operations_left == 0 || walk->out->length >= GUEST_BATCH_BYTES) && !continues &&
         !dot_equal(operation->dot, walk->last)) {
         walk->stopped_at = operation->dot.sequence;
         walk->is_full = true;
         return false;
     }
     walk->last = operation->dot;
+    walk->last_version = operation->version;
     if (walk->operations_left > 0)
         walk->operations_left--;
     if (form != OPERATION_BARE || walk->sends_bare)

@@ -2,6 +2,7 @@
 
 #include "core/guest/guest_batch.h"
 #include "core/guest/guest_intake.h"
+#include "core/guest/guest_keyspaces.h"
 
 void guest_deletion_ask(const struct guest_local *local, struct replica *control,
                         struct buf *request)
@@ -54,9 +55,16 @@ bool guest_deletion_is_confirmed(const struct guest_local *local,
                                  const struct guest_message_inquire *request)
 {
     const struct optimistic_keyspace *family = guest_local_family(local, true);
-    struct cluster_id cluster = cluster_map_root(&local->node.agreement->map);
+    const struct cluster_map *map = &local->node.agreement->map;
+    const struct replica *control = control_find(local->gossip, request->channel);
+    struct cluster_id cluster = cluster_map_root(map);
+    uint32_t keyspace = keyspace_grant_id(request->channel);
     if (family == NULL || !proves_access(&family->owner, client->device, request))
         return false;
+    // A keyspace that a restore has lost, together with its control channel, was not deleted.
+    if (keyspace != 0)
+        return control != NULL && control->space.id == request->space &&
+               keyspace < map->next_keyspace_id && cluster_map_optimistic(map, keyspace) == NULL;
     for (uint64_t earlier = control_generation(local->gossip, request->channel); earlier-- > 0;)
         if (control_space_id(cluster, family->id, request->channel, earlier) == request->space)
             return true;
@@ -67,7 +75,10 @@ void guest_deletion_recover_access(struct guest_local *local, const struct guest
                                    const struct guest_message_inquire *request)
 {
     const struct optimistic_keyspace *family = guest_local_family(local, true);
-    if (family == NULL || local->gossip->parts_for_good ||
+    bool is_keyspace_missing =
+        keyspace_grant_id(request->channel) != 0 &&
+        keyspace_grant_find(&local->node.agreement->map, request->channel) == NULL;
+    if (family == NULL || local->gossip->parts_for_good || is_keyspace_missing ||
         request->space != control_space_id(cluster_map_root(&local->node.agreement->map),
                                            family->id, request->channel,
                                            control_generation(local->gossip, request->channel)) ||
@@ -91,5 +102,7 @@ void guest_deletion_apply(struct guest_local *local, const struct replica *contr
         local->gossip, guest_local_family(local, false)->id, slice_of_text(control->channel));
     if (notes != NULL)
         gossip_drop(local->gossip, notes->space.id);
+    if (keyspace_grant_is(control->channel))
+        guest_keyspaces_remove(&local->node, keyspace_grant_id(slice_of_text(control->channel)));
     gossip_drop(local->gossip, control->space.id);
 }

@@ -15,6 +15,18 @@ void guest_dots_of_person(const struct knowledge *set, uint32_t person, struct k
     }
 }
 
+void guest_dots_from_cluster(const struct space *space, struct knowledge *out)
+{
+    struct knowledge own = {0};
+    if (space->setting.is_signed) {
+        guest_dots_of_person(&space->known, 0, out);
+        return;
+    }
+    guest_dots_of_person(&space->known, space->setting.person, &own);
+    knowledge_missing(&space->known, &own, out);
+    knowledge_release(&own);
+}
+
 bool guest_dots_decode(struct slice bytes, struct knowledge *out)
 {
     struct cursor in = cursor_of(bytes);

@@ -2,12 +2,16 @@
 #ifndef BRUSIO_CORE_GUEST_GUEST_DOTS_H
 #define BRUSIO_CORE_GUEST_GUEST_DOTS_H
 
-#include "core/causal/knowledge.h"
 #include "core/causal/origin_range.h"
+#include "core/space/space.h"
 
 // Replaces `out` with the operation IDs (dots) in `set` that the guest devices of `person` wrote.
 // If `person` is 0, selects those that members and roaming peers wrote.
 void guest_dots_of_person(const struct knowledge *set, uint32_t person, struct knowledge *out);
+
+// Replaces `out` with the dots of a guest's replica that it can have received only from the
+// cluster.
+void guest_dots_from_cluster(const struct space *space, struct knowledge *out);
 
 // Decodes a set of operation IDs into `out`. For malformed bytes, returns false and leaves `out`
 // empty.

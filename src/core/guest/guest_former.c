@@ -1,6 +1,7 @@
 #include "core/guest/guest_former.h"
 
 #include "base/check.h"
+#include "core/causal/origin_range.h"
 #include "core/space/space_store.h"
 
 #include <stdlib.h>
@@ -66,11 +67,13 @@ void guest_former_insert(struct guest_former *former, size_t at, const struct op
     memmove(version + 1, version, (former->version_count++ - at) * sizeof *version);
     buf_init(&bytes, OPERATION_BYTES_MAX);
     operation_encode(&bytes, operation, operation->dead ? OPERATION_DELETE : OPERATION_PUT);
-    *version = (struct guest_former_version){.dot = operation->dot,
-                                             .is_put = !operation->dead,
-                                             .is_due = true,
-                                             .operation = memory_copy(bytes.bytes, bytes.length),
-                                             .operation_bytes = bytes.length};
+    *version =
+        (struct guest_former_version){.dot = operation->dot,
+                                      .counter = operation->is_signed ? 0 : operation->counter,
+                                      .is_put = !operation->dead,
+                                      .is_due = true,
+                                      .operation = memory_copy(bytes.bytes, bytes.length),
+                                      .operation_bytes = bytes.length};
     memcpy(version->key, operation->key.bytes,
            operation->key.length < sizeof version->key ? operation->key.length
                                                        : sizeof version->key);
@@ -119,7 +122,8 @@ static bool add_version(void *context, const struct operation *operation, enum o
 {
     struct guest_former *former = context;
     (void)id_head;
-    if (form != OPERATION_BARE)
+    if (form != OPERATION_BARE &&
+        (operation->is_signed || origin_person(operation->dot.origin) == former->person))
         guest_former_insert(former, former->version_count, operation);
     return true;
 }
@@ -128,6 +132,8 @@ static int compare_versions(const void *left, const void *right)
 {
     const struct guest_former_version *a = left;
     const struct guest_former_version *b = right;
+    if (a->counter != b->counter)
+        return a->counter < b->counter ? -1 : 1;
     int order = memcmp(a->key, b->key, sizeof a->key);
     return order != 0 ? order : memcmp(&a->dot, &b->dot, sizeof a->dot);
 }
@@ -144,6 +150,7 @@ static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted,
     *former = (struct guest_former){.store = context,
                                     .cluster = loader->cluster,
                                     .space = id,
+                                    .person = loader->config->person,
                                     .was_recovered = !is_wanted,
                                     .control_revision = UINT64_MAX};
     memcpy(former->families, loader->families, sizeof former->families);

@@ -10,6 +10,7 @@
 struct guest_former_version {
     uint8_t key[CONTROL_NOTE_BYTES]; // a note's key, or the start of a control record's
     struct dot dot;
+    uint64_t counter; // orders the writes of a keyspace; 0 in a channel
     bool is_put;
     bool is_due; // it must be compared with the channel, and offered if the channel lacks it
     bool is_denied;
@@ -25,9 +26,10 @@ struct guest_former {
     uint32_t families[2]; // the keyspaces of notes and of control records in that cluster
     struct buf view;
     uint64_t space;
+    uint32_t person; // the guest's; of a keyspace, only that person's writes are loaded
     struct knowledge known;
     struct knowledge horizon;
-    struct guest_former_version *versions; // owned; sorted by key
+    struct guest_former_version *versions; // owned; sorted by counter, then by key
     size_t version_count;
     size_t version_capacity;
     bool was_recovered; // by an earlier process; `versions` is then empty
@@ -40,8 +42,10 @@ struct guest_former {
     bool is_waiting;       // an OFFER for the versions from `next` to `offer_end` is pending
     size_t offer_end;
     uint32_t offer_count;
-    struct dot last_tombstone; // the last one that the recovery has created itself
-    uint64_t recovered;        // the number of operations that members have accepted
+    struct dot last_tombstone;  // the last one that the recovery has created itself
+    uint64_t recovered;         // the number of operations that members have accepted
+    struct stamp moved_version; // of the last write that was moved into a keyspace
+    uint64_t moved_token;       // the store write that has moved a keyspace's last write, or 0
     bool has_denied;
     bool is_finished; // nothing is due
     enum guest_former_report {

@@ -75,6 +75,8 @@ void guest_hub_step(struct guest_hub *hub, const struct node_parts *node,
         on_inbound(&hub->inbound, event);
     if (!is_member) {
         wake_at(hub, guest_outbound_tick(&hub->outbound));
+        if (guest_recovery_move_writes(local))
+            wake_at(hub, local->effects->now_us);
         local->gossip->differs_from_cluster =
             hub->outbound.differs || local->loss.space != 0 || guest_recovery_is_pending(local);
         guest_local_save(local);

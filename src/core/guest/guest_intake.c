@@ -4,14 +4,18 @@
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_former.h"
 #include "core/guest/guest_relay.h"
+#include "core/guest/guest_upload.h"
+#include "core/space/outcome.h"
 #include "core/space/space_change.h"
 
 // Returns whether the person with this grant may write and owns both the operation's key and its
 // writer ID (origin). The signature is not checked here: space_apply later verifies that the author
-// whose ID starts the key has signed the operation.
-static bool is_own(const struct control_access *grant, const struct operation *operation)
+// whose ID starts the key has signed the operation. The keys of a keyspace have no owner.
+static bool is_own(const struct guest_access *sender, const struct operation *operation)
 {
-    bool has_own_key = slice_begins(operation->key, slice_of(grant->author, sizeof grant->author));
+    const struct control_access *grant = &sender->grant;
+    bool has_own_key = replica_is_keyspace(sender->replica) ||
+                       slice_begins(operation->key, slice_of(grant->author, sizeof grant->author));
     return grant->role >= CHANNEL_ROLE_WRITE && (has_own_key || !RULE(GUEST_AUTHOR)) &&
            (origin_person(operation->dot.origin) == grant->number || !RULE(GUEST_ORIGIN));
 }
@@ -31,14 +35,19 @@ bool guest_intake_is_plausible(struct space *space, const struct operation *oper
     return true;
 }
 
-// Charges an operation to the quota of `person`. `quota` carries the usage from one operation of a
-// batch to the next.
+// `quota` carries the usage from one operation of a batch to the next.
+static void select_quota(struct guest_local *local, struct space *space, uint32_t person,
+                         struct guest_quota *quota)
+{
+    if (quota->space == NULL || quota->usage->person != person)
+        *quota = guest_quota_begin(&local->quotas, space, person, local->effects->now_us);
+}
+
 static enum guest_outcome charge(struct guest_local *local, struct space *space, uint32_t person,
                                  struct guest_quota *quota, const struct operation *operation,
                                  enum operation_form form)
 {
-    if (quota->space == NULL || quota->usage->person != person)
-        *quota = guest_quota_begin(&local->quotas, space, person, local->effects->now_us);
+    select_quota(local, space, person, quota);
     return guest_quota_charge(quota, operation, form) ? GUEST_ACCEPTED : GUEST_OVER_QUOTA;
 }
 
@@ -94,13 +103,16 @@ static enum guest_outcome judge(struct guest_local *local, const struct guest_ac
 {
     struct space *space = &sender->replica->space;
     bool is_member = guest_local_is_member(local);
-    bool is_upload = !sender->is_control && is_own(&sender->grant, operation);
+    bool is_upload = !sender->is_control && is_own(sender, operation);
     // A superseded operation without its value (a bare header) would hide the note that it
     // supersedes without delivering a replacement. Only a member accepts one, from its author.
     if (form == OPERATION_BARE && !(is_member && is_upload) && RULE(GUEST_BARE))
         return GUEST_REFUSED;
     if (sender->is_control)
         return is_member ? GUEST_DENIED : GUEST_ACCEPTED;
+    if (replica_is_keyspace(sender->replica) &&
+        !(is_upload && guest_upload_is_allowed(space, operation, form)))
+        return GUEST_REFUSED;
     if (!is_upload)
         return judge_relayed(local, sender, quota, operation, form);
     if (!guest_intake_is_plausible(space, operation, sender->grant.number))
@@ -142,6 +154,28 @@ enum guest_outcome guest_intake_operation(struct guest_local *local,
     return outcome == GUEST_ACCEPTED ? apply(local, sender->replica, operation, form) : outcome;
 }
 
+// Returns whether all parts of the transaction at `in` can be accepted now. A part that arrived
+// alone could not be decided, and would keep its key's quota from the writes that the others wait
+// for.
+static bool is_transaction_ready(struct guest_local *local, const struct guest_access *sender,
+                                 struct guest_quota *quota, struct cursor in, struct stamp version)
+{
+    struct space *space = &sender->replica->space;
+    select_quota(local, space, sender->grant.number, quota);
+    for (uint32_t i = 0; i < FIRST_WINS_TRANSACTION_KEYS_MAX && cursor_left(&in) > 0; i++) {
+        struct operation part;
+        enum operation_form form;
+        operation_decode(&in, space->id, &part, &form);
+        if (in.failed || stamp_compare(part.version, version) != 0)
+            break;
+        if (!knowledge_has(&space->known, part.dot) &&
+            !(guest_upload_is_allowed(space, &part, form) &&
+              guest_quota_key_has_room(quota, &part, form)))
+            return false;
+    }
+    return true;
+}
+
 enum guest_outcome guest_intake_operations(struct guest_local *local,
                                            const struct guest_access *sender,
                                            struct slice operations, uint32_t operations_max)
@@ -150,14 +184,23 @@ enum guest_outcome guest_intake_operations(struct guest_local *local,
     struct cursor in = cursor_of(operations);
     struct guest_quota quota = {.space = NULL};
     enum guest_outcome worst = GUEST_ACCEPTED;
+    struct stamp version = {0}; // of the previous operation
+    bool is_ready = true;
     for (uint32_t count = 0; cursor_left(&in) > 0 && worst != GUEST_MALFORMED; count++) {
         struct operation operation;
         enum operation_form form;
+        struct cursor start = in;
         operation_decode(&in, space->id, &operation, &form);
         if (in.failed || count == operations_max)
             return GUEST_MALFORMED;
+        if (!sender->is_member && space->setting.is_first_wins &&
+            stamp_compare(operation.version, version) != 0)
+            is_ready = operation.next_key_bytes == 0 ||
+                       is_transaction_ready(local, sender, &quota, start, operation.version);
+        version = operation.version;
         enum guest_outcome outcome =
-            guest_intake_operation(local, sender, &quota, &operation, form);
+            is_ready ? guest_intake_operation(local, sender, &quota, &operation, form)
+                     : GUEST_REFUSED;
         if (outcome > worst)
             worst = outcome;
     }

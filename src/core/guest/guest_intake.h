@@ -4,7 +4,8 @@
 //
 // Invariants
 //  1. A guest can add to a member's replica only operations whose writer ID (origin) and key belong
-//     to one person, who has signed them and may write.
+//     to one person, who has signed them and may write. In a keyspace, which has no signatures,
+//     that person is the sender.
 //  2. An operation that is refused changes nothing.
 #ifndef BRUSIO_CORE_GUEST_GUEST_INTAKE_H
 #define BRUSIO_CORE_GUEST_GUEST_INTAKE_H

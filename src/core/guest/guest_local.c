@@ -1,6 +1,7 @@
 #include "core/guest/guest_local.h"
 
 #include "base/check.h"
+#include "core/guest/guest_keyspaces.h"
 
 #include <stdlib.h>
 
@@ -66,6 +67,7 @@ static void install_view(struct guest_local *local, struct slice view, struct cl
         memcpy(local->addresses.of[map->nodes[i].id], map->nodes[i].peer_address,
                sizeof map->nodes[i].peer_address);
     local->addresses_changed = true;
+    guest_keyspaces_carry_over(map, &local->node.agreement->map);
     agreement_learn(local->node.agreement, local->effects, map);
 }
 

@@ -5,7 +5,7 @@
 void guest_loss_expect(const struct space *space, struct knowledge *out)
 {
     struct knowledge unconfirmed = {0};
-    guest_dots_of_person(&space->known, 0, out);
+    guest_dots_from_cluster(space, out);
     knowledge_missing(&space->known, out, &unconfirmed);
     knowledge_missing(&unconfirmed, &space->stable, &unconfirmed);
     knowledge_missing(&space->known, &unconfirmed, out);

@@ -7,8 +7,9 @@
 
 #include "model/stamp.h"
 
-// Version 2 adds OFFER and the last field of WELCOME.
-#define GUEST_PROTOCOL_VERSION 2u
+// Version 2 adds OFFER and the last field of WELCOME. Version 3 adds keyspaces.
+#define GUEST_PROTOCOL_VERSION 3u
+#define GUEST_PROTOCOL_VERSION_KEYSPACES 3u
 #define GUEST_PROTOCOL_VERSION_MIN 1u
 
 // The result of sending operations over a guest connection. If the operations have different

@@ -181,6 +181,8 @@ enum guest_outcome guest_offer_take(struct guest_local *local, const struct gues
     struct replica *control = control_find(local->gossip, slice_of_text(sender->replica->channel));
     struct offer offer = {.local = local, .sender = sender, .author = *local->offer_author};
     const uint8_t *author = first_author(message);
+    if (replica_is_keyspace(sender->replica))
+        return GUEST_DENIED;
     if (author == NULL)
         return message->operations.length == 0 ? GUEST_ACCEPTED : GUEST_MALFORMED;
     if (!guest_local_is_member(local) || local->gossip->parts_for_good ||

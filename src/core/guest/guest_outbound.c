@@ -1,6 +1,7 @@
 #include "core/guest/guest_outbound.h"
 
 #include "base/check.h"
+#include "core/guest/guest_keyspaces.h"
 #include "core/guest/guest_partners.h"
 
 #include <stdlib.h>
@@ -202,7 +203,7 @@ static bool shares_channel(const struct guest_local *local, uint64_t device)
 {
     for (struct replica *control = guest_access_next_control(local, NULL); control != NULL;
          control = guest_access_next_control(local, control))
-        if (control_access_of_device(control, device).role != CHANNEL_ROLE_NONE)
+        if (guest_access_is_partner(control, device))
             return true;
     return false;
 }
@@ -336,7 +337,8 @@ static void report_quota(struct guest_outbound *outbound, struct guest_target *t
 {
     const struct replica *replica = replica_find(outbound->local->gossip, target->visit.over_quota);
     if (replica != NULL && target == outbound->home)
-        emit(outbound, GUEST_REPORT_OVER_QUOTA, 0, slice_of_text(replica->channel));
+        emit(outbound, GUEST_REPORT_OVER_QUOTA, 0,
+             slice_of_text(guest_keyspaces_name(&outbound->local->node.agreement->map, replica)));
     target->visit.over_quota = 0;
 }
 

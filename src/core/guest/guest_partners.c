@@ -2,8 +2,7 @@
 
 static bool is_in_channel(const struct guest_target *target, struct replica *control)
 {
-    return target->device != 0 &&
-           control_access_of_device(control, target->device).role != CHANNEL_ROLE_NONE;
+    return target->device != 0 && guest_access_is_partner(control, target->device);
 }
 
 // Counts a channel's open connections, and the attempts that are still recent at `now_us`.

@@ -101,11 +101,15 @@ struct guest_quota guest_quota_begin(struct guest_quotas *quotas, struct space *
     return quota;
 }
 
-static uint32_t count_headers(const struct versions *versions)
+// All devices can write a key of a keyspace, so only those headers count that `person` wrote.
+static uint32_t count_headers(const struct space *space, uint32_t person)
 {
+    const struct versions *versions = &space->versions;
     uint32_t count = 0;
     for (uint32_t i = 0; i < versions->count; i++)
-        count += !versions->list[i].is_gone;
+        count += !versions->list[i].is_gone &&
+                 (space->setting.is_signed ||
+                  origin_person(versions->list[i].header.dot.origin) == person);
     return count;
 }
 
@@ -113,19 +117,19 @@ static uint32_t count_headers(const struct versions *versions)
 // A key at the limit still accepts an operation that replaces at least one version, so that the
 // author can resolve conflicts. The check applies the operation to an in-memory copy of the
 // versions.
-static bool key_has_room(const struct guest_quota *quota, const struct operation *operation,
-                         enum operation_form form)
+bool guest_quota_key_has_room(const struct guest_quota *quota, const struct operation *operation,
+                              enum operation_form form)
 {
     static const struct knowledge none;
     struct versions *versions = &quota->space->versions;
     if (space_hand_load_tidy(quota->space, operation->key) != ERR_OK)
         return false;
-    uint32_t before = count_headers(versions);
+    uint32_t before = count_headers(quota->space, quota->usage->person);
     if (before < quota->limits->headers_per_key)
         return true;
     struct sha256 id = operation_id_of(operation);
     (void)versions_apply(versions, operation, &id, form, false, false, &none);
-    return count_headers(versions) <= before;
+    return count_headers(quota->space, quota->usage->person) <= before;
 }
 
 static bool dots_have_room(const struct guest_quota *quota, uint64_t origins, uint64_t intervals)
@@ -151,7 +155,7 @@ bool guest_quota_charge(struct guest_quota *quota, const struct operation *opera
                 usage->operations < factor * quota->limits->operations &&
                 usage->bytes + size_of(operation) <= factor * quota->limits->bytes &&
                 dots_have_room(quota, adds_origin, adds_interval) &&
-                key_has_room(quota, operation, form);
+                guest_quota_key_has_room(quota, operation, form);
     if (!fits && RULE(GUEST_QUOTA))
         return false;
     usage->operations++;
@@ -223,7 +227,7 @@ bool guest_quota_charge_copy(struct guest_quotas *quotas, struct space *space,
     bool fits = copies->origins < limits->origins &&
                 copies->operations < factor * limits->operations &&
                 copies->bytes + size_of(operation) <= factor * limits->bytes &&
-                count_headers(&space->versions) < factor * limits->headers_per_key;
+                count_headers(space, 0) < factor * limits->headers_per_key;
     if (!fits && RULE(GUEST_QUOTA))
         return false;
     copies->operations++;

@@ -75,6 +75,10 @@ struct guest_quota guest_quota_begin(struct guest_quotas *quotas, struct space *
 bool guest_quota_charge(struct guest_quota *quota, const struct operation *operation,
                         enum operation_form form);
 
+// Checks only the limit on the headers of the operation's key, and charges nothing.
+bool guest_quota_key_has_room(const struct guest_quota *quota, const struct operation *operation,
+                              enum operation_form form);
+
 // Returns whether the person's quota allows adding the operation IDs in `claim` to the version
 // vector.
 bool guest_quota_allows_claim(const struct guest_quota *quota, const struct knowledge *claim);

@@ -4,7 +4,9 @@
 #include "core/causal/origin_range.h"
 #include "core/guest/guest_batch.h"
 #include "core/guest/guest_copy.h"
+#include "core/guest/guest_dots.h"
 #include "core/guest/guest_offer.h"
+#include "core/guest/guest_upload.h"
 
 enum {
     COMPARISONS_PER_OFFER = 2048,
@@ -194,6 +196,84 @@ static bool ask(struct guest_local *local, struct guest_former *former, struct r
     return former->is_waiting;
 }
 
+// --- keyspaces
+//
+// A member cannot verify an unsigned operation of another writer. A device therefore only moves its
+// own writes into the new replica, from which they are uploaded as usual (rule R45).
+
+// Returns the number of the next writes that are parts of one transaction, if a part is missing. A
+// decision that had begun to arrive has then superseded that part.
+static size_t count_torn_parts(const struct guest_former *former)
+{
+    struct operation first, part;
+    bool is_whole = true;
+    size_t at = former->next;
+    guest_former_decode(former, at, &first);
+    if (first.next_key_bytes == 0 || stamp_compare(first.version, former->moved_version) == 0)
+        return 0;
+    struct operation last = first;
+    while (++at < former->version_count) {
+        guest_former_decode(former, at, &part);
+        if (stamp_compare(part.version, first.version) != 0)
+            break;
+        is_whole &= slice_equal(operation_next_key(&last), part.key);
+        last = part;
+    }
+    return is_whole && slice_equal(operation_next_key(&last), first.key) ? 0 : at - former->next;
+}
+
+// Returns false if the store is busy.
+static bool move_write(struct guest_local *local, struct guest_former *former, struct space *space)
+{
+    struct operation write;
+    guest_former_decode(former, former->next, &write);
+    former->moved_version = write.version;
+    guest_upload_unlink(space, &write);
+    enum space_outcome outcome =
+        space_apply(space, local->effects, &write, write.dead ? OPERATION_DELETE : OPERATION_PUT,
+                    SPACE_FROM_SESSION);
+    former->recovered += outcome == SPACE_NEWS;
+    return outcome != SPACE_REFUSED;
+}
+
+static void move_own_writes(struct guest_local *local, struct guest_former *former,
+                            struct space *space)
+{
+    struct overlay *store = &local->gossip->overlay;
+    struct knowledge own = {0};
+    if (former->moved_token != 0) {
+        former->is_finished = store->durable >= former->moved_token;
+        return;
+    }
+    while (former->next < former->version_count) {
+        size_t torn = count_torn_parts(former);
+        if (torn == 0 && !move_write(local, former, space))
+            return;
+        former->next += torn > 0 ? torn : 1;
+    }
+    // The writes that were superseded would otherwise remain as gaps.
+    guest_dots_of_person(&former->known, former->person, &own);
+    if (space_apply_close(space, local->effects, &own) == ERR_OK)
+        former->moved_token = overlay_token(store, local->effects);
+    knowledge_release(&own);
+}
+
+bool guest_recovery_move_writes(struct guest_local *local)
+{
+    bool is_pending = false;
+    for (struct guest_former *former = NULL;
+         (former = next_former(local->config.formers, former)) != NULL;) {
+        struct replica *replica = replica_find(local->gossip, former->successor);
+        if (replica == NULL || !replica_is_keyspace(replica) || !RULE(GUEST_RECOVER))
+            continue;
+        move_own_writes(local, former, &replica->space);
+        is_pending |= !former->is_finished;
+    }
+    return is_pending;
+}
+
+// --- all channels
+
 struct guest_former *guest_recovery_ask(struct guest_local *local, uint64_t space,
                                         struct buf *request)
 {
@@ -201,7 +281,8 @@ struct guest_former *guest_recovery_ask(struct guest_local *local, uint64_t spac
     while (RULE(GUEST_RECOVER) && (former = next_former(local->config.formers, former)) != NULL) {
         struct replica *replica =
             former->successor == space ? replica_find(local->gossip, space) : NULL;
-        if (replica != NULL && !former->is_waiting && ask(local, former, replica, request))
+        if (replica != NULL && !replica_is_keyspace(replica) && !former->is_waiting &&
+            ask(local, former, replica, request))
             break;
     }
     return former;
@@ -221,8 +302,6 @@ void guest_recovery_on_reply(struct guest_former *former, uint64_t outcome)
         former->has_denied |= version->is_denied;
     }
 }
-
-// --- all channels
 
 static bool is_successor(const struct guest_local *local, const struct guest_former *former,
                          const struct replica *replica)

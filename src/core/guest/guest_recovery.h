@@ -32,4 +32,8 @@ bool guest_recovery_is_pending(const struct guest_local *local);
 // the caller need not load it at a later start.
 const struct guest_former *guest_recovery_take_report(struct guest_formers *formers);
 
+// Moves a device's own writes into the keyspaces that it has downloaded again. Returns true if it
+// must be called again soon.
+bool guest_recovery_move_writes(struct guest_local *local);
+
 #endif

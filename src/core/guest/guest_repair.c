@@ -1,5 +1,6 @@
 #include "core/guest/guest_repair.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/gossip/session_talk.h"
 #include "core/guest/guest_batch.h"
@@ -8,7 +9,7 @@
 
 #include <stdlib.h>
 
-enum { DIGEST_BYTES = 8, FETCH_ITEMS_MAX = 1024, GROUP_ITEMS_MAX = 1 << 19 };
+enum { DIGEST_BYTES = 8, FETCH_ITEMS_MAX = 1024, GROUP_ITEMS_MAX = 1 << 19, OBSOLETE_MAX = 8192 };
 
 static uint64_t group_digest(const struct space *space, unsigned group, uint64_t salt)
 {
@@ -113,6 +114,7 @@ void guest_repair_begin(struct guest_repair *repair, const struct knowledge *kno
 void guest_repair_release(struct guest_repair *repair)
 {
     session_items_release(&repair->wanted);
+    session_items_release(&repair->obsolete);
 }
 
 static void ask_fetch(const struct guest_repair *repair, const struct space *space,
@@ -193,6 +195,7 @@ static int compare_items(const void *left, const void *right)
 
 struct comparison {
     struct session_items listed; // the member's current versions, sorted
+    bool *is_held;               // for each of `listed`: this guest has it as a current version
     struct session_items extra;  // versions that are current on this guest but not on the member
 };
 
@@ -200,10 +203,13 @@ static bool note_extra(void *context, const struct space_item *item)
 {
     struct comparison *comparison = context;
     const struct session_items *listed = &comparison->listed;
-    if (listed->count > 0 &&
-        bsearch(item, listed->list, listed->count, sizeof *item, compare_items) != NULL)
-        return true;
-    return session_items_add(&comparison->extra, item, GROUP_ITEMS_MAX);
+    const struct space_item *found =
+        listed->count > 0 ? bsearch(item, listed->list, listed->count, sizeof *item, compare_items)
+                          : NULL;
+    if (found == NULL)
+        return session_items_add(&comparison->extra, item, GROUP_ITEMS_MAX);
+    comparison->is_held[found - listed->list] = true;
+    return true;
 }
 
 // Returns whether `item` identifies a current version in this replica, and if so copies its
@@ -229,11 +235,11 @@ static void reconcile(struct guest_repair *repair, struct guest_local *local,
         const struct space_item *item = &comparison->extra.list[i];
         if (knowledge_has(repair->known, item->dot) || !RULE(GUEST_KEEP_UNKNOWN) ||
             (find_live(space, item, author) && is_excluded(local, replica, author)))
-            space_drop(space, local->effects, item->dot, item->id_head);
+            repair->has_failed |= !session_items_add(&repair->obsolete, item, OBSOLETE_MAX);
     }
     repair->wanted.count = repair->fetched = 0;
     for (uint32_t i = 0; i < comparison->listed.count; i++)
-        if (!find_live(space, &comparison->listed.list[i], author))
+        if (knowledge_has(repair->known, comparison->listed.list[i].dot) && !comparison->is_held[i])
             (void)session_items_add(&repair->wanted, &comparison->listed.list[i], GROUP_ITEMS_MAX);
 }
 
@@ -248,6 +254,7 @@ static bool on_items(struct guest_repair *repair, struct guest_local *local,
     while (ok && session_item_next(&in, &item))
         ok = session_items_add(&comparison.listed, &item, GROUP_ITEMS_MAX);
     ok = ok && !in.failed;
+    comparison.is_held = memory_zeroed(comparison.listed.count + 1, sizeof *comparison.is_held);
     if (comparison.listed.count > 0)
         qsort(comparison.listed.list, comparison.listed.count, sizeof item, compare_items);
     for (size_t i = 0; ok && i < reply->slots.length; i++)
@@ -258,6 +265,7 @@ static bool on_items(struct guest_repair *repair, struct guest_local *local,
         reconcile(repair, local, replica, &comparison);
         repair->differs[repair->group] = false;
     }
+    free(comparison.is_held);
     session_items_release(&comparison.listed);
     session_items_release(&comparison.extra);
     return ok;

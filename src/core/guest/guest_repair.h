@@ -27,8 +27,9 @@ struct guest_repair {
     const struct knowledge *known; // the member's version vector before the repair; not owned
     uint64_t salt;
     bool has_compared;
-    bool differs[DIGEST_GROUPS]; // groups of hash slots that differ and are not yet repaired
-    uint32_t group;              // the group of hash slots whose versions are being compared
+    bool differs[DIGEST_GROUPS];   // groups of hash slots that differ and are not yet repaired
+    uint32_t group;                // the group of hash slots whose versions are being compared
+    struct session_items obsolete; // the versions to drop, which the caller does
     struct session_items wanted;
     uint32_t fetched; // the number of `wanted` items that the member has answered
     bool has_failed;

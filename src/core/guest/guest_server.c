@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/gossip/presence.h"
+#include "core/gossip/sync_table.h"
 #include "core/guest/guest_batch.h"
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_dots.h"
@@ -47,13 +48,19 @@ static uint32_t roster_of(struct guest_server *server, const struct gossip *goss
     return at;
 }
 
-// Returns the replica that holds the notes of the channel whose access records are in `control`, or
+// Returns the replica that holds the channel or keyspace whose access records are in `control`, or
 // NULL. A shared channel that has no notes yet may have no such replica, and a member then creates
 // it.
 static const struct replica *notes_of(struct guest_local *local, const struct replica *control)
 {
     const struct optimistic_keyspace *family = guest_local_family(local, false);
     struct slice name = slice_of_text(control->channel);
+    if (keyspace_grant_is(control->channel)) {
+        const struct optimistic_keyspace *keyspace =
+            keyspace_grant_find(&local->node.agreement->map, name);
+        return keyspace != NULL ? replica_find_named(local->gossip, keyspace->id, slice_of(NULL, 0))
+                                : NULL;
+    }
     if (guest_local_is_member(local) &&
         peering_keep_channel(local->node.peering, family, name, 0) != ERR_OK)
         return NULL;
@@ -69,14 +76,14 @@ void guest_server_list_channels(struct guest_server *server, struct guest_local 
         if (guest_access_of(local, &client->identity, control->space.id).replica == NULL)
             continue;
         const struct replica *notes = notes_of(local, control);
-        if (notes == NULL)
+        if (notes == NULL || (replica_is_keyspace(notes) && !client->supports_keyspaces))
             continue;
         client->channels =
             memory_resize(client->channels, (client->channel_count + 1) * sizeof *client->channels);
         client->channels[client->channel_count++] = (struct guest_channel){
             .control = control->space.id,
             .notes = notes->space.id,
-            .roster = guest_local_is_member(local)
+            .roster = guest_local_is_member(local) && !replica_is_keyspace(notes)
                           ? roster_of(server, local->gossip, control->space.id)
                           : UINT32_MAX};
     }
@@ -128,8 +135,10 @@ static void note_address(struct guest_server *server, struct guest_local *local,
     buf_append_format(&address, "%s:%u", client->host, (unsigned)port);
     if (port != 0 && port <= UINT16_MAX && client->channel_count > 0 &&
         guest_contact_init(&contact, client->identity.device, buf_slice(&address))) {
-        for (uint32_t i = 0; i < client->channel_count && guest_local_is_member(local); i++)
-            guest_roster_note(&server->rosters[client->channels[i].roster], &contact, &local->rng);
+        for (uint32_t i = 0; i < client->channel_count; i++)
+            if (client->channels[i].roster != UINT32_MAX)
+                guest_roster_note(&server->rosters[client->channels[i].roster], &contact,
+                                  &local->rng);
         if (!guest_local_is_member(local))
             guest_contacts_note(&local->contacts, &contact);
     }
@@ -141,7 +150,11 @@ static void append_channel(struct buf *out, const struct guest_local *local,
 {
     const struct replica *control = replica_find(local->gossip, channel->control);
     CHECK(control != NULL); // the client's channels were listed in this step
+    const struct optimistic_keyspace *keyspace =
+        keyspace_grant_find(&local->node.agreement->map, slice_of_text(control->channel));
     buf_append_counted(out, slice_of_text(control->channel));
+    if (keyspace != NULL)
+        optimistic_keyspace_encode(out, keyspace);
     buf_append_u64_be(out, channel->control);
     buf_append_varint(out, revision_of(local, channel->control));
     buf_append_u64_be(out, channel->notes);
@@ -181,8 +194,9 @@ static void append_contacts(struct buf *out, struct guest_server *server, struct
     }
     for (uint32_t i = 0; i < client->channel_count && mark != client->told_contacts; i++) {
         uint32_t left = client->channel_count - i;
-        room -= append_sample(out, local, &server->rosters[client->channels[i].roster],
-                              client->identity.device, (room + left - 1) / left);
+        if (client->channels[i].roster != UINT32_MAX)
+            room -= append_sample(out, local, &server->rosters[client->channels[i].roster],
+                                  client->identity.device, (room + left - 1) / left);
     }
     client->told_contacts = mark;
 }
@@ -239,6 +253,21 @@ static void welcome(struct guest_server *server, struct guest_local *local,
     buf_release(&notices);
 }
 
+// A device that polls while nothing has changed is as current as after its last download.
+static void note_device(const struct guest_server *server, struct guest_local *local,
+                        const struct guest_client *client, struct slice release)
+{
+    bool is_current = client->told_mark == guest_server_mark(server, local, client);
+    for (uint32_t i = 0; i < client->channel_count; i++) {
+        const struct replica *replica = replica_find(local->gossip, client->channels[i].notes);
+        if (replica == NULL || !replica_is_keyspace(replica))
+            continue;
+        sync_table_note_release(local->gossip, client->identity.device, release);
+        if (is_current)
+            sync_table_note_idle(local->gossip, client->identity.device, replica);
+    }
+}
+
 static bool on_hello(struct guest_server *server, struct guest_local *local,
                      struct guest_client *client, const struct guest_message_hello *hello,
                      struct buf *reply)
@@ -246,9 +275,11 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
     if (hello->version < GUEST_PROTOCOL_VERSION_MIN)
         return false;
     if (!guest_local_is_member(local) &&
-        !guest_local_adopt_view(local, hello->view, GUEST_ROLE_GUEST))
+        !guest_local_adopt_view(local, hello->about, GUEST_ROLE_GUEST))
         return false;
+    client->supports_keyspaces = hello->version >= GUEST_PROTOCOL_VERSION_KEYSPACES;
     guest_server_list_channels(server, local, client);
+    note_device(server, local, client, hello->about);
     // Record the client's address only once per connection. Each address change notifies the other
     // guests, so a client could otherwise keep them busy.
     if (!client->is_greeted)
@@ -339,7 +370,7 @@ static void encode_batch(const struct guest_local *local, const struct replica *
     buf_release(&live);
 }
 
-static bool on_pull(struct guest_local *local, const struct guest_access *access,
+static bool on_pull(struct guest_local *local, uint64_t device, const struct guest_access *access,
                     const struct guest_message_pull *request, struct buf *reply)
 {
     struct guest_progress have = {0};
@@ -350,6 +381,8 @@ static bool on_pull(struct guest_local *local, const struct guest_access *access
                                   &batch) == ERR_OK;
     if (ok)
         encode_batch(local, access->replica, &batch, request->stability, reply);
+    if (ok && batch.is_last && replica_is_keyspace(access->replica))
+        sync_table_note_device(local->gossip, device, access->replica, &have.known);
     guest_batch_release(&batch);
     guest_progress_release(&have);
     return ok;
@@ -417,7 +450,7 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
     if (access.replica == NULL)
         return done(GUEST_DENIED, reply);
     if (request->kind == GUEST_PULL)
-        return on_pull(local, &access, &request->pull, reply);
+        return on_pull(local, client->identity.device, &access, &request->pull, reply);
     if (request->kind == GUEST_PUSH)
         return on_push(local, &access, &request->push, reply);
     struct space *space = &access.replica->space;

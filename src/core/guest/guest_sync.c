@@ -16,18 +16,23 @@ void guest_sync_release(struct guest_sync *sync)
     *sync = (struct guest_sync){.stage = GUEST_SYNC_DONE};
 }
 
+static void begin_pull(struct guest_sync *sync, const struct space *space)
+{
+    sync->stage = GUEST_SYNC_PULL;
+    knowledge_copy(&sync->have.known, &space->known);
+    knowledge_copy(&sync->have.strays, &space->strays);
+}
+
 void guest_sync_begin(struct guest_sync *sync, const struct space *space, node_id member)
 {
     guest_sync_release(sync);
-    sync->stage = GUEST_SYNC_PULL;
     sync->space = space->id;
     sync->member = member;
     if (member != NODE_NONE)
         guest_loss_expect(space, &sync->expected);
     sync->may_merge = true;
     sync->pushed_revision = space->revision;
-    knowledge_copy(&sync->have.known, &space->known);
-    knowledge_copy(&sync->have.strays, &space->strays);
+    begin_pull(sync, space);
 }
 
 static void note_outcome(struct guest_sync *sync, enum guest_outcome outcome)
@@ -63,6 +68,16 @@ static bool add_covered(struct guest_sync *sync, const struct guest_message_batc
     return ok;
 }
 
+// In a first-wins keyspace, the merge can complete a checkpoint (rule R42). It therefore follows
+// the repair, which removes the values whose tombstones the device has missed.
+static void merge_known(struct guest_sync *sync, struct guest_local *local, struct replica *replica)
+{
+    sync->may_merge = sync->may_merge &&
+                      space_apply_close(&replica->space, local->effects, &sync->known) == ERR_OK;
+    if (sync->may_merge)
+        publishing_retry(local->effects, replica);
+}
+
 static bool end_pull(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, const struct guest_message_batch *batch)
 {
@@ -76,11 +91,13 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
         return false;
     if (!sync->may_merge)
         note_outcome(sync, GUEST_REFUSED);
-    sync->may_merge =
-        sync->may_merge && server->is_member &&
-        space_apply_close(&server->replica->space, local->effects, &sync->known) == ERR_OK;
-    if (sync->may_merge)
-        publishing_retry(local->effects, server->replica);
+    sync->may_merge &= server->is_member;
+    if (!server->replica->space.setting.is_first_wins)
+        merge_known(sync, local, server->replica);
+    if (sync->repair.has_compared) {
+        sync->stage = GUEST_SYNC_DROP;
+        return true;
+    }
     sync->stage = GUEST_SYNC_PUSH;
     sync->scope = server->is_member ? GUEST_BATCH_OWN : GUEST_BATCH_ALL;
     sync->stability = batch->stability;
@@ -111,12 +128,12 @@ static bool on_batch(struct guest_sync *sync, struct guest_local *local,
 // (rule R24).
 //
 // The claim is empty unless the member has every operation that may have superseded them. Those are
-// the operations that were written at members, and those within the garbage collection horizon,
+// the operations that came from the cluster, and those within the garbage collection horizon,
 // whose tombstones are gone.
 static void select_claim(const struct guest_sync *sync, const struct guest_local *local,
                          const struct space *space, struct knowledge *out)
 {
-    guest_dots_of_person(&space->known, 0, out);
+    guest_dots_from_cluster(space, out);
     bool may_claim = sync->outcome == GUEST_ACCEPTED && !space->damaged &&
                      knowledge_contains(&sync->known, out) &&
                      knowledge_contains(&sync->known, &space->horizon);
@@ -181,15 +198,19 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
 // Starts the second round of an upload to a member. Returns false if there is none.
 static bool begin_relaying(struct guest_sync *sync, const struct guest_access *server)
 {
-    if (sync->scope != GUEST_BATCH_OWN || server->is_control)
+    if (sync->scope != GUEST_BATCH_OWN || server->is_control ||
+        replica_is_keyspace(server->replica))
         return false;
     sync->scope = GUEST_BATCH_RELAYED;
     sync->is_last_push = false;
     return true;
 }
 
-static void mark_verified(struct guest_local *local, struct replica *replica)
+static void mark_verified(struct guest_sync *sync, struct guest_local *local,
+                          struct replica *replica)
 {
+    if (replica->space.setting.is_first_wins)
+        merge_known(sync, local, replica);
     space_mark_repaired(&replica->space, local->effects);
     guest_recovery_on_downloaded(local, replica);
 }
@@ -201,17 +222,43 @@ static void end_push(struct guest_sync *sync, struct guest_local *local, struct 
     if (!sync->may_merge || !RULE(GUEST_REPAIR))
         return;
     if (digest_equal(&space->digests.total, &sync->live)) {
-        mark_verified(local, replica);
+        mark_verified(sync, local, replica);
     } else if (guest_repair_is_safe(space, &sync->known)) {
         guest_repair_begin(&sync->repair, &sync->known, rng_u64(&local->rng));
         sync->stage = GUEST_SYNC_REPAIR;
     }
 }
 
+// A version that looks obsolete may have been replaced during the comparison. Another download
+// fetches its replacement, so that the key is never missing in between (rule R26).
+static bool ask_repair(struct guest_sync *sync, struct replica *replica, struct buf *request)
+{
+    if (guest_repair_next(&sync->repair, &replica->space, request))
+        return true;
+    sync->stage = GUEST_SYNC_DROP;
+    if (sync->repair.obsolete.count == 0 || !RULE(GUEST_LATE_DROP))
+        return false;
+    begin_pull(sync, &replica->space);
+    ask_pull(sync, replica, request);
+    return true;
+}
+
+static void end_repair(struct guest_sync *sync, struct guest_local *local, struct replica *replica)
+{
+    const struct session_items *obsolete = &sync->repair.obsolete;
+    for (uint32_t i = 0; i < obsolete->count && sync->may_merge; i++)
+        space_drop(&replica->space, local->effects, obsolete->list[i].dot,
+                   obsolete->list[i].id_head);
+    if (sync->repair.has_failed || !sync->may_merge)
+        note_outcome(sync, GUEST_REFUSED);
+    else
+        mark_verified(sync, local, replica);
+    sync->stage = GUEST_SYNC_DONE;
+}
+
 bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, struct buf *request)
 {
-    struct space *space = &server->replica->space;
     if (sync->stage == GUEST_SYNC_PULL) {
         ask_pull(sync, server->replica, request);
         return true;
@@ -223,15 +270,10 @@ bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
             return true;
         end_push(sync, local, server->replica);
     }
-    if (sync->stage != GUEST_SYNC_REPAIR)
-        return false;
-    if (guest_repair_next(&sync->repair, space, request))
+    if (sync->stage == GUEST_SYNC_REPAIR && ask_repair(sync, server->replica, request))
         return true;
-    if (sync->repair.has_failed)
-        note_outcome(sync, GUEST_REFUSED);
-    else
-        mark_verified(local, server->replica);
-    sync->stage = GUEST_SYNC_DONE;
+    if (sync->stage == GUEST_SYNC_DROP)
+        end_repair(sync, local, server->replica);
     return false;
 }
 

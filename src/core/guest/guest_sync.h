@@ -11,7 +11,13 @@
 #include "core/guest/guest_batch.h"
 #include "core/guest/guest_repair.h"
 
-enum guest_sync_stage { GUEST_SYNC_DONE, GUEST_SYNC_PULL, GUEST_SYNC_PUSH, GUEST_SYNC_REPAIR };
+enum guest_sync_stage {
+    GUEST_SYNC_DONE,
+    GUEST_SYNC_PULL,
+    GUEST_SYNC_PUSH,
+    GUEST_SYNC_REPAIR,
+    GUEST_SYNC_DROP
+};
 
 // The progress of one channel's synchronization. A zeroed struct counts as finished.
 struct guest_sync {

@@ -5,6 +5,7 @@
 #include "core/gossip/answers.h"
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_intake.h"
+#include "core/guest/guest_keyspaces.h"
 #include "core/guest/guest_recovery.h"
 
 #include <stdlib.h>
@@ -143,9 +144,11 @@ static void ask_hello(struct guest_visit *visit, const struct guest_local *local
                                     .hello = {.version = GUEST_PROTOCOL_VERSION,
                                               .port = local->config.port,
                                               .view_hash = guest_view_hash(view)}};
+    if (is_with_member(visit))
+        message.hello.about = slice_of_text(local->node.peering->release);
     if (!is_with_member(visit) && visit->introduced != 0 &&
         visit->sent_view != message.hello.view_hash) {
-        message.hello.view = view;
+        message.hello.about = view;
         visit->sent_view = message.hello.view_hash;
     }
     visit->needs_greeting = false;
@@ -168,7 +171,7 @@ static void end_sync(struct guest_visit *visit)
 // channel is synchronized again whenever they change.
 static uint64_t access_revision(const struct guest_local *local, const struct replica *replica)
 {
-    const struct replica *control = control_find(local->gossip, slice_of_text(replica->channel));
+    const struct replica *control = keyspace_grant_control(local->gossip, replica);
     return control != NULL && control != replica ? control->space.revision : 0;
 }
 
@@ -259,7 +262,7 @@ static void take_space(struct guest_visit *visit, struct guest_local *local, str
     uint64_t revision = cursor_varint(in);
     if (in->failed || family == NULL || shared.id == 0)
         return;
-    if (is_with_member(visit) &&
+    if (is_with_member(visit) && (is_control || keyspace_grant_id(channel) == 0) &&
         peering_keep_channel(local->node.peering, family, channel, shared.id) != ERR_OK)
         visit->lacks_channel = true;
     if (guest_access_of(local, &visit->server, shared.id).replica == NULL)
@@ -272,6 +275,15 @@ static void take_space(struct guest_visit *visit, struct guest_local *local, str
     list->items[list->count++] = shared;
 }
 
+static void take_keyspace(struct guest_visit *visit, struct guest_local *local, struct cursor *in)
+{
+    struct optimistic_keyspace keyspace;
+    optimistic_keyspace_decode(in, &keyspace);
+    in->failed |= !is_with_member(visit) || !keyspace_grant_is_possible(&keyspace);
+    if (!in->failed && !guest_keyspaces_adopt(&local->node, &keyspace))
+        visit->lacks_channel = true;
+}
+
 static bool take_channels(struct guest_visit *visit, struct guest_local *local,
                           struct slice channels)
 {
@@ -282,6 +294,8 @@ static bool take_channels(struct guest_visit *visit, struct guest_local *local,
         struct slice name = cursor_counted(&in);
         if (count == GOSSIP_CHANNELS_MAX || !keyspace_name_is_valid(name))
             in.failed = true;
+        if (keyspace_grant_id(name) != 0)
+            take_keyspace(visit, local, &in);
         take_space(visit, local, &in, name, true, &list);
         take_space(visit, local, &in, name, false, &list);
     }
@@ -340,7 +354,8 @@ static void on_inquired(struct guest_visit *visit, struct guest_local *local, ui
     const struct replica *control = replica_find(local->gossip, visit->inquired);
     if (outcome != GUEST_ACCEPTED || control == NULL)
         return;
-    memcpy(visit->deleted, control->channel, sizeof visit->deleted);
+    memcpy(visit->deleted, guest_keyspaces_name(&local->node.agreement->map, control),
+           sizeof visit->deleted);
     guest_deletion_apply(local, control);
 }
 

@@ -1,11 +1,13 @@
 #include "core/node/guest_requests.h"
 
-#include "core/gossip/control.h"
+#include "core/gossip/keyspace_grant.h"
 
-static bool may_write(const struct gossip *gossip, struct slice channel, uint64_t device)
+static bool may_write(const struct gossip *gossip, const struct request *request, uint64_t device)
 {
-    return control_access_of_device(control_find(gossip, channel), device).role >=
-           CHANNEL_ROLE_WRITE;
+    const struct replica *replica = replica_find_named(gossip, request->keyspace, request->channel);
+    struct replica *control = replica != NULL ? keyspace_grant_control(gossip, replica)
+                                              : control_find(gossip, request->channel);
+    return control_access_of_device(control, device).role >= CHANNEL_ROLE_WRITE;
 }
 
 enum err guest_request_check(const struct gossip *gossip, uint64_t device,
@@ -18,7 +20,10 @@ enum err guest_request_check(const struct gossip *gossip, uint64_t device,
         return ERR_OK;
     case REQUEST_PUT:
     case REQUEST_DELETE:
-        return may_write(gossip, request->channel, device) ? ERR_OK : ERR_FORBIDDEN;
+        return may_write(gossip, request, device) ? ERR_OK : ERR_FORBIDDEN;
+    case REQUEST_CONDITIONAL:
+        return !request->run.for_primary || may_write(gossip, request, device) ? ERR_OK
+                                                                               : ERR_FORBIDDEN;
     case REQUEST_SUBSCRIBE:
         return control_find(gossip, request->channel) != NULL ? ERR_OK : ERR_FORBIDDEN;
     default:

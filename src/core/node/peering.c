@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "core/gossip/control.h"
+#include "core/gossip/pace.h"
+#include "core/gossip/sync_table.h"
 #include "core/node/guest_requests.h"
 #include "core/space/outcome.h"
 
@@ -206,6 +208,7 @@ void peering_init(struct peering *peering, const struct node_config *config,
     peering->agreement = agreement;
     peering->data = data;
     peering->roams = config->roams;
+    peering->release = config->version != NULL ? config->version : "";
     peering->guest_person = config->guest_person;
     peering->guest_device = config->guest_device;
     peering->wanted = config->keyspaces;
@@ -293,10 +296,20 @@ static void recall_peers(struct peering *peering)
 
 // Whether the map knows the number, and nothing that has it. (An older map than the one that this
 // node had before it was started again may be from before the keyspace.)
-static bool is_deleted(const struct peering *peering, uint32_t keyspace)
+static bool is_deleted(struct peering *peering, uint32_t keyspace)
 {
     const struct cluster_map *map = &peering->agreement->map;
-    return keyspace < map->next_keyspace_id && cluster_map_optimistic(map, keyspace) == NULL;
+    if (cluster_map_optimistic(map, keyspace) != NULL)
+        return false;
+    return peering->guest_person == 0
+               ? keyspace < map->next_keyspace_id
+               : subscription_state_of(&peering->gossip.overlay, keyspace, slice_of(NULL, 0)) ==
+                     SUBSCRIPTION_LEAVING;
+}
+
+void peering_allow_removal(struct peering *peering, uint32_t keyspace)
+{
+    note(peering, keyspace, slice_of(NULL, 0), SUBSCRIPTION_LEAVING);
 }
 
 static uint64_t noted_id_of(const struct peering *peering, const struct subscription *subscription)
@@ -430,8 +443,10 @@ static void meet_members(struct peering *peering)
     struct peers *peers = &peering->gossip.peers;
     for (uint32_t i = 0; i < peers->count; i++)
         if (peers->list[i]->is_member &&
-            cluster_map_node_of_store(map, peers->list[i]->store_id) == NULL)
+            cluster_map_node_of_store(map, peers->list[i]->store_id) == NULL) {
             peers->list[i]->is_member = false;
+            peers->list[i]->was_member = true;
+        }
     for (unsigned i = 0; i < map->node_count; i++)
         hello_meet(&peering->gossip, peering->effects, map->nodes[i].store_id,
                    slice_of_text(map->nodes[i].peer_address), true);
@@ -474,12 +489,21 @@ void peering_on_map(struct peering *peering, struct effects *effects)
     tell_primaries(peering);
     drop_deleted(peering);
     keep_all(peering);
+    if (!peering->roams)
+        sync_table_on_map(&peering->gossip, &peering->agreement->map);
     const struct agreement *agreement = peering->agreement;
     if (!agreement_is_named(agreement) ||
         !node_set_has(cluster_map_live(&agreement->map), agreement_self(agreement)))
         peering->catch_up_round = 0;
     else if (peering->catch_up_round == 0)
         peering->catch_up_round = member_sync_request(&peering->sync);
+}
+
+void peering_on_amended_map(struct peering *peering, struct effects *effects)
+{
+    peering->told_epoch = 0;
+    peering->kept_until = 0;
+    peering_on_map(peering, effects);
 }
 
 void peering_repeat_catch_up(struct peering *peering, struct effects *effects)
@@ -511,6 +535,7 @@ void peering_tick(struct peering *peering, struct effects *effects, bool full)
     peering->gossip.room_low = full;
     tell_primaries(peering);
     drop_deleted_channels(peering);
+    sync_table_tick(&peering->gossip, effects);
     gossip_tick(&peering->gossip, effects);
     note_peers(peering);
 }
@@ -519,7 +544,18 @@ void peering_on_stop(struct peering *peering, struct effects *effects, bool is_r
 {
     begin(peering, effects);
     tell_primaries(peering);
+    sync_table_flush(&peering->gossip, effects);
     gossip_part(&peering->gossip, effects, is_removed);
+}
+
+// The hello message has no field for the release.
+static void announce_release(struct peering *peering, uint64_t peer)
+{
+    const struct cluster_map *map = &peering->agreement->map;
+    struct message message = {.kind = MESSAGE_PEER_RELEASE,
+                              .peer_release = {slice_of_text(peering->release)}};
+    if (cluster_map_speaks(map, LEVEL_0_5) && cluster_map_node_of_store(map, peer) != NULL)
+        pace_send(&peering->gossip, peering->effects, peer, &message);
 }
 
 void peering_on_message(struct peering *peering, struct effects *effects, uint64_t peer,
@@ -527,7 +563,14 @@ void peering_on_message(struct peering *peering, struct effects *effects, uint64
 {
     begin(peering, effects);
     tell_primaries(peering);
-    gossip_on_message(&peering->gossip, effects, peer, message);
+    if (message->kind == MESSAGE_PEER_HELLO && peering->roams)
+        announce_release(peering, peer);
+    if (message->kind == MESSAGE_PEER_RELEASE)
+        sync_table_note_release(&peering->gossip, peer, message->peer_release.release);
+    else if (message->kind == MESSAGE_SYNC_RECORDS)
+        (void)sync_table_merge(&peering->gossip, message->sync_records.records, false);
+    else
+        gossip_on_message(&peering->gossip, effects, peer, message);
     drop_deleted_channels(peering);
 }
 

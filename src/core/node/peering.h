@@ -28,6 +28,7 @@ struct peering {
     struct member_sync sync;
     uint64_t catch_up_round; // the round that makes its copy complete; 0 while it is not up
     bool roams;
+    const char *release;   // borrowed; may be empty
     uint32_t guest_person; // as in struct node_config
     uint64_t guest_device;
     uint64_t guest_offline_us; // when a guest lost its link to the members; 0 while it has one
@@ -61,6 +62,11 @@ void peering_follow(struct peering *peering);
 // Must precede the first map of a restored cluster, whose members lack what the old ones had.
 void peering_forget_cluster(struct peering *peering);
 void peering_on_map(struct peering *peering, struct effects *effects);
+// On a guest, follows a change of the map's keyspaces within one epoch.
+void peering_on_amended_map(struct peering *peering, struct effects *effects);
+// A guest removes the data of a keyspace that its map lacks only after this call. Its map and its
+// data are in different stores, so a crash can leave the map behind.
+void peering_allow_removal(struct peering *peering, uint32_t keyspace);
 // `full`: this node's store has no room for what users add.
 void peering_tick(struct peering *peering, struct effects *effects, bool full);
 // Advances the synchronization with the other members. Returns whether this member has

@@ -10,7 +10,8 @@ static void read_line(struct join_access *access, const char *line)
     char reason[16];
     access->is_connected |= strcmp(line, "brusio_guest_member_reachable 1") == 0;
     access->is_denied |= strcmp(line, "brusio_guest_access_denied 1") == 0;
-    if (sscanf(line, "brusio_guest_channel_lost{channel=\"%64[a-z0-9._-]\",reason=\"%15[a-z]\"}",
+    if (sscanf(line,
+               "brusio_guest_channel_lost{channel=\"%64[A-Za-z0-9./_-]\",reason=\"%15[a-z]\"}",
                name, reason) == 2)
         members_append(access->lost, json_pack("{ss,ss}", "name", name, "reason", reason));
 }
@@ -50,12 +51,12 @@ void join_access_explain(const struct join_access *access, struct buf *out)
 {
     for (size_t i = 0; i < json_array_size(access->lost); i++) {
         const json_t *lost = json_array_get(access->lost, i);
-        buf_append_format(out, "\nThe channel %s no longer synchronizes: %s\n",
+        buf_append_format(out, "\nYour copy of %s no longer synchronizes: %s\n",
                           json_string_value(json_object_get(lost, "name")),
                           explanation_of(json_string_value(json_object_get(lost, "reason"))));
     }
     if (json_array_size(access->lost) > 0)
-        buf_append_format(out, "You can still read and export the notes that the peer has.\n");
+        buf_append_format(out, "You can still read and export the data that the peer has.\n");
     else if (access->is_denied)
         buf_append_format(out,
                           "\nThe cluster grants this computer no channel. Its channels were "

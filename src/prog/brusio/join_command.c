@@ -6,6 +6,7 @@
 #include "cli/cluster/cluster_ports.h"
 #include "cli/util/advice.h"
 #include "cli/util/interrupt.h"
+#include "json/members.h"
 #include "prog/brusio/join_access.h"
 #include "prog/brusio/join_autostart.h"
 #include "prog/brusio/join_directory.h"
@@ -33,7 +34,8 @@ struct join {
     char token[FILE_PATH_BYTES_MAX]; // the path of the token file
     char log[FILE_PATH_BYTES_MAX];
     bool is_loopback;
-    json_t *channels; // the names of the channels that the peer has
+    json_t *channels;  // the names of the channels that the peer has
+    json_t *keyspaces; // the names of the keyspaces that it has been granted
     struct join_access access;
     char unit[FILE_PATH_BYTES_MAX]; // the path of the systemd unit, if --autostart is given
 };
@@ -212,6 +214,28 @@ static enum err list_channels(struct join *join, struct client *client)
     return e == ERR_NETWORK || e == ERR_TIMEOUT ? e : ERR_OK;
 }
 
+// Fetches the device's keyspaces into `join->keyspaces`. Returns whether there are any, and they
+// have been downloaded.
+static bool list_keyspaces(struct join *join, struct client *client)
+{
+    json_t *peers = NULL;
+    json_t *cluster = NULL;
+    struct errmsg ignored;
+    enum err e = client_ask_json(client, METHOD_GET, "/v1/peers", NULL, &peers, &ignored);
+    const json_t *names = json_object_get(json_object_get(peers, "self"), "keyspaces");
+    json_array_clear(join->keyspaces);
+    for (size_t i = 0; i < json_array_size(names); i++)
+        if (!slice_begins(slice_of_json(json_array_get(names, i)), slice_of_text("annotations/")))
+            json_array_append(join->keyspaces, json_array_get(names, i));
+    if (e == ERR_OK && json_array_size(join->keyspaces) > 0)
+        e = client_ask_json(client, METHOD_GET, "/v1/cluster", NULL, &cluster, &ignored);
+    bool is_ready =
+        e == ERR_OK && slice_equal(members_slice(cluster, "state"), slice_of_text("healthy"));
+    json_decref(peers);
+    json_decref(cluster);
+    return is_ready;
+}
+
 // Waits until the newly started guest node answers requests. It then waits briefly for the node's
 // first channel to arrive from the cluster, and for a member's word on its access.
 static enum err await_peer(struct join *join, struct errmsg *detail)
@@ -230,9 +254,11 @@ static enum err await_peer(struct join *join, struct errmsg *detail)
         }
         if (has_answered)
             join_access_fetch(&join->access, &client);
+        bool is_ready = has_answered && list_keyspaces(join, &client);
+        if (json_array_size(join->keyspaces) == 0)
+            is_ready = json_array_size(join->channels) > 0;
         // A member may not have heard yet of an invitation that another one has just redeemed.
-        if ((json_array_size(join->channels) > 0 && join->access.is_connected) ||
-            (join->access.is_denied && !join->has_link))
+        if ((is_ready && join->access.is_connected) || (join->access.is_denied && !join->has_link))
             break;
         interrupt_sleep(POLL_MS);
     }
@@ -272,6 +298,13 @@ static bool starts_at_login(const struct join *join)
 
 // --- output
 
+static void append_names(struct buf *out, const char *title, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++)
+        buf_append_format(out, "%s%s", i > 0 ? ", " : title,
+                          json_string_value(json_array_get(names, i)));
+}
+
 // Prints the result of `brusio join`. The printed URL includes the sign-in token only if the output
 // is a terminal, because redirected output could end up in a log.
 static void print_text(const struct join *join, const char *url)
@@ -282,11 +315,11 @@ static void print_text(const struct join *join, const char *url)
     if (join->session->output.terminal && file_read_secret(token, join->token, NULL) != ERR_OK)
         token[0] = '\0';
     buf_init(&text, ADVICE_BYTES_MAX);
-    for (size_t i = 0; i < json_array_size(join->channels); i++)
-        buf_append_format(&text, "%s%s", i > 0 ? ", " : "Your peer is running. Its channels: ",
-                          json_string_value(json_array_get(join->channels, i)));
-    if (text.length == 0)
-        buf_append_format(&text, "Your peer is running, but has no channel%s",
+    buf_append_format(&text, "Your peer is running");
+    append_names(&text, ". Its channels: ", join->channels);
+    append_names(&text, ". Its keyspaces: ", join->keyspaces);
+    if (json_array_size(join->channels) + json_array_size(join->keyspaces) == 0)
+        buf_append_format(&text, ", but has no channel%s",
                           join->access.is_denied ? "" : " yet: it has not reached the cluster");
     buf_append_format(&text, ".\n");
     join_access_explain(&join->access, &text);
@@ -314,8 +347,8 @@ static void print_result(const struct join *join)
         print_text(join, url);
         return;
     }
-    json_t *result =
-        json_pack("{ss,sO,sO}", "url", url, "channels", join->channels, "lost", join->access.lost);
+    json_t *result = json_pack("{ss,sO,sO,sO}", "url", url, "channels", join->channels, "keyspaces",
+                               join->keyspaces, "lost", join->access.lost);
     output_json_bytes(result, "directory", slice_of_text(join->cluster.directory));
     output_json(result);
 }
@@ -327,6 +360,7 @@ enum exit_code join_command(struct session *session)
     join->session = session;
     join->cluster.lock = -1;
     join->channels = json_array();
+    join->keyspaces = json_array();
     join->access.lost = json_array();
     enum err e = session->word_count > 0 ? read_link(join, session->words[0], &detail) : ERR_OK;
     if (e == ERR_OK)
@@ -341,6 +375,7 @@ enum exit_code join_command(struct session *session)
         print_result(join);
     cluster_unlock(&join->cluster);
     json_decref(join->channels);
+    json_decref(join->keyspaces);
     json_decref(join->access.lost);
     free(join);
     if (e == ERR_INVALID)

@@ -75,4 +75,6 @@ WARN_UNUSED enum err annotate_resolve_author(struct session *session, char id[NA
 // Adds the options that choose among annotations to a path, as arguments.
 void annotate_add_filters(const struct session *session, struct buf *path);
 
+command_run devices_list_command, devices_revoke_command;
+
 #endif

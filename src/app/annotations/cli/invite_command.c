@@ -7,15 +7,20 @@
 
 enum { CHANNELS_TEXT_BYTES_MAX = 2048 };
 
-// Initializes `out` with the invitation's channel names, separated by commas.
+static void append_names(struct buf *out, const char *prefix, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        buf_append_format(out, "%s%s", out->length > 0 ? "," : "", prefix);
+        buf_append_slice(out, slice_of_json(json_array_get(names, i)));
+    }
+}
+
+// Initializes `out` with the invitation's channels and keyspaces, separated by commas.
 static void join_channels(const json_t *invitation, struct buf *out)
 {
-    const json_t *channels = json_object_get(invitation, "channels");
     buf_init(out, CHANNELS_TEXT_BYTES_MAX);
-    for (size_t i = 0; i < json_array_size(channels); i++) {
-        buf_append_slice(out, slice_of_text(i > 0 ? "," : ""));
-        buf_append_slice(out, slice_of_json(json_array_get(channels, i)));
-    }
+    append_names(out, "", json_object_get(invitation, "channels"));
+    append_names(out, "keyspace ", json_object_get(invitation, "keyspaces"));
 }
 
 // --- invite
@@ -23,7 +28,8 @@ static void join_channels(const json_t *invitation, struct buf *out)
 static void print_loopback_hint(const struct session *session, const json_t *answer)
 {
     bool in_join = json_is_true(json_object_get(answer, "guest_loopback"));
-    bool in_browser = json_is_true(json_object_get(answer, "loopback"));
+    bool in_browser = json_is_true(json_object_get(answer, "loopback")) &&
+                      !options_have(&session->options, OPTION_KEYSPACE);
     const char *directory = session_directory(session);
     if (!in_join && !in_browser)
         return;
@@ -58,7 +64,9 @@ static void print_link(const struct session *session, const json_t *answer)
         fprintf(stderr, ". It grants the role %s in ", sharing_role(session));
         output_printable(stderr, buf_slice(&channels));
     }
-    fprintf(stderr, ".\nSend it privately. It opens in a browser, or with: brusio join 'LINK'\n");
+    fprintf(stderr, ".\nSend it privately. %s: brusio join 'LINK'\n",
+            options_have(&session->options, OPTION_KEYSPACE) ? "On the device, run"
+                                                             : "It opens in a browser, or with");
     output_printable(stdout, members_slice(answer, "link"));
     putchar('\n');
     fflush(stdout);
@@ -72,8 +80,9 @@ enum exit_code invite_command(struct session *session)
     struct errmsg detail = {0};
     char person[NAMING_ID_BYTES] = "";
     json_t *answer = NULL;
-    if (!options_have(options, OPTION_CHANNEL) && !options_have(options, OPTION_PERSON))
-        return session_usage(session, "missing channel: use --channel NAME");
+    if (!options_have(options, OPTION_CHANNEL) && !options_have(options, OPTION_KEYSPACE) &&
+        !options_have(options, OPTION_PERSON))
+        return session_usage(session, "missing channel: use --channel NAME, or --keyspace NAME");
     if (sharing_role(session) == NULL)
         return session_usage(session, SHARING_ROLE_CONFLICT);
     if (options_have(options, OPTION_PERSON) && options_have(options, OPTION_NAME))
@@ -86,6 +95,8 @@ enum exit_code invite_command(struct session *session)
         return session_fail(session, error, &detail);
     json_t *body =
         json_pack("{so,ss}", "channels", sharing_channels(session), "role", sharing_role(session));
+    if (options_have(options, OPTION_KEYSPACE))
+        members_put(body, "keyspaces", sharing_names(options->text[OPTION_KEYSPACE]));
     if (person[0] != '\0')
         members_put(body, "person", sharing_string(person));
     if (options_have(options, OPTION_NAME))

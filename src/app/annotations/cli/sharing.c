@@ -27,16 +27,21 @@ json_t *sharing_string(const char *text)
     return string_of(slice_of_text(text));
 }
 
-json_t *sharing_channels(const struct session *session)
+json_t *sharing_names(const char *list)
 {
-    json_t *channels = json_array();
-    const char *at = session->options.text[OPTION_CHANNEL];
+    json_t *names = json_array();
+    const char *at = list;
     while (at != NULL && *(at += strspn(at, ", ")) != '\0') {
         size_t length = strcspn(at, ", ");
-        members_append(channels, string_of(slice_of(at, length)));
+        members_append(names, string_of(slice_of(at, length)));
         at += length;
     }
-    return channels;
+    return names;
+}
+
+json_t *sharing_channels(const struct session *session)
+{
+    return sharing_names(session->options.text[OPTION_CHANNEL]);
 }
 
 const char *sharing_role(const struct session *session)

@@ -7,6 +7,8 @@
 // Returns the names in the comma-separated option --channel as a new array. It is empty without
 // that option.
 json_t *sharing_channels(const struct session *session);
+// Splits a comma-separated list, which may be NULL, into a new array.
+json_t *sharing_names(const char *list);
 
 // Returns the role that --read-only or --moderator selects, and "write" without either. Returns
 // NULL if both are given.

@@ -12,12 +12,15 @@ static const struct command commands[] = {
                "comma-separated list, and to nothing else. Channels that do not exist are\n"
                "created. Anyone who has the link can use it, so send it privately.\n"
                "With --person, the link is for an existing person, who remains the same author\n"
-               "on the new browser or device.",
+               "on the new browser or device.\n"
+               "With --keyspace, a comma-separated list of optimistic keyspaces, the link is for\n"
+               "one device, which passes it to 'brusio join' and can then use them offline.",
      .examples = "brusio invite --channel films\n"
                  "brusio invite --channel films,books --read-only --expires 1d\n"
-                 "brusio invite --person Ada",
+                 "brusio invite --person Ada\n"
+                 "brusio invite --keyspace seats --name north-van",
      .options = OPTIONS_OF_CLIENT | BITS_GRANT | OPTION_BIT(OPTION_EXPIRES) |
-                OPTION_BIT(OPTION_NAME) | OPTION_BIT(OPTION_PERSON),
+                OPTION_BIT(OPTION_NAME) | OPTION_BIT(OPTION_PERSON) | OPTION_BIT(OPTION_KEYSPACE),
      .connects = true,
      .run = invite_command},
     {.name = "invitations list",
@@ -39,6 +42,28 @@ static const struct command commands[] = {
      .words_max = 1,
      .connects = true,
      .run = invitations_revoke_command},
+    {.name = "devices list",
+     .alias = "devices",
+     .operands = "",
+     .summary = "list invited devices and roaming peers",
+     .detail = "Prints a line for each keyspace of a device or peer. UNSENT counts the writes\n"
+               "that it still held after its last synchronization; it may have made more since.\n"
+               "BEHIND counts the cluster's writes and decisions that it has not received.",
+     .examples = "brusio devices list --keyspace seats",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_KEYSPACE),
+     .connects = true,
+     .run = devices_list_command},
+    {.name = "devices revoke",
+     .operands = "DEVICE",
+     .summary = "end an invited device's access",
+     .detail = "DEVICE is a name or id from 'brusio devices'. The writes that it has sent remain.\n"
+               "Its copy, including its unsent writes, stays readable on the device.",
+     .examples = "brusio devices revoke north-van",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = devices_revoke_command},
     {.name = "people list",
      .alias = "people",
      .operands = "",

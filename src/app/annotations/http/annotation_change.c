@@ -1,6 +1,7 @@
 #include "app/annotations/http/annotation_change.h"
 
 #include "app/annotations/http/author_names.h"
+#include "core/gossip/keyspace_grant.h"
 
 static bool take_control(const struct replica *replica, struct slice key,
                          struct annotation_change *out)
@@ -27,7 +28,7 @@ bool annotation_change_take(const struct host *host, const struct feed_change *c
     const struct cluster_map *map = host_map(host);
     const struct optimistic_keyspace *family =
         map == NULL ? NULL : cluster_map_optimistic_named(map, slice_of_text(ANNOTATION_FAMILY));
-    if (replica == NULL || family == NULL)
+    if (replica == NULL || family == NULL || keyspace_grant_is(replica->channel))
         return false;
     *out = (struct annotation_change){.family = family->id};
     if (replica->setting.space.has_owner)
@@ -42,7 +43,7 @@ bool annotation_change_take(const struct host *host, const struct feed_change *c
 const char *annotation_change_of_access(const struct host *host, const struct feed_change *change)
 {
     const struct replica *replica = replica_find(host_gossip(host), change->space);
-    if (replica == NULL || !replica->setting.space.has_owner)
+    if (replica == NULL || !replica->setting.space.has_owner || keyspace_grant_is(replica->channel))
         return NULL;
     enum control_kind kind = control_key_kind(change->key);
     return kind == CONTROL_GRANT || kind == CONTROL_DEVICE ? replica->channel : NULL;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mac.h"
 #include "base/text.h"
+#include "core/gossip/keyspace_grant.h"
 #include "front/http/server/bearer.h"
 #include "front/http/server/browser_session.h"
 #include "front/http/server/forwarded.h"
@@ -170,7 +171,8 @@ static void answer_created(struct exchange *exchange)
     append_fragment(&fragment, work, &root, buf_slice(&guests));
     append_link(&link, exchange, buf_slice(&fragment));
     json_t *answer = exchange_success();
-    members_put(answer, "invitation", invitation_to_json(&work->invitation));
+    members_put(answer, "invitation",
+                invitation_to_json(host_map(exchange->front->host), &work->invitation));
     members_put(answer, "link", members_new_string("", buf_slice(&link)));
     members_put(answer, "fragment", members_new_string("", buf_slice(&fragment)));
     members_put(answer, "loopback", json_boolean(is_loopback(public_address(exchange))));
@@ -196,14 +198,48 @@ static enum err read_invitee(const json_t *fields, struct invitation *out, struc
                           "the field \"person\" must be a person's id from /v1/people");
     if (!out->has_person && out->channel_count == 0)
         return errmsg_set(problem, ERR_INVALID,
-                          "an invitation for a new person needs at least one channel");
+                          "an invitation for a new person needs at least one channel or keyspace");
     return person_json_read_name(fields, out->name, problem);
+}
+
+static enum err add_keyspace(const struct cluster_map *map, struct slice name,
+                             struct invitation *out, struct errmsg *problem)
+{
+    if (!keyspace_name_is_valid(name))
+        return errmsg_set(problem, ERR_INVALID, "the field \"keyspaces\" has an invalid name");
+    const struct optimistic_keyspace *keyspace = cluster_map_optimistic_named(map, name);
+    if (keyspace == NULL || !keyspace_grant_is_possible(keyspace))
+        return errmsg_set(problem, ERR_INVALID,
+                          "cannot invite a device to \"%.*s\": name an existing optimistic "
+                          "keyspace that is neither signed nor a family",
+                          (int)name.length, (const char *)name.bytes);
+    if (out->role == CHANNEL_ROLE_MODERATE)
+        return errmsg_set(problem, ERR_INVALID, "the role in a keyspace must be read or write");
+    struct keyspace_grant grant = keyspace_grant_of(keyspace->id, keyspace->secret);
+    memcpy(out->channels[out->channel_count++].name, grant.channel, sizeof grant.channel);
+    return ERR_OK;
+}
+
+static enum err read_keyspaces(const struct cluster_map *map, const json_t *names,
+                               struct invitation *out, struct errmsg *problem)
+{
+    enum err error = ERR_OK;
+    if (names != NULL && (!json_is_array(names) ||
+                          out->channel_count + json_array_size(names) > INVITATION_CHANNELS_MAX))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the field \"keyspaces\" must be an array; the limit is %u channels and "
+                          "keyspaces together",
+                          INVITATION_CHANNELS_MAX);
+    for (size_t i = 0; i < json_array_size(names) && error == ERR_OK; i++)
+        error = add_keyspace(map, slice_of_json(json_array_get(names, i)), out, problem);
+    return error;
 }
 
 static enum err read_invitation(struct exchange *exchange, const json_t *fields,
                                 struct errmsg *problem)
 {
-    static const char *const names[] = {"channels", "role", "expires_s", "name", "person"};
+    static const char *const names[] = {"channels",  "keyspaces", "role",
+                                        "expires_s", "name",      "person"};
     struct invitation *out = &((struct work *)exchange->work)->invitation;
     int64_t lifetime_s = LIFETIME_S_DEFAULT;
     enum err error = members_only(fields, names, sizeof names / sizeof *names, problem);
@@ -212,6 +248,9 @@ static enum err read_invitation(struct exchange *exchange, const json_t *fields,
                                           &out->channel_count, problem);
     if (error == ERR_OK)
         error = person_json_read_role(fields, &out->role, problem);
+    if (error == ERR_OK)
+        error = read_keyspaces(host_map(exchange->front->host),
+                               json_object_get(fields, "keyspaces"), out, problem);
     if (error == ERR_OK && members_have(fields, "expires_s"))
         error = members_integer(fields, "expires_s", 1, LIFETIME_S_MAX, &lifetime_s, problem);
     if (error != ERR_OK)
@@ -223,14 +262,19 @@ static enum err read_invitation(struct exchange *exchange, const json_t *fields,
 
 void handle_invitation_create(struct exchange *exchange)
 {
-    struct work *work = take_body(exchange, read_invitation);
+    const struct cluster_map *map = target_map(exchange);
+    struct work *work = map != NULL ? take_body(exchange, read_invitation) : NULL;
     if (work == NULL)
         return;
     registry_random(work->redemption.secret, INVITATION_SECRET_BYTES);
     work->invitation.hash = hash_of_secret(work);
     for (unsigned i = 0; i < work->invitation.channel_count; i++)
-        work->maker.names[work->maker.count++] = work->invitation.channels[i].name;
-    channel_maker_run(exchange, submit_invitation);
+        if (!keyspace_grant_is(work->invitation.channels[i].name))
+            work->maker.names[work->maker.count++] = work->invitation.channels[i].name;
+    if (work->maker.count < work->invitation.channel_count && !cluster_map_speaks(map, LEVEL_0_5))
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
+    else
+        channel_maker_run(exchange, submit_invitation);
 }
 
 // Derives the secret of a person's own invitation from the person's signing key. It changes only
@@ -283,7 +327,8 @@ static void add_page(struct exchange *exchange)
         cursor_counted(&in);
         if (invitation_decode(cursor_counted(&in), &work->invitation) == ERR_OK &&
             invitation_is_open(&work->invitation, annotation_wall_ms(exchange)))
-            members_append(work->invitations, invitation_to_json(&work->invitation));
+            members_append(work->invitations,
+                           invitation_to_json(host_map(exchange->front->host), &work->invitation));
     }
     if (work->page.slot < SLOTS) {
         registry_call_list(exchange, &work->page, add_page);
@@ -343,7 +388,8 @@ static void answer_found(struct exchange *exchange)
 {
     json_t *answer = exchange_success();
     members_put(answer, "invitation",
-                invitation_to_json(&((const struct work *)exchange->work)->invitation));
+                invitation_to_json(host_map(exchange->front->host),
+                                   &((const struct work *)exchange->work)->invitation));
     exchange_answer(exchange, 200, answer);
 }
 

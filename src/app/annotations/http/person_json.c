@@ -3,7 +3,7 @@
 #include "app/annotations/annotation.h"
 #include "app/annotations/author_name.h"
 #include "base/text.h"
-#include "core/gossip/control.h"
+#include "core/gossip/keyspace_grant.h"
 #include "core/gossip/presence.h"
 #include "json/members.h"
 
@@ -88,7 +88,7 @@ static json_t *grants_to_json(const struct gossip *gossip, const struct person *
     for (unsigned i = 0; i < person->grant_count; i++) {
         const struct grant *grant = &person->grants[i];
         struct slice name = slice_of_text(grant->channel.name);
-        if (grant->role == CHANNEL_ROLE_NONE ||
+        if (grant->role == CHANNEL_ROLE_NONE || keyspace_grant_is(grant->channel.name) ||
             grant->channel.generation < control_generation(gossip, name))
             continue;
         bool is_banned = control_is_active(control_find(gossip, name), CONTROL_BAN,
@@ -130,14 +130,22 @@ json_t *person_to_json(const struct gossip *gossip, const struct person *person)
     return json;
 }
 
-json_t *invitation_to_json(const struct invitation *invitation)
+json_t *invitation_to_json(const struct cluster_map *map, const struct invitation *invitation)
 {
     json_t *json = json_object();
     json_t *channels = json_array();
-    for (unsigned i = 0; i < invitation->channel_count; i++)
-        members_append(channels, json_string(invitation->channels[i].name));
+    json_t *keyspaces = json_array();
+    for (unsigned i = 0; i < invitation->channel_count; i++) {
+        const char *name = invitation->channels[i].name;
+        const struct optimistic_keyspace *keyspace = keyspace_grant_find(map, slice_of_text(name));
+        if (keyspace != NULL)
+            members_append(keyspaces, json_string(keyspace->name));
+        else if (!keyspace_grant_is(name))
+            members_append(channels, json_string(name));
+    }
     members_put(json, "id", json_sprintf("%016" PRIx64, invitation_id(invitation)));
     members_put(json, "channels", channels);
+    members_put(json, "keyspaces", keyspaces);
     members_put(json, "role", json_string(channel_role_name(invitation->role)));
     members_put(json, "name", json_string(invitation->name));
     members_put(json, "person",

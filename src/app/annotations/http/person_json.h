@@ -29,7 +29,7 @@ json_t *person_json_hex(struct slice bytes);
 // Returns a person as JSON, without revoked grants, revoked devices and grants for deleted
 // channels.
 json_t *person_to_json(const struct gossip *gossip, const struct person *person);
-json_t *invitation_to_json(const struct invitation *invitation);
+json_t *invitation_to_json(const struct cluster_map *map, const struct invitation *invitation);
 
 // Sends the person as the JSON response. If `secret` is not NULL, the response also includes the
 // personal token that is built from that secret.

@@ -3,7 +3,8 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "core/gossip/control.h"
-#include "core/gossip/state.h"
+#include "core/gossip/sync_table.h"
+#include "core/node/peering.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
@@ -13,7 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { DEFINITION_BYTES_MAX = 1024, WORD_DIGITS = 16 };
+enum { DEFINITION_BYTES_MAX = 1024, WORD_DIGITS = 16, SYNCS_PAGE_BYTES = 2048 };
 
 static json_t *keyspace_json(const struct optimistic_keyspace *keyspace)
 {
@@ -59,6 +60,28 @@ static json_t *replicas_json(const struct cluster_map *map, const struct gossip 
     return array;
 }
 
+// Each page of the table fits into the body of one step.
+static json_t *syncs_json(const struct gossip *gossip)
+{
+    json_t *pages = json_array();
+    struct buf bytes, text;
+    buf_init(&bytes, SYNCS_PAGE_BYTES);
+    buf_init(&text, 2 * bytes.max);
+    for (const struct sync_record *record = sync_table_next(gossip, NULL); record != NULL;) {
+        sync_record_encode(&bytes, record);
+        record = sync_table_next(gossip, record);
+        if (record != NULL && bytes.length + SYNC_RECORD_BYTES_MAX <= bytes.max)
+            continue;
+        base64_append(&text, buf_slice(&bytes));
+        members_append(pages, members_new_string("", buf_slice(&text)));
+        buf_clear(&bytes);
+        buf_clear(&text);
+    }
+    buf_release(&text);
+    buf_release(&bytes);
+    return pages;
+}
+
 void handle_lineage(struct exchange *exchange)
 {
     const struct cluster_map *map = target_map(exchange);
@@ -73,6 +96,7 @@ void handle_lineage(struct exchange *exchange)
     members_put_number(answer, "next_keyspace_id", map->next_keyspace_id);
     members_put(answer, "keyspaces", keyspaces_json(map));
     members_put(answer, "replicas", replicas_json(map, gossip));
+    members_put(answer, "syncs", syncs_json(gossip));
     exchange_answer(exchange, 200, answer);
 }
 
@@ -126,8 +150,9 @@ static enum err take_step(struct exchange *exchange, const json_t *fields, struc
     const json_t *keyspace = json_object_get(fields, "keyspace");
     bool finishes = json_is_true(json_object_get(fields, "finish"));
     if (json_object_size(fields) != 1 || (begin == NULL && keyspace == NULL && !finishes))
-        return errmsg_set(problem, ERR_INVALID,
-                          "the body must have one field: \"begin\", \"keyspace\" or \"finish\"");
+        return errmsg_set(
+            problem, ERR_INVALID,
+            "the body must have one field: \"begin\", \"keyspace\", \"syncs\" or \"finish\"");
     if (begin != NULL)
         return take_begin(exchange, begin, problem);
     if (!(finishes ? lineage_is_restored(&map->lineage) : lineage_is_restoring(&map->lineage)))
@@ -147,6 +172,29 @@ static void respond_step(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
 }
 
+struct syncs_page {
+    struct buf records;
+    bool is_merged;
+};
+
+static void merge_syncs(void *context, const struct node_parts *node)
+{
+    struct syncs_page *page = context;
+    page->is_merged = sync_table_merge(&node->peering->gossip, buf_slice(&page->records), true);
+}
+
+static void restore_syncs(struct exchange *exchange, struct slice text)
+{
+    struct syncs_page page = {.is_merged = false};
+    buf_init(&page.records, SYNCS_PAGE_BYTES);
+    if (text.length > 0 && base64_read(&page.records, text) == ERR_OK &&
+        host_call(exchange->front->host, merge_syncs, &page) && page.is_merged)
+        exchange_answer(exchange, 200, exchange_success());
+    else
+        exchange_fail(exchange, 400, "invalid", "the field \"syncs\" must be from GET /v1/lineage");
+    buf_release(&page.records);
+}
+
 void handle_lineage_step(struct exchange *exchange)
 {
     json_t *fields = NULL;
@@ -154,8 +202,10 @@ void handle_lineage_step(struct exchange *exchange)
     struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     if (target_map(exchange) == NULL)
         return;
-    if (fields_parse(buf_slice(&exchange->body), &fields, &problem) == ERR_OK &&
-        take_step(exchange, fields, &problem) == ERR_OK)
+    enum err error = fields_parse(buf_slice(&exchange->body), &fields, &problem);
+    if (error == ERR_OK && json_object_size(fields) == 1 && members_have(fields, "syncs"))
+        restore_syncs(exchange, members_slice(fields, "syncs"));
+    else if (error == ERR_OK && take_step(exchange, fields, &problem) == ERR_OK)
         exchange_ask(exchange, &request, respond_step);
     else
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);

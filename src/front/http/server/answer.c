@@ -318,8 +318,8 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
                       "your channels");
     else if (error == ERR_FORBIDDEN && exchange->front->is_guest)
         exchange_fail(exchange, outcome.status, name_of(error),
-                      "this node is a guest: it can only read the channels that it was invited "
-                      "to, and write notes in those where it has write access");
+                      "this node is a guest: it can only read the channels and keyspaces that it "
+                      "was invited to, and write to those where it still has write access");
     else if (error == ERR_ROAMING && exchange->front->is_guest)
         exchange_fail(exchange, outcome.status, name_of(error),
                       "this node is a guest, and the request needs a cluster member: ask an "

@@ -133,6 +133,9 @@ void handle_keyspace_regroup(struct exchange *exchange);
 void handle_keyspace_resume(struct exchange *exchange);
 void handle_keyspace_delete(struct exchange *exchange);
 
+// devices.c: the invited devices and the roaming peers.
+void handle_devices(struct exchange *exchange);
+
 // peers.c: whom this node exchanges optimistic keyspaces with.
 void handle_peers(struct exchange *exchange);
 

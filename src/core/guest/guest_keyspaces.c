@@ -1,0 +1,93 @@
+#include "core/guest/guest_keyspaces.h"
+
+#include "base/check.h"
+#include "core/gossip/keyspace_grant.h"
+
+#include <stdlib.h>
+
+enum { SETTINGS_BYTES_MAX = 1024 };
+
+// A view does not tell the cluster version, but no cluster below LEVEL_0_5 grants keyspaces.
+static void add_keyspace(struct cluster_map *map, const struct optimistic_keyspace *keyspace)
+{
+    if (map->optimistic_count == OPTIMISTIC_MAX)
+        return;
+    map->optimistic[map->optimistic_count++] = *keyspace;
+    if (keyspace->id >= map->next_keyspace_id)
+        map->next_keyspace_id = keyspace->id + 1;
+    map->level = LEVEL_0_5;
+    for (unsigned i = 0; i < map->node_count; i++)
+        map->nodes[i].level = LEVEL_0_5;
+}
+
+void guest_keyspaces_carry_over(struct cluster_map *view, const struct cluster_map *own)
+{
+    for (unsigned i = 0; i < own->optimistic_count; i++) {
+        struct optimistic_keyspace keyspace = own->optimistic[i];
+        if (cluster_map_node(view, keyspace.primary) == NULL)
+            keyspace.primary = NODE_NONE;
+        if (!keyspace.is_family)
+            add_keyspace(view, &keyspace);
+    }
+}
+
+// Replaces the keyspace with this ID in the device's map. `replacement` may be NULL.
+static bool amend_map(const struct node_parts *node, uint32_t id,
+                      const struct optimistic_keyspace *replacement)
+{
+    const struct cluster_map *own = &node->agreement->map;
+    struct cluster_map *map = memory_zeroed(1, sizeof *map);
+    cluster_map_copy(map, own);
+    map->optimistic_count = 0;
+    for (unsigned i = 0; i < own->optimistic_count; i++)
+        if (own->optimistic[i].id != id)
+            map->optimistic[map->optimistic_count++] = own->optimistic[i];
+    if (replacement != NULL)
+        add_keyspace(map, replacement);
+    bool is_valid = cluster_map_check(map) == ERR_OK;
+    if (is_valid) {
+        // Unlike agreement_learn, this accepts a map of the same epoch.
+        agreement_switch_cluster(node->agreement, node->effects, map);
+        peering_on_amended_map(node->peering, node->effects);
+    }
+    cluster_map_release(map);
+    free(map);
+    return is_valid;
+}
+
+static bool have_same_settings(const struct optimistic_keyspace *a,
+                               const struct optimistic_keyspace *b)
+{
+    struct buf first, second;
+    buf_init(&first, SETTINGS_BYTES_MAX);
+    buf_init(&second, SETTINGS_BYTES_MAX);
+    optimistic_keyspace_encode(&first, a);
+    optimistic_keyspace_encode(&second, b);
+    bool are_equal = slice_equal(buf_slice(&first), buf_slice(&second));
+    buf_release(&first);
+    buf_release(&second);
+    return are_equal;
+}
+
+bool guest_keyspaces_adopt(const struct node_parts *node,
+                           const struct optimistic_keyspace *keyspace)
+{
+    const struct optimistic_keyspace *held =
+        cluster_map_optimistic_named(&node->agreement->map, slice_of_text(keyspace->name));
+    return (held != NULL && have_same_settings(held, keyspace)) ||
+           amend_map(node, keyspace->id, keyspace);
+}
+
+void guest_keyspaces_remove(const struct node_parts *node, uint32_t keyspace)
+{
+    peering_allow_removal(node->peering, keyspace);
+    (void)amend_map(node, keyspace, NULL);
+}
+
+const char *guest_keyspaces_name(const struct cluster_map *map, const struct replica *replica)
+{
+    const struct optimistic_keyspace *keyspace =
+        replica_is_keyspace(replica) ? cluster_map_optimistic(map, replica->keyspace)
+                                     : keyspace_grant_find(map, slice_of_text(replica->channel));
+    return keyspace != NULL ? keyspace->name : replica->channel;
+}

@@ -1,0 +1,176 @@
+"""Devices that use optimistic keyspaces without the cluster key, and the listing of devices and roaming peers."""
+
+import os
+import unittest
+import urllib.parse
+from typing import Any
+
+import cluster
+import daemons
+import guests
+import people
+
+FAST = {"mode": "optimistic", "rumor_ms": 50, "anti_entropy_ms": 300, "stability_ms": 50}
+RELEASE = r"^\d+\.\d+\.\d+"
+
+
+def create(nodes: cluster.Cluster, name: str, **options: bool) -> None:
+    people.ask(nodes.client(1), "POST", "/v1/keyspaces", {"name": name, **FAST, **options}, 201)
+
+
+def await_value(client: cluster.Client, path: str, value: bytes) -> None:
+    cluster.wait_for(f"{path} is {value!r}", lambda: client.ask("GET", f"/v1/kv/{path}").body == value)
+
+
+def await_entry(client: cluster.Client, **fields: Any) -> Any:
+    """Waits for an entry of the listing that has these fields."""
+    def matching() -> list[Any]:
+        entries = client.ask("GET", "/v1/devices").json().get("devices", [])
+        return [entry for entry in entries if fields.items() <= entry.items()]
+    cluster.wait_for(f"the listing has {fields}", matching)
+    return matching()[0]
+
+
+class Devices(cluster.ClusterTest):
+    NODES = 0
+
+    def begin(self, members: int) -> None:
+        self.office = self.new_cluster(members)
+        create(self.office, "seats", first_wins=True)
+
+    def invite(self, *options: str) -> str:
+        return str(self.office.succeed("invite", *options).output.strip())
+
+    def join(self, name: str, keyspaces: str = "seats", *options: str) -> guests.Guest:
+        device = guests.Guest()
+        self.own_clusters.append(device)
+        self.addCleanup(device.end)
+        device.join(self.invite("--keyspace", keyspaces, "--name", name, *options)).await_state("healthy")
+        return device
+
+    def put(self, client: cluster.Client, path: str, value: str) -> str:
+        """Returns the URL path of the write's outcome."""
+        answer = client.ask("PUT", f"/v1/kv/{path}", value)
+        self.assertIn(answer.status, (201, 204), answer)
+        return f"/v1/writes/{path}?wait=25&version=" + str(answer.headers["ETag"].strip('"'))
+
+    def test_a_device_works_offline_and_sees_only_its_keyspaces(self) -> None:
+        self.begin(2)
+        for name in ("carts", "wages"):
+            create(self.office, name)
+        van, board = self.join("van", "seats,carts"), self.join("board", "seats", "--read-only")
+        self.expect(van.own().ask("GET", "/v1/changes/wages"), 404)
+        self.assertNotIn(b"wages", van.own().ask("GET", "/v1/keyspaces").body)
+        self.expect(board.own().ask("PUT", "/v1/kv/seats/1A", "no"), 403)
+        self.expect(board.own().post("/v1/txn", {"keyspace": "seats", "then": [{"op": "get", "key": "1A"}]}), 200)
+        self.expect(board.own().post("/v1/txn", {"keyspace": "seats", "then": [{"op": "delete", "key": "1A"}]}), 403)
+        van.stop()
+        anna = self.put(self.office.client(1), "seats/1A", "Anna")
+        self.assertEqual(people.ask(self.office.client(1), "GET", anna)["outcome"], "final")
+        self.assertGreater(await_entry(self.office.client(1), name="van", keyspace="seats", unsent=0)["behind"], 0)
+        self.office.stop()
+        self.assertCountEqual(van.succeed("join", "--json").json()["keyspaces"], ["seats", "carts"])
+        writes = [self.put(van.own(), f"seats/{seat}", "Bruno") for seat in ("1A", "2A")]
+        self.put(van.own(), "carts/bruno", "tea")
+        cursor = people.ask(van.own(), "GET", "/v1/changes/seats")["cursor"]
+        self.office.start()
+        self.assertEqual([people.ask(van.own(), "GET", write)["outcome"] for write in writes], ["rejected", "final"])
+        changes = people.ask(van.own(), "GET", f"/v1/changes/seats?cursor={cursor}")["changes"]
+        self.assertIn(("rejected", "1A"), [(change["event"], change["key"]) for change in changes])
+        self.expect(van.own().ask("DELETE", writes[0].replace("wait=25&", "")), 204)
+        cluster.wait_for("the dismissal arrives", lambda: board.own().ask("GET", writes[0]).json().get("dismissed"))
+        await_value(self.office.client(2), "carts/bruno", b"tea")
+        for client in self.office.all_clients():
+            entry = await_entry(client, name="van", keyspace="seats", access="write", unsent=0, behind=0)
+            self.assertRegex(entry["release"], RELEASE)
+        warning = self.office.succeed("keyspaces", "delete", "seats", "--yes").errors
+        self.assertIn("van", warning)
+        self.assertNotIn("board", warning)
+        create(self.office, "seats")
+        cluster.wait_for("the copies are removed",
+                         lambda: all(each.own().ask("GET", "/v1/changes/seats").status == 404 for each in (van, board)))
+        self.put(van.join(self.invite("--keyspace", "seats")).own(), "seats/1A", "new")
+        await_value(self.office.client(1), "seats/1A", b"new")
+
+    def test_transactions_of_several_runs_exceed_one_upload_and_the_quota_of_a_key(self) -> None:
+        self.begin(1)
+        van = self.join("van")
+        self.office.stop()
+        for run in range(3):
+            van.stop()
+            van.join()
+            puts = [{"op": "put", "key": key, "value": str(run)} for key in "abcdef"]
+            for _ in range(20):
+                people.ask(van.own(), "POST", "/v1/txn",
+                           {"keyspace": "seats", "if": [{"key": "closed", "exists": False}], "then": puts})
+        await_value(self.office.start().client(1), "seats/f?view=stable", b"2")
+        await_entry(self.office.client(1), unsent=0, behind=0)
+
+    def test_a_revoked_device_keeps_its_unsent_writes(self) -> None:
+        self.begin(1)
+        van = self.join("van")
+        self.office.stop()
+        self.put(van.own(), "seats/1A", "unsent")
+        van.stop()
+        self.office.start().succeed("devices", "revoke", "van")
+        self.put(self.office.client(1), "seats/2A", "secret")
+        cluster.wait_for("the van knows", lambda: van.succeed("join", "--json").json()["lost"] ==
+                         [{"name": "seats", "reason": "revoked"}])
+        self.expect(van.own().ask("PUT", "/v1/kv/seats/3A", "late"), 403)
+        changes = people.ask(van.own(), "GET", "/v1/changes/seats")["changes"]
+        self.assertEqual([(change["value"], change["state"]) for change in changes], [("unsent", "tentative")])
+        self.expect(self.office.client(1).ask("GET", "/v1/kv/seats/1A"), 404)
+        self.assertRegex(self.office.succeed("devices").output, r"van +seats +revoked")
+
+    def test_unsent_writes_survive_a_restore(self) -> None:
+        self.begin(1)
+        van = self.join("van")
+        backup = os.path.join(self.office.scratch, "backup")
+        self.office.succeed("backup", backup)
+        self.put(self.office.client(1), "seats/1A", "lost")
+        await_value(van.own(), "seats/1A?view=stable", b"lost")
+        self.office.stop()
+        writes = [self.put(van.own(), f"seats/{seat}", "unsent") for seat in ("1A", "2A")]
+        self.office = self.new_cluster(1)
+        self.office.succeed("restore", backup)
+        van.join(self.invite("--keyspace", "seats"))
+        await_value(self.office.client(1), "seats/2A", b"unsent")
+        self.assertIn("van", self.office.succeed("keyspaces", "resume", "seats", "--yes").errors)
+        self.assertEqual([people.ask(van.own(), "GET", write)["outcome"] for write in writes], ["rejected", "final"])
+
+    def test_an_invitation_is_for_one_device_and_a_suitable_keyspace(self) -> None:
+        self.begin(1)
+        client = self.office.client(1)
+        link = self.invite("--keyspace", "seats")
+        secret = urllib.parse.parse_qs(urllib.parse.urlsplit(link).fragment)["invite"][0]
+        self.assertIn(b"single device", client.post("/v1/invitation/accept", {"secret": secret}).body)
+        self.assertEqual(people.ask(client, "GET", "/v1/invitations")["invitations"][0]["keyspaces"], ["seats"])
+        for names in (["default"], ["missing"], ["annotations"], ["_control"], [7], "seats", ["seats"] * 17):
+            self.expect(client.post("/v1/invitations", {"keyspaces": names}), 400, str(names))
+        self.expect(client.post("/v1/invitations", {"keyspaces": ["seats"], "role": "moderate"}), 400)
+        self.join("van")
+        second = guests.Guest()
+        self.addCleanup(second.end)
+        self.assertIn("single device", second.command("join", self.invite("--person", "van")).errors)
+
+    def test_an_absent_roaming_peer_is_listed_even_after_a_restore(self) -> None:
+        nodes = daemons.MemberAndPeers(2)
+        self.addCleanup(nodes.end)
+        nodes.restart(1)
+        create(nodes, "seats", first_wins=True)
+        nodes.restart(2)
+        cluster.wait_for("the release is known", lambda: "release" in await_entry(nodes.client(1), unsent=0, behind=0))
+        peer = await_entry(nodes.client(1), access="roaming", keyspace="seats")["id"]
+        nodes.stop_node(2)
+        brusio = (cluster.BRUSIO, "--endpoint", f"127.0.0.1:{nodes.http_port(1)}", "--token-file", nodes.path("token"))
+        self.assertIn("has the cluster key", cluster.run_program(*brusio, "devices", "revoke", peer).errors)
+        nodes.stop_node(1)
+        nodes.restart(1)
+        self.assertEqual(cluster.run_program(*brusio, "backup", nodes.path("backup")).status, 0)
+        restored = self.new_cluster(1)
+        restored.succeed("restore", nodes.path("backup"))
+        self.assertIn(peer, restored.succeed("keyspaces", "resume", "seats", "--yes").errors)
+
+
+if __name__ == "__main__":
+    unittest.main()
