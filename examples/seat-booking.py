@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Sells the same seats from an office and two offline vans, and tells each customer the outcome.
 
-The office is a one-node cluster, and the vans are roaming peers. The north van synchronizes over the network. The south
-van never connects again, and exchanges bundle files instead. On one machine, a node is offline while no other one runs.
+The office is a one-node cluster. The north van is an invited device without the cluster key, and is revoked in the
+end. The south van is a roaming peer that never connects again, and exchanges bundle files instead. On one machine, a
+node is offline while no other one runs.
 """
 
 import argparse
@@ -20,16 +21,17 @@ from collections.abc import Iterator
 
 START_SECONDS = 60
 WISHES = {
-    "office": {"Anna": "1A", "Bruno": "1B", "Carla": "1A"},
-    "north": {"Dario": "1A", "Elena": "2A", "Fabio": "2B"},
-    "south": {"Giulia": "1B", "Hugo": "2A", "Irene": "3A"},
+    "office": {"Carla": ["1A"], "Dario": ["2A"], "Elena": ["5A"]},
+    "north": {"Fabio": ["2A", "2B"], "Giulia": ["3A", "3B"]},
+    "south": {"Hugo": ["3A"], "Irene": ["4A"]},
 }
 
 
 @dataclasses.dataclass
 class Booking:
     customer: str
-    seat: str
+    wish: str
+    keys: list[str]
     version: str
 
 
@@ -38,6 +40,7 @@ class Node:
 
     def __init__(self, name: str, build: pathlib.Path, directory: pathlib.Path) -> None:
         self.name, self.build, self.directory = name, build, directory
+        self.token = directory / "token"
         # A bound socket reserves a port while the node is stopped, and still lets the node listen on it.
         self.sockets = [socket.socket(), socket.socket()]
         for each in self.sockets:
@@ -67,79 +70,119 @@ class Node:
         except OSError:
             return False
 
-    def request(self, method: str, path: str, body: str | None = None,
-                headers: dict[str, str] | None = None) -> tuple[http.client.HTTPResponse, str]:
-        token = (self.directory / "token").read_text()
+    def request(self, method: str, path: str, body: str | None = None) -> tuple[http.client.HTTPResponse, str]:
+        token = self.token.read_text().strip()
         with contextlib.closing(http.client.HTTPConnection(self.http_address)) as connection:
-            connection.request(method, path, body, {"Authorization": f"Bearer {token}", **(headers or {})})
+            connection.request(method, path, body, {"Authorization": f"Bearer {token}"})
             response = connection.getresponse()
             return response, response.read().decode()
 
-    def brusio(self, *words: str) -> None:
-        subprocess.run([self.build / "brusio", "--endpoint", self.http_address, "--token-file", "token", *words],
-                       cwd=self.directory, stdout=subprocess.DEVNULL, check=True)
+    def command(self, *words: str) -> str:
+        ran = subprocess.run([self.build / "brusio", *words], cwd=self.directory, capture_output=True, text=True,
+                             check=False)
+        if ran.returncode != 0:
+            raise SystemExit(ran.stderr)
+        return ran.stdout.strip()
+
+    def brusio(self, *words: str) -> str:
+        return self.command("--endpoint", self.http_address, "--token-file", str(self.token), *words)
+
+    @contextlib.contextmanager
+    def joined(self, *link: str) -> Iterator[None]:
+        """Runs the node as an invited device, which has a token of its own. Only the first start needs the link."""
+        url = json.loads(self.command("join", *link, "--dir", self.name, "--json"))["url"]
+        self.http_address, self.token = url.split("/")[2], self.directory / self.name / "token"
+        try:
+            yield
+        finally:
+            self.command("cluster", "stop", "--dir", self.name)
+
+
+def book(node: Node, customer: str, seats: list[str], instead_of: str | None = None) -> list[Booking]:
+    """Requests all of the seats or none, if they are free as far as this node knows."""
+    wish = " and ".join(seats)
+    conditions = [{"key": seat, "exists": False} for seat in seats]
+    writes = [{"op": "put", "key": seat, "value": customer} for seat in seats]
+    if instead_of is not None:
+        wish += f" instead of {instead_of}"
+        conditions.append({"key": instead_of, "value": customer})
+        writes.append({"op": "delete", "key": instead_of})
+    transaction = {"keyspace": "seats", "if": conditions, "then": writes}
+    response, body = node.request("POST", "/v1/txn", json.dumps(transaction))
+    if response.status != 200:
+        raise SystemExit(f"cannot book {wish}: {body}")
+    result = json.loads(body)
+    print(f"{node.name}: {customer}, we {'have requested' if result['succeeded'] else 'cannot offer'} {wish}.")
+    return [Booking(customer, wish, [each["key"] for each in writes], result["version"])] if result["succeeded"] else []
 
 
 def sell(node: Node) -> list[Booking]:
-    """Books the seats that are free as far as this node knows."""
-    bookings = []
-    for customer, seat in WISHES[node.name].items():
-        response, body = node.request("PUT", f"/v1/kv/seats/{seat}", customer, {"If-None-Match": "*"})
-        if response.status == 201:
-            bookings.append(Booking(customer, seat, response.headers["ETag"].strip('"')))
-            print(f"{node.name}: {customer}, we have requested seat {seat}.")
-        elif response.status == 412:
-            print(f"{node.name}: {customer}, seat {seat} is taken.")
-        else:
-            raise SystemExit(f"cannot book seat {seat}: {body}")
-    return bookings
+    return [booking for customer, seats in WISHES[node.name].items() for booking in book(node, customer, seats)]
 
 
 def await_outcome(node: Node, booking: Booking) -> str:
-    _, body = node.request("GET", f"/v1/writes/seats/{booking.seat}?version={booking.version}&wait=60")
+    _, body = node.request("GET", f"/v1/writes/seats/{booking.keys[0]}?version={booking.version}&wait=60")
     outcome = str(json.loads(body).get("outcome"))
     if outcome not in ("final", "rejected"):
         raise SystemExit(f"the booking of {booking.customer} has no outcome after a minute: {body}")
     return outcome
 
 
-def tell_customers(node: Node, bookings: list[Booking]) -> list[str]:
-    """Returns the confirmed seats. A rejected booking is dismissed once its customer knows."""
-    confirmed = []
+def tell_customers(node: Node, bookings: list[Booking]) -> None:
+    """A rejected booking is dismissed once its customer knows."""
     for booking in bookings:
         if await_outcome(node, booking) == "final":
-            print(f"{node.name}: {booking.customer}, seat {booking.seat} is confirmed.")
-            confirmed.append(booking.seat)
-        else:
-            print(f"{node.name}: {booking.customer}, seat {booking.seat} went to someone else.")
-            node.request("DELETE", f"/v1/writes/seats/{booking.seat}?version={booking.version}")
-    return confirmed
+            print(f"{node.name}: {booking.customer}, we confirm {booking.wish}.")
+            continue
+        print(f"{node.name}: {booking.customer}, we cannot confirm {booking.wish}: a seat went to someone else.")
+        for key in booking.keys:
+            node.request("DELETE", f"/v1/writes/seats/{key}?version={booking.version}")
 
 
-def run_day(office: Node, north: Node, south: Node) -> list[str]:
-    as_van = ("--peer", "--join", office.peer_address)
+def seating(node: Node) -> str:
+    changes = json.loads(node.request("GET", "/v1/changes/seats?outcomes=false")[1])["changes"]
+    return ", ".join(sorted({f"{each['key']} {each['value']}" for each in changes if each["event"] == "put"}))
+
+
+def run_day(office: Node, north: Node, south: Node) -> None:
+    as_peer = ("--peer", "--join", office.peer_address)
     with office.running("--init", ready="/readyz"):
         office.brusio("keyspaces", "create", "seats", "--mode", "optimistic", "--first-wins", "--anti-entropy", "1s")
-        with north.running(*as_van), south.running(*as_van):
+        tell_customers(office, book(office, "Anna", ["1A"]) + book(office, "Bruno", ["1B"]))
+        link = office.brusio("invite", "--keyspace", "seats", "--name", north.name)
+        with north.joined(link), south.running(*as_peer):
             print("The vans have received the keyspace, and leave.")
-        confirmed = tell_customers(office, sell(office))
-    with north.running(*as_van):
-        north_bookings = sell(north)
-    with south.running(*as_van):
+        tell_customers(office, sell(office))
+    with north.joined():
+        north_bookings = [*sell(north), *book(north, "Anna", ["5A"], instead_of="1A"),
+                          *book(north, "Bruno", ["5B"], instead_of="1B")]
+    with south.running(*as_peer):
         south_bookings = sell(south)
         south.brusio("bundle", "export", "--keyspace", "seats", "from-south.bundle")
     with office.running():
         print("The north van returns.")
-        with north.running(*as_van):
-            confirmed += tell_customers(north, north_bookings)
+        with north.joined():
+            tell_customers(north, north_bookings)
         print("A courier brings the south van's bundle, and takes one back.")
         office.brusio("bundle", "import", "--keyspace", "seats", "from-south.bundle")
         for booking in south_bookings:
             await_outcome(office, booking)
         office.brusio("bundle", "export", "--keyspace", "seats", "to-south.bundle")
-    with south.running(*as_van):
+    with south.running(*as_peer):
         south.brusio("bundle", "import", "--keyspace", "seats", "to-south.bundle")
-        return confirmed + tell_customers(south, south_bookings)
+        tell_customers(south, south_bookings)
+
+
+def run_night(office: Node, north: Node) -> None:
+    print("The north van is stolen.")
+    with north.joined():
+        book(north, "Thief", ["6A"])
+    with office.running(ready="/readyz"):
+        office.brusio("devices", "revoke", north.name)
+        print(office.brusio("devices"))
+        with north.joined():
+            print(f"The revoked van still shows: {seating(north)}.")
+        print(f"Sold: {seating(office)}.")
 
 
 def main() -> None:
@@ -153,10 +196,9 @@ def main() -> None:
         directory = pathlib.Path(name)
         for secret in ("token", "key"):
             (directory / secret).write_text(secrets.token_hex(32))
-        confirmed = run_day(*(Node(seller, build, directory) for seller in WISHES))
-    if len(confirmed) != len(set(confirmed)):
-        raise SystemExit(f"a seat was confirmed twice: {sorted(confirmed)}")
-    print(f"{len(confirmed)} seats are confirmed, none of them twice.")
+        office, north, south = (Node(seller, build, directory) for seller in WISHES)
+        run_day(office, north, south)
+        run_night(office, north)
 
 
 if __name__ == "__main__":

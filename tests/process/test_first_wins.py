@@ -111,7 +111,8 @@ class FirstWins(Case):
     def test_the_example_confirms_no_seat_twice(self):
         example = os.path.join(os.path.dirname(__file__), "../../examples/seat-booking.py")
         ran = cluster.run_program(example, "--build", os.path.dirname(cluster.BRUSIO))
-        self.assertIn("5 seats are confirmed, none of them twice", ran.output, ran)
+        self.assertIn("Sold: 1A Anna, 2A Dario, 3A Giulia, 3B Giulia, 4A Irene, 5A Elena, 5B Bruno.", ran.output, ran)
+        self.assertIn("6A Thief", ran.output)
         self.assertEqual(ran.output.count("went to someone else"), 3)
 
     def test_limits_scopes_and_a_pause(self):
