@@ -1,9 +1,11 @@
-// Any bytes are a message of the guest port, a guest's credentials or an invitation link, or they
-// are rejected. A message that is accepted encodes to the same bytes, and nothing passes a
-// signature check.
+// Any bytes are a message of the guest port, a guest's credentials, an invitation link, sync
+// records or a grant's name, or they are rejected. A message that is accepted encodes to the same
+// bytes, and nothing passes a signature check.
 #include "adapter/guest/guest_enrollment.h"
 #include "base/check.h"
 #include "cli/client/invitation_link.h"
+#include "core/gossip/keyspace_grant.h"
+#include "core/gossip/sync_record.h"
 #include "core/guest/guest_contacts.h"
 #include "core/guest/guest_message.h"
 #include "core/guest/guest_view.h"
@@ -68,10 +70,33 @@ static void try_link(struct slice bytes)
         CHECK(link.addresses[0] != '\0' && strlen(link.addresses) < sizeof link.addresses);
 }
 
+static void try_sync_records(struct slice bytes)
+{
+    struct sync_record record;
+    struct buf again;
+    buf_init(&again, bytes.length);
+    for (struct cursor in = cursor_of(bytes); sync_record_next(&in, &record);) {
+        size_t before = again.length;
+        sync_record_encode(&again, &record);
+        CHECK(again.length - before <= SYNC_RECORD_BYTES_MAX);
+        CHECK(!again.overflown && slice_begins(bytes, buf_slice(&again)));
+    }
+    buf_release(&again);
+}
+
+static void try_grant(struct slice bytes)
+{
+    uint32_t id = keyspace_grant_id(bytes);
+    struct keyspace_grant grant = keyspace_grant_of(id, 0);
+    CHECK(keyspace_grant_id(slice_of_text(grant.channel)) == id);
+    CHECK(id == 0 || bytes.length == strlen(grant.channel));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
-    static void (*const targets[])(struct slice) = {try_message,    try_contacts,    try_view,
-                                                    try_enrollment, try_credentials, try_link};
+    static void (*const targets[])(struct slice) = {try_message,      try_contacts,    try_view,
+                                                    try_enrollment,   try_credentials, try_link,
+                                                    try_sync_records, try_grant};
     struct cursor input = cursor_of(slice_of(bytes, length));
     size_t target = input_below(&input, sizeof targets / sizeof *targets);
     targets[target](input_rest(&input));

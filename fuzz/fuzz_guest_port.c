@@ -3,6 +3,7 @@
 // cluster is created once, because that takes far longer than a message.
 #include "base/check.h"
 #include "input.h"
+#include "sim/gossip/device_oracle.h"
 #include "sim/gossip/guest_probe.h"
 
 enum { OWNER = 1, SENDER = 2 };
@@ -21,6 +22,9 @@ static void create_world(void)
     }
     CHECK(guest_world_write(&world, world.machines, GUEST_WORLD_CHANNEL, OWNER, 0,
                             slice_of_text("note")) == ERR_OK);
+    struct keyspace_grant seats = guest_world_add_keyspace(&world, DEVICE_SEATS, true);
+    CHECK(guest_world_grant(&world, seats.channel, SENDER, CHANNEL_ROLE_WRITE));
+    CHECK(guest_world_set_device(&world, seats.channel, guests[SENDER], true));
     guest_machine_start(guests[OWNER]);
     guest_world_run(&world, 10 * GUEST_WORLD_SECOND_US);
 }
@@ -62,7 +66,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
         input_below(&input, 2) == 0 ? world.machines : guests[OWNER];
     const uint64_t spaces[] = {space_of(server, KEYSPACE_ANNOTATIONS)->id,
                                space_of(server, KEYSPACE_CONTROL)->id,
-                               world.private_spaces[GUEST_PRIVATE_NOTES]};
+                               world.private_spaces[GUEST_PRIVATE_NOTES],
+                               device_oracle_space(world.machines, DEVICE_SEATS)->id};
     uint64_t space = spaces[input_below(&input, sizeof spaces / sizeof *spaces)];
     if (guest_message_decode(input_rest(&input), &request) != ERR_OK)
         return 0;

@@ -69,7 +69,7 @@ void guest_disaster_release(struct guest_disaster *disaster)
     }
 }
 
-static void export_replica(struct space *space, const char *family, struct buf *out)
+void guest_disaster_export(struct space *space, const char *family, struct buf *out)
 {
     struct bundle_header header = {.space = space->id};
     struct bundle_export export;
@@ -92,8 +92,8 @@ void guest_disaster_back_up(struct guest_disaster *disaster, const struct guest_
         CHECK(timeline_step(member->timeline));
     guest_disaster_release(disaster);
     CHECK(history_capture(gossip, host_map(member->host), control, &disaster->history) == ERR_OK);
-    export_replica(space, KEYSPACE_ANNOTATIONS, &disaster->notes);
-    export_replica(&control->space, KEYSPACE_CONTROL, &disaster->control);
+    guest_disaster_export(space, KEYSPACE_ANNOTATIONS, &disaster->notes);
+    guest_disaster_export(&control->space, KEYSPACE_CONTROL, &disaster->control);
     bool is_exact = is_snapshot || disaster->kind == GUEST_DISASTER_REPLICAS;
     disaster->has_snapshot = is_snapshot;
     if (is_snapshot) {

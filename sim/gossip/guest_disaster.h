@@ -59,4 +59,7 @@ void guest_disaster_run(struct guest_disaster *disaster, uint64_t duration_us);
 // Otherwise returns a description of what is wrong.
 const char *guest_disaster_pending(const struct guest_disaster *disaster);
 
+// Initializes `out` with a bundle of the whole replica.
+void guest_disaster_export(struct space *space, const char *family, struct buf *out);
+
 #endif

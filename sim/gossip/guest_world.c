@@ -296,11 +296,38 @@ static void start_new_member(struct guest_world *world, struct guest_machine *me
 
 // --- keyspaces
 
+static void await_creation(struct guest_world *world, const struct change *wish)
+{
+    struct request request = {.kind = REQUEST_CHANGE, .change = wish};
+    for (unsigned step = 0; guest_machine_family(world->machines, wish->optimistic.name) == 0;
+         step++) {
+        CHECK(step < SETUP_STEPS_MAX);
+        (void)guest_machine_ask(world->machines, &request, NULL, NULL);
+        guest_world_run(world, STEP_US);
+    }
+}
+
+struct keyspace_grant guest_world_add_keyspace(struct guest_world *world, const char *name,
+                                               bool is_first_wins)
+{
+    struct change wish = {.kind = CHANGE_OPTIMISTIC_CREATE,
+                          .optimistic = optimistic_keyspace_default()};
+    struct optimistic_keyspace *keyspace = &wish.optimistic;
+    snprintf(keyspace->name, sizeof keyspace->name, "%s", name);
+    keyspace->is_first_wins = is_first_wins;
+    keyspace->secret = hash64(slice_of_text(name), 0); // the same after a restore
+    keyspace->rumor_ms = keyspace->stability_ms = RUMOR_MS;
+    keyspace->anti_entropy_ms = ANTI_ENTROPY_MS;
+    keyspace->audit_ms = AUDIT_MS;
+    keyspace->retention_ms = RETENTION_MS;
+    await_creation(world, &wish);
+    return keyspace_grant_of(guest_machine_family(world->machines, name), keyspace->secret);
+}
+
 static void create_keyspace(struct guest_world *world, const char *name, bool is_family)
 {
     struct change wish = {.kind = CHANGE_OPTIMISTIC_CREATE,
                           .optimistic = optimistic_keyspace_default()};
-    struct request request = {.kind = REQUEST_CHANGE, .change = &wish};
     struct optimistic_keyspace *keyspace = &wish.optimistic;
     snprintf(keyspace->name, sizeof keyspace->name, "%s", name);
     keyspace->is_family = keyspace->is_signed = is_family;
@@ -314,11 +341,7 @@ static void create_keyspace(struct guest_world *world, const char *name, bool is
         keyspace->audit_ms = AUDIT_MS;
         keyspace->retention_ms = RETENTION_MS;
     }
-    for (unsigned step = 0; guest_machine_family(world->machines, name) == 0; step++) {
-        CHECK(step < SETUP_STEPS_MAX);
-        (void)guest_machine_ask(world->machines, &request, NULL, NULL);
-        guest_world_run(world, STEP_US);
-    }
+    await_creation(world, &wish);
 }
 
 static uint64_t space_of(const struct guest_world *world, const char *family, const char *channel)

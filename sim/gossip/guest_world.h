@@ -10,6 +10,7 @@
 #define BRUSIO_SIM_GOSSIP_GUEST_WORLD_H
 
 #include "core/gossip/history.h"
+#include "core/gossip/keyspace_grant.h"
 #include "sim/gossip/guest_machine.h"
 
 #define GUEST_WORLD_MEMBERS 3u
@@ -69,6 +70,10 @@ void guest_world_release(struct guest_world *world);
 // Destroys the members' data and creates a new cluster with the same keys and addresses.
 // Unless `lineage` is NULL, the new cluster begins a restore with it.
 void guest_world_replace_members(struct guest_world *world, const struct lineage *lineage);
+
+// Creates a keyspace for devices, and returns the channel in which to grant it.
+struct keyspace_grant guest_world_add_keyspace(struct guest_world *world, const char *name,
+                                               bool is_first_wins);
 
 // Retries a change of the cluster map until it has succeeded.
 void guest_world_change(struct guest_world *world, const struct change *change);

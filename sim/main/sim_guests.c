@@ -1,6 +1,7 @@
 #include "sim/main/sim_guests.h"
 
 #include "base/check.h"
+#include "sim/gossip/device_run.h"
 #include "sim/gossip/guest_crowd.h"
 #include "sim/gossip/guest_run.h"
 #include "sim/main/sim_command.h"
@@ -22,6 +23,7 @@ enum {
     OPTION_TRACE,
     OPTION_BREAK,
     OPTION_CROWD,
+    OPTION_DEVICES,
     OPTION_COUNT
 };
 
@@ -33,6 +35,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_BREAK] = SPEC_TEXT("break", "RULE", "disable a protocol rule (mutants builds only)"),
     [OPTION_CROWD] = SPEC_NUMBER("crowd", "N", 2, GUEST_CROWD_MAX,
                                  "instead, measure the delay and traffic of N guests"),
+    [OPTION_DEVICES] = SPEC_FLAG("devices", "instead, run devices with keyspaces"),
 };
 
 struct seeds {
@@ -52,6 +55,7 @@ static const struct sim_command command = {
     .name = "guests",
     .usage =
         "Usage: brusio-sim guests --seeds A..B [--jobs J] [--verbose] [--trace] [--crowd N]\n"
+        "                         [--devices]\n"
         "\n"
         "Runs one or three members, five honest guests and a faulty one in virtual time, with\n"
         "partitions, crashes, restored disks, bans and a short retention. The faulty guest forges\n"
@@ -65,10 +69,11 @@ static const struct sim_command command = {
     .take = take_text,
 };
 
-static void print_failure(uint64_t seed, const char *reason)
+static void print_failure(uint64_t seed, const uint64_t *numbers, const char *reason)
 {
     printf("seed %" PRIu64 " failed: %s\n", seed, reason);
-    printf("reproduce it: brusio-sim guests --seeds %" PRIu64, seed);
+    printf("reproduce it: brusio-sim guests%s --seeds %" PRIu64,
+           numbers[OPTION_DEVICES] != 0 ? " --devices" : "", seed);
     sim_print_broken_rule();
     printf(" --trace\n");
 }
@@ -101,24 +106,25 @@ static pid_t start_seed(uint64_t seed, const uint64_t *numbers)
         return pid;
     if (numbers[OPTION_CROWD] != 0)
         _exit(run_crowd(seed, (uint32_t)numbers[OPTION_CROWD]));
-    guest_run(seed, numbers[OPTION_TRACE] != 0, &result);
+    (numbers[OPTION_DEVICES] != 0 ? device_run : guest_run)(seed, numbers[OPTION_TRACE] != 0,
+                                                            &result);
     if (numbers[OPTION_VERBOSE] != 0)
         printf("seed %" PRIu64 ": %" PRIu64 " writes, %" PRIu64 " forgeries, %" PRIu64 " events\n",
                seed, result.writes, result.forgeries, result.events);
     if (result.violation[0] != '\0')
-        print_failure(seed, result.violation);
+        print_failure(seed, numbers, result.violation);
     fflush(stdout);
     _exit(result.violation[0] != '\0' ? STATUS_REPORTED : 0);
 }
 
-static bool await_seed(uint64_t seed, pid_t pid)
+static bool await_seed(uint64_t seed, const uint64_t *numbers, pid_t pid)
 {
     int status = 0;
     CHECK(waitpid(pid, &status, 0) == pid);
     if (!WIFEXITED(status))
-        print_failure(seed, "the run was killed by a signal");
+        print_failure(seed, numbers, "the run was killed by a signal");
     else if (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != STATUS_REPORTED)
-        print_failure(seed, "the run crashed; see the report above");
+        print_failure(seed, numbers, "the run crashed; see the report above");
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
@@ -138,7 +144,7 @@ int sim_guests(int count, char **arguments)
     uint64_t total = seeds.last - seeds.first + 1;
     for (uint64_t i = 0; i < total + jobs; i++) {
         if (i >= jobs) {
-            failed += !await_seed(seeds.first + i - jobs, pids[i % jobs]);
+            failed += !await_seed(seeds.first + i - jobs, numbers, pids[i % jobs]);
             sim_progress_count(seeds.first, seeds.last);
         }
         if (i < total)

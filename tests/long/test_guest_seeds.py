@@ -31,5 +31,20 @@ class Guests(seeds.SeedsTest):
                 self.caught(f"guest-{rule}")
 
 
+class Devices(seeds.SeedsTest):
+    command = ["guests", "--devices"]
+    broken_seeds = 40
+
+    def test_many_seeds(self) -> None:
+        self.run_all(seeds.FAST, 1, SEEDS)
+
+    @seeds.needs_mutants
+    def test_each_disabled_rule_is_detected(self) -> None:
+        for rule in ("device-tentative", "device-version", "device-context", "device-parent", "device-clock",
+                     "guest-origin", "guest-late-drop", "guest-recover"):
+            with self.subTest(rule=rule):
+                self.caught(rule)
+
+
 if __name__ == "__main__":
     unittest.main()

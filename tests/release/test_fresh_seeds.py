@@ -17,6 +17,7 @@ PARALLEL_RUNS = [
     (400, "commands"),
     (400, "optimistic"),
     (40, "guests"),
+    (40, "guests --devices"),
     (1000, "epidemic run"),
     (400, "epidemic run --first-wins"),
     (400, "epidemic run --transactions"),
@@ -26,7 +27,8 @@ PARALLEL_RUNS = [
 SCENARIOS = [(60, "liveness"), (90, "recovery"), (30, "jobs"), (30, "busy"), (30, "clocks"), (400, "damage"),
              (60, "connections"), (100, "crashes"), (90, "eviction"), (100, "expiry"), (100, "pipelines")]
 SANITIZED_RUNS = [(6, "run"), (6, "strong"), (4, "commands"), (5, "optimistic"), (40, "epidemic run"),
-                  (10, "epidemic run --first-wins"), (10, "epidemic run --transactions"), (2, "guests")]
+                  (10, "epidemic run --first-wins"), (10, "epidemic run --transactions"), (2, "guests"),
+                  (2, "guests --devices")]
 # The shipped build has all hash slots, the production limits and no mutants.
 SHIPPED_RUNS = [(200, "run"), (20, "strong"), (20, "commands"), (20, "optimistic"), (40, "epidemic run"),
                 (40, "epidemic run --first-wins"), (5, "guests")]

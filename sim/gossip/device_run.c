@@ -1,0 +1,425 @@
+#include "sim/gossip/device_run.h"
+
+#include "base/check.h"
+#include "core/space/space_store.h"
+#include "sim/gossip/device_forger.h"
+#include "sim/gossip/guest_disaster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+// The persons of the devices, in the order of their machines. The last has only a channel.
+enum { FIRST_WRITER = 2, READER = 5, STOLEN, BYSTANDER };
+
+enum {
+    ACTIONS = 150,
+    ACTIONS_AFTER_BACKUP = 30,
+    BURST_MAX = 24,
+    SIDES = 3,
+    KEYSPACES = 2,
+    STEP_US = 50 * 1000,
+    SETTLING_S = 900,
+    CLOCK_ERROR_MS = 48 * 3600 * 1000,
+    RESTORED_EPOCH = 1 << 16
+};
+
+static const char *const keyspaces[KEYSPACES] = {DEVICE_SEATS, DEVICE_CARTS};
+
+struct disk_copy {
+    struct guest_machine *machine; // NULL if there is no copy
+    struct pairs data[STORE_TABLE_COUNT];
+    struct pairs voter[STORE_TABLE_COUNT];
+};
+
+struct run {
+    struct guest_world world;
+    struct device_oracle oracle;
+    struct keyspace_grant grants[KEYSPACES];
+    struct disk_copy device_disk;
+    struct disk_copy member_disk;
+    struct buf backups[KEYSPACES];
+    bool is_revoked;
+    bool is_restored;
+    bool trace;
+    uint64_t forgeries;
+};
+
+static uint64_t draw(struct run *run, uint64_t bound)
+{
+    return rng_below(&run->world.rng, bound);
+}
+
+static struct guest_machine *device_of(struct run *run, uint32_t person)
+{
+    return &run->world.machines[run->world.member_count + person - FIRST_WRITER];
+}
+
+static bool is_writing_device(const struct guest_machine *machine)
+{
+    return machine->guest_config.person >= FIRST_WRITER && machine->guest_config.person < READER;
+}
+
+static void start_over_if_asked(struct run *run, struct guest_machine *device)
+{
+    if (device->host == NULL || !guest_host_hub(device->guests)->local.must_start_over ||
+        !store_sim_is_even(device->data))
+        return;
+    if (!run->is_restored)
+        guest_world_violation(&run->world, "a device starts over without a restore");
+    guest_machine_set_aside(device);
+    device_oracle_on_crash(&run->oracle, device);
+    guest_machine_start(device);
+}
+
+static void pass_time(struct run *run, uint64_t duration_us)
+{
+    for (uint64_t done_us = 0; done_us < duration_us; done_us += STEP_US) {
+        guest_world_run(&run->world, duration_us < STEP_US ? duration_us : STEP_US);
+        device_oracle_check_views(&run->oracle);
+        for (uint32_t person = FIRST_WRITER; person <= BYSTANDER; person++)
+            start_over_if_asked(run, device_of(run, person));
+    }
+    device_oracle_check_outcomes(&run->oracle);
+    if (guest_machine_family(device_of(run, BYSTANDER), DEVICE_SEATS) != 0)
+        guest_world_violation(&run->world, "a guest has learned of a keyspace");
+}
+
+// --- disks
+
+static void copy_disk(struct disk_copy *copy, struct guest_machine *machine)
+{
+    copy->machine = machine;
+    store_sim_copy(machine->data, copy->data);
+    store_sim_copy(machine->voter, copy->voter);
+}
+
+static void release_disk(struct disk_copy *copy)
+{
+    for (unsigned i = 0; copy->machine != NULL && i < STORE_TABLE_COUNT; i++) {
+        pairs_release(&copy->data[i]);
+        pairs_release(&copy->voter[i]);
+    }
+    copy->machine = NULL;
+}
+
+static void roll_back(struct run *run, struct disk_copy *copy)
+{
+    guest_machine_crash(copy->machine);
+    device_oracle_on_crash(&run->oracle, copy->machine);
+    store_sim_put_back(copy->machine->data, copy->data);
+    store_sim_put_back(copy->machine->voter, copy->voter);
+    guest_machine_start(copy->machine);
+    release_disk(copy);
+}
+
+// --- actions
+
+static void write_key(struct run *run, struct guest_machine *machine)
+{
+    struct device_write write = {.is_seat = draw(run, 3) != 0,
+                                 .key = (uint8_t)draw(run, DEVICE_KEYS)};
+    uint32_t person = machine->guest_config.person;
+    uint8_t pair = draw(run, 2) == 0 ? DEVICE_PAIR_KEY : DEVICE_MOVE_KEY;
+    bool transacts = draw(run, 3) == 0;
+    if (person == STOLEN && run->is_revoked)
+        return;
+    for (uint64_t count = 1 + draw(run, draw(run, 10) == 0 ? BURST_MAX : 2); count > 0; count--) {
+        write.is_delete = write.key >= DEVICE_LASTING_KEYS && draw(run, 3) == 0;
+        if (transacts)
+            device_oracle_transact(&run->oracle, machine, pair);
+        else if (device_oracle_write(&run->oracle, machine, write) == ERR_OK && person == READER)
+            guest_world_violation(&run->world, "a read-only device accepted a write");
+    }
+}
+
+static void forge(struct run *run, struct guest_machine *machine)
+{
+    uint32_t person = draw(run, 4) == 0 ? READER + (uint32_t)draw(run, 3) : STOLEN;
+    if (draw(run, 2) == 0)
+        machine = &run->world.machines[draw(run, run->world.member_count)];
+    run->forgeries++;
+    device_forger_act(&run->world, device_of(run, person), person == STOLEN && !run->is_revoked,
+                      machine);
+}
+
+static void partition(struct run *run, struct guest_machine *machine)
+{
+    guest_world_set_side(&run->world, machine, (uint32_t)draw(run, SIDES));
+}
+
+static void set_losses(struct run *run, uint64_t one_in)
+{
+    const struct net_sim_faults faults = {.delay = {.us_min = 50, .us_max = 5000},
+                                          .lose_one_in = one_in,
+                                          .duplicate_one_in = one_in,
+                                          .reorder = one_in != 0};
+    net_sim_set_faults(run->world.net, &faults);
+}
+
+static void lose_messages(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    set_losses(run, 3 + draw(run, 20));
+}
+
+static void heal(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    set_losses(run, 0);
+    for (uint32_t i = 0; i < run->world.machine_count; i++) {
+        store_sim_set_room(run->world.machines[i].data, STORE_ROOM_PLENTY);
+        guest_machine_start(&run->world.machines[i]);
+        guest_world_set_side(&run->world, &run->world.machines[i], 0);
+    }
+}
+
+static void crash(struct run *run, struct guest_machine *machine)
+{
+    guest_machine_crash(machine);
+    device_oracle_on_crash(&run->oracle, machine);
+    if (draw(run, 3) != 0)
+        guest_machine_start(machine);
+    guest_world_set_side(&run->world, machine, machine->endpoint.side);
+}
+
+static void fill_disk(struct run *run, struct guest_machine *machine)
+{
+    (void)run;
+    store_sim_set_room(machine->data, STORE_ROOM_LOW);
+}
+
+static void set_clock(struct run *run, struct guest_machine *machine)
+{
+    if (machine->guest_config.person != 0)
+        clock_sim_set_wall(machine->clock, (int64_t)draw(run, CLOCK_ERROR_MS) - CLOCK_ERROR_MS / 2);
+}
+
+static bool has_uploaded_all(const struct guest_machine *device)
+{
+    for (unsigned i = 0; i < KEYSPACES; i++) {
+        const struct space *space = device_oracle_space(device, keyspaces[i]);
+        if (space == NULL || !knowledge_contains(&space->stable, &space->known))
+            return false;
+    }
+    return true;
+}
+
+static void copy_or_roll_back(struct run *run, struct guest_machine *machine)
+{
+    struct disk_copy *copy = &run->device_disk;
+    if (copy->machine == NULL && is_writing_device(machine))
+        copy_disk(copy, machine);
+    else if (copy->machine != NULL && has_uploaded_all(copy->machine))
+        roll_back(run, copy);
+}
+
+// Removes a cart from the reader's disk, which has no writes of its own to lose.
+static void damage_disk(struct run *run, struct guest_machine *machine)
+{
+    struct guest_machine *reader = device_of(run, READER);
+    const struct space *carts = device_oracle_space(reader, DEVICE_CARTS);
+    uint8_t key = (uint8_t)draw(run, DEVICE_KEYS);
+    struct space_key name;
+    (void)machine;
+    if (carts == NULL)
+        return;
+    space_key_versions(&name, carts->id, slot_of_key(slice_of(&key, 1)), slice_of(&key, 1));
+    guest_machine_crash(reader);
+    store_sim_alter(reader->data, STORE_VERSIONS, space_key_slice(&name), NULL);
+    crash(run, reader);
+}
+
+static void change_role(struct run *run, struct guest_machine *machine)
+{
+    const char *channel = run->grants[draw(run, KEYSPACES)].channel;
+    if (is_writing_device(machine))
+        (void)guest_world_grant(&run->world, channel, machine->guest_config.person,
+                                (enum channel_role)draw(run, CHANNEL_ROLE_WRITE + 1));
+}
+
+static void pause_for_long(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    pass_time(run, draw(run, 20 * GUEST_WORLD_SECOND_US));
+}
+
+static const struct action {
+    const char *name;
+    unsigned weight;
+    void (*run)(struct run *run, struct guest_machine *machine);
+} actions[] = {{"write", 45, write_key},
+               {"forge", 13, forge},
+               {"damage a disk", 1, damage_disk},
+               {"partition", 8, partition},
+               {"lose messages", 2, lose_messages},
+               {"heal", 7, heal},
+               {"crash", 9, crash},
+               {"fill the disk", 2, fill_disk},
+               {"set the clock", 2, set_clock},
+               {"copy or roll back", 5, copy_or_roll_back},
+               {"change the role", 2, change_role},
+               {"pause", 4, pause_for_long}};
+
+static void act(struct run *run, unsigned count)
+{
+    struct guest_world *world = &run->world;
+    for (unsigned i = 0; i < count && world->violation[0] == '\0'; i++) {
+        struct guest_machine *machine = &world->machines[draw(run, world->machine_count)];
+        const struct action *action = actions;
+        for (uint64_t left = draw(run, 100); left >= action->weight; action++)
+            left -= action->weight;
+        if (run->trace)
+            printf("%12" PRIu64 " %s: %s\n", timeline_now_us(world->timeline),
+                   machine->endpoint.host, action->name);
+        action->run(run, machine);
+        pass_time(run, draw(run, draw(run, 3) == 0 ? 30000 : 600000));
+    }
+}
+
+// --- phases
+
+static void grant(struct run *run, const char *channel, uint32_t person)
+{
+    enum channel_role role = person == READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE;
+    CHECK(guest_world_grant(&run->world, channel, person, role));
+    CHECK(guest_world_set_device(&run->world, channel, device_of(run, person),
+                                 person != STOLEN || !run->is_revoked));
+}
+
+static void grant_access(struct run *run)
+{
+    for (uint32_t person = FIRST_WRITER; person <= STOLEN; person++)
+        for (unsigned i = 0; i < KEYSPACES; i++)
+            grant(run, run->grants[i].channel, person);
+    grant(run, GUEST_WORLD_CHANNEL, FIRST_WRITER);
+    grant(run, GUEST_WORLD_CHANNEL, BYSTANDER);
+}
+
+static void create_keyspaces(struct run *run)
+{
+    for (unsigned i = 0; i < KEYSPACES; i++)
+        run->grants[i] = guest_world_add_keyspace(&run->world, keyspaces[i], i == 0);
+}
+
+// Ends the faults, and returns whether all checks have passed.
+static bool settle(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    const struct guest_machine *end = device_of(run, run->is_revoked ? STOLEN : BYSTANDER);
+    const char *pending = "";
+    heal(run, NULL);
+    pass_time(run, 3 * GUEST_WORLD_SECOND_US);
+    grant_access(run);
+    for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0';
+         i++) {
+        pass_time(run, 5 * GUEST_WORLD_SECOND_US);
+        pending = device_oracle_pending(&run->oracle, (uint32_t)(end - world->machines));
+    }
+    if (pending != NULL)
+        guest_world_violation(world, "%s%s", pending, run->is_restored ? " after the restore" : "");
+    return world->violation[0] == '\0';
+}
+
+// Returns whether all checks have passed.
+static bool revoke_stolen_device(struct run *run)
+{
+    struct guest_machine *stolen = device_of(run, STOLEN);
+    const struct device_write unsent = {.is_seat = true, .key = DEVICE_KEYS};
+    guest_world_set_side(&run->world, stolen, 1);
+    CHECK(device_oracle_write(&run->oracle, stolen, unsent) == ERR_OK);
+    uint32_t number = run->oracle.forgotten = run->oracle.last;
+    run->is_revoked = true;
+    grant_access(run);
+    pass_time(run, 10 * GUEST_WORLD_SECOND_US);
+    guest_machine_crash(stolen);
+    if (!settle(run))
+        return false;
+    if (device_oracle_read(device_oracle_space(stolen, DEVICE_SEATS), unsent.key, SPACE_LATEST) !=
+        number)
+        guest_world_violation(&run->world, "a revoked device has lost its unsent write");
+    if (device_oracle_read(device_oracle_space(run->world.machines, DEVICE_SEATS), unsent.key,
+                           SPACE_LATEST) != 0 ||
+        device_oracle_write(&run->oracle, stolen, unsent) != ERR_FORBIDDEN)
+        guest_world_violation(&run->world, "a revoked device can still write");
+    return run->world.violation[0] == '\0';
+}
+
+static void back_up(struct run *run)
+{
+    struct guest_machine *member = run->world.machines;
+    const struct overlay *store = &host_gossip(member->host)->overlay;
+    while (!store_sim_is_even(member->data) || store->durable < store->token)
+        CHECK(timeline_step(member->timeline));
+    if (run->world.member_count == 1)
+        copy_disk(&run->member_disk, member);
+    for (unsigned i = 0; i < KEYSPACES; i++)
+        guest_disaster_export(device_oracle_space(member, keyspaces[i]), keyspaces[i],
+                              &run->backups[i]);
+}
+
+static void restore_backup(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    struct lineage lineage = {.root = host_map(world->machines->host)->cluster, .restored_ms = 1};
+    guest_world_replace_members(world, &lineage);
+    guest_world_change(world, &(struct change){.kind = CHANGE_COUNTERS, .epoch = RESTORED_EPOCH});
+    create_keyspaces(run);
+    for (unsigned i = 0; i < KEYSPACES; i++) {
+        struct request request = {.kind = REQUEST_IMPORT,
+                                  .keyspace = guest_machine_family(world->machines, keyspaces[i]),
+                                  .value = buf_slice(&run->backups[i]),
+                                  .bundle.restores = true};
+        CHECK(guest_machine_ask(world->machines, &request, NULL, NULL) == ERR_OK);
+    }
+    guest_world_run(world, 10 * GUEST_WORLD_SECOND_US);
+    lineage.epoch = RESTORED_EPOCH;
+    guest_world_change(world, &(struct change){.kind = CHANGE_LINEAGE, .lineage = lineage});
+}
+
+// Only the writes that no member has received are certain to survive a restore.
+static void lose_and_restore(struct run *run)
+{
+    back_up(run);
+    act(run, ACTIONS_AFTER_BACKUP);
+    heal(run, NULL);
+    pass_time(run, draw(run, GUEST_WORLD_SECOND_US) + STEP_US);
+    run->oracle.forgotten = run->oracle.last;
+    for (uint32_t person = FIRST_WRITER; person < READER; person++) {
+        guest_world_set_side(&run->world, device_of(run, person), 1);
+        for (unsigned i = 0; i < DEVICE_KEYS; i++)
+            write_key(run, device_of(run, person));
+    }
+    run->is_restored = true;
+    if (run->member_disk.machine != NULL)
+        roll_back(run, &run->member_disk);
+    else
+        restore_backup(run);
+    (void)settle(run);
+}
+
+void device_run(uint64_t seed, bool trace, struct guest_run_result *out)
+{
+    struct run *run = memory_zeroed(1, sizeof *run);
+    struct guest_world *world = run->oracle.world = &run->world;
+    struct guest_limits limits = guest_limits_default();
+    run->trace = trace;
+    guest_world_init(world, seed, seed % 3 == 0 ? 1 : GUEST_WORLD_MEMBERS, &limits);
+    world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
+    create_keyspaces(run);
+    for (uint32_t person = FIRST_WRITER; person <= BYSTANDER; person++)
+        (void)guest_world_add_guest(world, person);
+    if (settle(run))
+        act(run, ACTIONS);
+    if (settle(run) && revoke_stolen_device(run))
+        lose_and_restore(run);
+    *out = (struct guest_run_result){.writes = run->oracle.last,
+                                     .forgeries = run->forgeries,
+                                     .events = timeline_steps(world->timeline)};
+    memcpy(out->violation, world->violation, sizeof out->violation);
+    release_disk(&run->device_disk);
+    for (unsigned i = 0; i < KEYSPACES; i++)
+        buf_release(&run->backups[i]);
+    guest_world_release(world);
+    free(run);
+}
