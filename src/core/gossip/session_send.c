@@ -18,6 +18,14 @@ void session_send_resume(struct session *session)
         session->out.state = OUT_SENDS;
 }
 
+// A bare header does not prove that the peer knows the operation.
+void session_send_skip(struct session *session, struct dot dot, enum operation_form form)
+{
+    struct session_out *out = &session->out;
+    enum err error = knowledge_add(form == OPERATION_BARE ? &out->given_strays : &out->given, dot);
+    (void)error; // if the set is full, the operation is merely sent back
+}
+
 // --- portions
 
 static void send_portion(struct session *session, struct effects *effects, bool last, bool audit)

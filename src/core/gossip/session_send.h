@@ -20,4 +20,7 @@ void session_send_pump(struct session *session, struct effects *effects);
 
 void session_send_on_taken(struct session *session, struct effects *effects, uint64_t number);
 
+// Excludes an operation that the peer has sent from the later rounds.
+void session_send_skip(struct session *session, struct dot dot, enum operation_form form);
+
 #endif

@@ -36,6 +36,7 @@ static bool take_operation(struct session *session, struct effects *effects, str
     operation_decode(in, space->id, &operation, &form);
     if (in->failed)
         return false;
+    session_send_skip(session, operation.dot, form);
     bool was_known = knowledge_has(&space->known, operation.dot);
     switch (space_apply(space, effects, &operation, form,
                         audit ? SPACE_FROM_AUDIT : SPACE_FROM_SESSION)) {

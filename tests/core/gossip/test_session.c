@@ -394,3 +394,26 @@ TEST(test_session__waits_for_its_allowance_and_its_window)
     assert_true(bench_equal(bench->spaces, A, B));
     session_bench_free(bench);
 }
+
+TEST(test_session__does_not_send_back_what_it_has_received)
+{
+    enum { VALUES = 3 * SESSION_WINDOW };
+    static char value[SESSION_PORTION_BYTES / 2];
+    struct session_bench *bench = session_bench_new(2, NULL);
+    memset(value, 'v', sizeof value - 1);
+    for (unsigned i = 0; i < VALUES; i++) {
+        char key[16];
+        snprintf(key, sizeof key, "a%u", i);
+        bench_put(bench->spaces, A, key, value);
+    }
+    session_bench_open(bench, A, B, false);
+    assert_true(session_bench_run_to(bench, B, MESSAGE_SESSION_KNOWN));
+    // The version vector that B has sent lacks these.
+    bench_put(bench->spaces, B, "kept", "v");
+    bench_put(bench->spaces, B, "deleted", "v");
+    bench_delete(bench->spaces, B, "deleted");
+    session_bench_run(bench);
+    assert_int_equal(bench->peers[A].operations_sent, VALUES);
+    assert_int_equal(session_bench_exchange(bench, A, B, false).verdict, SESSION_EQUAL);
+    session_bench_free(bench);
+}
