@@ -667,8 +667,6 @@ bool peering_request(struct peering *peering, struct effects *effects, uint64_t 
 {
     const struct optimistic_keyspace *optimistic =
         cluster_map_optimistic(&peering->agreement->map, request->keyspace);
-    if (request->now_ms != 0)
-        peering_tell_utc(peering, effects->now_us, request->now_ms);
     if (request->kind == REQUEST_KEEP || request->kind == REQUEST_KEPT) {
         answers_own(&peering->gossip, effects, handle, request);
         return true;

@@ -396,3 +396,15 @@ TEST(test_node_roaming__a_new_member_asks_for_the_channels)
     }
     node_bench_free(bench);
 }
+
+TEST(test_node_roaming__the_time_of_a_request_is_not_taken_for_the_nodes_clock)
+{
+    struct node_bench *bench = node_bench_new(1);
+    const struct clocks *clocks = &node_epidemic(bench->nodes[MEMBER].node)->clocks;
+    uint64_t own_ms = clocks_own_ms(clocks, bench->now_us);
+    const struct request get = {
+        .kind = REQUEST_READ, .key = slice_of_text("k"), .now_ms = own_ms + 7200000};
+    node_bench_ask(bench, MEMBER, &get);
+    assert_int_equal(clocks_own_ms(clocks, bench->now_us), own_ms);
+    node_bench_free(bench);
+}

@@ -9,8 +9,6 @@ static bool name_record(struct exchange *exchange, struct request *request,
                         const struct key_path *path)
 {
     const struct named *named = &path->named;
-    struct clock clock = exchange->front->clock;
-    request->now_ms = clock.ops->wall_ms(clock.self);
     request->key = path->key;
     request->channel = named->channel;
     request->keyspace = named->strong != NULL ? named->strong->keyspace.id : named->optimistic->id;

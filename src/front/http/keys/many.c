@@ -97,8 +97,7 @@ static void write_next(struct exchange *exchange)
                               .key = entry.key,
                               .value = entry.value,
                               .item.condition = work->if_absent ? CONDITION_ABSENT : CONDITION_NONE,
-                              .item.expiry_ms = entry.expiry_ms,
-                              .now_ms = work->now_ms};
+                              .item.expiry_ms = entry.expiry_ms};
     work->written += snapshot_entry_chunk(&entry).is_last;
     if (work->forms_groups)
         extend_group(work, start);

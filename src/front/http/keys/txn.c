@@ -143,7 +143,6 @@ static bool prepare_first_wins(struct exchange *exchange, const json_t *body,
     const struct front *front = exchange->front;
     struct slice view = members_slice(body, "view");
     bool writes = request->run.for_primary;
-    request->now_ms = front->clock.ops->wall_ms(front->clock.self);
     request->only_stable = slice_equal(view, slice_of_text("stable"));
     if (members_have(body, "view") && !request->only_stable &&
         !slice_equal(view, slice_of_text("latest")))

@@ -141,15 +141,13 @@ void handle_values(struct exchange *exchange)
     if (!target_holder(exchange, exchange->rest, &named) ||
         (named.strong == NULL && target_replica(exchange, &named) == NULL))
         return;
-    struct clock clock = exchange->front->clock;
     struct work *work = memory_zeroed(1, sizeof *work);
     exchange->work = work;
     exchange->end_work = end_work;
     work->request = (struct request){.kind = REQUEST_READ,
                                      .keyspace = named.strong != NULL ? named.strong->keyspace.id
                                                                       : named.optimistic->id,
-                                     .channel = named.channel,
-                                     .now_ms = clock.ops->wall_ms(clock.self)};
+                                     .channel = named.channel};
     buf_init(&work->keys, SIZE_MAX);
     buf_init(&work->response, SIZE_MAX);
     exchange_arguments(exchange, take_argument, work);

@@ -182,8 +182,7 @@ static void read_key(struct exchange *exchange)
     const struct request request = {.kind = REQUEST_READ,
                                     .keyspace = write->keyspace,
                                     .channel = write->channel,
-                                    .key = write->key,
-                                    .now_ms = write->now_ms};
+                                    .key = write->key};
     checked_write->tries++;
     exchange_ask(exchange, &request, on_read);
 }

@@ -144,7 +144,6 @@ static void submit_write(struct client *client)
     struct request request = *remote->view.write;
     if (remote->view.count > 0)
         request.item.condition = remote->view.keys[0].exists ? CONDITION_PRESENT : CONDITION_ABSENT;
-    request.now_ms = resp_utc_ms(client->resp);
     client_ask(client, 0, &request, respond_commit);
 }
 
@@ -191,8 +190,6 @@ static void read_keys(struct client *client)
         run_command(client);
         return;
     }
-    if (remote->is_optimistic)
-        request.now_ms = resp_utc_ms(client->resp);
     remote->base = remote->next;
     client_then(client, read_keys);
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && remote->next < remote->view.count; i++) {

@@ -159,7 +159,6 @@ TEST_WITH(test_optimistic_kv__takes_a_lifetime_and_tells_when_it_ends, testbed_s
              stamp);
     assert_int_equal(testbed_ask(t, "GET /v1/kv/diary/a?format=json", "", NULL), 200);
     assert_string_equal(t->body, wanted);
-    assert_int_equal(t->host.last.now_ms, FAKE_WALL_MS);
     snprintf(target, sizeof target, "PUT /v1/kv/diary/a?ttl=%u", REQUEST_TTL_S_MAX);
     assert_int_equal(testbed_ask(t, target, "", "one"), 204);
     assert_int_equal(t->host.last.item.expiry_ms,
