@@ -13,14 +13,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     const struct signing_key key = {{1, 2, 3}};
     struct stability_record record = {0};
     struct buf again;
-    if (stability_decode(slice_of(bytes, length), &record) != ERR_OK) {
+    if (stability_decode(slice_of(bytes, length), NULL, &record) != ERR_OK) {
         CHECK(knowledge_is_empty(&record.stable) && knowledge_is_empty(&record.horizon));
         return 0;
     }
     CHECK(knowledge_contains(&record.stable, &record.horizon));
     buf_init(&again, STABILITY_BYTES_MAX);
     stability_encode(&again, &record);
-    CHECK(slice_equal(buf_slice(&again), slice_of(bytes, length)));
+    // Baselines may precede the record.
+    CHECK(again.length == length || (again.length < length && bytes[8] == 0));
+    CHECK(slice_equal(buf_slice(&again), slice_of(bytes + length - again.length, again.length)));
     const struct stability_authority authority = {.space = record.space,
                                                   .epoch = 1000,
                                                   .primary = record.node,

@@ -6,17 +6,25 @@ enum { FAST_CLOCK_US_PER_MS = 990 }; // a simulated clock gains at most 1 %
 
 bool stability_check_is_stored(const struct store_sim *disk, uint64_t space, struct dot dot)
 {
-    struct space_key key;
-    space_key_record(&key, space, RECORD_KNOWN, dot.origin, 0);
-    const struct pair *pair =
-        pairs_find(store_sim_durable(disk, STORE_SPACES), space_key_slice(&key));
-    if (pair == NULL)
-        return false;
+    const struct pairs *records = store_sim_durable(disk, STORE_SPACES);
+    struct baseline *chain = NULL;
     struct knowledge known = {0};
-    struct cursor in = cursor_of(pair->value);
-    intervals_decode(&in, dot.origin, &known);
+    struct space_key first;
+    struct space_key end;
+    space_key_record(&first, space, RECORD_BASELINE, 0, 0);
+    space_key_record(&end, space, RECORD_STABLE, 0, 0);
+    size_t count = pairs_from(records, space_key_slice(&end));
+    for (size_t i = pairs_from(records, space_key_slice(&first)); i < count; i++) {
+        const struct space_sets sets = {.chain = &chain, .known = &known};
+        enum record_kind kind;
+        uint64_t number;
+        uint16_t slot;
+        if (space_key_read_record(records->items[i]->key, &kind, &number, &slot))
+            (void)space_sets_load(&sets, kind, number, records->items[i]->value);
+    }
     bool is_stored = knowledge_has(&known, dot);
     knowledge_release(&known);
+    baseline_assign(&chain, NULL);
     return is_stored;
 }
 

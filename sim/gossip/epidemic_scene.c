@@ -362,4 +362,6 @@ void epidemic_scene_draw(struct epidemic_scene *scene, uint64_t seed, uint32_t p
     settle_pace(&scene->world);
     if (rng_one_in(&rng, 3))
         scene->world.unreachable_in_ten = (uint32_t)draw_between(&rng, 1, 9);
+    if (!rng_one_in(&rng, 4))
+        scene->world.replica.baseline_origins = (uint32_t)draw_between(&rng, 1, 3);
 }

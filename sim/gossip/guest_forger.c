@@ -139,7 +139,7 @@ static void claim_dots(struct act *act)
         rng_one_in(act->rng, 2) ? own_dot(act) : last_dot(act, &act->source->space.known);
     struct interval interval = {.first = 1, .last = dot.sequence + 2};
     CHECK(knowledge_add_interval(&dots, dot.origin, interval) == ERR_OK);
-    struct buf claim = guest_dots_encode(&dots);
+    struct buf claim = guest_dots_encode(&dots, NULL);
     push(act, act->notes->space.id, buf_slice(&claim));
     buf_release(&claim);
     knowledge_release(&dots);

@@ -17,6 +17,8 @@ struct derivation {
     bool has_space;
     uint64_t space;
     struct space_state state;
+    bool has_corrupt_set;
+    struct baseline *chain;
     struct knowledge known;
     struct knowledge stable;
     struct knowledge horizon;
@@ -31,14 +33,10 @@ static void load_record(void *context, struct slice key, const struct slice *val
     uint16_t slot;
     if (value == NULL || !space_key_read_record(key, &kind, &origin, &slot))
         return;
-    struct cursor in = cursor_of(*value);
-    if (kind == RECORD_KNOWN)
-        intervals_decode(&in, origin, &derivation->known);
-    else if (kind == RECORD_STABLE)
-        intervals_decode(&in, origin, &derivation->stable);
-    else if (kind == RECORD_HORIZON)
-        intervals_decode(&in, origin, &derivation->horizon);
-    else if (kind == RECORD_HIDDEN || kind == RECORD_VISIBLE)
+    const struct space_sets sets = {&derivation->chain, &derivation->known, &derivation->stable,
+                                    &derivation->horizon};
+    derivation->has_corrupt_set |= !space_sets_load(&sets, kind, origin, *value);
+    if (kind == RECORD_HIDDEN || kind == RECORD_VISIBLE)
         store_builder_put(derivation->target, STORE_SPACES, key, *value);
     else if (kind == RECORD_STATE && space_state_decode(*value, &derivation->state) != ERR_OK)
         derivation->state = (struct space_state){0};
@@ -51,10 +49,12 @@ static void begin_space(struct derivation *derivation, uint64_t space)
     struct space_key end;
     derivation->has_space = true;
     derivation->space = space;
+    derivation->has_corrupt_set = false;
     derivation->state = (struct space_state){0};
     space_key_range(&first, &end, space);
     if (derivation->source->scan(derivation->source->self, STORE_SPACES, space_key_slice(&first),
                                  space_key_slice(&end), load_record, derivation) &&
+        !derivation->has_corrupt_set &&
         knowledge_contains(&derivation->known, &derivation->horizon) &&
         knowledge_contains(&derivation->stable, &derivation->horizon))
         return;
@@ -71,9 +71,10 @@ static void put_record(struct derivation *derivation, enum record_kind kind, uin
     buf_clear(&derivation->scratch);
 }
 
-// Leaves the set empty.
+// Leaves the set empty. The node fetches the baselines again with the next stability record.
 static void flush_set(struct derivation *derivation, enum record_kind kind, struct knowledge *set)
 {
+    knowledge_rebase(set, NULL);
     for (uint32_t i = 0; i < set->count; i++) {
         intervals_encode(&derivation->scratch, &set->origins[i]);
         put_record(derivation, kind, set->origins[i].origin);
@@ -93,6 +94,7 @@ static void finish_space(struct derivation *derivation)
     flush_set(derivation, RECORD_STABLE, &derivation->stable);
     flush_set(derivation, RECORD_HORIZON, &derivation->horizon);
     flush_set(derivation, RECORD_STRAYS, &derivation->strays);
+    baseline_assign(&derivation->chain, NULL);
 }
 
 static bool add_version(struct derivation *derivation, const struct stored *stored,

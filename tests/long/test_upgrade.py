@@ -20,6 +20,7 @@ import ports
 
 OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
 OLDER_CLUSTER_VERSION = 15
+RUNS_FOR_A_BASELINE = 17
 UPGRADED = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05
 PAUSE_SECONDS = 0.01
@@ -233,6 +234,16 @@ class Upgrade(cluster.ClusterTest):
         for node in (1, 2):
             self.expect(nodes.client(node).put(f"by-{node}", "Anna", keyspace="carts"), 201)
             await_stable(f"carts/by-{node}")
+        cursor = nodes.client(2).ask("GET", "/v1/changes/carts").json()["cursor"]
+        for run in range(RUNS_FOR_A_BASELINE):
+            nodes.stop_node(2)
+            nodes.restart(2)
+            for keyspace in ("carts", "seats"):
+                self.expect(nodes.client(2).put(f"run-{run}", "Anna", keyspace=keyspace), 201)
+        for run in range(RUNS_FOR_A_BASELINE):
+            await_stable(f"carts/run-{run}")
+        page = nodes.client(1).ask("GET", f"/v1/changes/carts?cursor={cursor}").json()
+        self.assertEqual((page["reset"], len(page["changes"])), (False, RUNS_FOR_A_BASELINE))
         self.expect(nodes.client(2).put("2B", "Anna", keyspace="seats"), 201)
         await_stable("seats/2B")
 

@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 
 #include <stdlib.h>
 
@@ -17,7 +18,7 @@ void change_cursor_release(struct change_cursor *cursor)
     *cursor = (struct change_cursor){0};
 }
 
-// A cursor without timers has the format of release 0.4.0.
+// A cursor without timers and baselines has the format of release 0.4.0.
 static void encode_timers(struct buf *out, const struct change_timer timers[CHANGE_TIMERS])
 {
     for (unsigned i = 0; i < CHANGE_TIMERS; i++) {
@@ -43,6 +44,14 @@ static void decode_timers(struct cursor *in, struct change_timer timers[CHANGE_T
     }
 }
 
+// Avoids the newest baseline, which the next peer that the client asks may not have yet.
+static void encode_set(struct buf *out, const struct knowledge *set,
+                       struct baseline_name unresolved)
+{
+    baseline_name_encode(out, unresolved);
+    baseline_encode_set(out, set, set->baseline != NULL ? set->baseline->parent : NULL);
+}
+
 void change_cursor_format(const struct change_cursor *cursor, struct buf *out)
 {
     struct buf bytes;
@@ -50,9 +59,9 @@ void change_cursor_format(const struct change_cursor *cursor, struct buf *out)
     buf_append_u8(&bytes, FORMAT);
     buf_append_u64_be(&bytes, cursor->space);
     buf_append_u64_be(&bytes, cursor->digest);
-    knowledge_encode(&bytes, &cursor->seen);
+    encode_set(&bytes, &cursor->seen, cursor->seen_baseline);
     knowledge_encode(&bytes, &cursor->tentative);
-    knowledge_encode(&bytes, &cursor->floor);
+    encode_set(&bytes, &cursor->floor, cursor->floor_baseline);
     encode_timers(&bytes, cursor->timers);
     base64url_append(out, buf_slice(&bytes));
     out->overflown |= bytes.overflown;
@@ -71,8 +80,10 @@ enum err change_cursor_parse(struct slice text, struct change_cursor *out)
         in.failed = true;
     out->space = cursor_u64_be(&in);
     out->digest = cursor_u64_be(&in);
+    out->seen_baseline = baseline_name_decode(&in);
     knowledge_decode(&in, &out->seen);
     knowledge_decode(&in, &out->tentative);
+    out->floor_baseline = baseline_name_decode(&in);
     knowledge_decode(&in, &out->floor);
     decode_timers(&in, out->timers);
     enum err error = cursor_finish(&in);
@@ -80,4 +91,21 @@ enum err change_cursor_parse(struct slice text, struct change_cursor *out)
     if (error != ERR_OK)
         change_cursor_release(out);
     return error;
+}
+
+static bool resolve_set(struct knowledge *set, struct baseline_name *name, struct baseline *chain)
+{
+    struct baseline *baseline;
+    if (name->depth > 0 &&
+        !(baseline_find(chain, name, &baseline) && knowledge_attach(set, baseline)))
+        return false;
+    *name = (struct baseline_name){0};
+    knowledge_rebase(set, chain);
+    return true;
+}
+
+bool change_cursor_resolve(struct change_cursor *cursor, struct baseline *chain)
+{
+    return resolve_set(&cursor->seen, &cursor->seen_baseline, chain) &&
+           resolve_set(&cursor->floor, &cursor->floor_baseline, chain);
 }

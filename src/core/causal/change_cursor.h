@@ -22,6 +22,9 @@ struct change_cursor {
     struct knowledge tentative; // those of `seen` that were not stable yet
     struct knowledge floor;     // cannot hide a deletion: a new pass's horizon, and repeated dots
     struct change_timer timers[CHANGE_TIMERS];
+    // The baselines that a parsed cursor names, until change_cursor_resolve adds them to the sets.
+    struct baseline_name seen_baseline;
+    struct baseline_name floor_baseline;
 };
 
 void change_cursor_release(struct change_cursor *cursor);
@@ -29,5 +32,7 @@ void change_cursor_release(struct change_cursor *cursor);
 void change_cursor_format(const struct change_cursor *cursor, struct buf *out);
 // Accepts any bytes. On ERR_INVALID, `out` is zeroed.
 WARN_UNUSED enum err change_cursor_parse(struct slice text, struct change_cursor *out);
+// Completes a parsed cursor. Returns false while `chain` lacks a baseline that the cursor names.
+bool change_cursor_resolve(struct change_cursor *cursor, struct baseline *chain);
 
 #endif

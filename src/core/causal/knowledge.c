@@ -15,6 +15,7 @@ void knowledge_clear(struct knowledge *knowledge)
     for (uint32_t i = 0; i < knowledge->count; i++)
         free(knowledge->origins[i].list);
     knowledge->count = 0;
+    baseline_assign(&knowledge->baseline, NULL);
 }
 
 void knowledge_release(struct knowledge *knowledge)
@@ -52,6 +53,7 @@ void knowledge_copy(struct knowledge *to, const struct knowledge *from)
     for (uint32_t i = 0; i < from->count; i++)
         to->origins[i] = intervals_copy(&from->origins[i]);
     to->count = from->count;
+    baseline_assign(&to->baseline, from->baseline);
 }
 
 // The first origin from `start` on that is not less than `origin`.
@@ -82,13 +84,20 @@ static bool is_dot(struct dot dot)
 
 bool knowledge_is_empty(const struct knowledge *knowledge)
 {
-    return knowledge->count == 0;
+    return knowledge->count == 0 && knowledge->baseline == NULL;
+}
+
+// `at` is the origin's place in the list.
+static const struct intervals *intervals_at(const struct knowledge *knowledge, uint32_t at,
+                                            uint64_t origin)
+{
+    return has_origin_at(knowledge, at, origin) ? &knowledge->origins[at]
+                                                : baseline_intervals(knowledge->baseline, origin);
 }
 
 const struct intervals *knowledge_of(const struct knowledge *knowledge, uint64_t origin)
 {
-    uint32_t at = bound_origin(knowledge, origin);
-    return has_origin_at(knowledge, at, origin) ? &knowledge->origins[at] : NULL;
+    return intervals_at(knowledge, bound_origin(knowledge, origin), origin);
 }
 
 bool knowledge_has(const struct knowledge *knowledge, struct dot dot)
@@ -122,14 +131,32 @@ uint32_t knowledge_intervals_with(const struct knowledge *knowledge, struct dot 
 
 uint64_t knowledge_dots(const struct knowledge *knowledge)
 {
-    uint64_t dots = 0;
+    uint64_t dots = knowledge->baseline != NULL ? knowledge->baseline->dots : 0;
     for (uint32_t i = 0; i < knowledge->count; i++) {
+        const struct intervals *old =
+            baseline_intervals(knowledge->baseline, knowledge->origins[i].origin);
         uint64_t of_origin = intervals_sequences(&knowledge->origins[i]);
+        of_origin -= old != NULL ? intervals_sequences(old) : 0;
         if (of_origin > UINT64_MAX - dots)
             return UINT64_MAX;
         dots += of_origin;
     }
     return dots;
+}
+
+uint32_t knowledge_origins(const struct knowledge *knowledge)
+{
+    uint32_t origins = knowledge->baseline != NULL ? knowledge->baseline->origins : 0;
+    for (uint32_t i = 0; i < knowledge->count; i++)
+        origins += baseline_intervals(knowledge->baseline, knowledge->origins[i].origin) == NULL;
+    return origins;
+}
+
+// An origin that is both listed and in the baseline counts twice.
+static bool has_room_for(const struct knowledge *knowledge, uint32_t origins)
+{
+    uint32_t unlisted = knowledge->baseline != NULL ? knowledge->baseline->origins : 0;
+    return origins == 0 || unlisted + knowledge->count + origins <= KNOWLEDGE_ORIGINS_MAX;
 }
 
 // The origin's intervals, empty ones when it was not there.
@@ -151,7 +178,11 @@ enum err knowledge_add_interval(struct knowledge *knowledge, uint64_t origin,
     uint32_t at = bound_origin(knowledge, origin);
     if (has_origin_at(knowledge, at, origin))
         return intervals_add(&knowledge->origins[at], interval);
-    if (knowledge->count == KNOWLEDGE_ORIGINS_MAX)
+    if (knowledge->baseline != NULL) {
+        struct intervals added = {.origin = origin, .list = &interval, .count = 1};
+        return knowledge_merge(knowledge, &(struct knowledge){.origins = &added, .count = 1});
+    }
+    if (!has_room_for(knowledge, 1))
         return ERR_TOO_LARGE;
     return intervals_add(insert_origin(knowledge, at, origin), interval);
 }
@@ -182,7 +213,7 @@ static void insert_missing(struct knowledge *to, const struct knowledge *from, u
     }
 }
 
-enum err knowledge_merge(struct knowledge *to, const struct knowledge *from)
+static enum err merge_listed(struct knowledge *to, const struct knowledge *from)
 {
     uint32_t missing = 0;
     for (uint32_t i = 0, at = 0; i < from->count; i++) {
@@ -195,29 +226,77 @@ enum err knowledge_merge(struct knowledge *to, const struct knowledge *from)
         if (error != ERR_OK)
             return error;
     }
-    if (missing > KNOWLEDGE_ORIGINS_MAX - to->count)
+    if (!has_room_for(to, missing))
         return ERR_TOO_LARGE;
     if (missing > 0)
         insert_missing(to, from, missing);
     return ERR_OK;
 }
 
-bool knowledge_contains(const struct knowledge *a, const struct knowledge *b)
+// Merges `from` into a set that keeps its baseline.
+static enum err merge_above_baseline(struct knowledge *to, const struct knowledge *from)
 {
-    uint32_t at = 0;
-    if (b->count > a->count)
-        return false;
-    for (uint32_t i = 0; i < b->count; i++) {
-        at = seek_origin(a, at, b->origins[i].origin);
-        if (!has_origin_at(a, at, b->origins[i].origin) ||
-            !intervals_contain(&a->origins[at], &b->origins[i]))
+    struct knowledge room = {0};
+    struct knowledge grown = {0};
+    const struct knowledge listed =
+        knowledge_since(from, baseline_common(from->baseline, to->baseline), &room);
+    enum err error = ERR_OK;
+    for (uint32_t i = 0; i < listed.count && error == ERR_OK; i++) {
+        const struct intervals *more = &listed.origins[i];
+        const struct intervals *old = knowledge_of(to, more->origin);
+        if (old != NULL && intervals_contain(old, more))
+            continue;
+        struct intervals *both = insert_origin(&grown, grown.count, more->origin);
+        *both = intervals_copy(more);
+        error = old != NULL ? intervals_merge(both, old) : ERR_OK;
+    }
+    if (error == ERR_OK)
+        error = merge_listed(to, &grown);
+    knowledge_release(&grown);
+    knowledge_release(&room);
+    return error;
+}
+
+enum err knowledge_merge(struct knowledge *to, const struct knowledge *from)
+{
+    if (baseline_equal(to->baseline, from->baseline))
+        return merge_listed(to, from);
+    if (baseline_depth(to->baseline) >= baseline_depth(from->baseline))
+        return merge_above_baseline(to, from);
+    struct knowledge both = {0};
+    knowledge_copy(&both, from);
+    enum err error = merge_above_baseline(&both, to);
+    if (error == ERR_OK)
+        knowledge_swap(to, &both);
+    knowledge_release(&both);
+    return error;
+}
+
+static bool contains_origins(const struct knowledge *set, const struct intervals *origins,
+                             uint32_t count)
+{
+    for (uint32_t i = 0, at = 0; i < count; i++) {
+        at = seek_origin(set, at, origins[i].origin);
+        const struct intervals *own = intervals_at(set, at, origins[i].origin);
+        if (own == NULL || !intervals_contain(own, &origins[i]))
             return false;
     }
     return true;
 }
 
+bool knowledge_contains(const struct knowledge *a, const struct knowledge *b)
+{
+    const struct baseline *common = baseline_common(b->baseline, a->baseline);
+    for (const struct baseline *at = b->baseline; at != common; at = at->parent)
+        if (!contains_origins(a, at->changes, at->change_count))
+            return false;
+    return contains_origins(a, b->origins, b->count);
+}
+
 bool knowledge_equal(const struct knowledge *a, const struct knowledge *b)
 {
+    if (!baseline_equal(a->baseline, b->baseline))
+        return knowledge_contains(a, b) && knowledge_contains(b, a);
     if (a->count != b->count)
         return false;
     for (uint32_t i = 0; i < a->count; i++) {
@@ -231,13 +310,17 @@ bool knowledge_equal(const struct knowledge *a, const struct knowledge *b)
 void knowledge_missing(const struct knowledge *a, const struct knowledge *b, struct knowledge *out)
 {
     struct knowledge result = {0};
-    for (uint32_t i = 0, at = 0; i < a->count; i++) {
-        struct intervals left = {.origin = a->origins[i].origin};
+    struct knowledge room = {0};
+    const struct knowledge listed =
+        knowledge_since(a, baseline_common(a->baseline, b->baseline), &room);
+    for (uint32_t i = 0, at = 0; i < listed.count; i++) {
+        struct intervals left = {.origin = listed.origins[i].origin};
         at = seek_origin(b, at, left.origin);
-        if (has_origin_at(b, at, left.origin))
-            intervals_subtract(&a->origins[i], &b->origins[at], &left);
+        const struct intervals *other = intervals_at(b, at, left.origin);
+        if (other != NULL)
+            intervals_subtract(&listed.origins[i], other, &left);
         else
-            left = intervals_copy(&a->origins[i]);
+            left = intervals_copy(&listed.origins[i]);
         if (left.count == 0)
             continue;
         reserve_origins(&result, result.count + 1);
@@ -245,6 +328,116 @@ void knowledge_missing(const struct knowledge *a, const struct knowledge *b, str
     }
     knowledge_swap(out, &result);
     knowledge_release(&result);
+    knowledge_release(&room);
+}
+
+// --- baselines
+
+static int compare_origins(const void *left, const void *right)
+{
+    uint64_t a = ((const struct intervals *)left)->origin;
+    uint64_t b = ((const struct intervals *)right)->origin;
+    return (a > b) - (a < b);
+}
+
+// Appends those of `origins` that no newer entry of the set replaces.
+static void append_current(struct knowledge *out, const struct knowledge *set,
+                           const struct intervals *origins, uint32_t count)
+{
+    reserve_origins(out, out->count + count);
+    for (uint32_t i = 0; i < count; i++)
+        if (knowledge_of(set, origins[i].origin) == &origins[i])
+            out->origins[out->count++] = intervals_copy(&origins[i]);
+}
+
+struct knowledge knowledge_since(const struct knowledge *set, const struct baseline *ancestor,
+                                 struct knowledge *room)
+{
+    uint32_t depth = baseline_depth(ancestor);
+    if (baseline_depth(set->baseline) == depth)
+        return (struct knowledge){.origins = set->origins, .count = set->count};
+    CHECK(knowledge_is_empty(room));
+    append_current(room, set, set->origins, set->count);
+    for (const struct baseline *at = set->baseline; baseline_depth(at) > depth; at = at->parent)
+        append_current(room, set, at->changes, at->change_count);
+    CHECK(room->origins != NULL);
+    qsort(room->origins, room->count, sizeof *room->origins, compare_origins);
+    return *room;
+}
+
+static bool exceeds_baseline(const struct intervals *intervals, struct baseline *baseline)
+{
+    const struct intervals *old = baseline_intervals(baseline, intervals->origin);
+    return old == NULL || (intervals_contain(intervals, old) && !intervals_equal(intervals, old));
+}
+
+bool knowledge_attach(struct knowledge *listed, struct baseline *baseline)
+{
+    CHECK(listed->baseline == NULL);
+    for (uint32_t i = 0; i < listed->count; i++)
+        if (!exceeds_baseline(&listed->origins[i], baseline))
+            return false;
+    baseline_assign(&listed->baseline, baseline);
+    return true;
+}
+
+// Makes `set` the union of the baseline and of `listed`, whose origins each contain the baseline's.
+// Both may borrow from `set`.
+static void compose(struct knowledge *set, struct baseline *baseline,
+                    const struct knowledge *listed)
+{
+    struct knowledge result = {0};
+    baseline_assign(&result.baseline, baseline);
+    for (uint32_t i = 0; i < listed->count; i++) {
+        const struct intervals *intervals = &listed->origins[i];
+        if (exceeds_baseline(intervals, baseline))
+            *insert_origin(&result, result.count, intervals->origin) = intervals_copy(intervals);
+    }
+    knowledge_swap(set, &result);
+    knowledge_release(&result);
+}
+
+void knowledge_rebase(struct knowledge *set, struct baseline *chain)
+{
+    struct baseline *common = baseline_common(chain, set->baseline);
+    struct baseline *newest = common;
+    while (newest != chain) {
+        struct baseline *next = baseline_ancestor(chain, baseline_depth(newest) + 1);
+        if (!contains_origins(set, next->changes, next->change_count))
+            break;
+        newest = next;
+    }
+    if (newest == set->baseline)
+        return;
+    struct knowledge room = {0};
+    const struct knowledge listed = knowledge_since(set, common, &room);
+    compose(set, newest, &listed);
+    knowledge_release(&room);
+}
+
+static bool overlaps_baseline(const struct intervals *intervals, struct baseline *baseline)
+{
+    const struct intervals *old = baseline_intervals(baseline, intervals->origin);
+    struct intervals left = {.origin = intervals->origin};
+    if (old == NULL)
+        return false;
+    intervals_subtract(intervals, old, &left);
+    bool overlaps = !intervals_equal(intervals, &left);
+    free(left.list);
+    return overlaps;
+}
+
+void knowledge_subtract(struct knowledge *set, const struct knowledge *less)
+{
+    struct baseline *kept = less->baseline == NULL ? set->baseline : NULL;
+    for (uint32_t i = 0; i < less->count; i++)
+        while (kept != NULL && overlaps_baseline(&less->origins[i], kept))
+            kept = kept->parent;
+    struct knowledge rest = {0};
+    const struct knowledge listed = knowledge_since(set, kept, &rest);
+    knowledge_missing(&listed, less, &rest);
+    compose(set, kept, &rest);
+    knowledge_release(&rest);
 }
 
 void knowledge_invariants(const struct knowledge *knowledge)
@@ -256,5 +449,6 @@ void knowledge_invariants(const struct knowledge *knowledge)
         previous = knowledge->origins[i].origin;
         CHECK(knowledge->origins[i].count >= 1);
         intervals_invariants(&knowledge->origins[i]);
+        CHECK(exceeds_baseline(&knowledge->origins[i], knowledge->baseline));
     }
 }

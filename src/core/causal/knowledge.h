@@ -8,15 +8,18 @@
 //  2. Intervals of an origin rise and neither overlap nor touch; numbers are 1 to
 //     KNOWLEDGE_SEQUENCE_MAX (intervals.h).
 //  3. At most KNOWLEDGE_ORIGINS_MAX origins, KNOWLEDGE_INTERVALS_MAX intervals of each.
+//  4. A set with a baseline contains it, and lists exactly the origins of which it has more. To
+//     visit all origins, use knowledge_since or the result of knowledge_missing.
 //
 // Finding and adding cost the logarithm of how many origins and intervals there are; a number that
-// follows its origin's greatest moves nothing. Functions of two sets are linear, and nothing that
-// only looks allocates.
+// follows its origin's greatest moves nothing. Functions of two sets are linear in the origins that
+// have changed since their common baseline.
 #ifndef BRUSIO_CORE_CAUSAL_KNOWLEDGE_H
 #define BRUSIO_CORE_CAUSAL_KNOWLEDGE_H
 
 #include "base/buf.h"
 #include "base/hash.h"
+#include "core/causal/baseline.h"
 #include "core/causal/dot.h"
 #include "core/causal/intervals.h"
 
@@ -27,6 +30,7 @@ struct knowledge {
     struct intervals *origins; // owned, by origin
     uint32_t count;
     uint32_t capacity;
+    struct baseline *baseline; // holds a reference
 };
 
 // Owns nothing until something is added.
@@ -50,6 +54,7 @@ uint64_t knowledge_greatest(const struct knowledge *knowledge, uint64_t origin);
 uint32_t knowledge_intervals_with(const struct knowledge *knowledge, struct dot dot);
 // How many dots, saturating.
 uint64_t knowledge_dots(const struct knowledge *knowledge);
+uint32_t knowledge_origins(const struct knowledge *knowledge);
 
 // ERR_TOO_LARGE past the bounds of invariant 3, ERR_INVALID for what is no dot; then nothing has
 // changed.
@@ -65,14 +70,27 @@ bool knowledge_contains(const struct knowledge *a, const struct knowledge *b);
 bool knowledge_equal(const struct knowledge *a, const struct knowledge *b);
 // Makes `out`, whatever it was (`a` or `b` too), the dots of `a` that `b` lacks. Of an origin where
 // that takes more than KNOWLEDGE_INTERVALS_MAX intervals, the first so many; so `out` is empty only
-// if `b` lacks nothing.
+// if `b` lacks nothing. `out` has no baseline.
 void knowledge_missing(const struct knowledge *a, const struct knowledge *b, struct knowledge *out);
+// Removes the dots of `less` in the same way, but keeps the newest baseline that has none of them.
+void knowledge_subtract(struct knowledge *set, const struct knowledge *less);
+
+// Returns all intervals of the origins in which the set differs from `ancestor`, which is in its
+// chain. The result has no baseline, and borrows from the set or from `room`, which must be empty.
+struct knowledge knowledge_since(const struct knowledge *set, const struct baseline *ancestor,
+                                 struct knowledge *room);
+// Undoes knowledge_since. Returns false and changes nothing if that would break an invariant.
+bool knowledge_attach(struct knowledge *listed, struct baseline *baseline);
+// Gives the set the newest baseline of `chain` that it contains. Its dots do not change.
+void knowledge_rebase(struct knowledge *set, struct baseline *chain);
 
 // The same for equal sets; for others the same by chance alone, drawn afresh with each salt.
 struct hash128 knowledge_hash(const struct knowledge *knowledge, uint64_t salt);
+// Does not read the baseline's origins, and so differs for equal sets with different baselines.
+struct hash128 knowledge_quick_hash(const struct knowledge *knowledge, uint64_t salt);
 
 // Varints, numbers as differences: about 10 bytes for an origin and 2 to 4 for an interval. A
-// buffer that is too small overflows.
+// buffer that is too small overflows. The baseline's origins are written too.
 void knowledge_encode(struct buf *out, const struct knowledge *knowledge);
 // Total: bad bytes fail the cursor and leave `out`, which must be empty, empty. Allocates memory in
 // proportion to the bytes that it reads.

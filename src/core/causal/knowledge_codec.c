@@ -26,12 +26,15 @@ void intervals_encode(struct buf *out, const struct intervals *intervals)
 void knowledge_encode(struct buf *out, const struct knowledge *knowledge)
 {
     uint64_t least = 1;
-    buf_append_varint(out, knowledge->count);
-    for (uint32_t i = 0; i < knowledge->count; i++) {
-        buf_append_varint(out, knowledge->origins[i].origin - least);
-        intervals_encode(out, &knowledge->origins[i]);
-        least = knowledge->origins[i].origin + 1;
+    struct knowledge room = {0};
+    const struct knowledge all = knowledge_since(knowledge, NULL, &room);
+    buf_append_varint(out, all.count);
+    for (uint32_t i = 0; i < all.count; i++) {
+        buf_append_varint(out, all.origins[i].origin - least);
+        intervals_encode(out, &all.origins[i]);
+        least = all.origins[i].origin + 1;
     }
+    knowledge_release(&room);
 }
 
 // A number of at least `least` and at most `most`, written as its difference from `least`.
@@ -116,9 +119,11 @@ static void add_word(struct word_hash *hash, uint64_t word)
     put_word(hash, word);
 }
 
-struct hash128 knowledge_hash(const struct knowledge *knowledge, uint64_t salt)
+struct hash128 knowledge_quick_hash(const struct knowledge *knowledge, uint64_t salt)
 {
     struct word_hash hash = {.salt = salt};
+    if (knowledge->baseline != NULL)
+        hash.salt = hash64(slice_of(knowledge->baseline->name.hash, BASELINE_HASH_BYTES), salt);
     add_word(&hash, knowledge->count);
     for (uint32_t i = 0; i < knowledge->count; i++) {
         const struct intervals *intervals = &knowledge->origins[i];
@@ -130,4 +135,13 @@ struct hash128 knowledge_hash(const struct knowledge *knowledge, uint64_t salt)
         }
     }
     return hash_so_far(&hash);
+}
+
+struct hash128 knowledge_hash(const struct knowledge *knowledge, uint64_t salt)
+{
+    struct knowledge room = {0};
+    const struct knowledge all = knowledge_since(knowledge, NULL, &room);
+    struct hash128 hash = knowledge_quick_hash(&all, salt);
+    knowledge_release(&room);
+    return hash;
 }

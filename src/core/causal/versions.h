@@ -160,4 +160,9 @@ bool versions_cover_stably(const struct versions *versions, struct dot dot,
 // Aborts unless the invariants hold.
 void versions_invariants(const struct versions *versions);
 
+// Shortens a new operation's context by the entries within the horizon, except those of origins
+// with a stored value and that of `origin`, its writer (rule R47).
+void versions_trim_context(const struct versions *versions, const struct knowledge *horizon,
+                           uint64_t origin, struct context *context);
+
 #endif

@@ -104,3 +104,31 @@ void versions_collect(struct versions *versions, const struct knowledge *horizon
             version->is_gone = true;
     }
 }
+
+static bool has_value_of(const struct versions *versions, uint64_t origin)
+{
+    for (uint32_t i = 0; i < versions->count; i++) {
+        const struct version *version = &versions->list[i];
+        if (version->header.dot.origin == origin &&
+            (version->state == VERSION_LIVE || version->state == VERSION_KEPT))
+            return true;
+    }
+    return false;
+}
+
+void versions_trim_context(const struct versions *versions, const struct knowledge *horizon,
+                           uint64_t origin, struct context *context)
+{
+    // A short context stays whole, because an omitted entry keeps an older header stored (rule R8).
+    enum { SHORT_ENTRIES = 8 };
+    uint32_t kept = 0;
+    if (context->count <= SHORT_ENTRIES)
+        return;
+    for (uint32_t i = 0; i < context->count; i++) {
+        struct dot entry = context->entries[i];
+        if (entry.origin == origin || !knowledge_has_all_up_to(horizon, entry) ||
+            has_value_of(versions, entry.origin))
+            context->entries[kept++] = entry;
+    }
+    context->count = kept;
+}

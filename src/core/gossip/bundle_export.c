@@ -1,6 +1,7 @@
 #include "core/gossip/bundle_export.h"
 
 #include "base/check.h"
+#include "core/gossip/stability.h"
 
 // Rounds: a plan is what is known here and was not walked yet; once it was walked, what became
 // known meanwhile is the next plan. When a plan comes out empty, nothing has changed since the last
@@ -106,13 +107,16 @@ static void walk_plan(struct stretch *stretch)
 static enum err write_close(struct bundle_export *export, struct slice stability, struct buf *out)
 {
     const struct space *space = export->space;
-    struct bundle_close close = {.stability = stability};
+    struct buf record = stability_with_baselines(stability, space->baseline, NULL);
+    struct bundle_close close = {.stability = buf_slice(&record)};
     if (!export->is_unsure && !space->forgetting) {
         close.known = space->known;
         close.horizon = space->horizon;
     }
     export->over = true;
-    return bundle_write_close(&export->writer, &close, out);
+    enum err error = bundle_write_close(&export->writer, &close, out);
+    buf_release(&record);
+    return error;
 }
 
 enum err bundle_export_next(struct bundle_export *export, size_t budget_bytes,

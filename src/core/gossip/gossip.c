@@ -345,6 +345,7 @@ static uint64_t space_of(const struct message *message)
         OF_SPACE(AUDIT_LIST, audit_list)
         OF_SPACE(AUDIT_VERDICT, audit_verdict)
         OF_SPACE(STABILITY, stability)
+        OF_SPACE(BASELINE_FETCH, baseline_fetch)
         OF_SPACE(DECISION_REQUEST, decision_request)
         OF_SPACE(DECISION_VOTE, decision_vote)
         OF_SPACE(DECISION_OUTLINE, decision_outline)
@@ -360,7 +361,7 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
                                const struct message *message)
 {
     if (message->kind == MESSAGE_SESSION_OPEN || message->kind == MESSAGE_SESSION_END)
-        publishing_countersign(gossip, effects, replica, peer, message->epoch);
+        publishing_countersign(gossip, effects, replica, peer, message);
     switch (message->kind) {
     case MESSAGE_RUMOR:
         rumors_on_offer(gossip, effects, replica, peer, &message->rumor);
@@ -389,7 +390,11 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
         decisions_on_message(gossip, effects, replica, peer, message);
         break;
     case MESSAGE_STABILITY:
-        publishing_on_record(gossip, effects, replica, &message->stability);
+        if (!publishing_on_record(gossip, effects, replica, &message->stability))
+            publishing_fetch(gossip, effects, replica, peer);
+        break;
+    case MESSAGE_BASELINE_FETCH:
+        publishing_on_fetch(gossip, effects, replica, peer, message);
         break;
     default:
         sessions_on_message(gossip, effects, replica, peer, session_of_message(message), message);

@@ -1,6 +1,7 @@
 #include "core/gossip/publishing.h"
 
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 
 #include <stdlib.h>
 
@@ -19,6 +20,11 @@ static void remember(struct replica *replica, struct slice bytes, struct stamp n
     buf_clear(&replica->stability);
     buf_append_slice(&replica->stability, bytes);
     replica->stability_number = number;
+}
+
+static bool decode_own(const struct replica *replica, struct stability_record *out)
+{
+    return stability_decode(buf_slice(&replica->stability), replica->space.baseline, out) == ERR_OK;
 }
 
 static void store_record(struct gossip *gossip, struct effects *effects,
@@ -42,7 +48,7 @@ void publishing_load(struct gossip *gossip, struct replica *replica)
     // So does that of a space that is being removed: what it says was removed with it.
     if (!replica->space.forgetting &&
         overlay_get(&gossip->overlay, STORE_META, buf_slice(&name), &bytes) == ERR_OK &&
-        stability_decode(bytes, &record) == ERR_OK) {
+        stability_decode(bytes, replica->space.baseline, &record) == ERR_OK) {
         remember(replica, bytes, record.number);
         replica->stability_unread = true;
     }
@@ -82,8 +88,7 @@ static void begin_making(struct replica *replica)
 {
     struct stability_record newest = {0};
     replica->maker_since = replica->primary.keyspace->primary_epoch;
-    bool has = replica->stability.length > 0 &&
-               stability_decode(buf_slice(&replica->stability), &newest) == ERR_OK;
+    bool has = decode_own(replica, &newest);
     replica->maker = memory_zeroed(1, sizeof *replica->maker);
     stability_maker_init(replica->maker, replica->primary.self, replica->setting.retention_ms,
                          has ? &newest : NULL);
@@ -121,11 +126,11 @@ void publishing_set_primary(struct gossip *gossip, uint64_t id,
 }
 
 static void send_record(struct gossip *gossip, struct effects *effects,
-                        const struct replica *replica, uint64_t peer)
+                        const struct replica *replica, uint64_t peer, const struct buf *record)
 {
     struct message message = {
         .kind = MESSAGE_STABILITY,
-        .stability = {.space = replica->space.id, .record = buf_slice(&replica->stability)}};
+        .stability = {.space = replica->space.id, .record = buf_slice(record)}};
     pace_send(gossip, effects, peer, &message);
 }
 
@@ -133,29 +138,80 @@ void publishing_help(struct gossip *gossip, struct effects *effects, struct repl
                      uint64_t peer, struct stamp number)
 {
     if (replica->stability.length > 0 && stamp_compare(number, replica->stability_number) < 0)
-        send_record(gossip, effects, replica, peer);
+        send_record(gossip, effects, replica, peer, &replica->stability);
 }
 
-void publishing_countersign(struct gossip *gossip, struct effects *effects,
-                            const struct replica *replica, uint64_t peer, uint64_t epoch)
+static bool must_countersign(const struct replica *replica, uint64_t epoch)
+{
+    return epoch != 0 && epoch < replica->stability_number.counter &&
+           replica->primary.self != NODE_NONE;
+}
+
+// The copy is based on `chain`, of which the peer has `shared`.
+static void send_countersigned(struct gossip *gossip, struct effects *effects,
+                               const struct replica *replica, uint64_t peer, struct baseline *chain,
+                               const struct baseline *shared)
 {
     struct stability_record record = {0};
-    if (epoch == 0 || epoch >= replica->stability_number.counter ||
-        replica->primary.self == NODE_NONE ||
-        stability_decode(buf_slice(&replica->stability), &record) != ERR_OK)
+    if (!decode_own(replica, &record))
         return;
     // No keyspace had a primary in the first epoch, so any member may sign for it (rule R15).
     record.number = (struct stamp){.counter = 1, .id = 1};
     record.node = replica->primary.self;
+    knowledge_rebase(&record.stable, chain);
     if (stability_sign(&record, replica->primary.secret) == ERR_OK) {
         buf_clear(&gossip->scratch);
+        stability_encode_baselines(&gossip->scratch, chain, shared);
         stability_encode(&gossip->scratch, &record);
-        struct message message = {
-            .kind = MESSAGE_STABILITY,
-            .stability = {.space = replica->space.id, .record = buf_slice(&gossip->scratch)}};
-        pace_send(gossip, effects, peer, &message);
+        send_record(gossip, effects, replica, peer, &gossip->scratch);
     }
     stability_release(&record);
+}
+
+void publishing_countersign(struct gossip *gossip, struct effects *effects,
+                            const struct replica *replica, uint64_t peer,
+                            const struct message *message)
+{
+    if (!must_countersign(replica, message->epoch))
+        return;
+    const struct peer *known = peers_find(&gossip->peers, peer);
+    bool reads_baselines = message->kind == MESSAGE_SESSION_OPEN
+                               ? session_open_has_locator(&message->session_open)
+                               : known != NULL && known->baselines == PEER_BASELINES_YES;
+    struct baseline *chain = reads_baselines ? replica->space.baseline : NULL;
+    send_countersigned(gossip, effects, replica, peer, chain, chain);
+}
+
+void publishing_fetch(struct gossip *gossip, struct effects *effects, const struct replica *replica,
+                      uint64_t peer)
+{
+    if (effects->level < LEVEL_0_5)
+        return;
+    buf_clear(&gossip->scratch);
+    baseline_locator_encode(&gossip->scratch, replica->space.baseline);
+    struct message message = {
+        .kind = MESSAGE_BASELINE_FETCH,
+        .baseline_fetch = {.space = replica->space.id, .locator = buf_slice(&gossip->scratch)}};
+    pace_send(gossip, effects, peer, &message);
+}
+
+void publishing_on_fetch(struct gossip *gossip, struct effects *effects,
+                         const struct replica *replica, uint64_t peer,
+                         const struct message *message)
+{
+    struct cursor in = cursor_of(message->baseline_fetch.locator);
+    struct baseline *chain = replica->space.baseline;
+    const struct baseline *shared = baseline_locator_decode(&in, chain);
+    // A reply without baselines could only cause the same request again.
+    if (cursor_finish(&in) != ERR_OK || shared == chain)
+        return;
+    if (must_countersign(replica, message->epoch)) {
+        send_countersigned(gossip, effects, replica, peer, chain, shared);
+        return;
+    }
+    struct buf record = stability_with_baselines(buf_slice(&replica->stability), chain, shared);
+    send_record(gossip, effects, replica, peer, &record);
+    buf_release(&record);
 }
 
 static void stabilise(struct effects *effects, struct replica *replica,
@@ -169,8 +225,7 @@ static void stabilise(struct effects *effects, struct replica *replica,
 void publishing_retry(struct effects *effects, struct replica *replica)
 {
     struct stability_record record = {0};
-    if (replica->stability.length > 0 &&
-        stability_decode(buf_slice(&replica->stability), &record) == ERR_OK &&
+    if (decode_own(replica, &record) &&
         (!knowledge_contains(&replica->space.horizon, &record.horizon) ||
          !knowledge_contains(&replica->space.stable, &record.stable)))
         stabilise(effects, replica, &record);
@@ -187,6 +242,9 @@ static void make(struct gossip *gossip, struct effects *effects, struct replica 
                                       .lease_held = replica->primary.is_self,
                                       .clean_audit_us = replica->clean_audit_us,
                                       .secret = replica->primary.secret};
+    // Guests of older releases read the records of signed keyspaces.
+    if (effects->level >= LEVEL_0_5 && !replica->space.setting.is_signed)
+        moment.baseline_origins = replica->setting.baseline_origins;
     replica->durable_awaited = false;
     if (stability_make(replica->maker, &replica->space, &replica->durable, &moment, &record) !=
         ERR_OK)
@@ -194,22 +252,37 @@ static void make(struct gossip *gossip, struct effects *effects, struct replica 
     buf_clear(&replica->unpublished);
     stability_encode(&replica->unpublished, record);
     replica->unpublished_number = record->number;
+    space_adopt_baseline(&replica->space, effects, record->stable.baseline);
     store_record(gossip, effects, replica, buf_slice(&replica->unpublished));
     replica->unpublished_token = overlay_token(&gossip->overlay, effects);
 }
 
+// A client may present its cursor to any member, so all of them need a new baseline at once.
+static void tell_members(struct gossip *gossip, struct effects *effects,
+                         const struct replica *replica)
+{
+    const struct cluster_map *map = replica->primary.map;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].id != replica->primary.self)
+            send_record(gossip, effects, replica, map->nodes[i].store_id, &replica->stability);
+}
+
 static void publish(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
-    struct stability_record record = {0};
+    const struct stability_record *record = &replica->maker->newest;
+    bool has_new_baseline =
+        !baseline_equal(replica->space.stable.baseline, record->stable.baseline);
     remember(replica, buf_slice(&replica->unpublished), replica->unpublished_number);
     buf_clear(&replica->unpublished);
-    CHECK(stability_decode(buf_slice(&replica->stability), &record) == ERR_OK);
-    stabilise(effects, replica, &record);
-    stability_release(&record);
+    // Another primary's record may have replaced the chain since this one was made.
+    space_adopt_baseline(&replica->space, effects, record->stable.baseline);
+    stabilise(effects, replica, record);
+    if (has_new_baseline)
+        tell_members(gossip, effects, replica);
     for (unsigned i = 0; i < TOLD_AT_ONCE; i++) {
         const struct peer *peer = peers_choose(&gossip->peers, replica->space.id, gossip->now_us);
         if (peer != NULL)
-            send_record(gossip, effects, replica, peer->store_id);
+            send_record(gossip, effects, replica, peer->store_id, &replica->stability);
     }
 }
 
@@ -252,26 +325,43 @@ static const struct signing_key *key_of(const void *context, node_id id)
     return node != NULL ? (const struct signing_key *)(const void *)node->key : NULL;
 }
 
-void publishing_on_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
+// The newest record chooses the chain of baselines. Any other record can only extend it.
+static void take_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
+                        const struct stability_record *record)
+{
+    struct baseline *own = replica->space.baseline;
+    struct baseline *chain = record->stable.baseline;
+    const struct baseline *common = baseline_common(own, chain);
+    bool is_newest = stamp_compare(record->number, replica->stability_number) > 0;
+    if (common == own || (is_newest && !baseline_equal(common, chain)))
+        space_adopt_baseline(&replica->space, effects, chain);
+    stabilise(effects, replica, record);
+    if (!is_newest)
+        return;
+    buf_clear(&replica->stability);
+    stability_encode(&replica->stability, record);
+    replica->stability_number = record->number;
+    store_record(gossip, effects, replica, buf_slice(&replica->stability));
+}
+
+bool publishing_on_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
                           const struct message_stability *message)
 {
     const struct replica_primary *primary = &replica->primary;
     struct stability_record record = {0};
-    if (primary->map == NULL || primary->keyspace == NULL ||
-        stability_decode(message->record, &record) != ERR_OK)
-        return;
+    if (primary->map == NULL || primary->keyspace == NULL)
+        return true;
+    enum err error = stability_decode(message->record, replica->space.baseline, &record);
+    if (error != ERR_OK)
+        return error != ERR_NOT_FOUND;
     struct stability_authority authority = {.space = replica->space.id,
                                             .epoch = primary->map->epoch,
                                             .primary = primary->keyspace->primary,
                                             .since = primary->keyspace->primary_epoch,
                                             .key_of = key_of,
                                             .context = primary->map};
-    if (stability_judge(&record, &authority) == STABILITY_TAKE) {
-        stabilise(effects, replica, &record);
-        if (stamp_compare(record.number, replica->stability_number) > 0) {
-            remember(replica, message->record, record.number);
-            store_record(gossip, effects, replica, message->record);
-        }
-    }
+    if (stability_judge(&record, &authority) == STABILITY_TAKE)
+        take_record(gossip, effects, replica, &record);
     stability_release(&record);
+    return true;
 }

@@ -19,8 +19,16 @@ void publishing_tick(struct gossip *gossip, struct effects *effects, struct repl
 void publishing_on_durable(struct gossip *gossip, struct effects *effects, struct replica *replica,
                            uint64_t token);
 
-void publishing_on_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
+// Returns false if the record names a baseline that the replica lacks.
+bool publishing_on_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
                           const struct message_stability *message);
+
+// Asks `peer` for its record and the missing baselines, and answers such a request.
+void publishing_fetch(struct gossip *gossip, struct effects *effects, const struct replica *replica,
+                      uint64_t peer);
+void publishing_on_fetch(struct gossip *gossip, struct effects *effects,
+                         const struct replica *replica, uint64_t peer,
+                         const struct message *message);
 
 // Sends `peer` the local stability record (the primary's list of confirmed operations) if `peer`
 // has an older one. `number` is the record number that `peer` reported.
@@ -28,9 +36,11 @@ void publishing_help(struct gossip *gossip, struct effects *effects, struct repl
                      uint64_t peer, struct stamp number);
 
 // On a member, sends a copy of the stability record that `peer` can check although its cluster map,
-// which has `epoch`, is older than the record. A peer of an older release cannot read newer maps.
+// whose epoch is in `message`, is older than the record. A peer of an older release cannot read
+// newer maps.
 void publishing_countersign(struct gossip *gossip, struct effects *effects,
-                            const struct replica *replica, uint64_t peer, uint64_t epoch);
+                            const struct replica *replica, uint64_t peer,
+                            const struct message *message);
 
 // Tries again to adopt the garbage collection horizon that the primary announced. A peer can adopt
 // a horizon only when it has every operation in it.

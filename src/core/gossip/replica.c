@@ -92,6 +92,7 @@ struct replica_setting replica_setting_default(void)
                                     .audit_ms = REPLICA_AUDIT_MS,
                                     .retention_ms = REPLICA_RETENTION_MS,
                                     .stability_ms = REPLICA_STABILITY_MS,
+                                    .baseline_origins = REPLICA_BASELINE_ORIGINS,
                                     .expiry_skew_ms = REPLICA_EXPIRY_SKEW_MS,
                                     .clock_steady_ms = REPLICA_CLOCK_STEADY_MS};
 }

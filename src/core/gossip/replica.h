@@ -13,14 +13,15 @@
 // What a keyspace lays down for all its peers.
 struct replica_setting {
     struct space_setting space;
-    uint32_t rumor_k;         // 1 to RUMOR_K_MAX
-    uint64_t rumor_ms;        // a round of rumors
-    uint64_t anti_entropy_ms; // T: a session with somebody
-    uint64_t audit_ms;        // a full one
-    uint64_t retention_ms;    // how long what is stable is kept before garbage goes
-    uint64_t stability_ms;    // how often the primary says what is stable
-    uint64_t expiry_skew_ms;  // how long after its expiry, by most clocks, a version goes
-    uint64_t clock_steady_ms; // of clocks that have run without a jump for so long
+    uint32_t rumor_k;          // 1 to RUMOR_K_MAX
+    uint64_t rumor_ms;         // a round of rumors
+    uint64_t anti_entropy_ms;  // T: a session with somebody
+    uint64_t audit_ms;         // a full one
+    uint64_t retention_ms;     // how long what is stable is kept before garbage goes
+    uint64_t stability_ms;     // how often the primary says what is stable
+    uint64_t expiry_skew_ms;   // how long after its expiry, by most clocks, a version goes
+    uint64_t clock_steady_ms;  // of clocks that have run without a jump for so long
+    uint32_t baseline_origins; // this many new origins start a baseline (rule R46)
 };
 
 #define REPLICA_RUMOR_MS 1000u
@@ -28,6 +29,7 @@ struct replica_setting {
 #define REPLICA_AUDIT_MS (24u * 3600 * 1000)
 #define REPLICA_RETENTION_MS (7u * 24 * 3600 * 1000)
 #define REPLICA_STABILITY_MS 1000u
+#define REPLICA_BASELINE_ORIGINS 16u
 // A removal is for ever: by then a clock that is not far off says as well that it has expired.
 #define REPLICA_EXPIRY_SKEW_MS (60u * 1000)
 // What a jump of the clock would remove has so long to be put right.
@@ -103,7 +105,7 @@ struct replica {
     struct buf expiring;      // keys that a sweep has met with versions that expire: counted, each
     struct replica_primary primary;
     struct decision_state *decisions; // owned; NULL unless the keyspace is first-wins
-    // the newest record that was taken, as it came; empty without one
+    // the newest record that was taken, without its baselines; empty without one
     struct buf stability;
     struct stamp stability_number; // its number
     bool stability_unread;         // it was loaded, and the space may not have heard of it

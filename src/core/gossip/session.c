@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/causal/baseline_codec.h"
 #include "core/gossip/session_audit.h"
 #include "core/gossip/session_send.h"
 #include "core/gossip/session_take.h"
@@ -47,29 +48,37 @@ void session_free(struct session *session)
     free(session);
 }
 
-static void summary_put(struct buf *out, const struct space_summary *summary)
+// Without a locator, the hashes must not depend on baselines.
+static void summary_put(struct buf *out, const struct space *space, uint64_t salt, bool has_locator)
 {
-    buf_append_u64_be(out, summary->known.high);
-    buf_append_u64_be(out, summary->known.low);
-    buf_append_u64_be(out, summary->horizon.high);
-    buf_append_u64_be(out, summary->horizon.low);
-    buf_append_u64_be(out, summary->live);
+    struct space_summary summary;
+    space_summarise(space, salt, &summary);
+    if (!has_locator && space->baseline != NULL) {
+        summary.known = knowledge_hash(&space->known, salt);
+        summary.horizon = knowledge_hash(&space->horizon, salt);
+    }
+    buf_append_u64_be(out, summary.known.high);
+    buf_append_u64_be(out, summary.known.low);
+    buf_append_u64_be(out, summary.horizon.high);
+    buf_append_u64_be(out, summary.horizon.low);
+    buf_append_u64_be(out, summary.live);
 }
 
 // --- openings
 
 struct session *session_open(struct space *space, struct session_world *world, uint64_t peer,
-                             uint64_t id, uint64_t salt, bool audit, struct stamp stability,
-                             struct effects *effects)
+                             uint64_t id, uint64_t salt, bool audit, bool is_legacy,
+                             struct stamp stability, struct effects *effects)
 {
     struct session *session = session_new(space, world, peer, id, salt, effects->now_us);
-    struct space_summary summary;
     session->opener = true;
     session->offered = space->issued;
     session->wants_audit = audit;
     session->stability = stability;
-    space_summarise(space, salt, &summary);
-    summary_put(&session->scratch, &summary);
+    session->has_sent_locator = space->baseline != NULL && !is_legacy;
+    summary_put(&session->scratch, space, salt, session->has_sent_locator);
+    if (session->has_sent_locator)
+        baseline_locator_encode(&session->scratch, space->baseline);
     struct message message = {.kind = MESSAGE_SESSION_OPEN,
                               .session_open = {.space = space->id,
                                                .session = id,
@@ -81,16 +90,19 @@ struct session *session_open(struct space *space, struct session_world *world, u
     return session;
 }
 
-// Says what is known here, which is what the other half will send by.
-static void tell_known(struct session *session, struct effects *effects)
+// Says what is known here, which is what the other half will send by. The peer has the chain
+// `shared`. A responder answers a locator with its own.
+static void tell_known(struct session *session, struct effects *effects, struct baseline *shared)
 {
     struct space *space = session->space;
     knowledge_copy(&session->told_known, &space->known);
     session->told_horizon = session_horizon_hash(session);
     buf_clear(&session->scratch);
-    knowledge_encode(&session->scratch, &space->known);
+    baseline_encode_set(&session->scratch, &space->known, shared);
     size_t known_bytes = session->scratch.length;
-    knowledge_encode(&session->scratch, &space->horizon);
+    baseline_encode_set(&session->scratch, &space->horizon, shared);
+    if (!session->opener && session->has_locator)
+        baseline_locator_encode(&session->scratch, space->baseline);
     if (session->scratch.overflown) {
         session_break(session, effects, SESSION_BROKEN, true);
         return;
@@ -109,14 +121,17 @@ static void tell_known(struct session *session, struct effects *effects)
     session_send(session, effects, &message);
 }
 
-static bool is_equal(const struct space *space, const struct message_session_open *open)
+bool session_open_has_locator(const struct message_session_open *open)
+{
+    return open->summary.length > SUMMARY_BYTES;
+}
+
+static bool is_equal(const struct session *session, struct slice summary)
 {
     uint8_t bytes[SUMMARY_BYTES];
     struct buf own = {.bytes = bytes, .capacity = sizeof bytes, .max = sizeof bytes};
-    struct space_summary summary;
-    space_summarise(space, open->salt, &summary);
-    summary_put(&own, &summary);
-    return slice_equal(buf_slice(&own), open->summary);
+    summary_put(&own, session->space, session->salt, session->has_locator);
+    return slice_equal(buf_slice(&own), summary);
 }
 
 struct session *session_accept(struct space *space, struct session_world *world, uint64_t peer,
@@ -134,7 +149,9 @@ struct session *session_accept(struct space *space, struct session_world *world,
     struct session *session =
         session_new(space, world, peer, open->session, open->salt, effects->now_us);
     session->stability = stability;
-    if (is_equal(space, open) && !audit) {
+    session->has_locator = session_open_has_locator(open);
+    struct cursor summary = cursor_of(open->summary);
+    if (is_equal(session, cursor_bytes(&summary, SUMMARY_BYTES)) && !audit) {
         session->out.state = OUT_ENDED;
         session_conclude(session, effects, SESSION_EQUAL);
         if (!session->in.end_sent)
@@ -145,7 +162,7 @@ struct session *session_accept(struct space *space, struct session_world *world,
     }
     session->wants_audit = audit;
     session->reconciles = audit;
-    tell_known(session, effects);
+    tell_known(session, effects, baseline_locator_decode(&summary, space->baseline));
     return session;
 }
 
@@ -195,19 +212,26 @@ static void on_known(struct session *session, struct effects *effects,
         session_break(session, effects, SESSION_BROKEN, true);
         return;
     }
-    knowledge_decode(&known, &in->known);
-    knowledge_decode(&horizon, &in->horizon);
+    struct baseline *chain = session->space->baseline;
+    struct baseline *shared = NULL;
+    (void)baseline_decode_set(&known, chain, &in->known);
+    (void)baseline_decode_set(&horizon, chain, &in->horizon);
+    if (session->has_sent_locator && cursor_left(&horizon) > 0) {
+        session->has_locator = true;
+        shared = baseline_locator_decode(&horizon, chain);
+    }
     if (cursor_finish(&known) != ERR_OK || cursor_finish(&horizon) != ERR_OK ||
         !knowledge_contains(&in->known, &in->horizon)) {
         session_break(session, effects, SESSION_BROKEN, true);
         return;
     }
     session->known_seen = true;
+    knowledge_rebase(&in->known, chain);
     space_hear(session->space, effects, &in->known);
     session->reconciles |= message->reconcile;
     if (session->opener) {
         session->reconciles |= must_reconcile(session, message->live);
-        tell_known(session, effects);
+        tell_known(session, effects, shared);
     }
     session_send_begin(session);
 }

@@ -102,7 +102,7 @@ void session_on_durable(struct session *session, struct effects *effects, uint64
 
 struct hash128 session_horizon_hash(const struct session *session)
 {
-    return knowledge_hash(&session->space->horizon, session->salt);
+    return knowledge_quick_hash(&session->space->horizon, session->salt);
 }
 
 bool session_horizon_moved(const struct session *session, struct hash128 since)

@@ -1,16 +1,23 @@
 #include "core/gossip/stability.h"
 
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 
 // The bytes of a record:
 //
 //     space      8
 //     epoch, sequence   varints
 //     signer     1
-//     stable, horizon   as knowledge is encoded
+//     stable, horizon   as baseline_encode_set writes them
 //     signature  64, over a domain name of our own and all of the above
+//
+// Baselines can precede a record. The signature covers them through their hashes.
+//
+//     9 zero bytes, which no record starts with
+//     the name of the first one's parent, their count, the baselines
 
 static const char domain[] = "brusio stability 1";
+static const uint8_t baselines_marker[9] = {0};
 
 static bool is_valid(const struct stability_record *record)
 {
@@ -32,8 +39,8 @@ static void append_body(struct buf *out, const struct stability_record *record)
     buf_append_varint(out, record->number.counter);
     buf_append_varint(out, record->number.id);
     buf_append_u8(out, record->node);
-    knowledge_encode(out, &record->stable);
-    knowledge_encode(out, &record->horizon);
+    baseline_encode_set(out, &record->stable, record->stable.baseline);
+    baseline_encode_set(out, &record->horizon, record->stable.baseline);
 }
 
 // What is signed; for buf_release.
@@ -73,22 +80,72 @@ void stability_encode(struct buf *out, const struct stability_record *record)
     buf_append(out, record->signature.bytes, SIGNATURE_BYTES);
 }
 
-enum err stability_decode(struct slice bytes, struct stability_record *out)
+void stability_encode_baselines(struct buf *out, struct baseline *chain,
+                                const struct baseline *shared)
+{
+    if (baseline_equal(chain, shared))
+        return;
+    buf_append(out, baselines_marker, sizeof baselines_marker);
+    baseline_name_encode(out, baseline_name_of(shared));
+    buf_append_varint(out, baseline_depth(chain) - baseline_depth(shared));
+    for (uint32_t depth = baseline_depth(shared) + 1; depth <= baseline_depth(chain); depth++)
+        baseline_encode(out, baseline_ancestor(chain, depth));
+}
+
+struct buf stability_with_baselines(struct slice record, struct baseline *chain,
+                                    const struct baseline *shared)
+{
+    struct buf bytes;
+    buf_init(&bytes, STABILITY_BYTES_MAX);
+    stability_encode_baselines(&bytes, chain, shared);
+    buf_append_slice(&bytes, record);
+    if (record.length == 0 || bytes.overflown)
+        buf_clear(&bytes);
+    return bytes;
+}
+
+// Sets `*out` to a reference to the chain with which the record is to be read. Returns whether
+// baselines precede the record.
+static bool decode_baselines(struct cursor *in, struct baseline *chain, struct baseline **out)
+{
+    struct cursor ahead = *in;
+    struct baseline *own;
+    baseline_assign(out, chain);
+    if (!slice_equal(cursor_bytes(&ahead, sizeof baselines_marker),
+                     slice_of(baselines_marker, sizeof baselines_marker)))
+        return false;
+    *in = ahead;
+    struct baseline_name parent = baseline_name_decode(in);
+    in->failed |= !baseline_find(chain, &parent, &own);
+    baseline_assign(out, own);
+    for (uint64_t left = cursor_varint(in); left > 0 && !in->failed; left--) {
+        baseline_decode(in, out);
+        // One copy of each baseline in memory is enough.
+        if (!in->failed && baseline_find(chain, &(*out)->name, &own))
+            baseline_assign(out, own);
+    }
+    return true;
+}
+
+enum err stability_decode(struct slice bytes, struct baseline *chain, struct stability_record *out)
 {
     struct cursor in = cursor_of(bytes);
     if (bytes.length > STABILITY_BYTES_MAX)
         return ERR_TOO_LARGE;
     CHECK(knowledge_is_empty(&out->stable) && knowledge_is_empty(&out->horizon));
+    struct baseline *extended = NULL;
+    bool has_prefix = decode_baselines(&in, chain, &extended);
     out->space = cursor_u64_be(&in);
     out->number.counter = cursor_varint(&in);
     out->number.id = cursor_varint(&in);
     out->node = cursor_u8(&in);
-    knowledge_decode(&in, &out->stable);
-    knowledge_decode(&in, &out->horizon);
+    bool has_baseline = baseline_decode_set(&in, extended, &out->stable);
+    (void)baseline_decode_set(&in, out->stable.baseline, &out->horizon);
+    baseline_assign(&extended, NULL);
     struct slice signature = cursor_bytes(&in, SIGNATURE_BYTES);
     if (cursor_finish(&in) != ERR_OK || !is_valid(out)) {
         stability_release(out);
-        return ERR_INVALID;
+        return has_baseline || has_prefix ? ERR_INVALID : ERR_NOT_FOUND;
     }
     memcpy(out->signature.bytes, signature.bytes, SIGNATURE_BYTES);
     return ERR_OK;

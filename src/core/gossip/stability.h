@@ -47,9 +47,19 @@ bool stability_signature_is_good(const struct stability_record *record,
 // Appends a record whose invariants hold (checked).
 void stability_encode(struct buf *out, const struct stability_record *record);
 
+// Appends the baselines of `chain` that follow its ancestor `shared`, as the prefix of a record.
+void stability_encode_baselines(struct buf *out, struct baseline *chain,
+                                const struct baseline *shared);
+
+// Returns an encoded record with that prefix, or nothing if `record` is empty or the result is too
+// long. The caller releases the result.
+struct buf stability_with_baselines(struct slice record, struct baseline *chain,
+                                    const struct baseline *shared);
+
 // ERR_TOO_LARGE, or ERR_INVALID: then `out`, which must be empty, is. Total. The signature is not
-// verified.
-WARN_UNUSED enum err stability_decode(struct slice bytes, struct stability_record *out);
+// verified. ERR_NOT_FOUND: the record comes without baselines, and `chain` lacks its own.
+WARN_UNUSED enum err stability_decode(struct slice bytes, struct baseline *chain,
+                                      struct stability_record *out);
 
 // --- whether to take a record
 
@@ -101,6 +111,7 @@ struct stability_moment {
     uint64_t epoch;  // of the newest map, which names this node as primary
     uint64_t now_us; // monotonic
     bool lease_held;
+    uint32_t baseline_origins; // this many new origins start a baseline; 0 for never
     uint64_t clean_audit_us; // when the last audit *began* that found nothing; 0: none in this run
     const struct signing_secret *secret; // of this node; borrowed for the call
 };

@@ -1,18 +1,22 @@
 #include "core/guest/guest_dots.h"
 
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 #include "port/guest_net.h"
 
 void guest_dots_of_person(const struct knowledge *set, uint32_t person, struct knowledge *out)
 {
+    struct knowledge room = {0};
+    const struct knowledge all = knowledge_since(set, NULL, &room);
     knowledge_clear(out);
-    for (uint32_t i = 0; i < set->count; i++) {
-        const struct intervals *intervals = &set->origins[i];
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct intervals *intervals = &all.origins[i];
         if (origin_person(intervals->origin) != person)
             continue;
         for (uint32_t j = 0; j < intervals->count; j++)
             CHECK(knowledge_add_interval(out, intervals->origin, intervals->list[j]) == ERR_OK);
     }
+    knowledge_release(&room);
 }
 
 void guest_dots_from_cluster(const struct space *space, struct knowledge *out)
@@ -38,10 +42,10 @@ bool guest_dots_decode(struct slice bytes, struct knowledge *out)
     return false;
 }
 
-struct buf guest_dots_encode(const struct knowledge *set)
+struct buf guest_dots_encode(const struct knowledge *set, struct baseline *shared)
 {
     struct buf bytes;
     buf_init(&bytes, GUEST_MESSAGE_BYTES_MAX);
-    knowledge_encode(&bytes, set);
+    baseline_encode_set(&bytes, set, shared);
     return bytes;
 }

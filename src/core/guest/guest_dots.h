@@ -18,6 +18,7 @@ void guest_dots_from_cluster(const struct space *space, struct knowledge *out);
 WARN_UNUSED bool guest_dots_decode(struct slice bytes, struct knowledge *out);
 
 // Returns the encoded set in a new buffer, which the caller releases.
-struct buf guest_dots_encode(const struct knowledge *set);
+// The receiver has the baselines of `shared` (rule R46).
+struct buf guest_dots_encode(const struct knowledge *set, struct baseline *shared);
 
 #endif

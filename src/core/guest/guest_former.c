@@ -160,6 +160,7 @@ static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted,
     // In a damaged replica, a missing version does not prove a deletion.
     if (!space.damaged)
         knowledge_copy(&former->horizon, &space.horizon);
+    knowledge_rebase(&space.known, NULL);
     for (uint32_t i = 0; is_wanted && i < space.known.count && error == ERR_OK; i++)
         error = space_walk_origin(&space, space.known.origins[i].origin, all, add_version, former);
     space_release(&space);

@@ -68,8 +68,10 @@ static void count_stored(struct guest_usage *usage, struct space *space,
 static void count_set(struct guest_quota *quota, const struct knowledge *set, bool counts_store)
 {
     const struct knowledge *known = &quota->space->known;
-    for (uint32_t i = 0; i < set->count; i++) {
-        const struct intervals *intervals = &set->origins[i];
+    struct knowledge room = {0};
+    const struct knowledge all = knowledge_since(set, NULL, &room);
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct intervals *intervals = &all.origins[i];
         uint32_t person = origin_person(intervals->origin);
         if (person != 0)
             quota->channel_intervals += intervals->count;
@@ -82,6 +84,7 @@ static void count_set(struct guest_quota *quota, const struct knowledge *set, bo
         if (counts_store)
             count_stored(quota->usage, quota->space, intervals);
     }
+    knowledge_release(&room);
 }
 
 struct guest_quota guest_quota_begin(struct guest_quotas *quotas, struct space *space,

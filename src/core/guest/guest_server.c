@@ -1,6 +1,7 @@
 #include "core/guest/guest_server.h"
 
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 #include "core/gossip/presence.h"
 #include "core/gossip/sync_table.h"
 #include "core/guest/guest_batch.h"
@@ -338,14 +339,27 @@ static bool on_inquire(struct guest_local *local, const struct guest_client *cli
     return done(is_deleted ? GUEST_ACCEPTED : GUEST_DENIED, reply);
 }
 
+static void encode_locator(struct baseline *chain, struct buf *reply)
+{
+    struct buf locator;
+    buf_init(&locator, GUEST_MESSAGE_BYTES_MAX);
+    baseline_locator_encode(&locator, chain);
+    guest_message_encode(
+        reply, &(struct guest_message){.kind = GUEST_BATCH, .batch.known = buf_slice(&locator)});
+    buf_release(&locator);
+}
+
 static void encode_batch(const struct guest_local *local, const struct replica *replica,
-                         const struct guest_batch *batch, struct stamp stability, struct buf *reply)
+                         const struct guest_batch *batch, struct stamp stability,
+                         struct baseline *shared, struct buf *reply)
 {
     static const struct knowledge none;
     const struct space *space = &replica->space;
-    struct buf covered = guest_dots_encode(batch->is_last ? &none : &batch->covered.known);
-    struct buf strays = guest_dots_encode(batch->is_last ? &none : &batch->covered.strays);
-    struct buf known = guest_dots_encode(batch->is_last ? &space->known : &none);
+    struct buf covered = guest_dots_encode(batch->is_last ? &none : &batch->covered.known, NULL);
+    struct buf strays = guest_dots_encode(batch->is_last ? &none : &batch->covered.strays, NULL);
+    struct buf known = guest_dots_encode(batch->is_last ? &space->known : &none, shared);
+    struct buf record =
+        stability_with_baselines(buf_slice(&replica->stability), space->baseline, shared);
     struct buf live;
     buf_init(&live, DIGEST_BYTES_MAX);
     digest_encode(&live, &space->digests.total);
@@ -362,8 +376,9 @@ static void encode_batch(const struct guest_local *local, const struct replica *
     // After a rollback, a member's new records can have lower numbers than the client's.
     int order = stamp_compare(stability, replica->stability_number);
     if (order < 0 || (order > 0 && guest_local_is_member(local)))
-        message.batch.record = buf_slice(&replica->stability);
+        message.batch.record = buf_slice(&record);
     guest_message_encode(reply, &message);
+    buf_release(&record);
     buf_release(&covered);
     buf_release(&strays);
     buf_release(&known);
@@ -375,12 +390,19 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
 {
     struct guest_progress have = {0};
     struct guest_batch batch = {0};
-    bool ok = guest_dots_decode(request->have, &have.known) &&
-              guest_dots_decode(request->have_strays, &have.strays) &&
-              guest_batch_collect(local, access, &have, GUEST_BATCH_ALL, GUEST_PULL_OPERATIONS,
-                                  &batch) == ERR_OK;
+    struct baseline *chain = access->replica->space.baseline;
+    struct cursor in = cursor_of(request->have);
+    if (!baseline_decode_set(&in, chain, &have.known)) {
+        encode_locator(chain, reply);
+        return true;
+    }
+    struct baseline *shared = cursor_left(&in) > 0 ? baseline_locator_decode(&in, chain) : NULL;
+    bool ok =
+        cursor_finish(&in) == ERR_OK && guest_dots_decode(request->have_strays, &have.strays) &&
+        guest_batch_collect(local, access, &have, GUEST_BATCH_ALL, GUEST_PULL_OPERATIONS, &batch) ==
+            ERR_OK;
     if (ok)
-        encode_batch(local, access->replica, &batch, request->stability, reply);
+        encode_batch(local, access->replica, &batch, request->stability, shared, reply);
     if (ok && batch.is_last && replica_is_keyspace(access->replica))
         sync_table_note_device(local->gossip, device, access->replica, &have.known);
     guest_batch_release(&batch);

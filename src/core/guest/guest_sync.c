@@ -1,6 +1,7 @@
 #include "core/guest/guest_sync.h"
 
 #include "base/rule.h"
+#include "core/causal/baseline_codec.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_loss.h"
@@ -28,6 +29,7 @@ void guest_sync_begin(struct guest_sync *sync, const struct space *space, node_i
     guest_sync_release(sync);
     sync->space = space->id;
     sync->member = member;
+    sync->shared_depth = BASELINE_DEPTH_MAX;
     if (member != NODE_NONE)
         guest_loss_expect(space, &sync->expected);
     sync->may_merge = true;
@@ -46,8 +48,12 @@ static void note_outcome(struct guest_sync *sync, enum guest_outcome outcome)
 static void ask_pull(const struct guest_sync *sync, const struct replica *replica,
                      struct buf *request)
 {
-    struct buf known = guest_dots_encode(&sync->have.known);
-    struct buf strays = guest_dots_encode(&sync->have.strays);
+    struct baseline *chain = replica->space.baseline;
+    struct buf known =
+        guest_dots_encode(&sync->have.known, baseline_ancestor(chain, sync->shared_depth));
+    if (chain != NULL)
+        baseline_locator_encode(&known, chain);
+    struct buf strays = guest_dots_encode(&sync->have.strays, NULL);
     struct guest_message message = {.kind = GUEST_PULL,
                                     .pull = {.space = sync->space,
                                              .stability = replica->stability_number,
@@ -82,8 +88,11 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, const struct guest_message_batch *batch)
 {
     struct cursor live = cursor_of(batch->live);
+    struct cursor known = cursor_of(batch->known);
     digest_decode(&live, &sync->live);
-    if (cursor_finish(&live) != ERR_OK || !guest_dots_decode(batch->known, &sync->known))
+    knowledge_clear(&sync->known);
+    (void)baseline_decode_set(&known, server->replica->space.baseline, &sync->known);
+    if (cursor_finish(&live) != ERR_OK || cursor_finish(&known) != ERR_OK)
         return false;
     if (sync->member != NODE_NONE)
         guest_loss_compare(local, sync->member, sync->space, &sync->expected, &sync->known);
@@ -106,9 +115,21 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
     return true;
 }
 
+// Each such reply must lower the depth, so that the requests end.
+static bool use_older_baseline(struct guest_sync *sync, struct baseline *chain,
+                               struct slice locator)
+{
+    struct cursor in = cursor_of(locator);
+    uint32_t before = sync->shared_depth;
+    sync->shared_depth = baseline_depth(baseline_locator_decode(&in, chain));
+    return cursor_finish(&in) == ERR_OK && sync->shared_depth < before;
+}
+
 static bool on_batch(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, const struct guest_message_batch *batch)
 {
+    if (!batch->is_last && batch->covered.length == 0)
+        return use_older_baseline(sync, server->replica->space.baseline, batch->known);
     if (sync->batches++ == 0)
         sync->restored = batch->restored;
     guest_intake_record(local, server->replica, batch->record);
@@ -157,7 +178,7 @@ static bool encode_push(struct guest_sync *sync, const struct guest_local *local
         .push = {.space = sync->space, .operations = buf_slice(&batch->operations)}};
     if (sync->scope == GUEST_BATCH_OWN && batch->is_last)
         select_claim(sync, local, &replica->space, &dots);
-    struct buf claim = guest_dots_encode(&dots);
+    struct buf claim = guest_dots_encode(&dots, NULL);
     if (!knowledge_is_empty(&dots))
         message.push.claim = buf_slice(&claim);
     if (!server->is_member && stamp_compare(sync->stability, replica->stability_number) < 0)

@@ -26,6 +26,7 @@ struct guest_sync {
     node_id member;             // the server, if it accepts offers; otherwise NODE_NONE
     struct knowledge expected;  // what that member should have (guest_loss.h)
     struct guest_progress have; // operations that this guest (pull) or the server (push) has
+    uint32_t shared_depth;      // the server is assumed to have the baselines up to this one
     uint32_t batches;           // the number of batches downloaded so far
     uint64_t restored;          // the server's count of repairs, from the first batch
     bool may_merge; // the download is complete so far, so the server's version vector may be merged

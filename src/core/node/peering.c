@@ -56,6 +56,7 @@ static struct replica_setting setting_of(const struct peering *peering,
         .audit_ms = optimistic->audit_ms,
         .retention_ms = optimistic->retention_ms,
         .stability_ms = optimistic->stability_ms,
+        .baseline_origins = REPLICA_BASELINE_ORIGINS,
         .expiry_skew_ms = REPLICA_EXPIRY_SKEW_MS,
         .clock_steady_ms = REPLICA_CLOCK_STEADY_MS};
 }

@@ -61,7 +61,7 @@ static enum err repeat(struct change_cursor *cursor, const struct knowledge *dot
     struct knowledge seen = {0};
     knowledge_missing(dots, &cursor->seen, &seen);
     knowledge_missing(dots, &seen, &seen);
-    knowledge_missing(&cursor->seen, &seen, &cursor->seen);
+    knowledge_subtract(&cursor->seen, &seen);
     enum err error = knowledge_merge(&cursor->floor, &seen);
     knowledge_release(&seen);
     return error;

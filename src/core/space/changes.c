@@ -17,27 +17,42 @@ static bool visit_operation(void *context, const struct operation *operation,
     return walk->stopped_at == 0;
 }
 
-enum err changes_walk(struct space *space, const struct knowledge *all, struct knowledge *seen,
-                      space_walk *visit, void *context)
+static enum err walk_unseen(struct space *space, const struct knowledge *all,
+                            struct knowledge *seen, struct walk *walk)
 {
-    struct walk walk = {.visit = visit, .context = context};
     struct knowledge unseen = {0};
     enum err error = ERR_OK;
     knowledge_missing(all, seen, &unseen);
     knowledge_missing(&unseen, &space->hidden, &unseen);
     for (uint32_t i = 0; i < unseen.count; i++) {
         const struct intervals *origin = &unseen.origins[i];
-        for (uint32_t j = 0; j < origin->count && error == ERR_OK && walk.stopped_at == 0; j++) {
+        for (uint32_t j = 0; j < origin->count && error == ERR_OK && walk->stopped_at == 0; j++) {
             struct interval interval = origin->list[j];
-            error = space_walk_origin(space, origin->origin, interval, visit_operation, &walk);
-            if (walk.stopped_at != 0)
-                interval.last = walk.stopped_at;
+            error = space_walk_origin(space, origin->origin, interval, visit_operation, walk);
+            if (walk->stopped_at != 0)
+                interval.last = walk->stopped_at;
             if (error == ERR_OK)
                 error = knowledge_add_interval(seen, origin->origin, interval);
         }
     }
     knowledge_release(&unseen);
     return error;
+}
+
+// Takes one baseline after the other, so that `seen` is short wherever the walk stops.
+enum err changes_walk(struct space *space, const struct knowledge *all, struct knowledge *seen,
+                      space_walk *visit, void *context)
+{
+    struct walk walk = {.visit = visit, .context = context};
+    uint32_t depth = baseline_depth(baseline_common(all->baseline, seen->baseline));
+    while (depth < baseline_depth(all->baseline)) {
+        const struct knowledge part = {.baseline = baseline_ancestor(all->baseline, ++depth)};
+        enum err error = walk_unseen(space, &part, seen, &walk);
+        knowledge_rebase(seen, all->baseline);
+        if (error != ERR_OK || walk.stopped_at != 0)
+            return error;
+    }
+    return walk_unseen(space, all, seen, &walk);
 }
 
 bool changes_examine(struct space *space, const struct knowledge *dots, space_walk *visit,
@@ -60,19 +75,23 @@ static bool count_operation(void *count, const struct operation *operation,
     return true;
 }
 
-bool changes_are_behind(const struct space *space, const struct change_cursor *cursor)
+bool changes_cursor_is_ahead(const struct space *space, struct change_cursor *cursor)
 {
     struct knowledge visible = {0};
-    knowledge_missing(&space->known, &space->hidden, &visible);
-    bool is_behind = !knowledge_contains(&visible, &cursor->seen);
+    knowledge_copy(&visible, &space->known);
+    knowledge_subtract(&visible, &space->hidden);
+    bool is_ahead = !change_cursor_resolve(cursor, space->baseline) ||
+                    !knowledge_contains(&visible, &cursor->seen);
     knowledge_release(&visible);
-    return is_behind;
+    return is_ahead;
 }
 
 bool changes_may_miss_deletion(struct space *space, const struct change_cursor *cursor)
 {
     struct knowledge old = {0};
     uint64_t stored = 0;
+    if (knowledge_contains(&cursor->floor, &space->horizon))
+        return false;
     knowledge_missing(&space->horizon, &cursor->seen, &old);
     knowledge_missing(&old, &cursor->floor, &old);
     knowledge_missing(&old, &space->hidden, &old);
@@ -92,6 +111,7 @@ void changes_restart(const struct space *space, struct change_cursor *cursor)
 {
     knowledge_clear(&cursor->seen);
     knowledge_copy(&cursor->floor, &space->horizon);
+    cursor->seen_baseline = cursor->floor_baseline = (struct baseline_name){0};
     cursor->space = space->id;
 }
 
@@ -100,7 +120,7 @@ void changes_forget_confirmed(const struct space *space, struct change_cursor *c
     struct knowledge dots = {0};
     knowledge_missing(&cursor->tentative, &space->stable, &dots);
     knowledge_missing(&cursor->tentative, &dots, &dots);
-    knowledge_missing(&cursor->seen, &dots, &cursor->seen);
+    knowledge_subtract(&cursor->seen, &dots);
     knowledge_release(&dots);
 }
 

@@ -19,8 +19,9 @@
 bool changes_examine(struct space *space, const struct knowledge *dots, space_walk *visit,
                      void *context);
 
-// Returns whether the client has seen an operation that this replica lacks or hides (rule R42).
-bool changes_are_behind(const struct space *space, const struct change_cursor *cursor);
+// Resolves the cursor's baselines. Returns whether the replica lacks one, or lacks or hides (rule
+// R42) an operation that the client has seen. Call this before the other functions.
+bool changes_cursor_is_ahead(const struct space *space, struct change_cursor *cursor);
 // Returns whether a tombstone that the client has not seen may have been garbage-collected.
 bool changes_may_miss_deletion(struct space *space, const struct change_cursor *cursor);
 // Returns whether a repair has changed the live versions, which adds no operation.

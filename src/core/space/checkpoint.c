@@ -100,8 +100,11 @@ void checkpoint_advance(struct space *space, struct effects *effects)
         knowledge_clear(&space->hidden);
         space->lacks_view = false;
         space->revision++;
-        space_put_origins(space, effects, RECORD_VISIBLE, &space->visible, &added);
-        space_put_origins(space, effects, RECORD_HIDDEN, &space->hidden, &added);
+        for (uint32_t i = 0; i < added.count; i++) {
+            uint64_t origin = added.origins[i].origin;
+            space_put_origin(space, effects, RECORD_VISIBLE, &space->visible, origin);
+            space_put_origin(space, effects, RECORD_HIDDEN, &space->hidden, origin);
+        }
         space_put_state(space, effects);
     }
     knowledge_release(&added);

@@ -223,7 +223,8 @@ enum err decision_batch_make(struct decision_batches *batches, struct space *spa
     if (error != ERR_OK || batches->slot < SLOTS || out->length > 0)
         return error;
     batches->is_in_round = false;
-    knowledge_missing(&batches->known, &batches->waiting, &batches->known);
+    knowledge_subtract(&batches->known, &batches->waiting);
+    knowledge_rebase(settled, space->baseline);
     return knowledge_merge(settled, &batches->known);
 }
 

@@ -64,6 +64,8 @@ void decision_builder_supersede(struct decision_builder *builder, const struct v
         for (uint32_t j = 0; j < inherited->count; j++)
             raise_if_room(context, inherited->entries[j]);
     }
+    versions_trim_context(versions, &builder->space->horizon, builder->origins->main.origin,
+                          context);
 }
 
 enum err decision_builder_replace(struct decision_builder *builder, struct slice key,

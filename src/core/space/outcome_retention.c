@@ -125,6 +125,7 @@ enum err outcome_retention_forget(struct decision_builder *builder, struct knowl
     struct knowledge unexamined = {0};
     enum err error = ERR_OK;
     buf_init(&search.keys, (size_t)RECORDS_MAX * (KEY_BYTES_MAX + 2));
+    knowledge_rebase(examined, builder->space->baseline);
     knowledge_missing(&builder->space->known, examined, &unexamined);
     for (uint32_t i = 0; i < unexamined.count && error == ERR_OK && !is_full(&search); i++)
         error = search_origin(&search, &unexamined.origins[i], examined);

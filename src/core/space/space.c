@@ -52,6 +52,7 @@ static void release_memory(struct space *space)
     knowledge_release(&space->horizon);
     knowledge_release(&space->strays);
     knowledge_release(&space->collected);
+    baseline_assign(&space->baseline, NULL);
     space_digests_release(&space->digests);
     knowledge_release(&space->visible);
     knowledge_release(&space->hidden);
@@ -104,50 +105,65 @@ void space_reset(struct space *space)
 
 // --- what is known
 
-// Makes `out_grown` the union, and `out_fresh` what is new by it. Both stay empty when nothing is.
 static enum err unite(const struct knowledge *set, const struct knowledge *more,
-                      struct knowledge *out_grown, struct knowledge *out_fresh)
+                      struct knowledge *out)
 {
-    knowledge_missing(more, set, out_fresh);
-    if (knowledge_is_empty(out_fresh))
-        return ERR_OK;
-    knowledge_copy(out_grown, set);
-    return knowledge_merge(out_grown, out_fresh);
+    knowledge_copy(out, set);
+    return knowledge_merge(out, more);
 }
 
-// Takes `grown`, if there is anything new.
+// Swaps `set` with `grown`, which contains it, and bases it on the replica's chain.
 static void grow(struct space *space, struct effects *effects, enum record_kind kind,
-                 struct knowledge *set, struct knowledge *grown, const struct knowledge *fresh)
+                 struct knowledge *set, struct knowledge *grown)
 {
-    if (knowledge_is_empty(fresh))
-        return;
+    knowledge_rebase(grown, space->baseline);
+    space_put_set(space, effects, kind, set, grown);
     knowledge_swap(set, grown);
-    space_put_origins(space, effects, kind, set, fresh);
+    if (knowledge_equal(set, grown))
+        return;
     space_put_state(space, effects); // a space that has records has a state
     space->revision++;
+}
+
+static void rebase(struct space *space, struct effects *effects, enum record_kind kind,
+                   struct knowledge *set)
+{
+    struct knowledge same = {0};
+    knowledge_copy(&same, set);
+    grow(space, effects, kind, set, &same);
+    knowledge_release(&same);
+}
+
+void space_adopt_baseline(struct space *space, struct effects *effects, struct baseline *chain)
+{
+    if (space->forgetting || baseline_equal(space->baseline, chain))
+        return;
+    space_put_baselines(space, effects, chain);
+    space_put_state(space, effects);
+    baseline_assign(&space->baseline, chain);
+    rebase(space, effects, RECORD_KNOWN, &space->known);
+    rebase(space, effects, RECORD_STABLE, &space->stable);
+    rebase(space, effects, RECORD_HORIZON, &space->horizon);
 }
 
 enum err space_apply_close(struct space *space, struct effects *effects,
                            const struct knowledge *known)
 {
     struct knowledge grown = {0};
-    struct knowledge fresh = {0};
     if (space->forgetting)
         return ERR_BUSY;
     space_hear(space, effects, known);
-    enum err error = unite(&space->known, known, &grown, &fresh);
+    enum err error = unite(&space->known, known, &grown);
     if (error == ERR_OK) {
-        grow(space, effects, RECORD_KNOWN, &space->known, &grown, &fresh);
+        grow(space, effects, RECORD_KNOWN, &space->known, &grown);
         struct knowledge strays = {0};
         knowledge_swap(&strays, &space->strays);
         knowledge_missing(&strays, &space->known, &space->strays);
-        space_subtract(&strays, &space->strays); // what is one no more
-        space_put_origins(space, effects, RECORD_STRAYS, &space->strays, &strays);
+        space_put_set(space, effects, RECORD_STRAYS, &strays, &space->strays);
         knowledge_release(&strays);
         checkpoint_advance(space, effects);
     }
     knowledge_release(&grown);
-    knowledge_release(&fresh);
     return error;
 }
 
@@ -155,18 +171,15 @@ static enum err stabilise(struct space *space, struct effects *effects,
                           const struct knowledge *stable, const struct knowledge *horizon)
 {
     struct knowledge grown[2] = {{0}, {0}};
-    struct knowledge fresh[2] = {{0}, {0}};
-    enum err error = unite(&space->stable, stable, &grown[0], &fresh[0]);
+    enum err error = unite(&space->stable, stable, &grown[0]);
     if (error == ERR_OK)
-        error = unite(&space->horizon, horizon, &grown[1], &fresh[1]);
+        error = unite(&space->horizon, horizon, &grown[1]);
     if (error == ERR_OK) {
-        grow(space, effects, RECORD_STABLE, &space->stable, &grown[0], &fresh[0]);
-        grow(space, effects, RECORD_HORIZON, &space->horizon, &grown[1], &fresh[1]);
+        grow(space, effects, RECORD_STABLE, &space->stable, &grown[0]);
+        grow(space, effects, RECORD_HORIZON, &space->horizon, &grown[1]);
     }
-    for (unsigned i = 0; i < 2; i++) {
-        knowledge_release(&grown[i]);
-        knowledge_release(&fresh[i]);
-    }
+    knowledge_release(&grown[0]);
+    knowledge_release(&grown[1]);
     return error;
 }
 
@@ -193,8 +206,8 @@ enum err space_stabilise(struct space *space, struct effects *effects,
 
 void space_summarise(const struct space *space, uint64_t salt, struct space_summary *out)
 {
-    out->known = knowledge_hash(&space->known, salt);
-    out->horizon = knowledge_hash(&space->horizon, salt);
+    out->known = knowledge_quick_hash(&space->known, salt);
+    out->horizon = knowledge_quick_hash(&space->horizon, salt);
     out->live = digest_fold(&space->digests.total, salt);
 }
 

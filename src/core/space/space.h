@@ -120,6 +120,7 @@ struct space {
     struct knowledge horizon;   // H
     struct knowledge strays;    // dots of stored headers that are not known: bare ones
     struct knowledge collected; // the part of H that space_collect need not visit
+    struct baseline *baseline;  // the newest; its chain has the baselines of K, S and H
     uint64_t clock;
     uint64_t origin;      // of this run; 0 before its first write
     uint64_t next;        // the next number of `origin`
@@ -299,6 +300,10 @@ WARN_UNUSED enum err space_apply_close(struct space *space, struct effects *effe
 WARN_UNUSED enum err space_stabilise(struct space *space, struct effects *effects,
                                      const struct knowledge *stable,
                                      const struct knowledge *horizon);
+
+// Stores the chain in place of the replica's, and bases K, S and H on it (rule R46). The replica
+// takes its own reference.
+void space_adopt_baseline(struct space *space, struct effects *effects, struct baseline *chain);
 
 // Drops a live version that is dead elsewhere under the horizon (rule R13b). Ignored when it is not
 // live. Its header stays, bare, until the horizon reaches it here: what it covers is dead as well,

@@ -452,6 +452,8 @@ static enum err replace_versions(struct space *space, struct effects *effects,
             return error;
         *out_count += 1;
     }
+    if (!space->setting.is_signed)
+        versions_trim_context(&space->versions, &space->horizon, space->origin, context);
     return ERR_OK;
 }
 

@@ -3,6 +3,7 @@
 #include "core/space/space_records.h"
 
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 
 // So many live versions in one slot that the sum over all slots stays within a digest.
 #define SLOT_COUNT_MAX (DIGEST_COUNT_MAX / SLOTS)
@@ -45,28 +46,66 @@ void space_put_digest(struct space *space, struct effects *effects, uint16_t slo
                 buf_slice(&space->scratch));
 }
 
+// Removes the record if `value` is empty.
+static void put_record(struct space *space, struct effects *effects, enum record_kind kind,
+                       uint64_t number, const struct buf *value)
+{
+    struct space_key key;
+    CHECK(!value->overflown);
+    space_key_record(&key, space->id, kind, number, 0);
+    if (value->length == 0)
+        overlay_remove(space->store, effects, STORE_SPACES, space_key_slice(&key));
+    else
+        overlay_put(space->store, effects, STORE_SPACES, space_key_slice(&key), buf_slice(value));
+}
+
+// Returns NULL unless the set itself lists the origin.
+static const struct intervals *find_listed(const struct knowledge *set, uint64_t origin)
+{
+    return knowledge_of(&(struct knowledge){.origins = set->origins, .count = set->count}, origin);
+}
+
 void space_put_origin(struct space *space, struct effects *effects, enum record_kind kind,
                       const struct knowledge *set, uint64_t origin)
 {
-    struct space_key key;
-    const struct intervals *intervals = knowledge_of(set, origin);
-    space_key_record(&key, space->id, kind, origin, 0);
-    if (intervals == NULL) {
-        overlay_remove(space->store, effects, STORE_SPACES, space_key_slice(&key));
-        return;
-    }
+    const struct intervals *intervals = find_listed(set, origin);
     buf_clear(&space->scratch);
-    intervals_encode(&space->scratch, intervals);
-    CHECK(!space->scratch.overflown);
-    overlay_put(space->store, effects, STORE_SPACES, space_key_slice(&key),
-                buf_slice(&space->scratch));
+    if (intervals != NULL)
+        intervals_encode(&space->scratch, intervals);
+    put_record(space, effects, kind, origin, &space->scratch);
 }
 
-void space_put_origins(struct space *space, struct effects *effects, enum record_kind kind,
-                       const struct knowledge *set, const struct knowledge *which)
+void space_put_set(struct space *space, struct effects *effects, enum record_kind kind,
+                   const struct knowledge *before, const struct knowledge *after)
 {
-    for (uint32_t i = 0; i < which->count; i++)
-        space_put_origin(space, effects, kind, set, which->origins[i].origin);
+    for (uint32_t i = 0; i < before->count; i++)
+        if (find_listed(after, before->origins[i].origin) == NULL)
+            space_put_origin(space, effects, kind, after, before->origins[i].origin);
+    for (uint32_t i = 0; i < after->count; i++) {
+        const struct intervals *old = find_listed(before, after->origins[i].origin);
+        if (old == NULL || !intervals_equal(old, &after->origins[i]))
+            space_put_origin(space, effects, kind, after, after->origins[i].origin);
+    }
+    if (baseline_equal(before->baseline, after->baseline))
+        return;
+    buf_clear(&space->scratch);
+    baseline_name_encode(&space->scratch, baseline_name_of(after->baseline));
+    put_record(space, effects, RECORD_SET_BASELINE, kind, &space->scratch);
+}
+
+void space_put_baselines(struct space *space, struct effects *effects, struct baseline *chain)
+{
+    const struct baseline *common = baseline_common(chain, space->baseline);
+    struct buf value;
+    buf_init(&value, BASELINE_CHAIN_BYTES_MAX);
+    for (uint32_t depth = baseline_depth(space->baseline); depth > baseline_depth(chain); depth--)
+        put_record(space, effects, RECORD_BASELINE, depth, &value);
+    for (const struct baseline *at = chain; at != common; at = at->parent) {
+        buf_clear(&value);
+        baseline_encode(&value, at);
+        put_record(space, effects, RECORD_BASELINE, at->name.depth, &value);
+    }
+    buf_release(&value);
 }
 
 // --- loading
@@ -108,24 +147,13 @@ static enum err load_digest(struct space *space, uint16_t slot, struct slice val
     return ERR_OK;
 }
 
-static struct knowledge *set_of(struct space *space, enum record_kind kind)
+// A space that is being forgotten may have lost the start of its chain.
+static enum err load_sets(struct space *space, enum record_kind kind, uint64_t number,
+                          struct slice value)
 {
-    switch (kind) {
-    case RECORD_HIDDEN:
-        return &space->hidden;
-    case RECORD_VISIBLE:
-        return &space->visible;
-    case RECORD_KNOWN:
-        return &space->known;
-    case RECORD_STABLE:
-        return &space->stable;
-    case RECORD_HORIZON:
-        return &space->horizon;
-    case RECORD_STRAYS:
-        return &space->strays;
-    default:
-        return NULL;
-    }
+    const struct space_sets sets = {&space->baseline, &space->known, &space->stable,
+                                    &space->horizon};
+    return space->forgetting || space_sets_load(&sets, kind, number, value) ? ERR_OK : ERR_CORRUPT;
 }
 
 static enum err load_origin(struct knowledge *set, uint64_t origin, struct slice value)
@@ -148,8 +176,14 @@ static bool load_record(void *context, struct slice key, struct slice value)
         loading->error = load_state(loading, value);
     else if (kind == RECORD_DIGEST)
         loading->error = load_digest(loading->space, slot, value);
+    else if (kind == RECORD_HIDDEN)
+        loading->error = load_origin(&loading->space->hidden, origin, value);
+    else if (kind == RECORD_VISIBLE)
+        loading->error = load_origin(&loading->space->visible, origin, value);
+    else if (kind == RECORD_STRAYS)
+        loading->error = load_origin(&loading->space->strays, origin, value);
     else
-        loading->error = load_origin(set_of(loading->space, kind), origin, value);
+        loading->error = load_sets(loading->space, kind, origin, value);
     return loading->error == ERR_OK;
 }
 
@@ -203,14 +237,6 @@ bool space_key_is_of(struct slice key, const struct signing_key *author)
 
 // --- what is known
 
-void space_subtract(struct knowledge *set, const struct knowledge *less)
-{
-    struct knowledge rest = {0};
-    knowledge_missing(set, less, &rest);
-    knowledge_swap(set, &rest);
-    knowledge_release(&rest);
-}
-
 enum err space_learn(struct space *space, struct effects *effects, struct dot dot)
 {
     enum err error = knowledge_add(&space->known, dot);
@@ -239,7 +265,7 @@ void space_remove_stray(struct space *space, struct effects *effects, struct dot
         return;
     enum err error = knowledge_add(&one, dot);
     CHECK(error == ERR_OK);
-    space_subtract(&space->strays, &one);
+    knowledge_subtract(&space->strays, &one);
     knowledge_release(&one);
     space_put_origin(space, effects, RECORD_STRAYS, &space->strays, dot.origin);
 }

@@ -10,12 +10,14 @@ WARN_UNUSED enum err space_records_load(struct space *space);
 // Writes the replica's state record, which includes its logical clock.
 void space_put_state(struct space *space, struct effects *effects);
 void space_put_digest(struct space *space, struct effects *effects, uint16_t slot);
-// Persists part of the version vector `set`: its sequence number intervals for each origin (writer
-// ID) that appears in `which`.
-void space_put_origins(struct space *space, struct effects *effects, enum record_kind kind,
-                       const struct knowledge *set, const struct knowledge *which);
+// Writes the record of one origin of a set.
 void space_put_origin(struct space *space, struct effects *effects, enum record_kind kind,
                       const struct knowledge *set, uint64_t origin);
+// Writes the records that differ between two states of one of the replica's sets.
+void space_put_set(struct space *space, struct effects *effects, enum record_kind kind,
+                   const struct knowledge *before, const struct knowledge *after);
+// Writes the records that differ between the replica's chain of baselines and `chain`.
+void space_put_baselines(struct space *space, struct effects *effects, struct baseline *chain);
 
 // Adds the operation ID `dot` to the replica's version vector. Returns ERR_TOO_LARGE and changes
 // nothing if a limit is exceeded.
@@ -24,9 +26,6 @@ WARN_UNUSED enum err space_learn(struct space *space, struct effects *effects, s
 // header has arrived, without the value.
 WARN_UNUSED enum err space_add_stray(struct space *space, struct effects *effects, struct dot dot);
 void space_remove_stray(struct space *space, struct effects *effects, struct dot dot);
-
-// Removes from `set` every operation ID that is in `less`.
-void space_subtract(struct knowledge *set, const struct knowledge *less);
 
 // Returns whether `bytes` more may be queued for the store.
 bool space_has_room(const struct space *space, size_t bytes);

@@ -1,6 +1,7 @@
 #include "core/space/space_store.h"
 
 #include "base/check.h"
+#include "core/causal/baseline_codec.h"
 
 enum {
     FORMAT = 1,
@@ -138,6 +139,8 @@ bool space_key_read_record(struct slice bytes, enum record_kind *kind, uint64_t 
     case RECORD_HIDDEN:
     case RECORD_VISIBLE:
     case RECORD_STRAYS:
+    case RECORD_BASELINE:
+    case RECORD_SET_BASELINE:
     case RECORD_HORIZON:
     case RECORD_KNOWN:
     case RECORD_STABLE:
@@ -148,6 +151,37 @@ bool space_key_read_record(struct slice bytes, enum record_kind *kind, uint64_t 
 }
 
 // --- values
+
+static struct knowledge *set_of(const struct space_sets *sets, uint64_t kind)
+{
+    if (kind == RECORD_KNOWN)
+        return sets->known;
+    if (kind == RECORD_STABLE)
+        return sets->stable;
+    return kind == RECORD_HORIZON ? sets->horizon : NULL;
+}
+
+bool space_sets_load(const struct space_sets *sets, enum record_kind kind, uint64_t number,
+                     struct slice value)
+{
+    struct cursor in = cursor_of(value);
+    struct knowledge *set = set_of(sets, kind == RECORD_SET_BASELINE ? number : (uint64_t)kind);
+    if (kind == RECORD_BASELINE) {
+        in.failed = number != baseline_depth(*sets->chain) + 1;
+        baseline_decode(&in, sets->chain);
+    } else if (kind == RECORD_SET_BASELINE) {
+        struct baseline_name name = baseline_name_decode(&in);
+        struct baseline *baseline;
+        in.failed |= set == NULL || !knowledge_is_empty(set) ||
+                     !baseline_find(*sets->chain, &name, &baseline) ||
+                     !knowledge_attach(set, baseline);
+    } else if (set != NULL) {
+        intervals_decode(&in, number, set);
+    } else {
+        return true;
+    }
+    return cursor_finish(&in) == ERR_OK;
+}
 
 // What stands in the store of a version in this state.
 static enum operation_form form_of(enum version_state state)

@@ -4,6 +4,8 @@
 //     STORE_VERSIONS    space 8, slot 2, key                            an entry for each header
 //     STORE_SPACES      space 8, kind 1, then                           by kind:
 //                         origin 8                                        intervals
+//                         depth 8                                         a baseline
+//                         the kind of a set 8                             its baseline's name
 //                         slot 2                                          the slot's digest
 //                         nothing                                         struct space_state
 //     STORE_LABELS      space 8, label 8, slot 2, key                  nothing
@@ -30,9 +32,11 @@ enum record_kind {
     RECORD_STRAYS = 'b',  // of an origin: numbers of stored headers that are not known
     RECORD_STATE = 'c',   // struct space_state
     RECORD_DIGEST = 'd',  // of a slot in which something lives
-    RECORD_HORIZON = 'h', // of an origin
-    RECORD_KNOWN = 'k',   // of an origin
-    RECORD_STABLE = 's'   // of an origin
+    RECORD_BASELINE = 'e',
+    RECORD_SET_BASELINE = 'f', // the set has records only for the origins that differ from it
+    RECORD_HORIZON = 'h',      // of an origin
+    RECORD_KNOWN = 'k',        // of an origin
+    RECORD_STABLE = 's'        // of an origin
 };
 
 struct space_key {
@@ -71,6 +75,19 @@ bool space_key_read_versions(struct slice bytes, uint16_t *slot, struct slice *k
 bool space_key_read_label(struct slice bytes, uint16_t *slot, struct slice *key);
 bool space_key_read_record(struct slice bytes, enum record_kind *kind, uint64_t *origin,
                            uint16_t *slot);
+
+// Where the records of K, S and H are loaded to. The pointers are borrowed.
+struct space_sets {
+    struct baseline **chain;
+    struct knowledge *known;
+    struct knowledge *stable;
+    struct knowledge *horizon;
+};
+
+// Takes a space's records in the order of their keys, and ignores those that are not about these
+// sets. `number` is the rest of the key. Returns false if the record is corrupt.
+bool space_sets_load(const struct space_sets *sets, enum record_kind kind, uint64_t number,
+                     struct slice value);
 
 // An operation in the store.
 struct stored {

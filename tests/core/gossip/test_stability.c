@@ -70,7 +70,7 @@ TEST(test_stability__decodes_what_was_encoded)
     struct stability_record record = record_of(3, 2);
     struct stability_record decoded = {0};
     struct buf bytes = bytes_of(&record);
-    assert_int_equal(stability_decode(buf_slice(&bytes), &decoded), ERR_OK);
+    assert_int_equal(stability_decode(buf_slice(&bytes), NULL, &decoded), ERR_OK);
     assert_true(decoded.space == record.space && decoded.node == record.node);
     assert_int_equal(stamp_compare(decoded.number, record.number), 0);
     assert_true(knowledge_equal(&decoded.stable, &record.stable));
@@ -113,7 +113,7 @@ TEST(test_stability__every_altered_byte_and_every_cut_is_refused)
     for (size_t bit = 0; bit < 8 * bytes.length; bit++) {
         struct stability_record altered = {0};
         bytes.bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-        if (stability_decode(buf_slice(&bytes), &altered) == ERR_OK)
+        if (stability_decode(buf_slice(&bytes), NULL, &altered) == ERR_OK)
             assert_int_not_equal(stability_judge(&altered, &world.authority), STABILITY_TAKE);
         assert_true(altered.number.counter != 0 || knowledge_is_empty(&altered.stable));
         stability_release(&altered);
@@ -121,12 +121,12 @@ TEST(test_stability__every_altered_byte_and_every_cut_is_refused)
     }
     for (size_t length = 0; length < bytes.length; length++) {
         struct stability_record cut = {0};
-        assert_int_equal(stability_decode(slice_of(bytes.bytes, length), &cut), ERR_INVALID);
+        assert_int_equal(stability_decode(slice_of(bytes.bytes, length), NULL, &cut), ERR_INVALID);
         assert_true(knowledge_is_empty(&cut.stable) && knowledge_is_empty(&cut.horizon));
     }
     struct stability_record longer = {0};
     buf_append_u8(&bytes, 0);
-    assert_int_equal(stability_decode(buf_slice(&bytes), &longer), ERR_INVALID);
+    assert_int_equal(stability_decode(buf_slice(&bytes), NULL, &longer), ERR_INVALID);
     buf_release(&bytes);
     stability_release(&record);
 }
@@ -148,7 +148,8 @@ static void assert_refused(uint64_t epoch, uint64_t sequence, uint8_t node, bool
     knowledge_encode(&bytes, &stable);
     knowledge_encode(&bytes, &horizon);
     memset(buf_extend(&bytes, SIGNATURE_BYTES), 0, SIGNATURE_BYTES);
-    assert_int_equal(stability_decode(buf_slice(&bytes), &decoded), good ? ERR_OK : ERR_INVALID);
+    assert_int_equal(stability_decode(buf_slice(&bytes), NULL, &decoded),
+                     good ? ERR_OK : ERR_INVALID);
     assert_true(good || decoded.space == 0);
     stability_release(&decoded);
     knowledge_release(&stable);
@@ -167,7 +168,7 @@ TEST(test_stability__what_breaks_an_invariant_does_not_decode)
     assert_refused(1, 1, 1, true);
     struct stability_record out = {0};
     uint8_t byte = 0;
-    assert_int_equal(stability_decode(slice_of(&byte, STABILITY_BYTES_MAX + 1), &out),
+    assert_int_equal(stability_decode(slice_of(&byte, STABILITY_BYTES_MAX + 1), NULL, &out),
                      ERR_TOO_LARGE);
 }
 
@@ -183,7 +184,7 @@ TEST(test_stability__garbage_decodes_to_nothing_or_one_encoding)
         size_t at = rng_below(&rng, bytes.length);
         uint8_t before = bytes.bytes[at];
         bytes.bytes[at] = (uint8_t)rng_u64(&rng);
-        if (stability_decode(buf_slice(&bytes), &decoded) == ERR_OK) {
+        if (stability_decode(buf_slice(&bytes), NULL, &decoded) == ERR_OK) {
             struct buf again = bytes_of(&decoded);
             assert_true(slice_equal(buf_slice(&again), buf_slice(&bytes)));
             buf_release(&again);

@@ -57,7 +57,7 @@ static uint64_t claim(const struct scene *scene, uint64_t origin, struct interva
     struct knowledge dots = {0};
     assert_int_equal(knowledge_add_interval(&dots, origin_of_person(PERSON, origin), interval),
                      ERR_OK);
-    struct buf bytes = guest_dots_encode(&dots);
+    struct buf bytes = guest_dots_encode(&dots, NULL);
     uint64_t outcome = send_push(scene, slice_of(NULL, 0), buf_slice(&bytes));
     buf_release(&bytes);
     knowledge_release(&dots);

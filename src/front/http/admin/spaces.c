@@ -41,7 +41,7 @@ static json_t *operations_json(const struct space *space)
     members_put_number(object, "stable", knowledge_dots(&space->stable));
     members_put_number(object, "tentative", knowledge_dots(&tentative));
     members_put_number(object, "horizon", knowledge_dots(&space->horizon));
-    members_put_number(object, "origins", space->known.count);
+    members_put_number(object, "origins", knowledge_origins(&space->known));
     knowledge_release(&tentative);
     return object;
 }

@@ -52,17 +52,17 @@ bool change_reader_is_idle(const struct change_reader *reader, const struct spac
            !change_repeats_are_due(space, &reader->cursor);
 }
 
-bool change_reader_is_ahead(const struct exchange *exchange, const struct change_reader *reader,
+bool change_reader_is_ahead(const struct exchange *exchange, struct change_reader *reader,
                             const struct space *space)
 {
     return front_now_us(exchange->front) < reader->catch_up_until_us &&
-           reader->cursor.space == space->id && changes_are_behind(space, &reader->cursor);
+           reader->cursor.space == space->id && changes_cursor_is_ahead(space, &reader->cursor);
 }
 
 bool change_reader_reset_if_needed(struct change_reader *reader, struct space *space)
 {
     struct change_cursor *cursor = &reader->cursor;
-    bool resets = cursor->space != space->id || changes_are_behind(space, cursor) ||
+    bool resets = cursor->space != space->id || changes_cursor_is_ahead(space, cursor) ||
                   changes_miss_repair(space, cursor) || changes_may_miss_deletion(space, cursor);
     if (resets)
         changes_restart(space, cursor);

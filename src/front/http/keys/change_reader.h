@@ -29,7 +29,7 @@ bool change_reader_open(struct exchange *exchange, const struct named *named,
 // Returns whether a step would find nothing, or should wait because this node has yet to receive
 // operations that the client has seen elsewhere.
 bool change_reader_is_idle(const struct change_reader *reader, const struct space *space);
-bool change_reader_is_ahead(const struct exchange *exchange, const struct change_reader *reader,
+bool change_reader_is_ahead(const struct exchange *exchange, struct change_reader *reader,
                             const struct space *space);
 
 // Call this before each step. Returns true if the cursor cannot continue, and was reset so that all

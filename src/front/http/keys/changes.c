@@ -52,7 +52,7 @@ static enum err add_events(struct change_page *page, struct space *space)
 static void fill_page(struct exchange *exchange)
 {
     struct change_page *page = exchange->work;
-    const struct change_reader *reader = &page->reader;
+    struct change_reader *reader = &page->reader;
     struct space *space = local_replica_require(exchange, reader->space);
     if (space == NULL)
         return;

@@ -57,7 +57,7 @@ static void send_changes(struct exchange *exchange, struct space *space)
 // The stream polls, because the front is not notified when an operation becomes stable.
 static void fill_stream(struct exchange *exchange)
 {
-    const struct optimistic_watch *watch = exchange->work;
+    struct optimistic_watch *watch = exchange->work;
     struct space *space = local_replica_find(exchange, watch->reader.space);
     if (space == NULL)
         stream_end(exchange);
