@@ -90,7 +90,7 @@ void epidemic_checks_after_step(struct epidemic_world *world, struct epidemic_pe
 {
     struct replica *replica = epidemic_peer_replica(peer);
     uint64_t one_in = world->peer_count <= PEERS_FEW ? 1 : INVARIANTS_ONE_IN_OF_MANY;
-    if (world->violation != NULL)
+    if (world->violation != NULL || world->skips_step_checks)
         return;
     if (rng_one_in(&world->look_rng, one_in))
         gossip_invariants(peer->core);

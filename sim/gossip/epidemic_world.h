@@ -74,6 +74,7 @@ struct epidemic_world {
     uint64_t disks_lost;         // and keyspaces forgotten
     struct gossip_counts counts; // of processes that are gone
     bool tracing;
+    bool skips_step_checks; // their cost grows with the history
     uint64_t trace_hash;
     const char *violation; // NULL while all is well
     char violation_text[256];

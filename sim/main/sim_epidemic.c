@@ -4,6 +4,7 @@
 #include "core/gossip/rumor.h"
 #include "sim/gossip/epidemic_table.h"
 #include "sim/main/sim_command.h"
+#include "sim/main/sim_fleet.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,6 +46,7 @@ static const struct sim_command command = {
         "Usage: brusio-sim epidemic table --variant VARIANT [--nodes N] [--k K] [--runs R]\n"
         "                                 [--seed S] [--json]\n"
         "       brusio-sim epidemic run --help\n"
+        "       brusio-sim epidemic fleet --help\n"
         "\n"
         "Spreads one rumor among N nodes in synchronous rounds until no node sends it any\n"
         "more. Repeats this R times and prints the means. Each node runs the real rumor core.\n"
@@ -102,11 +104,14 @@ int sim_epidemic(int count, char **arguments)
     const char *word = count >= 2 ? arguments[1] : "";
     if (strcmp(word, "run") == 0)
         return sim_epidemic_run(count - 1, arguments + 1);
+    if (strcmp(word, "fleet") == 0)
+        return sim_fleet(count - 1, arguments + 1);
     bool helps = strcmp(arguments[count - 1], "--help") == 0;
     enum sim_reading reading =
         helps || strcmp(word, "table") == 0
             ? sim_command_read(&command, count - 1, arguments + 1, numbers, &setting)
-            : sim_command_refuse(&command, "expected 'epidemic table' or 'epidemic run'");
+            : sim_command_refuse(&command,
+                                 "expected 'epidemic table', 'epidemic run' or 'epidemic fleet'");
     if (reading == SIM_READ && setting.variant == EPIDEMIC_VARIANT_COUNT)
         reading = sim_command_refuse(&command, "--variant is missing");
     if (reading != SIM_READ)

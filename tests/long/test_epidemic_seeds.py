@@ -78,6 +78,19 @@ class Transactions(Epidemic):
         self.caught("final-watermark")
 
 
+class Fleet(seeds.SeedsTest):
+    command = ["epidemic", "fleet", "--vans", "10", "--days", "70"]
+
+    def test_costs_do_not_grow_with_restarts(self) -> None:
+        for options in ([], ["--first-wins"]):
+            run = self.simulate(seeds.FAST, *options)
+            self.assertEqual(run.returncode, 0, run.stdout)
+
+    def test_all_costs_grow_without_baselines(self) -> None:
+        run = self.simulate(seeds.FAST, "--no-baselines")
+        self.assertEqual((run.returncode, run.stdout.count("more than doubled")), (1, 3), run.stdout)
+
+
 class QuietNetwork(Epidemic):
     """One write among peers with the settings that keyspaces have by default: soon everywhere, and sent about once."""
 
