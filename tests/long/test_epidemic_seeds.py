@@ -46,6 +46,9 @@ class FirstWins(Epidemic):
     def test_decisions_do_not_resend_large_values_on_a_slow_link(self) -> None:
         self.assert_pass("7000063", "7000328")
 
+    def test_long_sessions_do_not_send_operations_back(self) -> None:
+        self.assert_pass("1077", "7001118")
+
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
         self.caught("final-base")

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/gossip/pace.h"
+#include "core/gossip/sessions.h"
 
 enum { ASKED_US = 3 * 1000 * 1000, DOT_BYTES_MAX = 18, PORTION_BYTES = 256 << 10 };
 
@@ -92,12 +93,15 @@ void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct repl
 }
 
 // A peer repeats its request every ASKED_US. On a link that needs longer for a large reply, the
-// copies would fill the send queue, so anti-entropy delivers such operations instead.
-static bool would_add_to_backlog(const struct effects *effects, uint64_t peer, size_t bytes)
+// copies would fill the send queue, so anti-entropy delivers such operations instead. A long
+// session would also send them again, and the peer would then send them back.
+static bool would_add_to_backlog(const struct gossip *gossip, const struct effects *effects,
+                                 const struct space *space, uint64_t peer, size_t bytes)
 {
     return bytes >= PARCEL_BYTES_MIN &&
            parcels_had_backlog(effects->parcels, peer, effects->now_us, SESSION_IDLE_US) &&
-           parcels_has(effects->parcels, peer, UINT64_MAX);
+           (parcels_has(effects->parcels, peer, UINT64_MAX) ||
+            sessions_are_copying(gossip, peer, space));
 }
 
 static void send_operations(struct gossip *gossip, struct effects *effects, struct replica *replica,
@@ -107,7 +111,7 @@ static void send_operations(struct gossip *gossip, struct effects *effects, stru
                               .rumor_operations = {.space = replica->space.id,
                                                    .operations = buf_slice(&gossip->scratch)}};
     size_t bytes = gossip->scratch.length;
-    if (bytes > 0 && !would_add_to_backlog(effects, peer, bytes)) {
+    if (bytes > 0 && !would_add_to_backlog(gossip, effects, &replica->space, peer, bytes)) {
         effects_send(effects, peer, 0, &message);
         gossip->counts.payload_bytes += bytes;
         gossip->world.allowance_bytes -= (int64_t)bytes;
