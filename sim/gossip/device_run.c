@@ -72,8 +72,20 @@ static void start_over_if_asked(struct run *run, struct guest_machine *device)
     guest_machine_start(device);
 }
 
+// A run has too few restarts for the usual threshold (rule R46).
+static void make_baselines_often(struct run *run)
+{
+    for (uint32_t i = 0; i < run->world.member_count * KEYSPACES; i++) {
+        struct replica *replica = guest_machine_replica(&run->world.machines[i / KEYSPACES],
+                                                        keyspaces[i % KEYSPACES], "");
+        if (replica != NULL)
+            replica->setting.baseline_origins = 2;
+    }
+}
+
 static void pass_time(struct run *run, uint64_t duration_us)
 {
+    make_baselines_often(run);
     for (uint64_t done_us = 0; done_us < duration_us; done_us += STEP_US) {
         guest_world_run(&run->world, duration_us < STEP_US ? duration_us : STEP_US);
         device_oracle_check_views(&run->oracle);
