@@ -56,7 +56,7 @@ class ConnectionsTest(cluster.ClusterTest):
         self.assertEqual(self.names(first), [b"a", b"b", long_name.encode()])
         self.assertEqual(self.names(first, "TYPE pubsub"), [b"b"])
         self.assertEqual(self.names(first, "TYPE replica"), [])
-        self.assertEqual(self.names(third, f"ID {ids[1]} {ids[0]}"), [b"a", b"b"])
+        self.assertEqual(self.names(third, f"ID {ids[1]} {ids[0]} {ids[1]} 1"), [b"a", b"b"])
         self.assertEqual(run(first, "CLIENT LIST ID"), b"-ERR syntax error")
 
         scoped = self.connect(1, "CLIENT SETNAME scoped", token=self.create_token("lister", "--prefix", "x:"))

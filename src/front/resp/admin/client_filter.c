@@ -149,14 +149,6 @@ static int compare_ids(const void *a, const void *b)
     return memcmp(a, b, ID_BYTES);
 }
 
-static bool has_id(const struct client *client, struct slice ids)
-{
-    uint8_t id[ID_BYTES];
-    put_be(id, ID_BYTES, client->id);
-    return ids.bytes == NULL ||
-           bsearch(id, ids.bytes, ids.length / ID_BYTES, ID_BYTES, compare_ids) != NULL;
-}
-
 void client_filter_sort_ids(struct buf *ids)
 {
     qsort(ids->bytes, ids->length / ID_BYTES, ID_BYTES, compare_ids);
@@ -176,9 +168,9 @@ static bool matches(const struct client_filter *filter, const struct client *cli
     enum client_type type =
         list_empty(&client->subscriber->subscriptions) ? TYPE_NORMAL : TYPE_PUBSUB;
     uint64_t age_s = (resp_now_us(client->resp) - client->profile.since_us) / 1000000;
-    return client->id != filter->skipped_id && has_id(client, filter->ids) &&
-           (filter->type == TYPE_ANY || filter->type == type) && age_s >= filter->min_age_s &&
-           has_user(client, filter->user) && has_address(client, true, filter->address) &&
+    return client->id != filter->skipped_id && (filter->type == TYPE_ANY || filter->type == type) &&
+           age_s >= filter->min_age_s && has_user(client, filter->user) &&
+           has_address(client, true, filter->address) &&
            has_address(client, false, filter->local_address);
 }
 
@@ -194,22 +186,43 @@ static bool control(const struct client_filter *filter, struct client *client)
     return true;
 }
 
+// Returns whether the connection was killed or unblocked.
+static bool apply_to(const struct client_filter *filter, struct client *client, struct buf *answer)
+{
+    if (client->closing == CLOSE_NOW || !has_owner(client, filter->owner) ||
+        !matches(filter, client))
+        return false;
+    if (filter->action != ACTION_LIST)
+        return control(filter, client);
+    client_filter_describe(answer, client);
+    return false;
+}
+
+static uint64_t apply_to_ids(struct resp *resp, const struct client_filter *filter,
+                             struct buf *answer)
+{
+    uint64_t count = 0;
+    uint64_t previous = 0;
+    for (struct cursor in = cursor_of(filter->ids); cursor_left(&in) >= ID_BYTES;) {
+        uint64_t id = cursor_u64_be(&in);
+        struct client *client = id != previous ? clients_find(resp, id) : NULL;
+        count += client != NULL && apply_to(filter, client, answer);
+        previous = id;
+    }
+    return count;
+}
+
 void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *answer)
 {
     struct client_filter filter;
     uint64_t count = 0;
     if (!client_filter_decode(encoded, &filter))
         return;
-    for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
-        struct client *client = LIST_ITEM(at, struct client, link);
-        if (client->closing == CLOSE_NOW || !has_owner(client, filter.owner) ||
-            !matches(&filter, client))
-            continue;
-        if (filter.action == ACTION_LIST)
-            client_filter_describe(answer, client);
-        else
-            count += control(&filter, client);
-    }
+    if (filter.ids.bytes != NULL)
+        count = apply_to_ids(resp, &filter, answer);
+    else
+        for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next)
+            count += apply_to(&filter, LIST_ITEM(at, struct client, link), answer);
     if (filter.action != ACTION_LIST)
         buf_append_varint(answer, count);
 }

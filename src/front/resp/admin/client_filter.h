@@ -40,6 +40,7 @@ bool client_filter_decode(struct slice encoded, struct client_filter *out);
 
 // Applies an encoded filter. Appends the lines of CLIENT LIST to `answer` for ACTION_LIST, and
 // otherwise the number of affected connections as a varint. Ignores a malformed filter.
+// Only a filter without `ids` examines all connections.
 void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *answer);
 
 bool client_filter_may_control(const struct client *caller, const struct client *other);
