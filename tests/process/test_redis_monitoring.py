@@ -58,6 +58,21 @@ class MonitoringTest(cluster.ClusterTest):
         for name in "p50", "p99", "p99.9":
             self.assertTrue(1 <= info["latency_percentiles_usec_set"][name] / info["cmdstat_set"]["usec"] <= 1.125)
 
+    def test_info_counts_errors_inside_other_replies(self) -> None:
+        client, script = self.connect(2), "return {1, {redis.error_reply('NESTED error')}}"
+        client.config_resetstat()
+        for command in "EVAL", "EVAL_RO":
+            for is_transaction in False, True:
+                client.pipeline(is_transaction).execute_command(command, script, 0).get("text").execute()
+        for words in ("EVAL", script, 0), ("SET", "text", 1, "EX", 0):
+            watching = client.pipeline()
+            watching.watch("text")
+            watching.multi()
+            watching.execute_command(*words).client_id().execute(raise_on_error=False)
+        self.assertRaises(redis.ResponseError, client.script_load, "(")
+        self.assertEqual(self.send(2, "INFO errorstats").read_response().split()[2:],
+                         [b"errorstat_NESTED:count=5", b"errorstat_ERR:count=2"])
+
     def test_a_script_reads_the_info_of_its_clients_node(self) -> None:
         script = "return {redis.call('INCR', KEYS[1]), redis.call('INFO', 'server'), redis.call('INFO')}"
         for node in self.cluster.numbers():

@@ -63,6 +63,13 @@ void writer_error(struct writer *writer, const char *format, ...)
     for (char *at = text; (at = strpbrk(at, "\r\n")) != NULL;)
         *at = ' ';
     buf_append_format(&writer->bytes, "-%s\r\n", text);
+    writer->has_error = true;
+}
+
+void writer_reply(struct writer *writer, struct slice reply)
+{
+    buf_append_slice(&writer->bytes, reply);
+    writer->has_error |= reply.length > 0 && reply.bytes[0] == '-';
 }
 
 void writer_integer_text(struct writer *writer, int64_t value)

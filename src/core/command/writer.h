@@ -9,6 +9,7 @@ enum resp_version { RESP2 = 2, RESP3 = 3 };
 struct writer {
     struct buf bytes;
     enum resp_version version;
+    bool has_error; // an error was written, and possibly discarded, since the owner cleared this
 };
 
 // Starts an empty RESP2 reply. The caller releases `bytes`.
@@ -20,6 +21,8 @@ void writer_status(struct writer *writer, const char *text);
 // The text must start with the error prefix, as in "ERR syntax error". Line breaks become spaces.
 void writer_error(struct writer *writer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+// Writes one reply that another writer has encoded.
+void writer_reply(struct writer *writer, struct slice reply);
 void writer_integer(struct writer *writer, int64_t value);
 // Writes an integer as a bulk string.
 void writer_integer_text(struct writer *writer, int64_t value);

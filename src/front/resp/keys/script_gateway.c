@@ -105,7 +105,7 @@ static void respond_script(struct client *client, unsigned place, const struct r
         client_fail(client, error);
         return;
     }
-    buf_append_slice(&client->out.bytes, result.body);
+    writer_reply(&client->out, result.body);
     buf_append_slice(&client->batch->messages, result.messages);
 }
 

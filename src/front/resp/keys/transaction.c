@@ -158,7 +158,7 @@ static void continue_replying(struct client *client)
     size_t before = has_local ? cursor_varint(&transaction->unserved) : transaction->command_count;
     client_end_work(client);
     for (; transaction->written < before; transaction->written++)
-        buf_append_slice(&client->out.bytes, result_next_reply(&transaction->unwritten));
+        writer_reply(&client->out, result_next_reply(&transaction->unwritten));
     if (!has_local) {
         transaction_end(client);
         return;
@@ -176,7 +176,7 @@ static void finish_check(struct client *client, const struct result *result)
     if (result->kind == RESULT_FAILED)
         client_fail(client, result->body.bytes[0]);
     else if (result->kind == RESULT_STOPPED)
-        buf_append_slice(&client->out.bytes, result->body);
+        writer_reply(&client->out, result->body);
     else
         writer_null_array(&client->out); // a watched key has changed
     transaction_end(client);

@@ -70,6 +70,7 @@ void stats_begin(struct client *client, const struct command *command)
     client->meter->current->calls++;
     client->meter->flags = command_run_flags(command);
     client->meter->has_failed = false;
+    client->meter->has_script |= (command->flags & SCRIPTED) != 0;
     client->meter->start_us = stats->clock_us;
 }
 
@@ -109,34 +110,22 @@ static void count_error(struct error_stats *errors, struct slice text)
     errors->kinds[kind].count++;
 }
 
-// Most replies have no line that starts like an error, and need not be parsed.
-static bool may_have_error(struct slice replies)
-{
-    const uint8_t *end = replies.bytes + replies.length;
-    for (const uint8_t *at = replies.bytes; (at = memchr(at, '-', (size_t)(end - at))) != NULL;
-         at++)
-        if (at == replies.bytes || at[-1] == '\n')
-            return true;
-    return false;
-}
-
 static void count_errors(struct error_stats *errors, struct slice replies)
 {
-    enum { SEARCHED_BYTES_MAX = 16 << 10 };
     struct resp_item item;
-    // A few long strings are skipped faster than they are searched.
-    bool is_long_string = replies.bytes[0] == '$' && replies.length > SEARCHED_BYTES_MAX;
-    if (!is_long_string && !may_have_error(replies))
-        return;
     while (resp_read_item(&replies, &item) == RESP_COMPLETE)
         if (item.type == RESP_ERROR)
             count_error(errors, item.text);
 }
 
-void stats_count_reply(struct stats *stats, struct command_meter *meter, struct slice reply)
+void stats_count_reply(struct client *client, struct slice reply)
 {
+    struct stats *stats = client->resp->stats;
+    struct command_meter *meter = client->meter;
     struct command_stats *command = meter->current;
-    count_errors(&stats->errors, reply);
+    if (client->out.has_error || meter->has_script)
+        count_errors(&stats->errors, reply);
+    client->out.has_error = false;
     if (command == NULL)
         return;
     meter->has_failed |= is_error(reply);

@@ -55,6 +55,7 @@ struct command_meter {
     struct command_stats *current;
     unsigned flags; // those of the current command that decide its class; for EXEC, of its commands
     bool has_failed;
+    bool has_script; // the batch or transaction has a script, whose reply can have nested errors
     uint64_t start_us;
     uint64_t batch_us; // the duration of the batch so far
     // The part of the batch's duration that has not been attributed to a command yet.
@@ -80,7 +81,7 @@ uint64_t stats_lap(struct client *client);
 // Counts the errors in new replies. If the Redis server has run the command itself, an error also
 // counts as a failed call, and values and nulls count as keyspace hits and misses. Commands that
 // run in a batch (batch.h) report their own hits and misses.
-void stats_count_reply(struct stats *stats, struct command_meter *meter, struct slice reply);
+void stats_count_reply(struct client *client, struct slice reply);
 // Records the duration of the client's current command, if one is being measured outside a batch.
 void stats_end(struct client *client);
 
