@@ -82,14 +82,28 @@ static void append_step(struct place at, struct place match, struct place end, s
     buf_append_varint(out, (size_t)(end.base - match.base));
 }
 
-void delta_encode(struct slice base, struct slice result, struct buf *out)
+static void append_header(struct slice result, struct buf *out)
 {
     CHECK(result.length > 0 && result.length <= DELTA_RESULT_BYTES_MAX);
+    buf_append_varint(out, result.length);
+    buf_append_u64_be(out, hash64(result, 0));
+}
+
+void delta_encode_prefix(struct slice result, size_t kept_bytes, struct buf *out)
+{
+    CHECK(kept_bytes <= result.length);
+    append_header(result, out);
+    buf_append_counted(out, slice_of(result.bytes, result.length - kept_bytes));
+    buf_append_varint(out, 0);
+    buf_append_varint(out, 0);
+}
+
+void delta_encode(struct slice base, struct slice result, struct buf *out)
+{
     struct place at = {base.bytes, result.bytes};
     const struct place end = {base.bytes + base.length, result.bytes + result.length};
     const struct place suffix = retreat(end, at);
-    buf_append_varint(out, result.length);
-    buf_append_u64_be(out, hash64(result, 0));
+    append_header(result, out);
     for (struct place match; (match = find_match(at, suffix)).result != suffix.result;) {
         const struct place next = advance(match, suffix);
         append_step(at, match, next, out);
@@ -121,6 +135,10 @@ bool delta_apply(struct slice base, struct slice delta, uint8_t *out)
         (void)slice_copy_to(&out, added);
         (void)slice_copy_to(&out, copied);
     }
-    return !in.failed && !old.failed && left == 0 &&
-           (hash64(result, 0) == checksum || !RULE(CHECK_DELTA));
+    size_t left_max = cursor_left(&old) == base.length ? base.length : 0;
+    if (in.failed || old.failed || left > left_max)
+        return false;
+    if (left > 0)
+        memcpy(out, base.bytes + base.length - left, left);
+    return hash64(result, 0) == checksum || !RULE(CHECK_DELTA);
 }

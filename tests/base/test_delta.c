@@ -37,7 +37,7 @@ static void replace(struct sample *sample, size_t at, size_t removed, size_t add
 // Fails the test if the delta is accepted with a wrong result.
 static bool applies(const struct sample *sample, struct slice delta)
 {
-    uint8_t result[DELTA_RESULT_BYTES_MAX];
+    static uint8_t result[DELTA_RESULT_BYTES_MAX];
     if (!delta_apply(slice_of(sample->base, BASE_BYTES), delta, result))
         return false;
     assert_true(slice_equal(slice_of(result, delta_result_length(delta)),
@@ -101,4 +101,22 @@ TEST(test_delta__rejects_damage_and_a_different_base)
     sample.base[700]++;
     assert_false(applies(&sample, buf_slice(&delta)));
     buf_release(&delta);
+}
+
+TEST(test_delta__a_new_prefix_of_any_length_needs_only_the_end_of_the_base)
+{
+    enum { PREFIX_BYTES = 20 };
+    struct sample sample;
+    struct buf delta;
+    for (size_t size = 0; size < 2 * PREFIX_BYTES; size++) {
+        begin(&sample, size, 256);
+        replace(&sample, 0, PREFIX_BYTES, size);
+        buf_init(&delta, size + FRAMING_BYTES);
+        delta_encode_prefix(slice_of(sample.result, sample.length), sample.length - size, &delta);
+        assert_true(applies(&sample, buf_slice(&delta)));
+        sample.base[PREFIX_BYTES]++;
+        assert_false(applies(&sample, buf_slice(&delta)));
+        assert_false(delta_apply(slice_of(sample.base, 1), buf_slice(&delta), sample.result));
+        buf_release(&delta);
+    }
 }

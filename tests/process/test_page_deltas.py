@@ -1,4 +1,4 @@
-"""Changes to collections are sent and logged as deltas, and --memory bounds their cache."""
+"""Changes to collections and TTLs are sent and logged as deltas, and --memory bounds their cache."""
 
 import random
 
@@ -30,6 +30,34 @@ class PageDeltasTest(cluster.ClusterTest):
     def sent_bytes(self) -> float:
         return sum(self.nodes.client(node).metrics()["brusio_peer_sent_bytes_total"] for node in self.nodes.numbers())
 
+    def crash_all(self) -> None:
+        self.nodes.kill_silently(*self.nodes.numbers())
+        for node in self.nodes.numbers():
+            self.nodes.spawn(node)
+        self.nodes.await_serving(*self.nodes.numbers())
+        self.nodes.settle()
+
+    def test_a_new_ttl_omits_the_string_and_survives_a_crash_of_all_nodes(self) -> None:
+        size, rounds, expiry = 50_000, 20, 4_000_000_000
+        values = {key: self.random.randbytes(size) for key in ("session", "long" * 200)}
+        client = self.connect(1)
+        client.mset(values)
+        before = self.sent_bytes()
+        for key in list(values) * rounds:
+            self.assertTrue(client.expire(key, 1000) and client.persist(key) and client.expireat(key, expiry))
+        self.assertLess(self.sent_bytes() - before, rounds * size)
+        # The value also changes, in the same transaction or in the same batch.
+        for key, is_transaction in ("multi", True), ("pipeline", False):
+            client.set(key, bytes(size))
+            values[key] = self.random.randbytes(size)
+            client.pipeline(is_transaction).expire(key, 1000).set(key, values[key]).expireat(key, expiry).execute()
+        self.crash_all()
+        for node in self.nodes.numbers():
+            client = self.connect(node)
+            for key, value in values.items():
+                self.assertTrue(client.get(key) == value)
+                self.assertEqual(client.execute_command("EXPIRETIME", key), expiry)
+
     def test_small_changes_are_cheap_and_survive_a_crash_of_all_nodes(self) -> None:
         keys, rounds, record_bytes = 200, 10, 3000
         fields = {b"%d" % number: self.random.randbytes(100) for number in range(record_bytes // 100)}
@@ -43,11 +71,7 @@ class PageDeltasTest(cluster.ClusterTest):
                 pipeline.hincrby(key, "visits")
             pipeline.execute()
         self.assertLess(self.sent_bytes() - before, keys * rounds * (NODES - 1) * record_bytes / 2)
-        self.nodes.kill_silently(*self.nodes.numbers())
-        for node in self.nodes.numbers():
-            self.nodes.spawn(node)
-        self.nodes.await_serving(*self.nodes.numbers())
-        self.nodes.settle()
+        self.crash_all()
         for node in self.nodes.numbers():
             pipeline = self.connect(node).pipeline(transaction=False)
             for key in range(keys):

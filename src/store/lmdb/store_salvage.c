@@ -35,16 +35,16 @@ static enum err port_get(void *self, enum store_table table, struct slice key, s
 // A delta that does not fit is skipped, because its base is newer or is damaged (rule 70).
 static void replay_op(struct store_salvage *salvage, struct store_op op)
 {
-    uint8_t result[DELTA_RESULT_BYTES_MAX];
+    struct shared *result = op.is_delta ? shared_new(delta_result_length(op.value)) : NULL;
     struct slice base;
-    if (op.is_delta) {
-        if (port_get(salvage, op.table, op.key, &base) != ERR_OK ||
-            !delta_apply(base, op.value, result))
-            return;
-        op.value = slice_of(result, delta_result_length(op.value));
+    if (result != NULL && port_get(salvage, op.table, op.key, &base) == ERR_OK &&
+        delta_apply(base, op.value, result->bytes)) {
+        op.value = slice_of(result->bytes, delta_result_length(op.value));
         op.is_delta = false;
     }
-    hot_table_apply(&salvage->logged, &op, hot_table_hash(&salvage->logged, op.key));
+    if (!op.is_delta)
+        hot_table_apply(&salvage->logged, &op, hot_table_hash(&salvage->logged, op.key));
+    shared_release(result);
 }
 
 static enum err replay_record(void *context, const struct log_record *record)

@@ -227,7 +227,9 @@ static void merge(struct hot_shards *shards, unsigned at)
 
 bool hot_shards_should_split(const struct hot_shards *shards, size_t usual_bytes)
 {
-    return shards->count == 1 && shards->bytes >= usual_bytes / FIRST_SHARE;
+    // A few large values give no boundaries, and would be flushed after every write.
+    return shards->count == 1 && shards->bytes >= usual_bytes / FIRST_SHARE &&
+           shards->load.ops >= HOT_SHARDS_USUAL;
 }
 
 static void mark_empty_as_flushed(struct hot_shards *shards, uint64_t last)

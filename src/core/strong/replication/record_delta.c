@@ -3,13 +3,11 @@
 #include "base/delta.h"
 #include "base/rule.h"
 
-bool record_delta_make(struct storage *storage, struct tail_entry *entry, uint64_t now_us,
-                       struct buf *scratch)
+static bool encode_page(struct storage *storage, const struct tail_entry *entry, uint64_t now_us,
+                        struct buf *scratch)
 {
     const struct txn_write *write = &entry->write;
     struct slice encoded = entry->encoded.slice;
-    if (!write->former.exists || !collection_cache_takes(write->name, &write->record))
-        return false;
     struct cached_record *base =
         collection_cache_find(&storage->cache, write->name, entry->node.hash);
     bool is_warm = base != NULL && now_us < base->warm_until_us;
@@ -20,11 +18,36 @@ bool record_delta_make(struct storage *storage, struct tail_entry *entry, uint64
     }
     if (base != NULL)
         base->warm_until_us = now_us + RECORD_DELTA_WARM_US;
-    if (!is_warm)
+    if (is_warm)
+        delta_encode(cached_record_encoded(base), encoded, scratch);
+    return is_warm;
+}
+
+// The base need not be warm, because reading a long string costs a replica less than receiving it.
+static bool encode_string(const struct storage *storage, const struct tail_entry *entry,
+                          size_t bytes_min, struct buf *scratch)
+{
+    enum { LENGTH_FACTOR = 32 };
+    size_t length = entry->write.record.value.length;
+    if (!entry->write.former.has_same_value || length < LENGTH_FACTOR * bytes_min ||
+        !cluster_map_speaks(&storage->local->agreement->map, LEVEL_0_5))
+        return false;
+    delta_encode_prefix(entry->encoded.slice, length, scratch);
+    return true;
+}
+
+bool record_delta_make(struct storage *storage, struct tail_entry *entry, size_t bytes_min,
+                       uint64_t now_us, struct buf *scratch)
+{
+    const struct txn_write *write = &entry->write;
+    size_t length = entry->encoded.slice.length;
+    if (length < bytes_min || !write->former.exists)
         return false;
     buf_clear(scratch);
-    delta_encode(cached_record_encoded(base), encoded, scratch);
-    if (scratch->length > encoded.length - encoded.length / 4)
+    bool is_encoded = collection_cache_takes(write->name, &write->record)
+                          ? encode_page(storage, entry, now_us, scratch)
+                          : encode_string(storage, entry, bytes_min, scratch);
+    if (!is_encoded || scratch->length > length - length / 4)
         return false;
     entry->delta = buf_slice(scratch);
     return true;

@@ -1,5 +1,5 @@
-// Replicates a change to a head or page of a collection as a delta (base/delta.h) from the record
-// that it replaces (rule 69).
+// Replicates a change to a head or page of a collection, or to the TTL of a long string, as a delta
+// (base/delta.h) from the record that it replaces (rule 69).
 //
 // Invariants
 //  1. A delta exists only in the first transmission of a batch to the in-sync replicas, and in the
@@ -19,10 +19,11 @@
 // Limits the deltas of a batch, and thus the disk reads for which its acknowledgment can wait.
 #define RECORD_DELTAS_MAX 2048u
 
-// Sets `entry->delta` and returns true if the base is cached and warm, and the delta is short
-// enough. The entry must be queued for the store next. The delta points into `scratch`.
-bool record_delta_make(struct storage *storage, struct tail_entry *entry, uint64_t now_us,
-                       struct buf *scratch);
+// Sets `entry->delta` and returns true if a delta is worthwhile. `bytes_min` is
+// RECORD_DELTA_BYTES_MIN, except in tests. The entry must be queued for the store next. The delta
+// points into `scratch`.
+bool record_delta_make(struct storage *storage, struct tail_entry *entry, size_t bytes_min,
+                       uint64_t now_us, struct buf *scratch);
 
 // Computes the record of each entry in the list that has a delta. Returns ERR_INVALID if a base is
 // missing, damaged or different. If `ticket` is not NULL and bases are not in memory, fetches them

@@ -15,6 +15,7 @@ static void write_replies(struct client *client, const struct query *query)
             writer_integer(&client->out, (int64_t)query->counts[messages++]);
         else
             buf_append_slice(&client->out.bytes, reply);
+        client->out.has_error = true; // the error statistics have not seen this reply yet
     }
     buf_release(replies);
 }
