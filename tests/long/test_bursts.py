@@ -1,7 +1,11 @@
 """Three nodes with 256 MiB each survive a mix of bursts. tests/release tries all bursts, fresh seeds and 1 GiB."""
 
+import contextlib
 import itertools
 import random
+import ssl
+import threading
+import time
 import unittest
 import unittest.mock
 
@@ -35,6 +39,40 @@ class Bursts(bursts.BurstTest):
                 self.assertRegex(bursts.exchange(link, bursts.pack("SET", "page", value))[0], rb"^\+OK")
                 self.assertGreater(bursts.exchange(link, bursts.pack("GET", "page"))[1], size)
             self.assertLess(bursts.private_mib(self.nodes.pid(node)), self.mib)
+
+    def test_slow_uploads_do_not_hold_up_a_large_one(self):
+        self.mib = 256
+        self.start(random.Random(0))
+        value, ended, threads = bursts.VALUE * 6, threading.Event(), bursts.Threads()
+        ticks = []
+        self.addCleanup(threads.join)
+        self.addCleanup(ended.set)
+
+        def trickle(link, request):
+            """Sends half of the request at 1 MB/s, and then slows down, but never stalls."""
+            link.settimeout(0.1)
+            sent = 0
+            with link, contextlib.suppress(ConnectionError, ssl.SSLError):
+                while not ended.wait(0.1):
+                    ticks.append(link)
+                    with contextlib.suppress(TimeoutError):
+                        sent += link.send(request[sent:sent + (100_000 if sent < len(value) / 2 else 8000)])
+        for _ in range(8):
+            threads.start(trickle, self.nodes.connect(1), bursts.pack("SET", "upload", value))
+            posting = self.nodes.new_client(1).connection
+            posting.request("PUT", "/v1/kv/default/upload",
+                            headers={"Authorization": f"Bearer {self.nodes.token}", "Content-Length": len(value)})
+            threads.start(trickle, posting.sock, value)
+        client = self.nodes.client(1)
+        cluster.wait_for("each upload has offered 3 MB", lambda: len(ticks) > 30 * len(threads.threads))
+        with self.nodes.connect(1) as link:
+            for size in 100_000, 3_000_000, len(value):
+                begun = time.monotonic()
+                self.assertRegex(bursts.exchange(link, bursts.pack("SET", "page", value[:size]))[0], rb"^\+OK")
+                self.assertLess(client.put("page", value[:size]).status, 300)
+                self.assertEqual(len(client.get("page").body), size)
+                self.assertLess(time.monotonic() - begun, bursts.SMALL_SECONDS)
+        self.assertLess(bursts.private_mib(self.nodes.pid(1)), self.mib)
 
     def test_a_burst_through_one_node_does_not_hold_up_the_clients_of_another(self):
         self.mib = 1024

@@ -42,8 +42,6 @@ enum {
     IDLE_TIMEOUT_S = 60,
     REQUEST_TIMEOUT_MS = 30000,
     CHANGE_TIMEOUT_MS = 120000,
-    // Bodies take up to half of the server's memory, so that there is room for answers.
-    BODIES_PARTS = 2,
     // More at once would only wait elsewhere: what a node takes in goes through several disks and
     // sockets.
     INTAKE_BYTES_MAX = 16 << 20,
@@ -166,18 +164,10 @@ static bool is_kept(const struct exchange *exchange, size_t bytes)
            seen <= limit - bytes;
 }
 
-// May `bytes` more of the body be taken? Otherwise they stay unread, until there is memory for all
-// of it.
+// Returns whether `bytes` more of the body may be taken. Otherwise they stay unread for now.
 static bool may_take(struct exchange *exchange, size_t bytes)
 {
-    size_t come = exchange->body.length + bytes;
-    if (come <= FRONT_SMALL_BYTES || exchange->passed_bytes[INTAKE_MEMORY] > 0 ||
-        !is_kept(exchange, bytes))
-        return true;
-    size_t announced = exchange_announced_bytes(exchange);
-    size_t limit = body_bytes_max(exchange);
-    return intake_pass(exchange, INTAKE_MEMORY,
-                       announced >= come && announced <= limit ? announced : limit);
+    return !is_kept(exchange, bytes) || intake_may_read(exchange, bytes, body_bytes_max(exchange));
 }
 
 // Takes a piece of the body. False when the client sends more than anyone would read.
@@ -194,6 +184,7 @@ static bool take_body(struct exchange *exchange, struct slice piece)
         refuse_body(exchange);
     exchange->drained_bytes += exchange->body.length + piece.length;
     exchange_body_drop(exchange);
+    intake_leave(exchange);
     caller_received(exchange->caller, exchange->drained_bytes);
     return exchange->drained_bytes <= DRAINED_BYTES_MAX;
 }
@@ -201,11 +192,9 @@ static bool take_body(struct exchange *exchange, struct slice piece)
 static enum MHD_Result finish(struct exchange *exchange)
 {
     exchange->body_continues = false;
-    intake_shrink(exchange, exchange->body.length);
     if (!exchange_is_answered(exchange))
         (void)admission_recheck(exchange);
-    if (!exchange_is_answered(exchange) &&
-        !intake_pass(exchange, INTAKE_WORK, exchange->body.length))
+    if (!exchange_is_answered(exchange) && !intake_may_process(exchange))
         return MHD_YES;
     if (!exchange_is_answered(exchange) && !offload_parse(exchange))
         exchange->route->handlers[exchange->method](exchange);
@@ -371,9 +360,7 @@ static void set_limits(struct front *front, const struct http_server_config *con
     front->held_bytes_max = config->held_bytes_max > 0
                                 ? config->held_bytes_max
                                 : host_memory(config->host)->shares[SHARE_HTTP];
-    front->intake_queues[INTAKE_MEMORY].bytes_max = front->held_bytes_max / BODIES_PARTS;
-    front->intake_queues[INTAKE_WORK].bytes_max =
-        config->intake_bytes_max > 0 ? config->intake_bytes_max : INTAKE_BYTES_MAX;
+    intake_init(front, config->intake_bytes_max > 0 ? config->intake_bytes_max : INTAKE_BYTES_MAX);
     uint32_t connections_max =
         config->connections_max > 0 ? config->connections_max : connections_standard();
     uint64_t idle_ms = or_default(config->idle_timeout_s, IDLE_TIMEOUT_S) * UINT64_C(1000);

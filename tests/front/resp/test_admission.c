@@ -80,10 +80,9 @@ static void log_in(struct caller_end *end)
     await_replies(end, 1);
 }
 
-static int start(void **state)
+static int start_with(size_t input_bytes)
 {
     static const struct net_sim_faults calm = {.delay = {.us_min = 50, .us_max = 300}};
-    (void)state;
     cluster_sim_init(&cluster, 1, &calm);
     cluster.strategy = STRATEGY_FULL;
     cluster.has_redis = true;
@@ -95,7 +94,7 @@ static int start(void **state)
                                               .net = client_net_sim_port(node->client_net),
                                               .clients_max = RESP_CLIENTS_MAX};
     host_memory(node->host)->shares[SHARE_CLIENTS] = LIMIT_BYTES;
-    host_memory(node->host)->shares[SHARE_INPUT] = LIMIT_BYTES / 2;
+    host_memory(node->host)->shares[SHARE_INPUT] = input_bytes;
     resp_server_close(node->redis);
     assert_int_equal(resp_server_open(&config, &node->redis, NULL), ERR_OK);
     run_for(5 * SECOND_US);
@@ -103,6 +102,19 @@ static int start(void **state)
         log_in(&writers[i]);
     buf_init(&request, TEXT_BYTES_MAX);
     return 0;
+}
+
+static int start(void **state)
+{
+    (void)state;
+    return start_with(LIMIT_BYTES / 2);
+}
+
+// The head of any request needs an overdraft.
+static int start_without_room(void **state)
+{
+    (void)state;
+    return start_with(HEAD_BYTES / 10);
 }
 
 static int finish(void **state)
@@ -200,7 +212,7 @@ ADMISSION_TEST(test_admission__disconnected_clients_release_their_memory)
 ADMISSION_TEST(test_admission__stalled_clients_are_disconnected_only_if_others_wait)
 {
     append_mset(1, REQUEST_BYTES);
-    enum { STALLED = 5 }; // they fill the memory for idle input, and have the overdraft
+    enum { STALLED = 7 }; // they fill the memory for idle input, and have both overdrafts
     unsigned connected = 0;
     begin_burst(STALLED, REQUEST_BYTES);
     run_for(30 * SECOND_US);
@@ -233,36 +245,58 @@ ADMISSION_TEST(test_admission__lasting_full_buffers_are_reported_until_they_are_
     assert_false(account->is_port_stalled);
 }
 
-ADMISSION_TEST(test_admission__a_trickling_client_does_not_keep_the_overdraft)
+ADMISSION_TEST(test_admission__a_large_request_passes_large_uploads_that_have_just_begun)
 {
     append_mset(1, LIMIT_BYTES * 3 / 4);
-    begin_burst(1, HEAD_BYTES);
-    send_part(&writers[1], 0, request.length);
+    begin_burst(WRITERS - 1, HEAD_BYTES);
+    send_part(&writers[WRITERS - 1], 0, request.length);
+    await_replies(&writers[WRITERS - 1], 1);
+}
+
+// Gives the slow overdraft to writer 0 and the fast one to writer 1, for which writer 2 waits.
+static void wait_behind_overdrafts(void)
+{
+    append_mset(1, LIMIT_BYTES * 3 / 4);
+    for (unsigned i = 0; i < 3; i++) {
+        send_part(&writers[i], 0, i < 2 ? HEAD_BYTES : request.length);
+        run_for(SECOND_US / 2);
+    }
+}
+
+static void send_with_overdrafts(size_t from, size_t to)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        assert_non_null(writers[i].connection);
+        send_part(&writers[i], from, to);
+    }
+}
+
+TEST_WITH(test_admission__a_trickling_client_does_not_keep_the_overdraft, start_without_room,
+          finish)
+{
+    wait_behind_overdrafts();
     size_t seconds = 0;
-    for (; seconds < 30 && writers[0].connection != NULL; seconds++) {
-        send_part(&writers[0], HEAD_BYTES + seconds, HEAD_BYTES + seconds + 1);
+    for (; seconds < 30 && writers[1].connection != NULL; seconds++) {
+        send_with_overdrafts(HEAD_BYTES + seconds, HEAD_BYTES + seconds + 1);
         run_for(SECOND_US);
     }
     assert_in_range(seconds, 19, 22);
-    await_replies(&writers[1], 1);
+    await_replies(&writers[2], 1);
 }
 
-ADMISSION_TEST(test_admission__the_nodes_long_turns_do_not_count_against_a_sender)
+TEST_WITH(test_admission__the_nodes_long_turns_do_not_count_against_a_sender, start_without_room,
+          finish)
 {
-    append_mset(1, LIMIT_BYTES * 3 / 4);
-    begin_burst(1, HEAD_BYTES);
-    send_part(&writers[1], 0, request.length);
-    run_for(SECOND_US / 10);
+    wait_behind_overdrafts();
     size_t sent = HEAD_BYTES;
     for (unsigned turn = 0; turn < 50; turn++, sent += 1000) {
         long_step_begin(&cluster.nodes[0], SECOND_US / 2);
-        send_part(&writers[0], sent, sent + 1000);
+        send_with_overdrafts(sent, sent + 1000);
         run_for(SECOND_US * 7 / 10);
-        assert_non_null(writers[0].connection);
     }
-    send_part(&writers[0], sent, request.length);
-    await_replies(&writers[0], 1);
-    await_replies(&writers[1], 1);
+    send_with_overdrafts(sent, request.length);
+    for (unsigned i = 0; i < 3; i++)
+        await_replies(&writers[i], 1);
 }
 
 // Leaves no memory for replies, and sends a KEYS that has to wait for it.

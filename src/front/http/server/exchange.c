@@ -50,6 +50,7 @@ struct exchange *exchange_new(struct front *front, struct caller *caller,
     exchange->connection = connection;
     list_init(&exchange->waiting);
     list_init(&exchange->turn);
+    list_init(&exchange->intake.claim.link);
     buf_init(&exchange->body, SIZE_MAX / 2);
     buf_init(&exchange->answer.body, SIZE_MAX / 2);
     return exchange;
@@ -235,24 +236,10 @@ size_t exchange_announced_bytes(const struct exchange *exchange)
     return text.bytes == NULL ? 0 : strtoull((const char *)text.bytes, NULL, 10);
 }
 
-// Makes room for all of the body that is announced, so that it is not moved while it grows. Memory
-// that nothing is written to costs nothing.
-static void make_room(struct exchange *exchange, size_t bytes_max)
-{
-    size_t announced = exchange_announced_bytes(exchange);
-    size_t length = exchange->body.length;
-    if (length < FRONT_SMALL_BYTES || announced <= length || announced > bytes_max)
-        return;
-    (void)buf_extend(&exchange->body, announced - length);
-    exchange->body.length = length;
-}
-
 void exchange_body_append(struct exchange *exchange, struct slice bytes, size_t bytes_max)
 {
     CHECK(bytes.length <= bytes_max && exchange->body.length <= bytes_max - bytes.length);
     hold(exchange, bytes.length);
-    if (exchange->body.capacity - exchange->body.length < bytes.length)
-        make_room(exchange, bytes_max);
     buf_append_slice(&exchange->body, bytes);
 }
 
@@ -474,8 +461,9 @@ void exchange_run_turn(struct front *front)
 
 void exchange_give_up(struct exchange *exchange, const char *why)
 {
-    CHECK(exchange->suspended && is_under_way(exchange));
+    CHECK(exchange->suspended && (is_under_way(exchange) || exchange->patience == PATIENCE_ROOM));
     if (exchange->patience == PATIENCE_ROOM) {
+        intake_leave(exchange);
         exchange_fail_busy(exchange);
         wake(exchange);
         // The rest of the body is read first.

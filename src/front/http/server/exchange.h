@@ -80,6 +80,14 @@ struct parsed {
     struct errmsg problem;
 };
 
+// A large body's part of struct intake.
+struct body_intake {
+    struct input_claim claim;
+    size_t pending_bytes;
+    size_t work_bytes;
+    unsigned quiet_runs; // of the server, since a piece of the body arrived
+};
+
 typedef void exchange_respond(struct exchange *exchange, const struct reply *reply);
 typedef void exchange_step(struct exchange *exchange);
 
@@ -96,14 +104,13 @@ struct exchange {
     bool has_length;     // it has a Content-Length
     bool has_conditions; // it has an If-Match or If-None-Match
     struct buf body;
-    bool body_continues;                // `body` is a piece of an upload, and not its last one
-    bool keeps_body;                    // the handler needs it after a reply too
-    size_t drained_bytes;               // of a body that is read but not kept
-    size_t held_bytes;                  // its part of the front's
-    size_t passed_bytes[INTAKE_STAGES]; // of its body, counted in the queues (intake.h)
-    size_t wanted_bytes;                // for which it waits in an intake queue
-    struct parsed parsed;               // of a body that was parsed by the worker (offload.h)
-    size_t owed_bytes;                  // of what it holds, what the host or the worker works on
+    bool body_continues;  // `body` is a piece of an upload, and not its last one
+    bool keeps_body;      // the handler needs it after a reply too
+    size_t drained_bytes; // of a body that is read but not kept
+    size_t held_bytes;    // its part of the front's
+    struct body_intake intake;
+    struct parsed parsed; // of a body that was parsed by the worker (offload.h)
+    size_t owed_bytes;    // of what it holds, what the host or the worker works on
     bool answer_is_held;
     struct answer answer;
 

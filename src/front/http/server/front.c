@@ -12,8 +12,6 @@ void front_init(struct front *front, struct host *host, struct clock clock)
     *front = (struct front){.host = host, .clock = clock};
     for (int i = 0; i < PATIENCE_COUNT; i++)
         list_init(&front->lines[i]);
-    for (int i = 0; i < INTAKE_STAGES; i++)
-        list_init(&front->intake_queues[i].line);
     list_init(&front->orphans);
     list_init(&front->turns);
     list_init(&front->pollers);

@@ -17,6 +17,7 @@
 #include "front/http/server/callers.h"
 #include "front/status/event_log.h"
 #include "front/status/time_series.h"
+#include "front/entry/input_budget.h"
 #include "front/entry/login_limiter.h"
 #include "front/entry/redis_call.h"
 #include "front/entry/refusals.h"
@@ -48,13 +49,14 @@ typedef uint64_t front_room(void *context);
 enum patience { PATIENCE_RECORD, PATIENCE_CHANGE, PATIENCE_ROOM, PATIENCE_WAIT, PATIENCE_COUNT };
 #define FRONT_WAIT_S_MAX 60u
 
-// Where large bodies wait: for memory, and for their turn to be worked on.
-enum intake_stage { INTAKE_MEMORY, INTAKE_WORK, INTAKE_STAGES };
-
-struct intake_queue {
-    size_t bytes; // of bodies that have passed and are still here
-    size_t bytes_max;
-    struct list line; // exchanges that wait, by their `turn`
+// The large request bodies (intake.h). The lists link exchanges by their `turn`.
+struct intake {
+    struct input_budget budget;
+    struct list reading;  // those that have a reservation for the rest of their body
+    struct list complete; // those that wait to be processed
+    size_t pending_bytes; // of the bodies that are not being processed yet
+    size_t work_bytes;    // of the others
+    size_t work_bytes_max;
 };
 
 // Streams, by what they are at (stream.h).
@@ -106,7 +108,7 @@ struct front {
     size_t value_bytes_max;
     size_t held_bytes;
     size_t held_bytes_max;
-    struct intake_queue intake_queues[INTAKE_STAGES];
+    struct intake intake;
     bool is_secret;         // what clients send and read is encrypted
     bool is_guest;          // the node is a guest peer
     bool resumed;           // an exchange was woken, or may go on, since the server last ran
@@ -137,12 +139,14 @@ uint64_t front_now_us(const struct front *front);
 // Lets the orphans go: the front ends before their replies come.
 void front_release(struct front *front);
 
-// May an exchange that holds `held` hold `bytes` more? One that is alone always may.
+// May an exchange that holds `held` hold `bytes` more? One that is alone always may. Unfinished
+// uploads have their own limit, and do not count.
 static inline bool front_has_room(const struct front *front, size_t held, size_t bytes)
 {
     size_t max = front->held_bytes_max;
-    return held + bytes <= FRONT_SMALL_BYTES || held == front->held_bytes ||
-           (front->held_bytes <= max && bytes <= max - front->held_bytes);
+    size_t used = front->held_bytes - front->intake.pending_bytes;
+    return held + bytes <= FRONT_SMALL_BYTES || held == used ||
+           (used <= max && bytes <= max - used);
 }
 
 // Puts `exchange`, which has asked the host, last in its line.

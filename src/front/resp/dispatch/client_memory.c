@@ -58,7 +58,7 @@ void client_memory_count(struct client *client)
 // Includes memory that is only reserved.
 static size_t taken_bytes(const struct client *client)
 {
-    return client->profile.unsent + client->profile.overhead + client->input.share_bytes;
+    return client->profile.unsent + client->profile.overhead + client->input.counted_bytes;
 }
 
 // Returns whether the client holds much memory that only the client itself can release.
@@ -70,7 +70,7 @@ static bool is_stalled(const struct client *client)
     bool waits_for_node =
         client->task.asked > 0 || !list_empty(&client->turn) || admission_is_waiting(client);
     bool holds_much = taken_bytes(client) >= resp->held_bytes_max / SMALL_SHARE_DIVISOR ||
-                      client == resp->admission->overdrawn;
+                      input_budget_is_overdrawn_by(&resp->input, &client->input);
     // A busy I/O thread can take long to deliver input that has arrived.
     return holds_much && (has_unread_replies || !waits_for_node) &&
            resp->run_us >= client->stream.moved_us + STALLED_US &&
@@ -106,17 +106,19 @@ static struct client *find_largest(struct resp *resp, bool (*qualifies)(const st
     return largest;
 }
 
-// Returns the client with the overdraft if it has held up the waiting clients for too long.
+// Returns a client with an overdraft that has held up the waiting clients for too long, or NULL.
 static struct client *find_slow_sender(const struct resp *resp)
 {
-    const struct admission *admission = resp->admission;
-    struct client *client = admission->overdrawn;
-    // The node reads little or nothing during a long turn.
-    uint64_t busy_us = host_long_turns(resp->host).total_us - admission->long_turns_us;
-    bool is_late = admission_has_queue(admission) &&
-                   resp->run_us >= admission->advanced_us + busy_us + FULL_US_MAX &&
-                   resp->run_us >= resp->long_run_end_us + STALLED_US;
-    return is_late && client != NULL && client->batch->count == 0 ? client : NULL;
+    if (resp->run_us < resp->long_run_end_us + STALLED_US)
+        return NULL;
+    for (enum input_pace pace = INPUT_FAST; pace < INPUT_PACES; pace++) {
+        struct input_claim *claim = resp->input.lanes[pace].overdrawn;
+        struct client *client = claim != NULL ? LIST_ITEM(claim, struct client, input) : NULL;
+        if (client != NULL && client->batch->count == 0 &&
+            input_budget_delay_us(&resp->input, pace) >= FULL_US_MAX)
+            return client;
+    }
+    return NULL;
 }
 
 static struct client *with_reason(struct client *client, const char *reason)
@@ -136,12 +138,12 @@ static uint64_t track_us(const struct resp *resp, bool holds, uint64_t *since_us
 
 void client_memory_report(const struct resp *resp)
 {
-    resp->memory->used[USE_INPUT] = resp->input_bytes;
+    resp->memory->used[USE_INPUT] = resp->input.bytes;
     resp->memory->used[USE_CONNECTIONS] = resp->overhead_bytes + resp->tracker->index.bytes +
                                           resp->client_count * client_memory_per_connection(resp);
     resp->memory->is_port_stalled =
         (resp->full_us != 0 && resp->run_us >= resp->full_us + UNREADY_US) ||
-        resp->run_us >= resp->admission->advanced_us + FULL_US_MAX + UNREADY_US;
+        input_budget_delay_us(&resp->input, INPUT_FAST) >= FULL_US_MAX + UNREADY_US;
 }
 
 static struct client *find_stalled(struct resp *resp, bool is_full, bool is_backlogged)
@@ -149,7 +151,7 @@ static struct client *find_stalled(struct resp *resp, bool is_full, bool is_back
     if (is_full)
         return find_largest(resp, is_stalled);
     struct client *client = is_backlogged ? find_largest(resp, has_stopped_reading) : NULL;
-    return client == NULL && admission_has_queue(resp->admission)
+    return client == NULL && input_budget_has_queue(&resp->input)
                ? find_largest(resp, has_stopped_sending)
                : client;
 }
@@ -160,7 +162,7 @@ struct client *client_memory_find_excess(struct resp *resp)
     bool is_backlogged = memory_account_backlog(resp->memory) != BACKLOG_NONE;
     uint64_t full_us = track_us(resp, is_full, &resp->full_us);
     uint64_t backlog_us = track_us(resp, is_backlogged, &resp->backlog_us);
-    if (!is_full && !is_backlogged && !admission_has_queue(resp->admission))
+    if (!is_full && !is_backlogged && !input_budget_has_queue(&resp->input))
         return NULL;
     // I/O threads get the replies only at the end of a run, so no client could read them earlier.
     uint64_t now_us = resp_now_us(resp);

@@ -15,8 +15,9 @@
 
 static inline size_t client_memory_counted(const struct resp *resp)
 {
+    size_t input_max = resp->input.limits.active_bytes;
     return resp->memory->used[USE_REPLIES] + resp->overhead_bytes +
-           (resp->input_bytes < resp->input_bytes_max ? resp->input_bytes : resp->input_bytes_max);
+           (resp->input.bytes < input_max ? resp->input.bytes : input_max);
 }
 
 static inline bool client_memory_is_full(const struct resp *resp)

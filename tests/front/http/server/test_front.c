@@ -8,7 +8,9 @@ static void send_text(struct testbed *testbed, const char *text)
     testbed_send(testbed, text, strlen(text));
 }
 
-enum { BODY_BYTES = 20000 };
+enum { BODY_BYTES = 25000, UPLOADS = 4 };
+
+static struct testbed uploads[UPLOADS]; // too large for the stack
 
 // A body of BODY_BYTES that writes a record.
 static char *make_body(void)
@@ -23,29 +25,49 @@ static char *make_body(void)
 static void send_head(struct testbed *testbed)
 {
     send_text(testbed,
-              "POST /write HTTP/1.1\r\nHost: t\r\n" TESTBED_AUTH "Content-Length: 20000\r\n\r\n");
+              "POST /write HTTP/1.1\r\nHost: t\r\n" TESTBED_AUTH "Content-Length: 25000\r\n\r\n");
 }
 
-// Bodies may take 32 KiB: so much as one that has not come whole, of `other`, behind which one that
-// has waits.
-static void wait_behind(struct testbed *t, struct testbed *other)
+// Sends a whole request after others have sent `bytes` each. Unfinished bodies may take 80 KiB, and
+// one more has the overdraft.
+static void send_behind_uploads(struct testbed *t, size_t bytes)
 {
     char *body = make_body();
-    testbed_open_others(t, other, 1);
-    send_head(other);
-    testbed_send(other, body, BODY_BYTES - 1);
-    testbed_settle(t);
+    testbed_open_others(t, uploads, UPLOADS);
+    for (int i = 0; i < UPLOADS; i++) {
+        send_head(&uploads[i]);
+        testbed_send(&uploads[i], body, bytes);
+        testbed_settle(t);
+    }
     send_head(t);
     testbed_send(t, body, BODY_BYTES);
     testbed_settle(t);
     free(body);
 }
 
+static void finish_uploads(void)
+{
+    for (int i = 0; i < UPLOADS; i++)
+        testbed_send(&uploads[i], " ", 1);
+    for (int i = 0; i < UPLOADS; i++) {
+        testbed_take(&uploads[i], false);
+        assert_int_equal(uploads[i].status, 200);
+    }
+}
+
+TEST_WITH(test_front__an_upload_counts_with_the_bytes_that_have_arrived, testbed_setup,
+          testbed_teardown)
+{
+    struct testbed *t = *state;
+    send_behind_uploads(t, BODY_BYTES * 3 / 4);
+    assert_int_equal(t->host.request_count, 1);
+    testbed_close_others(t, uploads, UPLOADS);
+}
+
 TEST_WITH(test_front__leaves_bodies_unread_until_there_is_memory, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
-    struct testbed other;
-    wait_behind(t, &other);
+    send_behind_uploads(t, BODY_BYTES - 1);
     assert_int_equal(t->host.request_count, 0);
     // What is small does not wait behind it.
     struct testbed small;
@@ -53,13 +75,11 @@ TEST_WITH(test_front__leaves_bodies_unread_until_there_is_memory, testbed_setup,
     assert_int_equal(testbed_ask(&small, "POST /write", "", "{\"key\":\"c\",\"value\":\"d\"}"),
                      200);
     assert_int_equal(t->host.request_count, 1);
-    testbed_send(&other, " ", 1);
-    testbed_take(&other, false);
-    assert_int_equal(other.status, 200);
+    finish_uploads();
     testbed_take(t, false);
     assert_int_equal(t->status, 200);
-    assert_int_equal(t->host.request_count, 3);
-    testbed_close_others(t, &other, 1);
+    assert_int_equal(t->host.request_count, UPLOADS + 2);
+    testbed_close_others(t, uploads, UPLOADS);
     testbed_close_others(t, &small, 1);
 }
 
@@ -67,20 +87,17 @@ TEST_WITH(test_front__says_that_it_is_busy_when_there_is_no_room_for_long, testb
           testbed_teardown)
 {
     struct testbed *t = *state;
-    struct testbed other;
-    wait_behind(t, &other);
+    send_behind_uploads(t, BODY_BYTES - 1);
     t->host.now_us += 500 * 1000; // half of the time that a request may take
     http_server_run(t->server);
     testbed_take(t, false);
     testbed_expect_error(t, 503, "busy");
     assert_true(testbed_has_header(t, "Retry-After: 1"));
     assert_int_equal(t->host.request_count, 0);
-    // The connection goes on, and the other one was not disturbed.
+    // The connection goes on, and the others were not disturbed.
     assert_int_equal(testbed_ask(t, "POST /write", "", "{\"key\":\"c\",\"value\":\"d\"}"), 200);
-    testbed_send(&other, " ", 1);
-    testbed_take(&other, false);
-    assert_int_equal(other.status, 200);
-    testbed_close_others(t, &other, 1);
+    finish_uploads();
+    testbed_close_others(t, uploads, UPLOADS);
 }
 
 TEST_WITH(test_front__gives_the_host_so_much_at_once, testbed_setup, testbed_teardown)
@@ -119,7 +136,7 @@ TEST_WITH(test_front__reserves_no_more_than_came_without_a_length, testbed_setup
 {
     struct testbed *t = *state;
     static const char head[] = "POST /write HTTP/1.1\r\nHost: t\r\n" TESTBED_AUTH
-                               "Transfer-Encoding: chunked\r\n\r\n4e20\r\n";
+                               "Transfer-Encoding: chunked\r\n\r\n61a8\r\n";
     char *body = make_body();
     for (int i = 0; i < 3; i++) {
         testbed_send(t, head, sizeof head - 1);
