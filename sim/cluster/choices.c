@@ -62,6 +62,8 @@ static const struct {
     {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS) | BIT(LIFETIMES)},
     // A run has one optimistic keyspace.
     {CHOICE_GOSSIP, BIT(FIRST_WINS)},
+    // Both set the size of the memory account.
+    {CHOICE_ACCOUNT_KIB, BIT(BYSTANDER_KB)},
     // Both replace the scene.
     {CHOICE_IDLE_HOURS, BIT(FAILOVERS)},
 };

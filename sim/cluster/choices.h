@@ -51,6 +51,7 @@
     X(BACKUPS, "backups", 30, 1, 1)                                                                \
     X(RESTORES, "restores", 15, 1, 1)                                                              \
     X(CROWDS, "crowds", 12, 1, 1)                                                                  \
+    X(BYSTANDER_KB, "bystander-kb", 4, 100, 1000)                                                  \
     X(SENTINELS, "sentinels", 15, 1, 1)                                                            \
     X(ACCOUNT_KIB, "account-kib", 25, 4, 256)                                                      \
     X(GOSSIP, "gossip", 12, 1, 1)                                                                  \

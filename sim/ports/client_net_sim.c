@@ -9,7 +9,13 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-enum { DELAY_US_MAX = 200, SMALL_BUFFER_BYTES = 192, BUFFER_BYTES = 1 << 20 };
+enum {
+    DELAY_US_MAX = 200,
+    THROTTLED_DELAY_US_MAX = 200 * 1000,
+    SMALL_BUFFER_BYTES = 192,
+    BUFFER_BYTES = 1 << 20,
+    UNREAD_BYTES_MAX = 8 << 20
+};
 
 struct client_net_sim {
     struct timeline *timeline;
@@ -38,6 +44,7 @@ struct client_connection {
     struct buf to_server;
     size_t arrived; // bytes of `to_server`
     bool is_one_segment;
+    bool is_throttled;
     bool has_hung_up; // the client's close has arrived
     struct buf to_client;
     bool awaits_room; // the server has found `to_client` full
@@ -67,9 +74,10 @@ static void transfer(void *context, void *argument);
 static void schedule(struct client_connection *connection)
 {
     struct client_net_sim *net = connection->net;
+    uint64_t us_max = connection->is_throttled ? THROTTLED_DELAY_US_MAX : DELAY_US_MAX;
     if (connection->event == TIMELINE_NO_EVENT)
         connection->event = timeline_add(
-            net->timeline, timeline_now_us(net->timeline) + 1 + rng_below(&net->rng, DELAY_US_MAX),
+            net->timeline, timeline_now_us(net->timeline) + 1 + rng_below(&net->rng, us_max),
             transfer, connection, NULL);
 }
 
@@ -314,7 +322,7 @@ struct client_connection *client_net_sim_connect(struct client_net_sim *net,
     struct client_connection *connection = memory_new(sizeof *connection);
     *connection = (struct client_connection){
         .net = net, .number = ++net->last_number, .receive = receive, .context = context};
-    buf_init(&connection->to_server, BUFFER_BYTES);
+    buf_init(&connection->to_server, UNREAD_BYTES_MAX);
     buf_init(&connection->to_client, rng_one_in(&net->rng, 2) ? SMALL_BUFFER_BYTES : BUFFER_BYTES);
     list_append(&net->connections, &connection->link);
     list_append(&net->backlog, &connection->queue_link);
@@ -328,6 +336,12 @@ void client_connection_send(struct client_connection *connection, struct slice b
     CHECK(!connection->to_server.overflown);
     connection->is_one_segment = is_one_segment;
     schedule(connection);
+}
+
+void client_connection_throttle(struct client_connection *connection)
+{
+    connection->is_throttled = true;
+    connection->to_client.max = SMALL_BUFFER_BYTES;
 }
 
 void client_connection_close(struct client_connection *connection)

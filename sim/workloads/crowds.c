@@ -26,6 +26,8 @@ static void send_command(struct workload *workload, struct sim_node *node)
                                   slice_of(workload->state, length)};
     client->node = node;
     redis_client_add_arguments(client, (struct arguments){words, writes ? 3 : 2});
+    if (!writes) // a sliding TTL, which is replicated as a delta
+        redis_client_add(client, "expire %.2s 1000", key);
     redis_client_send(client);
 }
 

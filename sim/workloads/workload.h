@@ -10,6 +10,8 @@
 // The most calls of `act` in one run.
 #define WORKLOAD_ACTS_MAX 1000u
 #define PIPELINE_ITEMS_MAX 8u
+// The memory account is this many times the bystander's value, which is then just medium.
+#define BYSTANDER_ACCOUNT_FACTOR 128u
 
 struct workload {
     const struct workload_kind *kind;
@@ -59,6 +61,7 @@ typedef void workload_step(struct workload *workload, unsigned item);
 extern const struct workload_kind backup_workload;
 extern const struct workload_kind restore_workload;
 extern const struct workload_kind crowd_workload;
+extern const struct workload_kind bystander_workload;
 extern const struct workload_kind sentinel_workload;
 extern const struct workload_kind lifetime_workload;
 extern const struct workload_kind listing_workload;
