@@ -12,13 +12,13 @@ enum {
     ELSEWHERE_US = 300 * 1000
 };
 
-void rollback_check_init(struct rollback_check *check, const struct node_config *config,
+void rollback_check_init(struct rollback_check *check, enum claim claim, bool trusts,
                          struct agreement *agreement, const struct watermark *own)
 {
-    *check = (struct rollback_check){.own = *own, .trusts = config->trusts, .claim = config->claim};
+    *check = (struct rollback_check){.own = *own, .trusts = trusts, .claim = claim};
     check->own.epoch = agreement->kept_epoch;
-    check->asks =
-        agreement_self(agreement) != NODE_NONE && !agreement_is_named(agreement) && !config->roams;
+    check->asks = agreement_self(agreement) != NODE_NONE && !agreement_is_named(agreement) &&
+                  !agreement->roams;
     check->ended = !check->asks;
     if (check->asks)
         agreement_doubt(agreement);

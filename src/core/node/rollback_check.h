@@ -26,7 +26,7 @@
 #define BRUSIO_CORE_NODE_ROLLBACK_CHECK_H
 
 #include "core/map/agreement.h"
-#include "core/node/node.h"
+#include "core/map/wants.h"
 #include "core/node/watermark.h"
 
 struct rollback_check {
@@ -45,7 +45,7 @@ struct rollback_check {
 
 // `own` is this node's last durable position, as loaded from the data store. The rollback check
 // runs only if the cluster map on disk lists this node as a member.
-void rollback_check_init(struct rollback_check *check, const struct node_config *config,
+void rollback_check_init(struct rollback_check *check, enum claim claim, bool trusts,
                          struct agreement *agreement, const struct watermark *own);
 
 // Advances the rollback check. The JOIN message serves as the query: each member answers it with
