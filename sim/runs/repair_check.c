@@ -9,19 +9,13 @@ struct background_writer {
     uint64_t event;
 };
 
-static void ignore_reply(void *context, const struct reply *reply)
-{
-    (void)context;
-    (void)reply;
-}
-
 static void write_again(void *context, void *argument)
 {
     struct background_writer *writer = context;
     struct timeline *timeline = writer->cluster->timeline;
     const struct request request = {
         .kind = REQUEST_PUT, .key = slice_of_text("repair"), .item.ttl_ms = 100};
-    cluster_sim_request(writer->cluster->nodes, &request, ignore_reply, NULL);
+    cluster_sim_request(writer->cluster->nodes, &request, host_ignore_reply, NULL);
     writer->event = timeline_add(timeline, timeline_now_us(timeline) + WRITE_GAP_US, write_again,
                                  writer, argument);
 }

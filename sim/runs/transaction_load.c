@@ -226,12 +226,6 @@ static void plan_request(struct client *client)
 
 static void chase(struct transaction_load *load, const struct transaction_call *call);
 
-static void ignore_reply(void *context, const struct reply *reply)
-{
-    (void)context;
-    (void)reply;
-}
-
 static void send_request(void *context, void *argument)
 {
     struct client *client = context;
@@ -246,7 +240,7 @@ static void send_request(void *context, void *argument)
     if (rng_one_in(&load->rng, 30))
         cluster_sim_request(node,
                             &(struct request){.kind = REQUEST_POST, .key = slice_of_text("news")},
-                            ignore_reply, NULL);
+                            host_ignore_reply, NULL);
     plan_request(client);
     if (client->call.kind == TRANSACTION_CALL_MULTI)
         chase(load, &client->call);

@@ -16,12 +16,6 @@ static void await_missing(struct sync_cursor *cursor, struct knowledge *seen,
     knowledge_release(&missing);
 }
 
-static void ignore_reply(void *context, const struct reply *reply)
-{
-    (void)context;
-    (void)reply;
-}
-
 // Returns whether the replica has everything that the other members had `age_ms` ago.
 static bool catch_up(struct host *host, const struct replica *replica, uint64_t age_ms)
 {
@@ -37,7 +31,7 @@ static bool catch_up(struct host *host, const struct replica *replica, uint64_t 
                                   .keyspace = replica->keyspace,
                                   .channel = slice_of_text(replica->channel),
                                   .bundle.since = member->store_id};
-        host_request(host, &request, ignore_reply, NULL);
+        host_request(host, &request, host_ignore_reply, NULL);
         has_all = false;
     }
     return has_all;

@@ -17,12 +17,6 @@ struct transfer {
     bool is_complete;
 };
 
-static void ignore_reply(void *context, const struct reply *reply)
-{
-    (void)context;
-    (void)reply;
-}
-
 // Frees the node's resources at once if the client disconnected in the middle of a bundle.
 static void end_transfer(void *work)
 {
@@ -32,7 +26,7 @@ static void end_transfer(void *work)
     if (front != NULL && !transfer->is_complete && request->bundle.piece.offset > 0) {
         request->kind = REQUEST_EXPORT;
         request->bundle.piece.cancels = true;
-        host_request(front->host, request, ignore_reply, NULL);
+        host_request(front->host, request, host_ignore_reply, NULL);
     }
     free(transfer);
 }

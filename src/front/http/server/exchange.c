@@ -351,19 +351,13 @@ static void submit(struct exchange *exchange, const struct request *request)
     host_request(exchange->front->host, &tagged, on_reply, exchange);
 }
 
-static void ignore_reply(void *context, const struct reply *reply)
-{
-    (void)context;
-    (void)reply;
-}
-
 // Cancels the pending reads of a request that has timed out, so that they do not delay its retry.
 static void cancel_reads(struct exchange *exchange)
 {
     for (uint16_t left = exchange->read_count; left > 0 && exchange->asked > 0; left--) {
         const struct request cancel = {.kind = REQUEST_CANCEL,
                                        .tag = tag_of(exchange, (uint16_t)(left - 1))};
-        host_request_part(exchange->front->host, &cancel, ignore_reply, NULL);
+        host_request_part(exchange->front->host, &cancel, host_ignore_reply, NULL);
     }
 }
 

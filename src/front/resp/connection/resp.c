@@ -56,15 +56,9 @@ uint64_t resp_utc_ms(const struct resp *resp)
     return host_utc_ms(resp->host);
 }
 
-static void ignore_reply(void *context, const struct reply *reply)
-{
-    (void)context;
-    (void)reply;
-}
-
 void resp_send(struct resp *resp, const struct request *request)
 {
-    host_request_part(resp->host, request, ignore_reply, NULL);
+    host_request_part(resp->host, request, host_ignore_reply, NULL);
 }
 
 struct mail {
