@@ -3,7 +3,7 @@
 #define BRUSIO_SIM_CLUSTER_DISKS_H
 
 #include "core/map/voter_state.h"
-#include "core/node/watermark.h"
+#include "core/node/rollback/watermark.h"
 #include "sim/cluster/sim_node.h"
 
 // Returns a read-only store with the metadata table `meta`, which it borrows.

@@ -16,8 +16,8 @@
 #define BRUSIO_SIM_CLUSTER_SIM_NODE_H
 
 #include "base/list.h"
-#include "core/node/exit_notice.h"
-#include "core/node/watermark.h"
+#include "core/node/health/exit_notice.h"
+#include "core/node/rollback/watermark.h"
 #include "host/host.h"
 #include "sim/check/decision_check.h"
 #include "sim/cluster/long_step.h"

@@ -1,7 +1,7 @@
 // Restores an old copy of a node's stores, which was made while the node was running or stopped.
 // The node thereby forgets the writes that it acknowledged and the Paxos promises and votes that it
 // made after the copy. No other node is rolled back.
-#include "core/node/watermark.h"
+#include "core/node/rollback/watermark.h"
 #include "sim/faults/fault_parts.h"
 
 #include "sim/cluster/notifier_sim.h"

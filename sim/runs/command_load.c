@@ -1,7 +1,7 @@
 #include "sim/runs/command_load.h"
 
 #include "base/check.h"
-#include "core/node/router.h"
+#include "core/node/routing/router.h"
 #include "sim/workloads/bursts.h"
 #include "sim/runs/command_call.h"
 #include "sim/workloads/redis_client.h"

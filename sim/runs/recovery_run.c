@@ -18,7 +18,7 @@
 #include "sim/runs/scripted_run.h"
 #include "base/check.h"
 #include "core/map/recovery.h"
-#include "core/node/rollback_halt.h"
+#include "core/node/rollback/rollback_halt.h"
 #include "sim/faults/fault_parts.h"
 #include "sim/runs/optimistic_data.h"
 

@@ -2,7 +2,7 @@
 
 #include "core/map/shares.h"
 #include "core/map/tolerance.h"
-#include "core/node/readiness.h"
+#include "core/node/health/readiness.h"
 #include "model/store_key.h"
 
 #include <stdio.h>

@@ -27,7 +27,7 @@ bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTE
 // Only some members run with `--durability quorum`.
 bool warning_of_mixed_durability(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
 
-// A member is up, but is catching up (core/node/readiness.h). The description calls it "it".
+// A member is up, but is catching up (core/node/health/readiness.h). The description calls it "it".
 bool warning_of_lag(const struct node_status *status, node_id member, char out[WARNING_BYTES_MAX]);
 
 // A node has found damage in its store. The description calls the node "it".

@@ -3,7 +3,8 @@
 //
 // The cluster then has two histories. The cluster map records where each process found its store,
 // so a node from the first history can tell that a map belongs to the second. This module compares
-// maps, and computes the map that ends a rollback. core/node/rollback_halt.h acts on the results.
+// maps, and computes the map that ends a rollback. core/node/rollback/rollback_halt.h acts on the
+// results.
 #ifndef BRUSIO_CORE_MAP_ROLLBACK_H
 #define BRUSIO_CORE_MAP_ROLLBACK_H
 

@@ -17,7 +17,7 @@
 #include "core/gossip/member_sync.h"
 #include "core/map/agreement.h"
 #include "core/node/node.h"
-#include "core/node/readiness.h"
+#include "core/node/health/readiness.h"
 #include "core/node/remembered.h"
 #include "core/node/subscription.h"
 

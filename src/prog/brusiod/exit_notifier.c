@@ -3,7 +3,7 @@
 #include "adapter/net/net_oneshot.h"
 #include "adapter/net/net_tcp.h"
 #include "base/log.h"
-#include "core/node/exit_notice.h"
+#include "core/node/health/exit_notice.h"
 
 #include <errno.h>
 #include <inttypes.h>

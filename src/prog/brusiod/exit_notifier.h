@@ -1,8 +1,8 @@
 // A second process that tells the voters when the node's process has died (rule 65).
 //
-// The node sends its exit notice (core/node/exit_notice.h) to the notifier over a socket pair. The
-// kernel closes the node's end only after the node's last thread has stopped, so the end of that
-// stream proves the death. The notifier then sends the notice and exits.
+// The node sends its exit notice (core/node/health/exit_notice.h) to the notifier over a socket
+// pair. The kernel closes the node's end only after the node's last thread has stopped, so the end
+// of that stream proves the death. The notifier then sends the notice and exits.
 //
 // The notifier is normally the node's child. If the program is the first process of a container,
 // its exit would kill all others, so the roles are swapped: the notifier keeps PID 1, forwards
@@ -16,7 +16,7 @@
 #ifndef BRUSIO_PROG_BRUSIOD_EXIT_NOTIFIER_H
 #define BRUSIO_PROG_BRUSIOD_EXIT_NOTIFIER_H
 
-#include "core/node/exit_notice.h"
+#include "core/node/health/exit_notice.h"
 #include "host/host.h"
 #include "prog/brusiod/daemon_options.h"
 

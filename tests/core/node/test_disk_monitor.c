@@ -1,4 +1,4 @@
-#include "core/node/disk_monitor.h"
+#include "core/node/health/disk_monitor.h"
 #include "testing.h"
 
 enum { TICK_US = 50 * 1000, FAST_US = 1000, SLOW_US = 500 * 1000, SECOND_US = 1000 * 1000 };

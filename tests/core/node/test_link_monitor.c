@@ -1,4 +1,4 @@
-#include "core/node/link_monitor.h"
+#include "core/node/health/link_monitor.h"
 #include "testing.h"
 
 enum { SECOND_US = 1000 * 1000, FAST_US = 500, SLOW_US = 400 * 1000 };

@@ -1,6 +1,6 @@
 // When a node counts as caught up.
 
-#include "core/node/readiness.h"
+#include "core/node/health/readiness.h"
 #include "testing.h"
 
 enum { SELF = 3, FIRST_TWO = 3, FIRST_THREE = 7 };

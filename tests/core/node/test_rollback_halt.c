@@ -1,7 +1,7 @@
 // Nodes 1 and 2 return from older copies, and form a quorum before the intact node 3 is back.
 
 #include "broken_rule.h"
-#include "core/node/rollback_halt.h"
+#include "core/node/rollback/rollback_halt.h"
 #include "node_bench.h"
 #include "testing.h"
 

@@ -1,4 +1,4 @@
-#include "core/node/split_write.h"
+#include "core/node/routing/split_write.h"
 #include "testing.h"
 
 static const uint8_t slots[] = {0, 1, 0, 2, 0, 3, 0, 2};

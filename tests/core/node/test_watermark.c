@@ -1,5 +1,5 @@
 #include "base/random.h"
-#include "core/node/watermark.h"
+#include "core/node/rollback/watermark.h"
 #include "memory_disk.h"
 #include "testing.h"
 

@@ -4,7 +4,7 @@
 #define BRUSIO_TESTS_FRONT_HTTP_FAKE_HOST_H
 
 #include "core/gossip/member_sync.h"
-#include "core/node/readiness.h"
+#include "core/node/health/readiness.h"
 #include "core/strong/replication/commits.h"
 #include "core/strong/strong_state.h"
 #include "host/host.h"

@@ -2,7 +2,7 @@
 
 #include "front/http/admin/node_health.h"
 #include "core/gossip/state.h"
-#include "core/node/readiness.h"
+#include "core/node/health/readiness.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/node_json.h"
 #include "host/problems.h"

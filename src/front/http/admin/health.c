@@ -1,5 +1,5 @@
 // Is the process alive, and would it answer requests for records?
-#include "core/node/readiness.h"
+#include "core/node/health/readiness.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
 #include "host/problems.h"

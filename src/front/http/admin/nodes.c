@@ -4,7 +4,7 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "core/map/shares.h"
-#include "core/node/rollback_halt.h"
+#include "core/node/rollback/rollback_halt.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/target.h"
 #include "host/problems.h"
