@@ -10,7 +10,8 @@
 
 // Each row has the identifier, the name, and the range of values in the simulator.
 #define LIMIT_TABLE(X)                                                                             \
-    X(BATCHES_IN_FLIGHT, "batches-in-flight", 1, 2)                                                \
+    X(BATCHES_IN_FLIGHT, "batches-in-flight", 1, 4)                                                \
+    X(CLEANUP_DELAY_US, "cleanup-delay-us", 1, 5000)                                               \
     X(COUNTER_NOTES, "counter-notes", 2, 8)                                                        \
     X(DEFERRED_BYTES, "deferred-bytes", 1, 2000)                                                   \
     X(EXPIRY_STEP_BYTES, "expiry-step-bytes", 100, 1000)                                           \
