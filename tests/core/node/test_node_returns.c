@@ -1,6 +1,8 @@
 // Whole clusters that were stopped: whoever comes back, in whatever order, serves as soon as a
 // majority of the voters with the data is there. An orderly stop leaves no less than a crash.
 
+#include "broken_rule.h"
+#include "core/map/agreement.h"
 #include "node_bench.h"
 #include "testing.h"
 
@@ -223,4 +225,24 @@ TEST(test_node_returns__any_one_of_five_has_everything_after_a_drill)
         forget_replies(bench);
     }
     node_bench_free(bench);
+}
+
+// A stop asks for a map that could not be decided, and for which the node would release its lease.
+static bool a_voter_proposes_without_a_quorum(void)
+{
+    struct node_bench *bench = node_bench_new(3);
+    node_bench_run(bench, 2 * BENCH_SECOND);
+    node_bench_isolate(bench, 1, true);
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    node_bench_tell(bench, 1, NODE_EVENT_STOP);
+    node_bench_run(bench, 2 * BENCH_SECOND);
+    bool has_released = node_agreement(bench->nodes[1].node)->releasing;
+    node_bench_free(bench);
+    return has_released;
+}
+
+TEST_WITH(test_node_returns__a_voter_that_hears_no_quorum_proposes_nothing, NULL, broken_rule_mend)
+{
+    assert_false(a_voter_proposes_without_a_quorum());
+    (void)broken_rule_goes_wrong(RULE_HEAR_QUORUM, a_voter_proposes_without_a_quorum);
 }

@@ -1,6 +1,7 @@
 // Writes that a client repeats by their operation id after somebody else has written: they have no
 // effect, and are answered as they were, whoever is the primary by then.
 
+#include "broken_rule.h"
 #include "node_bench.h"
 #include "testing.h"
 
@@ -142,4 +143,41 @@ TEST(test_repeats__of_a_crowd_undo_nothing)
     }
     await_state(bench, "a", "last");
     node_bench_free(bench);
+}
+
+static void replace_with_confirmation(struct buf *packet)
+{
+    struct message message;
+    struct buf reply;
+    buf_init(&reply, MESSAGE_BYTES_MAX);
+    reply_encode(&reply, &(struct reply){.error = ERR_CONFIRM});
+    assert_int_equal(message_decode(buf_slice(packet), &message), ERR_OK);
+    message.answer.reply = buf_slice(&reply);
+    buf_clear(packet);
+    message_encode(packet, &message);
+    buf_release(&reply);
+}
+
+// The primary answers every attempt by asking whether the client still waits (rule 55).
+static bool confirmations_renew_a_deadline_forever(void)
+{
+    struct node_bench *bench = node_bench_new(3);
+    bench->held_kind = MESSAGE_ANSWER;
+    uint64_t put = node_bench_put(bench, 1, node_bench_key_of(bench, 2), "1");
+    for (unsigned round = 0; round < 3000; round++) {
+        node_bench_run(bench, 1);
+        for (size_t i = 0; i < bench->held_count; i++)
+            replace_with_confirmation(&bench->held[i].bytes);
+        node_bench_deliver_held(bench);
+        bench->held_kind = MESSAGE_ANSWER;
+    }
+    bool is_pending = node_bench_error(bench, put) == ERR_COUNT;
+    node_bench_free(bench);
+    return is_pending;
+}
+
+TEST_WITH(test_repeats__confirmations_are_limited, NULL, broken_rule_mend)
+{
+    assert_false(confirmations_renew_a_deadline_forever());
+    (void)broken_rule_goes_wrong(RULE_BOUND_CONFIRMATIONS, confirmations_renew_a_deadline_forever);
 }

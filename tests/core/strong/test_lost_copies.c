@@ -94,6 +94,45 @@ TEST_WITH(test_lost_copies__an_older_copy_is_only_kept, NULL, broken_rule_mend)
     broken_rule_goes_wrong(RULE_PROVE_COPY, an_older_copy_is_served);
 }
 
+// B misses a write of "3" to OTHER and of "4" to `second`, and then gets them as one batch.
+static void resend_two_writes(struct strong_bench *bench, const char *second)
+{
+    bench->cut[P] = node_bit(B);
+    (void)bench_put(bench, P, OTHER, "3");
+    bench_run(bench);
+    (void)bench_put(bench, P, second, "4");
+    bench_run(bench);
+    bench->cut[P] = 0;
+    for (unsigned i = 0; i < 40 && !bench_holds(bench, B, second, "4"); i++) {
+        bench_pass(bench, PROBE_US);
+        (void)bench_deliver(bench, B, P);
+        (void)bench_deliver(bench, P, B);
+        bench_durable(bench, B);
+    }
+    assert_true(bench_holds(bench, B, second, "4"));
+}
+
+// B never sees the version "3", so it subtracts the wrong one from its digest.
+static bool a_skipped_version_blocks_the_slot(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_corrupt(bench, B, OTHER);
+    resend_two_writes(bench, OTHER);
+    bench_lose_all(bench);
+    damage_map(bench, node_bit(B), node_bit(B), 0, B);
+    damage_start_scrub(bench, B);
+    damage_settle(bench);
+    bool is_blocked = damage_of(bench, B)->damaged_slots > 0 || !shard_reads(bench, B, KEY, "1");
+    bench_free(bench);
+    return is_blocked;
+}
+
+TEST_WITH(test_lost_copies__a_check_corrects_an_inferred_digest, NULL, broken_rule_mend)
+{
+    assert_false(a_skipped_version_blocks_the_slot());
+    broken_rule_goes_wrong(RULE_RECOUNT_INFERRED, a_skipped_version_blocks_the_slot);
+}
+
 // Two records of one slot are damaged on B. A resent write replaces one of them, and B is the only
 // replica when it finds the other.
 static bool a_resent_write_prevents_a_recovery(void)
@@ -101,18 +140,7 @@ static bool a_resent_write_prevents_a_recovery(void)
     struct strong_bench *bench = damage_bench_new();
     damage_corrupt(bench, B, KEY);
     damage_corrupt(bench, B, OTHER);
-    bench->cut[P] = node_bit(B);
-    (void)bench_put(bench, P, OTHER, "3");
-    bench_run(bench);
-    (void)bench_put(bench, P, BENCH_TAG "later", "4");
-    bench_run(bench);
-    bench->cut[P] = 0;
-    for (unsigned i = 0; i < 40 && !bench_holds(bench, B, BENCH_TAG "later", "4"); i++) {
-        bench_pass(bench, PROBE_US);
-        (void)bench_deliver(bench, B, P);
-        (void)bench_deliver(bench, P, B);
-        bench_durable(bench, B);
-    }
+    resend_two_writes(bench, BENCH_TAG "later");
     assert_true(bench_holds(bench, B, OTHER, "3"));
     bench_lose_all(bench);
     scenario_map(bench, node_bit(B), bench_set(node_bit(B), 0, 0, B));
