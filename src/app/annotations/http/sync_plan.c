@@ -79,7 +79,7 @@ static void apply_control_records(struct planner *planner)
     struct buf keys;
     buf_init(&keys, (size_t)CHANGES_EXAMINED_MAX * KEY_BYTES_MAX);
     knowledge_missing(known, &planner->cursor->control, &added);
-    if (!changes_examine(space, &added, append_key, &keys))
+    if (space != NULL && !changes_examine(space, &added, append_key, &keys))
         require_pass(planner, PASS_OF_ANNOTATIONS);
     struct cursor in = cursor_of(buf_slice(&keys));
     while (cursor_left(&in) > 0 && planner->pass != PASS_OF_ANNOTATIONS)
