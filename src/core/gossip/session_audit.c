@@ -19,6 +19,7 @@
 #include "core/gossip/session_judge.h"
 #include "core/gossip/session_send.h"
 #include "core/gossip/session_talk.h"
+#include "core/space/space_change.h"
 
 #include <stdlib.h>
 
@@ -385,19 +386,28 @@ static bool take_wants(struct session *session, struct slice want)
     return cursor_finish(&in) == ERR_OK;
 }
 
+// An operation stays in the store when its key's list of versions is lost, but no read finds it.
+static bool is_live_here(struct space *space, const struct space_item *item)
+{
+    struct operation operation;
+    enum operation_form form;
+    uint8_t key[KEY_BYTES_MAX];
+    if (space_find(space, item->dot, item->id_head, &operation, &form) != ERR_OK ||
+        form != OPERATION_PUT)
+        return false;
+    struct sha256 id = operation_id_of(&operation);
+    memcpy(key, operation.key.bytes, operation.key.length);
+    return space_hand_load(space, slice_of(key, operation.key.length)) == ERR_OK &&
+           versions_find(&space->versions, item->dot, &id) != NULL;
+}
+
 // The opener judges what only the responder has, as the responder did of the list.
 static bool judge_others(struct session_judgement *judgement, struct cursor *items)
 {
     struct space_item item;
-    while (session_item_next(items, &item)) {
-        struct operation operation;
-        enum operation_form form;
-        bool is_here = space_find(judgement->session->space, item.dot, item.id_head, &operation,
-                                  &form) == ERR_OK &&
-                       form == OPERATION_PUT;
-        if (!is_here)
+    while (session_item_next(items, &item))
+        if (!is_live_here(judgement->session->space, &item))
             session_judge(judgement, &item);
-    }
     return cursor_finish(items) == ERR_OK;
 }
 

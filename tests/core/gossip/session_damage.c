@@ -19,6 +19,22 @@ void session_damage_lose_key(struct session_bench *bench, unsigned replica, cons
     disk_damage_lose_key(disk_of(bench, replica), BENCH_SPACE, key);
 }
 
+void session_damage_lose_list(struct session_bench *bench, unsigned replica, const char *key)
+{
+    struct slice text = slice_of_text(key);
+    struct space_key name;
+    bool equal = true;
+    space_key_versions(&name, BENCH_SPACE, slot_of_key(text), text);
+    memory_disk_remove(disk_of(bench, replica), STORE_VERSIONS, space_key_slice(&name));
+    assert_int_equal(space_check_slot(session_bench_space(bench, replica),
+                                      bench_effects(bench->spaces, replica), slot_of_key(text),
+                                      &equal),
+                     ERR_OK);
+    assert_false(equal);
+    session_bench_step(bench, replica);
+    session_bench_sync(bench, replica);
+}
+
 void session_damage_revive(struct session_bench *bench, unsigned replica, const char *key,
                            const struct bench_parcel *version)
 {

@@ -7,6 +7,8 @@
 
 // Every header of the key is gone.
 void session_damage_lose_key(struct session_bench *bench, unsigned replica, const char *key);
+// The key's list of versions is gone, but not its operations. The space notices that.
+void session_damage_lose_list(struct session_bench *bench, unsigned replica, const char *key);
 // The key has this version, live, and nothing else.
 void session_damage_revive(struct session_bench *bench, unsigned replica, const char *key,
                            const struct bench_parcel *version);

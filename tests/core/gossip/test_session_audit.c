@@ -217,6 +217,21 @@ TEST(test_session__gives_back_a_version_that_was_lost)
     }
 }
 
+TEST(test_session__restores_a_key_that_has_lost_only_its_list_of_versions)
+{
+    for (unsigned opener = A; opener <= B; opener++) {
+        struct session_bench *bench = session_bench_new(2, NULL);
+        bench_put(bench->spaces, A, "k", "v");
+        session_bench_exchange(bench, A, B, false);
+        sync_all(bench);
+        session_damage_lose_list(bench, B, "k");
+        session_bench_exchange(bench, opener, !opener, false);
+        assert_false(session_bench_space(bench, B)->damaged);
+        assert_string_equal(bench_read(bench->spaces, B, "k"), "v");
+        session_bench_free(bench);
+    }
+}
+
 // B shows again what it had given up for something that it has lost: A tells it what that was.
 TEST(test_session__gives_back_what_covers_a_version_that_is_shown_again)
 {

@@ -56,7 +56,12 @@ static bool visit_damaged(void *context, struct slice key)
         step->check->unrepaired++;
         return true;
     }
-    effects_remove(step->effects, EFFECT_DATA, table, key);
+    // Without its list of versions, a key would read as absent from an intact replica. A truncated
+    // list keeps it unreadable until the replica removes it and marks itself as damaged (rule R17).
+    if (table == STORE_VERSIONS)
+        effects_put(step->effects, EFFECT_DATA, table, key, slice_of_text("\xff"));
+    else
+        effects_remove(step->effects, EFFECT_DATA, table, key);
     step->check->removed += is_index;
     step->check->token = effects_token(step->effects, EFFECT_DATA);
     step->check->has_lost_optimistic |= is_optimistic;
