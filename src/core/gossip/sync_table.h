@@ -24,7 +24,7 @@ void sync_table_flush(struct gossip *gossip, struct effects *effects);
 
 // Records a session, after replica_remember_known. Sessions with members are ignored.
 void sync_table_note_peer(struct gossip *gossip, uint64_t peer, struct replica *replica);
-// Records that a device, which had `known`, has been sent everything else.
+// Records that a device has been sent everything. `known` has the IDs of its own writes.
 void sync_table_note_device(struct gossip *gossip, uint64_t device, const struct replica *replica,
                             const struct knowledge *known);
 // Updates only the time of a device's record.

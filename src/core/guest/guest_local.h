@@ -74,6 +74,7 @@ struct guest_local {
     struct guest_contacts contacts; // on a guest, the addresses of its channels' other guests
     uint64_t saved_contacts;        // the revision of `contacts` that is in the store
     struct guest_loss loss;
+    uint64_t barrier_token; // of the last sync barrier, for which all later messages wait
     // The cluster was restored from a backup or rolled back, so the guest must set its stores
     // aside.
     bool must_start_over;

@@ -23,6 +23,8 @@ void guest_outbox_add(struct guest_outbox *outbox, struct guest_local *local,
     action->kind = kind;
     action->connection = connection;
     action->token = overlay_token(&local->gossip->overlay, local->effects);
+    if (action->token < local->barrier_token)
+        action->token = local->barrier_token;
     action->length = bytes.length;
     if (bytes.length > 0)
         memcpy(action->bytes, bytes.bytes, bytes.length);

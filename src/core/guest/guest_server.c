@@ -385,6 +385,28 @@ static void encode_batch(const struct guest_local *local, const struct replica *
     buf_release(&live);
 }
 
+// A device starts over if the cluster loses what it has downloaded (rule R28). The reply therefore
+// waits for an fsync, also with `--durability interval`.
+static void sync_before_reply(struct guest_local *local)
+{
+    if (overlay_token(&local->gossip->overlay, local->effects) > local->barrier_token ||
+        local->barrier_token == 0)
+        local->barrier_token = effects_barrier(local->effects);
+}
+
+// A device can also be ahead of this member by what it has downloaded from another one.
+static void note_download(struct guest_local *local, uint64_t device,
+                          const struct guest_access *access, const struct knowledge *known)
+{
+    struct knowledge ahead = {0};
+    struct knowledge unsent = {0};
+    knowledge_missing(known, &access->replica->space.known, &ahead);
+    guest_dots_of_person(&ahead, access->grant.number, &unsent);
+    sync_table_note_device(local->gossip, device, access->replica, &unsent);
+    knowledge_release(&unsent);
+    knowledge_release(&ahead);
+}
+
 static bool on_pull(struct guest_local *local, uint64_t device, const struct guest_access *access,
                     const struct guest_message_pull *request, struct buf *reply)
 {
@@ -404,7 +426,9 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
     if (ok)
         encode_batch(local, access->replica, &batch, request->stability, shared, reply);
     if (ok && batch.is_last && replica_is_keyspace(access->replica))
-        sync_table_note_device(local->gossip, device, access->replica, &have.known);
+        note_download(local, device, access, &have.known);
+    if (ok && (replica_is_keyspace(access->replica) || keyspace_grant_is(access->replica->channel)))
+        sync_before_reply(local);
     guest_batch_release(&batch);
     guest_progress_release(&have);
     return ok;
