@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/gossip/stability.h"
 #include "core/guest/guest_dots.h"
+#include "core/node/guest_requests.h"
 #include "core/space/space_change.h"
 
 #include <stdlib.h>
@@ -15,6 +16,11 @@ enum {
     ORIGINS = 2048,
     INTERVALS = 8192,
     CHANNEL_INTERVALS = 128 << 10,
+    // A device that was rolled back has forgotten some of its origins.
+    DEVICE_ORIGINS = DEVICE_ORIGINS_MAX + ORIGINS,
+    // Until its claim (rule R24), each write of an upload can add an interval.
+    DEVICE_INTERVALS = DEVICE_ORIGINS + DEVICE_UNCONFIRMED_MAX,
+    KEYSPACE_INTERVALS = DEVICE_KEYSPACE_ORIGINS_MAX + DEVICE_INTERVALS,
     USAGE_US = 10 * 1000 * 1000,
     HEADER_BYTES = 200, // approximate size of a signed operation without value and causal context
     INTERVAL_BYTES_MAX = 22, // encoded size of a sequence number range, including a writer ID
@@ -26,6 +32,17 @@ enum {
 _Static_assert(HEADERS_PER_KEY < VERSIONS_MAX / NODES_MAX, "a key has room for all uploads");
 _Static_assert(2 * CHANNEL_INTERVALS * INTERVAL_BYTES_MAX < STABILITY_BYTES_MAX,
                "a stability record has room for the guests' dots in both of its sets");
+
+_Static_assert(2 * DEVICE_INTERVALS * INTERVAL_BYTES_MAX < STABILITY_BYTES_MAX,
+               "one device cannot fill a stability record");
+
+// Like any other client, a device can store any amount in a keyspace (rule R44).
+static const struct guest_limits device_limits = {.operations = UINT64_MAX / 2,
+                                                  .bytes = UINT64_MAX / 2,
+                                                  .headers_per_key = HEADERS_PER_KEY,
+                                                  .origins = DEVICE_ORIGINS,
+                                                  .intervals = DEVICE_INTERVALS,
+                                                  .channel_intervals = KEYSPACE_INTERVALS};
 
 struct guest_limits guest_limits_default(void)
 {
@@ -93,14 +110,16 @@ struct guest_quota guest_quota_begin(struct guest_quotas *quotas, struct space *
     uint64_t words[] = {space->id, person};
     uint64_t hash = hash64(slice_of(words, sizeof words), quotas->hash_seed);
     struct guest_usage *usage = &quotas->usages[hash % GUEST_USAGES_MAX];
-    struct guest_quota quota = {.limits = &quotas->limits, .space = space, .usage = usage};
+    bool is_channel = space->setting.is_signed;
+    struct guest_quota quota = {
+        .limits = is_channel ? &quotas->limits : &device_limits, .space = space, .usage = usage};
     bool is_stale =
         usage->space != space->id || usage->person != person || usage->expires_us <= now_us;
     if (is_stale)
         *usage = (struct guest_usage){
             .space = space->id, .person = person, .expires_us = now_us + USAGE_US};
-    count_set(&quota, &space->known, is_stale);
-    count_set(&quota, &space->strays, is_stale);
+    count_set(&quota, &space->known, is_stale && is_channel);
+    count_set(&quota, &space->strays, is_stale && is_channel);
     return quota;
 }
 

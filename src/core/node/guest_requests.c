@@ -1,13 +1,62 @@
 #include "core/node/guest_requests.h"
 
+#include "core/causal/origin_range.h"
 #include "core/gossip/keyspace_grant.h"
 
-static bool may_write(const struct gossip *gossip, const struct request *request, uint64_t device)
+struct usage {
+    uint64_t origins;
+    uint64_t operations;
+};
+
+// Counts the device's own dots that are not in `excluded`.
+static struct usage count_own(const struct space *space, const struct knowledge *excluded)
+{
+    struct usage usage = {0};
+    struct knowledge dots = {0};
+    knowledge_missing(&space->known, excluded, &dots);
+    for (uint32_t i = 0; i < dots.count; i++) {
+        const struct intervals *intervals = &dots.origins[i];
+        if (origin_person(intervals->origin) != space->setting.person)
+            continue;
+        usage.origins++;
+        for (uint32_t j = 0; j < intervals->count; j++)
+            usage.operations += intervals->list[j].last - intervals->list[j].first + 1;
+    }
+    knowledge_release(&dots);
+    return usage;
+}
+
+const char *guest_request_limit(const struct replica *replica)
+{
+    static const struct knowledge none;
+    if (replica == NULL || !replica_is_keyspace(replica) || replica->space.setting.person == 0)
+        return NULL;
+    const struct space *space = &replica->space;
+    struct usage unconfirmed = count_own(space, &space->stable);
+    bool adds_origin = knowledge_of(&space->known, space->origin) == NULL;
+    if (unconfirmed.operations >= DEVICE_UNCONFIRMED_MAX ||
+        (adds_origin && !space->setting.is_first_wins &&
+         unconfirmed.origins >= DEVICE_UNCONFIRMED_ORIGINS_MAX))
+        return "this device has too many unconfirmed writes; connect it to the cluster";
+    if (!adds_origin)
+        return NULL;
+    if (knowledge_origins(&space->known) >= DEVICE_KEYSPACE_ORIGINS_MAX)
+        return "the keyspace's writers have restarted too often; continue in a new keyspace";
+    if (count_own(space, &none).origins >= DEVICE_ORIGINS_MAX)
+        return "this device has restarted too often; let it synchronize, and then invite it again "
+               "with a new directory";
+    return NULL;
+}
+
+static enum err check_write(const struct gossip *gossip, const struct request *request,
+                            uint64_t device)
 {
     const struct replica *replica = replica_find_named(gossip, request->keyspace, request->channel);
     struct replica *control = replica != NULL ? keyspace_grant_control(gossip, replica)
                                               : control_find(gossip, request->channel);
-    return control_access_of_device(control, device).role >= CHANNEL_ROLE_WRITE;
+    if (control_access_of_device(control, device).role < CHANNEL_ROLE_WRITE)
+        return ERR_FORBIDDEN;
+    return guest_request_limit(replica) != NULL ? ERR_FULL : ERR_OK;
 }
 
 enum err guest_request_check(const struct gossip *gossip, uint64_t device,
@@ -20,10 +69,9 @@ enum err guest_request_check(const struct gossip *gossip, uint64_t device,
         return ERR_OK;
     case REQUEST_PUT:
     case REQUEST_DELETE:
-        return may_write(gossip, request, device) ? ERR_OK : ERR_FORBIDDEN;
+        return check_write(gossip, request, device);
     case REQUEST_CONDITIONAL:
-        return !request->run.for_primary || may_write(gossip, request, device) ? ERR_OK
-                                                                               : ERR_FORBIDDEN;
+        return request->run.for_primary ? check_write(gossip, request, device) : ERR_OK;
     case REQUEST_SUBSCRIBE:
         return control_find(gossip, request->channel) != NULL ? ERR_OK : ERR_FORBIDDEN;
     default:

@@ -1,6 +1,7 @@
 #include "front/http/server/answer.h"
 
 #include "base/utf8.h"
+#include "core/node/guest_requests.h"
 #include "front/http/server/entity_tag.h"
 #include "front/http/server/lifetime.h"
 #include "front/http/server/node_json.h"
@@ -252,6 +253,14 @@ static void fail_full(struct exchange *exchange, const struct outcome *outcome)
     struct store_lack lack = host_lack(exchange->front->host);
     const struct gossip *gossip = host_gossip(exchange->front->host);
     const struct strong *strong = host_strong(exchange->front->host);
+    const char *device_limit =
+        gossip != NULL ? guest_request_limit(replica_find_named(gossip, exchange->asked_keyspace,
+                                                                slice_of(NULL, 0)))
+                       : NULL;
+    if (device_limit != NULL) {
+        exchange_fail(exchange, outcome->status, name_of(ERR_FULL), "%s", device_limit);
+        return;
+    }
     if (strong != NULL && strong_is_bound_by_limit(strong, exchange->asked_keyspace)) {
         exchange_fail(exchange, outcome->status, name_of(ERR_FULL),
                       "the keyspace has reached its size limit; delete keys, or raise the limit "
