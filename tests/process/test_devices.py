@@ -55,10 +55,12 @@ class Devices(cluster.ClusterTest):
         return f"/v1/writes/{path}?wait=25&version=" + str(answer.headers["ETag"].strip('"'))
 
     def test_a_device_works_offline_and_sees_only_its_keyspaces(self) -> None:
-        self.begin(2)
+        self.begin(3)
         for name in ("carts", "wages"):
             create(self.office, name)
         van, board = self.join("van", "seats,carts"), self.join("board", "seats", "--read-only")
+        self.assertIn("Applications connect to http://", van.succeed("join").output)
+        self.assertNotIn("catching up", van.succeed("nodes").output)
         self.expect(van.own().ask("GET", "/v1/changes/wages"), 404)
         self.assertNotIn(b"wages", van.own().ask("GET", "/v1/keyspaces").body)
         self.expect(board.own().ask("PUT", "/v1/kv/seats/1A", "no"), 403)

@@ -328,8 +328,11 @@ static void print_text(const struct join *join, const char *url)
                           starts_at_login(join) ? "It starts at login, through %s.\n"
                                                 : "It does not start at login; removed %s.\n",
                           join->unit);
-    buf_append_format(&text, "\nOpen this in a browser:  %s%s%s\n\nThe page's token is in ", url,
-                      token[0] != '\0' ? "#token=" : "", token);
+    if (json_array_size(join->channels) == 0 && json_array_size(join->keyspaces) > 0)
+        buf_append_format(&text, "\nApplications connect to %s\nTheir token is in ", url);
+    else
+        buf_append_format(&text, "\nOpen this in a browser:  %s%s%s\n\nThe page's token is in ",
+                          url, token[0] != '\0' ? "#token=" : "", token);
     advice_quote(&text, join->token);
     buf_append_format(&text, ".\nTo stop the peer, and to start it again:\n");
     advice_add(&text, directory, "cluster stop");

@@ -87,9 +87,10 @@ static json_t *self_json(const struct node_status *status, const struct shares *
     return object;
 }
 
-static json_t *member_json(const struct host *host, const struct map_node *node,
+static json_t *member_json(const struct front *front, const struct map_node *node,
                            const struct shares *shares)
 {
+    const struct host *host = front->host;
     const struct cluster_map *map = host_map(host);
     json_t *object = node_json(node);
     members_put(object, "http_address", address_to_json(node->http_address));
@@ -113,8 +114,9 @@ static json_t *member_json(const struct host *host, const struct map_node *node,
     node_health_put(object, health, map, node);
     struct node_status status = host_status(host);
     char lag[WARNING_BYTES_MAX];
-    members_put(object, "catching_up",
-                warning_of_lag(&status, node->id, lag) ? json_string(lag) : json_null());
+    // The map of a guest does not name the real voters.
+    bool lags = !front->is_guest && warning_of_lag(&status, node->id, lag);
+    members_put(object, "catching_up", lags ? json_string(lag) : json_null());
     return object;
 }
 
@@ -154,7 +156,7 @@ void handle_v1_nodes(struct exchange *exchange)
     members_put(answer, "answered_by", self_json(&status, &shares));
     members_put(answer, "nodes", nodes);
     for (unsigned i = 0; i < map->node_count; i++)
-        members_append(nodes, member_json(exchange->front->host, &map->nodes[i], &shares));
+        members_append(nodes, member_json(exchange->front, &map->nodes[i], &shares));
     put_reach(answer, exchange);
     exchange_answer(exchange, 200, answer);
 }
@@ -189,7 +191,7 @@ static void respond_removal(struct exchange *exchange, const struct reply *reply
     if (node != NULL) {
         struct shares shares;
         shares_count(&shares, map);
-        members_put(answer, "node", member_json(exchange->front->host, node, &shares));
+        members_put(answer, "node", member_json(exchange->front, node, &shares));
     }
     exchange_answer(exchange, 202, answer);
 }
