@@ -28,8 +28,14 @@ static bool add_shown(void *context, const struct space_version *version)
 static void read_key(struct space *space, uint8_t key, enum space_view view, struct shown *out)
 {
     out->count = out->numbers[0] = 0;
+    uint64_t utc_ms = space->utc_ms;
+    space->utc_ms = 0;
     enum err error = space_read(space, slice_of(&key, 1), view, add_shown, out);
-    CHECK(error == ERR_OK || error == ERR_NOT_FOUND);
+    space->utc_ms = utc_ms;
+    // Only the disks of members return errors. Rule R42 lets a replica refuse reads for a while.
+    CHECK(error == ERR_OK || error == ERR_NOT_FOUND ||
+          (error == ERR_CORRUPT && space->setting.person == 0) ||
+          (error == ERR_UNAVAILABLE && space->lacks_view));
 }
 
 uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view view)
@@ -59,6 +65,7 @@ enum err device_oracle_write(struct device_oracle *oracle, struct guest_machine 
     struct request request = {.kind = write.is_delete ? REQUEST_DELETE : REQUEST_PUT,
                               .keyspace = guest_machine_family(machine, keyspace),
                               .key = slice_of(&write.key, 1),
+                              .item.expiry_ms = write.expiry_ms,
                               .value = slice_of(&number, write.is_delete ? 0 : sizeof number)};
     enum err error = guest_machine_ask(machine, &request, take_version, &write);
     if (error != ERR_OK)
@@ -118,7 +125,7 @@ void device_oracle_check_views(struct device_oracle *oracle)
     struct guest_world *world = oracle->world;
     for (uint32_t i = world->member_count; i < world->machine_count; i++) {
         struct space *seats = device_oracle_space(&world->machines[i], DEVICE_SEATS);
-        if (seats == NULL || seats->revision == oracle->checked_revisions[i])
+        if (seats == NULL || seats->lacks_view || seats->revision == oracle->checked_revisions[i])
             continue;
         oracle->checked_revisions[i] = seats->revision;
         if (shows_half(seats, SPACE_LATEST) || shows_half(seats, SPACE_STABLE))
@@ -178,6 +185,8 @@ static const char *pending_in(const struct guest_world *world, const struct gues
     if (space == NULL || !digest_equal(&space->digests.total, &first->digests.total) ||
         !knowledge_equal(&space->known, &first->known))
         return "the replicas differ";
+    if (space->lacks_view)
+        return "a replica refuses reads";
     for (uint8_t key = 0; key < DEVICE_KEYS; key++)
         if (device_oracle_read(space, key, SPACE_LATEST) !=
             device_oracle_read(first, key, SPACE_LATEST))
@@ -207,9 +216,13 @@ static const char *pending_write(struct device_oracle *oracle, uint32_t number)
              &shown);
     for (unsigned i = 0; i < shown.count; i++)
         is_shown |= shown.numbers[i] == number;
+    uint64_t expiry_ms = write->expiry_ms != 0 ? write->expiry_ms : UINT64_MAX;
+    bool has_expired = expiry_ms <= host_utc_ms(oracle->world->machines->host);
+    if (is_shown && expiry_ms < oracle->swept_ms)
+        return "an expired cart was not removed";
     if (is_shown)
         return write->is_replaced ? "a replaced cart has returned" : NULL;
-    return write->is_replaced || write->is_delete ? NULL : "a cart was lost";
+    return write->is_replaced || write->is_delete || has_expired ? NULL : "a cart was lost";
 }
 
 const char *device_oracle_pending(struct device_oracle *oracle, uint32_t machines)

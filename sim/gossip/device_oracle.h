@@ -11,7 +11,7 @@
 #define DEVICE_SEATS "seats"
 #define DEVICE_CARTS "carts"
 #define DEVICE_KEYS 5u
-#define DEVICE_LASTING_KEYS 2u // the first keys, which are never deleted
+#define DEVICE_LASTING_KEYS 2u // the first keys, which are never deleted and have no TTL
 // Two pairs of seats, which only transactions write. The first is always sold together. In the
 // second, one booking moves back and forth.
 #define DEVICE_PAIR_KEY 10u
@@ -23,6 +23,7 @@ struct device_write {
     bool is_seat;
     bool is_delete;
     uint8_t key;
+    uint64_t expiry_ms; // 0 if the value has no TTL
     struct stamp version;
     uint32_t base;        // the write whose value the client saw, or 0
     enum outcome outcome; // as the first machine to know it has reported it
@@ -34,6 +35,7 @@ struct device_oracle {
     struct device_write writes[DEVICE_WRITES_MAX]; // indexed by number, from 1
     uint32_t last;
     uint32_t forgotten; // the writes up to this number are no longer checked
+    uint64_t swept_ms;  // the values that expired before this time must have been removed
     uint64_t checked_revisions[DEVICE_MACHINES_MAX];
     bool has_shown[DEVICE_MACHINES_MAX][DEVICE_LASTING_KEYS];
 };
@@ -41,7 +43,8 @@ struct device_oracle {
 // Returns NULL if the machine is down or lacks the keyspace.
 struct space *device_oracle_space(const struct guest_machine *machine, const char *keyspace);
 
-// Returns the number of the write that a read returns, or 0.
+// Returns the number of the write that a read returns, or 0. An expired value counts until the
+// cluster has removed it, so the result does not depend on a clock.
 uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view view);
 
 // Puts or deletes a key, and records the write if it is acknowledged.

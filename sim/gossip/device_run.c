@@ -20,6 +20,10 @@ enum {
     KEYSPACES = 2,
     STEP_US = 50 * 1000,
     SETTLING_S = 900,
+    SWEEPING_S = 3900,
+    SWEEPING_SEEDS = 15,   // one seed in this many waits that long
+    SYNC_US = 1500 * 1000, // by then, a store with `interval` durability has synced a write
+    TTL_MS_SHORT = 20 * 1000,
     CLOCK_ERROR_MS = 48 * 3600 * 1000,
     RESTORED_EPOCH = 1 << 16
 };
@@ -39,6 +43,7 @@ struct run {
     struct disk_copy device_disk;
     struct disk_copy member_disk;
     struct buf backups[KEYSPACES];
+    struct guest_machine *damaged; // the only member whose disk fails, or NULL
     bool is_revoked;
     bool is_restored;
     bool trace;
@@ -127,6 +132,17 @@ static void roll_back(struct run *run, struct disk_copy *copy)
 
 // --- actions
 
+// A long TTL outlasts the run, but has passed on some of the wrong clocks.
+static uint64_t draw_expiry(struct run *run, const struct guest_machine *machine,
+                            const struct device_write *write)
+{
+    if (machine->host == NULL || write->is_delete || write->key < DEVICE_LASTING_KEYS ||
+        draw(run, 2) == 0)
+        return 0;
+    return host_utc_ms(machine->host) + 1 +
+           draw(run, draw(run, 3) == 0 ? CLOCK_ERROR_MS / 4 : TTL_MS_SHORT);
+}
+
 static void write_key(struct run *run, struct guest_machine *machine)
 {
     struct device_write write = {.is_seat = draw(run, 3) != 0,
@@ -138,11 +154,18 @@ static void write_key(struct run *run, struct guest_machine *machine)
         return;
     for (uint64_t count = 1 + draw(run, draw(run, 10) == 0 ? BURST_MAX : 2); count > 0; count--) {
         write.is_delete = write.key >= DEVICE_LASTING_KEYS && draw(run, 3) == 0;
+        write.expiry_ms = draw_expiry(run, machine, &write);
         if (transacts)
             device_oracle_transact(&run->oracle, machine, pair);
         else if (device_oracle_write(&run->oracle, machine, write) == ERR_OK && person == READER)
             guest_world_violation(&run->world, "a read-only device accepted a write");
     }
+}
+
+static void write_on_devices(struct run *run)
+{
+    for (uint32_t person = FIRST_WRITER; person < READER; person++)
+        write_key(run, device_of(run, person));
 }
 
 static void forge(struct run *run, struct guest_machine *machine)
@@ -175,15 +198,20 @@ static void lose_messages(struct run *run, struct guest_machine *machine)
     set_losses(run, 3 + draw(run, 20));
 }
 
-static void heal(struct run *run, struct guest_machine *machine)
+static void heal_machines(struct run *run, uint32_t count)
 {
-    (void)machine;
     set_losses(run, 0);
-    for (uint32_t i = 0; i < run->world.machine_count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         store_sim_set_room(run->world.machines[i].data, STORE_ROOM_PLENTY);
         guest_machine_start(&run->world.machines[i]);
         guest_world_set_side(&run->world, &run->world.machines[i], 0);
     }
+}
+
+static void heal(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    heal_machines(run, run->world.machine_count);
 }
 
 static void crash(struct run *run, struct guest_machine *machine)
@@ -193,6 +221,22 @@ static void crash(struct run *run, struct guest_machine *machine)
     if (draw(run, 3) != 0)
         guest_machine_start(machine);
     guest_world_set_side(&run->world, machine, machine->endpoint.side);
+}
+
+// Cuts the power of `machine` and of most members during an upload. The members' own clients pause
+// first, because `interval` durability may lose their last writes. A device's write must survive.
+static void lose_power(struct run *run, struct guest_machine *machine)
+{
+    pass_time(run, SYNC_US);
+    write_on_devices(run);
+    pass_time(run, draw(run, GUEST_WORLD_SECOND_US));
+    for (uint32_t i = 0; i < run->world.machine_count; i++) {
+        struct guest_machine *victim = &run->world.machines[i];
+        if (victim == machine || (i < run->world.member_count && draw(run, 4) != 0)) {
+            guest_machine_lose_power(victim);
+            crash(run, victim);
+        }
+    }
 }
 
 static void fill_disk(struct run *run, struct guest_machine *machine)
@@ -226,20 +270,88 @@ static void copy_or_roll_back(struct run *run, struct guest_machine *machine)
         roll_back(run, copy);
 }
 
+// Returns the name under which a random key's list of versions is stored.
+static struct space_key draw_record(struct run *run, const struct space *space)
+{
+    uint8_t key = (uint8_t)draw(run, DEVICE_KEYS);
+    struct space_key name;
+    space_key_versions(&name, space->id, slot_of_key(slice_of(&key, 1)), slice_of(&key, 1));
+    return name;
+}
+
 // Removes a cart from the reader's disk, which has no writes of its own to lose.
 static void damage_disk(struct run *run, struct guest_machine *machine)
 {
     struct guest_machine *reader = device_of(run, READER);
     const struct space *carts = device_oracle_space(reader, DEVICE_CARTS);
-    uint8_t key = (uint8_t)draw(run, DEVICE_KEYS);
-    struct space_key name;
     (void)machine;
     if (carts == NULL)
         return;
-    space_key_versions(&name, carts->id, slot_of_key(slice_of(&key, 1)), slice_of(&key, 1));
+    struct space_key name = draw_record(run, carts);
     guest_machine_crash(reader);
     store_sim_alter(reader->data, STORE_VERSIONS, space_key_slice(&name), NULL);
     crash(run, reader);
+}
+
+static bool members_are_equal(const struct guest_world *world)
+{
+    for (uint32_t i = 0; i < world->member_count * KEYSPACES; i++) {
+        const struct guest_machine *member = &world->machines[i / KEYSPACES];
+        const struct space *first = device_oracle_space(world->machines, keyspaces[i % KEYSPACES]);
+        const struct space *space = device_oracle_space(member, keyspaces[i % KEYSPACES]);
+        if (space == NULL || space->damaged || !host_is_serving(member->host) ||
+            host_status(member->host).is_catching_up ||
+            !knowledge_equal(&space->known, &first->known) ||
+            !digest_equal(&space->digests.total, &first->digests.total))
+            return false;
+    }
+    return true;
+}
+
+// Heals the members, but not the devices, and waits until none has the only copy of anything.
+// Returns false if that is impossible.
+static bool await_redundancy(struct run *run)
+{
+    if (run->world.member_count == 1)
+        return false;
+    heal_machines(run, run->world.member_count);
+    for (unsigned i = 0; i < SETTLING_S; i++) {
+        pass_time(run, SYNC_US);
+        if (members_are_equal(&run->world))
+            return true;
+    }
+    guest_world_violation(&run->world, "the members do not converge");
+    return false;
+}
+
+// Makes a key's list of versions fail its checksum.
+static void damage_member(struct run *run, struct guest_machine *machine)
+{
+    struct guest_machine *member = &run->world.machines[draw(run, run->world.member_count)];
+    (void)machine;
+    if (run->damaged != NULL)
+        member = run->damaged;
+    if (!await_redundancy(run))
+        return;
+    struct space_key name =
+        draw_record(run, device_oracle_space(member, keyspaces[draw(run, KEYSPACES)]));
+    run->damaged = member;
+    guest_machine_crash(member);
+    store_sim_corrupt(member->data, STORE_VERSIONS, space_key_slice(&name));
+    crash(run, member);
+}
+
+// The member is either lost, or leaves while the devices upload.
+static void replace_member(struct run *run, struct guest_machine *machine)
+{
+    uint32_t index = (uint32_t)draw(run, run->world.member_count);
+    (void)machine;
+    if (!await_redundancy(run))
+        return;
+    if (draw(run, 2) == 0)
+        guest_machine_crash(&run->world.machines[index]);
+    write_on_devices(run);
+    guest_world_replace_member(&run->world, index);
 }
 
 static void change_role(struct run *run, struct guest_machine *machine)
@@ -260,8 +372,11 @@ static const struct action {
     const char *name;
     unsigned weight;
     void (*run)(struct run *run, struct guest_machine *machine);
-} actions[] = {{"write", 45, write_key},
-               {"forge", 13, forge},
+} actions[] = {{"write", 42, write_key},
+               {"forge", 12, forge},
+               {"lose power", 2, lose_power},
+               {"damage a member", 1, damage_member},
+               {"replace a member", 1, replace_member},
                {"damage a disk", 1, damage_disk},
                {"partition", 8, partition},
                {"lose messages", 2, lose_messages},
@@ -308,6 +423,13 @@ static void grant_access(struct run *run)
     grant(run, GUEST_WORLD_CHANNEL, BYSTANDER);
 }
 
+static void use_interval_durability(struct guest_world *world)
+{
+    for (uint32_t i = 0; i < world->member_count; i++)
+        world->machines[i].durability = DURABILITY_INTERVAL;
+    guest_world_replace_members(world, NULL);
+}
+
 static void create_keyspaces(struct run *run)
 {
     for (unsigned i = 0; i < KEYSPACES; i++)
@@ -331,6 +453,21 @@ static bool settle(struct run *run)
     if (pending != NULL)
         guest_world_violation(world, "%s%s", pending, run->is_restored ? " after the restore" : "");
     return world->violation[0] == '\0';
+}
+
+// The members remove expired values only after an hour (rule R16). The devices miss that, and write
+// on top of those values.
+static void outlast_ttls(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    run->oracle.swept_ms = host_utc_ms(world->machines->host);
+    for (uint32_t person = FIRST_WRITER; person <= BYSTANDER; person++)
+        guest_world_set_side(world, device_of(run, person), 1);
+    guest_world_run(world, SWEEPING_S * GUEST_WORLD_SECOND_US);
+    for (unsigned i = 0; i < DEVICE_KEYS; i++)
+        write_on_devices(run);
+    (void)settle(run);
+    run->oracle.swept_ms = 0;
 }
 
 // Returns whether all checks have passed.
@@ -417,12 +554,16 @@ void device_run(uint64_t seed, bool trace, struct guest_run_result *out)
     struct guest_limits limits = guest_limits_default();
     run->trace = trace;
     guest_world_init(world, seed, seed % 3 == 0 ? 1 : GUEST_WORLD_MEMBERS, &limits);
+    if (seed % 2 == 0)
+        use_interval_durability(world);
     world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
     create_keyspaces(run);
     for (uint32_t person = FIRST_WRITER; person <= BYSTANDER; person++)
         (void)guest_world_add_guest(world, person);
     if (settle(run))
         act(run, ACTIONS);
+    if (seed % SWEEPING_SEEDS == 0 && settle(run))
+        outlast_ttls(run);
     if (settle(run) && revoke_stolen_device(run))
         lose_and_restore(run);
     *out = (struct guest_run_result){.writes = run->oracle.last,

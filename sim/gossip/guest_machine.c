@@ -37,7 +37,10 @@ static void end_turn(void *context, void *argument)
     machine->turn = TIMELINE_NO_EVENT;
     uint64_t wake_us = guest_host_turn(machine->guests, now_us);
     host_turn_end(machine->host);
-    CHECK(host_failure(machine->host) == ERR_OK);
+    enum err failure = host_failure(machine->host);
+    CHECK(failure == ERR_OK || (failure == ERR_REMOVED && machine->is_leaving));
+    if (host_is_serving(machine->host))
+        store_sim_trust(machine->data);
     if (wake_us >= machine->wake_us)
         return;
     uint64_t delay_us = wake_us > now_us ? wake_us - now_us : 0;
@@ -105,6 +108,8 @@ static void create_stores(struct guest_machine *machine)
     const struct delay sync = {.us_min = 100, .us_max = 5000};
     machine->data = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
     machine->voter = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
+    if (machine->durability == DURABILITY_INTERVAL)
+        store_sim_make_steady(machine->data);
 }
 
 void guest_machine_init(struct guest_machine *machine, const char *name, struct net_sim *net,
@@ -145,6 +150,7 @@ void guest_machine_start(struct guest_machine *machine)
     struct host_ports ports = {.data = store_sim_open(machine->data, on_data_done, machine),
                                .voter = store_sim_open(machine->voter, on_voter_done, machine),
                                .clock = clock_sim_port(machine->clock)};
+    machine->node_config.claim = store_sim_is_suspect(machine->data) ? CLAIM_SUSPECT : CLAIM_WHOLE;
     machine->node_config.seed = rng_u64(&machine->rng);
     machine->guest_config.seed = rng_u64(&machine->rng);
     CHECK(host_new(&machine->node_config, &ports, &machine->host, NULL) == ERR_OK);
@@ -170,7 +176,13 @@ static void crash_store(struct guest_machine *machine, struct store_sim *store)
     store_sim_crash(store, rng_below(&machine->rng, store_sim_unreported(store) + 1));
 }
 
-void guest_machine_crash(struct guest_machine *machine)
+static void cut_power(struct guest_machine *machine, struct store_sim *store)
+{
+    store_sim_lose_power(store, rng_below(&machine->rng, store_sim_unsynced(store) + 1));
+}
+
+static void end_process(struct guest_machine *machine,
+                        void (*close_store)(struct guest_machine *, struct store_sim *))
 {
     struct clock clock = clock_sim_port(machine->clock);
     if (machine->host == NULL)
@@ -186,8 +198,18 @@ void guest_machine_crash(struct guest_machine *machine)
     guest_host_free(machine->guests);
     host_free(machine->host);
     machine->host = NULL;
-    crash_store(machine, machine->data);
-    crash_store(machine, machine->voter);
+    close_store(machine, machine->data);
+    close_store(machine, machine->voter);
+}
+
+void guest_machine_crash(struct guest_machine *machine)
+{
+    end_process(machine, crash_store);
+}
+
+void guest_machine_lose_power(struct guest_machine *machine)
+{
+    end_process(machine, cut_power);
 }
 
 void guest_machine_wipe(struct guest_machine *machine)

@@ -21,6 +21,8 @@ struct guest_machine {
     char peer_address[NET_SIM_ADDRESS_BYTES_MAX];
     struct guest_endpoint endpoint;
     struct guest_formers formers; // in use once `guest_config.formers` points here
+    enum durability durability;   // of the data stores that guest_machine_wipe creates
+    bool is_leaving;              // its removal from the cluster is no failure
     struct store_sim *data;
     struct store_sim *voter;
     struct clock_sim *clock;
@@ -40,6 +42,7 @@ void guest_machine_release(struct guest_machine *machine);
 // Starting a running machine, or crashing a stopped one, does nothing.
 void guest_machine_start(struct guest_machine *machine);
 void guest_machine_crash(struct guest_machine *machine);
+void guest_machine_lose_power(struct guest_machine *machine);
 
 // Crashes the machine and replaces its stores with empty ones.
 void guest_machine_wipe(struct guest_machine *machine);

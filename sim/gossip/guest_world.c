@@ -275,8 +275,6 @@ static void add_member(struct guest_world *world)
 {
     struct guest_machine *member = add_machine(world, "member");
     struct guest_config *config = &member->guest_config;
-    member->node_config.join_address =
-        member != world->machines ? world->machines[0].peer_address : NULL;
     config->self.role = GUEST_ROLE_MEMBER;
     config->authority_secret = world->authority;
     config->control_secret = world->control;
@@ -284,9 +282,12 @@ static void add_member(struct guest_world *world)
              GUEST_ENDPOINT_PORT);
 }
 
-static void start_new_member(struct guest_world *world, struct guest_machine *member)
+// The member creates a cluster if it is its own `contact`.
+static void start_new_member(struct guest_world *world, struct guest_machine *member,
+                             const struct guest_machine *contact)
 {
-    member->node_config.init = member == world->machines;
+    member->node_config.init = member == contact;
+    member->node_config.join_address = member != contact ? contact->peer_address : NULL;
     guest_machine_start(member);
     for (unsigned step = 0; !members_are_ready(world); step++) {
         CHECK(step < SETUP_STEPS_MAX);
@@ -389,7 +390,7 @@ void guest_world_change(struct guest_world *world, const struct change *change)
 static void create_cluster(struct guest_world *world, const struct lineage *lineage)
 {
     for (uint32_t i = 0; i < world->member_count; i++)
-        start_new_member(world, &world->machines[i]);
+        start_new_member(world, &world->machines[i], world->machines);
     if (lineage != NULL)
         guest_world_change(world, &(struct change){.kind = CHANGE_LINEAGE, .lineage = *lineage});
     create_keyspace(world, GUEST_WORLD_PRIVATE_KEYSPACE, false);
@@ -406,6 +407,33 @@ void guest_world_replace_members(struct guest_world *world, const struct lineage
         guest_world_set_side(world, &world->machines[i], 0);
     buf_clear(&world->hoard);
     create_cluster(world, lineage);
+}
+
+void guest_world_replace_member(struct guest_world *world, uint32_t index)
+{
+    struct guest_machine *member = &world->machines[index];
+    struct guest_machine *contact = &world->machines[(index + 1) % world->member_count];
+    const struct cluster_map *map = host_map(contact->host);
+    struct change removal = {.kind = CHANGE_REMOVE};
+    const struct request request = {.kind = REQUEST_CHANGE, .change = &removal};
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (strcmp(map->nodes[i].peer_address, member->peer_address) == 0)
+            removal.node = map->nodes[i].id;
+    CHECK(removal.node != NODE_NONE);
+    member->is_leaving = true;
+    for (unsigned step = 0; cluster_map_node(host_map(contact->host), removal.node) != NULL;
+         step++) {
+        CHECK(step < SETUP_STEPS_MAX);
+        (void)guest_machine_ask(contact, &request, NULL, NULL);
+        guest_world_run(world, STEP_US);
+    }
+    for (unsigned step = 0; member->host != NULL && !host_is_over(member->host); step++) {
+        CHECK(step < SETUP_STEPS_MAX);
+        guest_world_run(world, STEP_US);
+    }
+    member->is_leaving = false;
+    guest_machine_wipe(member);
+    start_new_member(world, member, contact);
 }
 
 void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members,

@@ -71,6 +71,10 @@ void guest_world_release(struct guest_world *world);
 // Unless `lineage` is NULL, the new cluster begins a restore with it.
 void guest_world_replace_members(struct guest_world *world, const struct lineage *lineage);
 
+// Removes a member, which may be down, from the cluster, and adds an empty one at its address. The
+// other members must be running and connected.
+void guest_world_replace_member(struct guest_world *world, uint32_t index);
+
 // Creates a keyspace for devices, and returns the channel in which to grant it.
 struct keyspace_grant guest_world_add_keyspace(struct guest_world *world, const char *name,
                                                bool is_first_wins);
