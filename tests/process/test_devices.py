@@ -27,8 +27,7 @@ def await_entry(client: cluster.Client, **fields: Any) -> Any:
     def matching() -> list[Any]:
         entries = client.ask("GET", "/v1/devices").json().get("devices", [])
         return [entry for entry in entries if fields.items() <= entry.items()]
-    cluster.wait_for(f"the listing has {fields}", matching)
-    return matching()[0]
+    return cluster.wait_for(f"the listing has {fields}", matching)[0]
 
 
 class Devices(cluster.ClusterTest):

@@ -136,7 +136,7 @@ class Settings(unittest.TestCase):
     def test_a_mistake_is_named_with_its_place(self) -> None:
         self.assertRegex(self.complaint("durabilty = commit\n"),
                          r"brusiod.conf, line 6: unknown setting 'durabilty'\n.*did you mean 'durability'")
-        self.assertRegex(self.complaint("durability = comit\n"), r"commit\|interval, not 'comit'.*\n.*line 6")
+        self.assertRegex(self.complaint("durability = comit\n"), r"commit\|interval\|quorum, not 'comit'.*\n.*line 6")
         self.assertRegex(self.complaint("durability\n"), "line 6: expected NAME = VALUE")
         self.assertRegex(self.complaint("durability =\n"), "line 6: missing value")
         self.assertRegex(self.complaint("init = perhaps\n"), "line 6: expected yes or no")
