@@ -116,7 +116,7 @@ bool baseline_decode_set(struct cursor *in, struct baseline *chain, struct knowl
     bool is_unknown = !in->failed && !baseline_find(chain, &name, &baseline);
     in->failed |= is_unknown || !knowledge_attach(out, baseline);
     if (in->failed)
-        knowledge_clear(out);
+        knowledge_release(out);
     return !is_unknown;
 }
 
