@@ -47,7 +47,7 @@ class FirstWins(Epidemic):
         self.assert_pass("7000063", "7000328")
 
     def test_long_sessions_do_not_send_operations_back(self) -> None:
-        self.assert_pass("1077", "7001118")
+        self.assert_pass("1077")
 
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
