@@ -31,7 +31,8 @@ bool early_ack_pause(struct replication *replication, struct effects *effects)
         lag_note_update(note, effects, map, NODE_NONE);
         replication->early_ack_resume_us = effects->now_us + cluster_map_paced_us(map, PAUSE_US);
     }
-    return is_note_synced(replication->storage);
+    // A failed store keeps its note.
+    return note->bytes.length == 0 && is_note_synced(replication->storage);
 }
 
 void early_ack_tick(struct replication *replication, struct effects *effects)
