@@ -32,10 +32,11 @@ static void read_key(struct space *space, uint8_t key, enum space_view view, str
     space->utc_ms = 0;
     enum err error = space_read(space, slice_of(&key, 1), view, add_shown, out);
     space->utc_ms = utc_ms;
-    // Only the disks of members return errors. Rule R42 lets a replica refuse reads for a while.
+    // Only the disks of members return errors. Rule R42 lets a replica refuse reads for a while,
+    // and a full disk can leave it with only the header of a final value.
     CHECK(error == ERR_OK || error == ERR_NOT_FOUND ||
           (error == ERR_CORRUPT && space->setting.person == 0) ||
-          (error == ERR_UNAVAILABLE && space->lacks_view));
+          (error == ERR_UNAVAILABLE && (space->lacks_view || view == SPACE_STABLE)));
 }
 
 uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view view)

@@ -6,6 +6,7 @@
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_loss.h"
 #include "core/guest/guest_recovery.h"
+#include "core/space/checkpoint.h"
 #include "core/space/space_revert.h"
 
 void guest_sync_release(struct guest_sync *sync)
@@ -270,7 +271,11 @@ static void end_repair(struct guest_sync *sync, struct guest_local *local, struc
     for (uint32_t i = 0; i < obsolete->count && sync->may_merge; i++)
         space_drop(&replica->space, local->effects, obsolete->list[i].dot,
                    obsolete->list[i].id_head);
-    if (sync->repair.has_failed || !sync->may_merge)
+    // The second download may have missed a tombstone that was collected after the comparison.
+    // A checkpoint must then wait for the next one (rule R42).
+    bool is_unproven = obsolete->count > 0 && checkpoint_is_awaited(&replica->space) &&
+                       !digest_equal(&replica->space.digests.total, &sync->live);
+    if (sync->repair.has_failed || !sync->may_merge || is_unproven)
         note_outcome(sync, GUEST_REFUSED);
     else
         mark_verified(sync, local, replica);
