@@ -55,7 +55,8 @@ class QuorumDurabilityTest(cluster.ClusterTest):
                 self.nodes.spawn(node)
             self.nodes.await_serving(*others)
             for node in others:
-                cluster.wait_for("a read", lambda node=node, value=value: self.nodes.client(node).get("key").body == value)
+                cluster.wait_for("a read",
+                                 lambda node=node, value=value: self.nodes.client(node).get("key").body == value)
             self.nodes.restart(absent)
             self.nodes.settle()
 
