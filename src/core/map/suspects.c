@@ -101,7 +101,7 @@ node_set suspects_admissible(const struct cluster_map *map, const struct wants *
     struct question question = {.wants = wants,
                                 .holders = holders,
                                 .told = who_told(map, wants),
-                                .absent = (wants->lapsed | ~cluster_map_live(map)) & ~group,
+                                .absent = wants->lapsed | ~cluster_map_live(map),
                                 .able = ~cluster_map_in_state(map, NODE_FAILED)};
     group &= ~replicas_beside(map, wants->unconfirmed & cluster_map_live(map));
     for (node_set out = group; group != 0 && out != 0;) {
