@@ -187,7 +187,7 @@ struct request {
     struct slice key;
     struct slice value;
     struct slice channel; // of an optimistic keyspace that is a family; never transmitted
-    uint64_t now_ms;      // UTC, when an optimistic request was made, or 0; never transmitted
+    uint64_t now_ms;      // UTC, the creation time of an exported bundle; never transmitted
     uint64_t tag;         // chosen by the caller, for REQUEST_CANCEL, or 0; never transmitted
     struct write_identity identity;
     union {
