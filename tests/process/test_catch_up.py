@@ -30,6 +30,9 @@ class CatchUp(cluster.ClusterTest):
         return cluster.run_program(cluster.BRUSIO, "--endpoint", self.nodes.address(node, self.nodes.http_port(node)),
                                    "--token", self.nodes.token, *words)
 
+    def states(self, node: int) -> list[str]:
+        return [member["state"] for member in self.nodes.client(node).ask("GET", "/v1/cluster").json()["nodes"]]
+
     def keep_writing(self, threads: cluster.Threads) -> None:
         client = self.nodes.new_client(1)
         self.addCleanup(client.close)
@@ -41,8 +44,10 @@ class CatchUp(cluster.ClusterTest):
         self.addCleanup(threads.stop)
         threads.start(self.keep_writing, threads)
         for node in (1, 2):
+            # A member counts as incomplete until its first health report has arrived.
+            cluster.wait_for("node 1 is complete", lambda node=node: self.states(node)[0] != "syncing")
             self.assertEqual(self.brusio(node, "nodes").output.count("100%"), 1)
-            self.assertEqual(self.nodes.client(node).ask("GET", "/v1/cluster").json()["nodes"][1]["state"], "syncing")
+            self.assertEqual(self.states(node)[1], "syncing")
         self.assertEqual(self.brusio(1, "verify").status, 5)
         ran = self.brusio(2, "backup", self.nodes.path("backup"))
         self.assertEqual((ran.status, ran.errors), (0, ""))
