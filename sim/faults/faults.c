@@ -418,9 +418,21 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return fault_blackout(faults, event->fault, rng);
     case FAULT_JOIN:
         return join(faults);
-    default:
+    case FAULT_SLOW_DISK:
+    case FAULT_PAGE_DAMAGED:
+    case FAULT_DISK_BREAKS:
+    case FAULT_DISK_FULL:
+    case FAULT_READS_FAIL:
+    case FAULT_DISK_LOOP:
+    case FAULT_OLD_COPY:
+    case FAULT_SCRUB:
+    case FAULT_BIT_ROT:
+    case FAULT_REBUILD:
         return begin_disk_fault(event, rng);
+    case FAULT_KIND_COUNT:
+        break;
     }
+    return false;
 }
 
 static void end_fault(struct fault_event *event)
