@@ -28,7 +28,10 @@ class Seeds(Mixed):
         self.assertNotIn("pair: commands, jobs\n", run.stdout)
 
     def test_a_quorum_resumes_without_a_suspect_that_stops_answering(self) -> None:
-        self.assert_pass("9100280", "9100467", "9100601")
+        self.assert_pass("9100280", "9100467", "9100601", "9100832")
+
+    def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
+        self.assert_pass("9100882")
 
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")

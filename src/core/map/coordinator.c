@@ -258,15 +258,6 @@ static void ask_suspects(struct coordinator *coordinator, const struct agreement
     node_set suspects = suspects_of(map, wants);
     if (suspects == 0)
         return;
-    // A suspect that has answered and then fallen silent may have the longest prefix. The others
-    // are compared again without it (rule 83).
-    node_set silent = cluster_map_quorum_users(map) &
-                      agreement_silent(agreement, SILENCE_MISSING, effects->now_us) &
-                      ~node_bit(agreement_self(agreement));
-    for (node_id id = node_set_first(silent); id != NODE_NONE; id = node_set_after(silent, id))
-        if (coordinator->prefixes.sources[id].keyspace > 0 ||
-            coordinator->prefixes.sources[id].slot > 0)
-            prefixes_release(&coordinator->prefixes);
     suspects &= ~suspects_admissible(map, wants, suspects_holders(map, wants, coordinator->spared));
     for (unsigned i = 0; i < wants->admit_count; i++) {
         node_id id = suspects_who_asks(map, &wants->admits[i]);
@@ -503,6 +494,8 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     coordinator->spared = out_of_hearing(coordinator, agreement, effects->now_us);
     wants->spared = coordinator->spared;
     wants->lapsed = agreement_lapsed(agreement, effects->now_us);
+    wants->missing = agreement_silent(agreement, SILENCE_MISSING, effects->now_us) &
+                     ~node_bit(agreement_self(agreement));
     wants->unconfirmed = unconfirmed(coordinator, agreement);
     wants->unproven = unproven(coordinator, &agreement->map, effects->now_us);
     // Before its own admission, a voter cannot tell who hears it, so it asks no new voter to

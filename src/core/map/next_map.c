@@ -423,6 +423,7 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
                                   progress.holders | (progress.restarted & ~progress.suspects),
                               .suspects = progress.suspects,
                               .trusted = progress.trusted,
+                              .compared = suspects_compared(base, wants),
                               .restarted = progress.restarted};
     for (unsigned i = 0; i < out->keyspace_count; i++) {
         if (out->keyspaces[i].keyspace.id >= base->next_keyspace_id) {

@@ -111,7 +111,8 @@ static void settle_doubt(const struct slots_step *step, uint32_t keyspace, unsig
     } else if (trusted != 0) {
         set->in_sync = node_bit(node_set_first(trusted));
     } else if (step->wants->prefixes != NULL) {
-        node_set longest = prefixes_longest(step->wants->prefixes, keyspace, slot) & doubted & live;
+        node_set longest = prefixes_longest(step->wants->prefixes, keyspace, slot,
+                                            doubted & live & step->compared);
         if (longest != 0)
             set->in_sync = node_bit(node_set_first(longest));
     }

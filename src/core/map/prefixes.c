@@ -12,6 +12,9 @@ enum { PREFIX_NONE, PREFIX_PRESENT, PREFIX_INTACT };
 
 void prefixes_release(struct prefixes *prefixes)
 {
+    for (unsigned i = 0; i < prefixes->table_count; i++)
+        for (unsigned slot = 0; slot < SLOTS; slot++)
+            free(prefixes->tables[i].answers[slot]);
     free(prefixes->tables);
     *prefixes = (struct prefixes){.told = 0};
 }
@@ -37,21 +40,9 @@ static bool has_keyspaces_of(const struct prefixes *prefixes, const struct clust
     return same;
 }
 
-// Lists only shrink while suspects wait.
-static bool lists_longest(const struct prefix_table *table, const struct map_keyspace *keyspace)
-{
-    bool all = true;
-    for (unsigned slot = 0; all && slot < SLOTS; slot++)
-        all = ((table->longest[slot] | table->intact[slot]) &
-               ~map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync) == 0;
-    return all;
-}
-
 void prefixes_on_map(struct prefixes *prefixes, const struct cluster_map *map)
 {
     bool still = has_keyspaces_of(prefixes, map);
-    for (unsigned i = 0; still && i < prefixes->table_count; i++)
-        still = lists_longest(&prefixes->tables[i], &map->keyspaces[i]);
     for (node_id id = 1; still && id <= NODES_MAX; id++)
         still = prefixes->sources[id].store_id == 0 || is_awaited(map, id, &prefixes->sources[id]);
     if (has_sources(prefixes) && !still)
@@ -114,17 +105,10 @@ void prefix_put_intact(struct buf *out, struct stamp greatest, uint8_t lag_limit
 static void take_one(struct prefix_table *table, unsigned slot, node_id node, uint8_t kind,
                      struct stamp greatest)
 {
-    if (kind >= PREFIX_INTACT) {
-        if (table->intact[slot] == 0 || kind - PREFIX_INTACT < table->lag_limit[slot])
-            table->lag_limit[slot] = (uint8_t)(kind - PREFIX_INTACT);
-        table->intact[slot] |= node_bit(node);
-    }
-    node_set *longest = &table->longest[slot];
-    int order = *longest != 0 ? stamp_compare(greatest, table->greatest[slot]) : 1;
-    if (order < 0 || (order > 0 && *longest != 0 && !RULE(LONGEST_PREFIX)))
-        return;
-    *longest = (order > 0 ? 0 : *longest) | node_bit(node);
-    table->greatest[slot] = greatest;
+    size_t count = ++table->answer_counts[slot];
+    CHECK(count <= NODES_MAX);
+    table->answers[slot] = memory_resize(table->answers[slot], count * sizeof **table->answers);
+    table->answers[slot][count - 1] = (struct prefix_answer){greatest, node, kind};
 }
 
 // All or nothing; of slots that do not list the node, nothing.
@@ -190,32 +174,58 @@ bool prefixes_has_told(const struct prefixes *prefixes, node_id node, uint64_t i
     return node_set_has(prefixes->told, node) && prefixes->sources[node].incarnation == incarnation;
 }
 
-// The slot in which something was written last.
-static unsigned youngest_slot(const struct prefix_table *table)
+struct comparison {
+    struct stamp greatest;
+    node_set longest;      // the replicas that have it
+    unsigned intact_count; // of the replicas that have reported a lag limit
+    unsigned lag_limit;    // the lowest of those limits
+};
+
+static void compare_answer(struct comparison *comparison, const struct prefix_answer *answer)
 {
-    unsigned youngest = 0;
-    for (unsigned slot = 1; slot < SLOTS; slot++)
-        if (stamp_compare(table->greatest[slot], table->greatest[youngest]) > 0)
-            youngest = slot;
-    return youngest;
+    if (answer->kind >= PREFIX_INTACT) {
+        unsigned lag_limit = (unsigned)answer->kind - PREFIX_INTACT;
+        if (comparison->intact_count++ == 0 || lag_limit < comparison->lag_limit)
+            comparison->lag_limit = lag_limit;
+    }
+    node_set *longest = &comparison->longest;
+    int order = *longest != 0 ? stamp_compare(answer->greatest, comparison->greatest) : 1;
+    if (order < 0 || (order > 0 && *longest != 0 && !RULE(LONGEST_PREFIX)))
+        return;
+    *longest = (order > 0 ? 0 : *longest) | node_bit(answer->node);
+    comparison->greatest = answer->greatest;
 }
 
-node_set prefixes_longest(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot)
+static struct comparison compare_slot(const struct prefixes *prefixes, uint32_t keyspace,
+                                      unsigned slot, node_set among)
 {
-    for (unsigned i = 0; i < prefixes->table_count; i++)
-        if (prefixes->tables[i].keyspace == keyspace)
-            return prefixes->tables[i]
-                .longest[slot == SLOTS ? youngest_slot(&prefixes->tables[i]) : slot];
-    return 0;
-}
-
-bool prefixes_are_complete(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot)
-{
+    struct comparison comparison = {.longest = 0};
     for (unsigned i = 0; i < prefixes->table_count; i++) {
         const struct prefix_table *table = &prefixes->tables[i];
-        if (table->keyspace == keyspace)
-            return node_set_count(table->intact[slot]) >
-                   (RULE(PREFIX_QUORUM) ? table->lag_limit[slot] : 0u);
+        for (unsigned j = 0; table->keyspace == keyspace && j < table->answer_counts[slot]; j++)
+            if (node_set_has(among, table->answers[slot][j].node))
+                compare_answer(&comparison, &table->answers[slot][j]);
     }
-    return false;
+    return comparison;
+}
+
+node_set prefixes_longest(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot,
+                          node_set among)
+{
+    if (slot != SLOTS)
+        return compare_slot(prefixes, keyspace, slot, among).longest;
+    struct comparison newest = compare_slot(prefixes, keyspace, 0, among);
+    for (slot = 1; slot < SLOTS; slot++) {
+        struct comparison next = compare_slot(prefixes, keyspace, slot, among);
+        if (stamp_compare(next.greatest, newest.greatest) > 0)
+            newest = next;
+    }
+    return newest.longest;
+}
+
+bool prefixes_are_complete(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot,
+                           node_set among)
+{
+    struct comparison comparison = compare_slot(prefixes, keyspace, slot, among);
+    return comparison.intact_count > (RULE(PREFIX_QUORUM) ? comparison.lag_limit : 0u);
 }

@@ -8,15 +8,15 @@
 // back what one of them has deleted. (Records that were lost on the way and sent again stand behind
 // younger ones: of these a store may lack some before its greatest, of the last moments too.)
 //
-// Promise: prefixes_longest is whose prefix reaches farthest, of those that the map lists for the
-// slot and that told; several when none reaches farther than another.
+// Promise: prefixes_longest is whose prefix reaches farthest, of those in `among` that
+// told; several when none reaches farther than another.
 //
 // Invariants
 //  1. What is here was told by the sources that are here, each by one process. A map that names
 //     one of them, or another process of one, makes all begin anew.
-//  2. Whoever is longest in a slot is listed there.
-//  3. Memory is bounded by keyspaces and slots, whatever is told, and taken only while somebody
-//     is suspect.
+//  2. Every answer is kept, so any subset of the replicas can be compared (rule 83).
+//  3. Memory is bounded by the replicas of all slots, whatever is told, and taken only while
+//     somebody is suspect.
 //
 // It does not decide who is admitted (suspects.h), nor read stores (core/strong/storage/prefix.c).
 #ifndef BRUSIO_CORE_MAP_PREFIXES_H
@@ -37,12 +37,17 @@ struct prefix_source {
     uint64_t asked_us;
 };
 
+// One replica's prefix of one slot.
+struct prefix_answer {
+    struct stamp greatest;
+    node_id node;
+    uint8_t kind; // the first byte of the answer
+};
+
 struct prefix_table {
     uint32_t keyspace;
-    struct stamp greatest[SLOTS];
-    node_set longest[SLOTS];  // who has it; 0: nobody has a prefix
-    node_set intact[SLOTS];   // the replicas that have reported a lag limit
-    uint8_t lag_limit[SLOTS]; // the lowest of those limits
+    struct prefix_answer *answers[SLOTS]; // owned
+    uint8_t answer_counts[SLOTS];
 };
 
 struct prefixes {
@@ -71,10 +76,12 @@ bool prefixes_has_told(const struct prefixes *prefixes, node_id node, uint64_t i
 
 // 0: nobody that told has a prefix of the slot. SLOTS: of all, which had one primary, so that each
 // store has a prefix of the same writes.
-node_set prefixes_longest(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot);
+node_set prefixes_longest(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot,
+                          node_set among);
 
-// Returns whether the longest prefix is known to have every committed write of the slot (rule 83).
-bool prefixes_are_complete(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot);
+// Returns whether the longest prefix of `among` has every committed write of the slot (rule 83).
+bool prefixes_are_complete(const struct prefixes *prefixes, uint32_t keyspace, unsigned slot,
+                           node_set among);
 
 // Like prefix_put, for a store that has everything that it has synced. Needs LEVEL_0_5.
 void prefix_put_intact(struct buf *out, struct stamp greatest, uint8_t lag_limit);

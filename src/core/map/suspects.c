@@ -34,7 +34,7 @@ node_set suspects_of(const struct cluster_map *map, const struct wants *wants)
     return suspects;
 }
 
-static node_set who_told(const struct cluster_map *map, const struct wants *wants)
+node_set suspects_compared(const struct cluster_map *map, const struct wants *wants)
 {
     node_set told = 0;
     for (unsigned i = 0; wants->prefixes != NULL && i < wants->admit_count; i++) {
@@ -42,7 +42,7 @@ static node_set who_told(const struct cluster_map *map, const struct wants *want
         if (id != NODE_NONE && prefixes_has_told(wants->prefixes, id, wants->admits[i].incarnation))
             told |= node_bit(id);
     }
-    return told;
+    return told & ~(wants->missing & cluster_map_quorum_users(map));
 }
 
 struct question {
@@ -59,10 +59,12 @@ static bool is_settled(const struct question *question, uint32_t keyspace, unsig
 {
     const struct prefixes *prefixes = question->wants->prefixes;
     node_set present = listed & group & question->told;
-    if (present == 0 || (listed & ~present & ~question->absent) != 0 ||
-        (present != listed && !prefixes_are_complete(prefixes, keyspace, slot)))
+    if (present == 0 || (listed & ~present & ~question->absent) != 0)
         return false;
-    return (prefixes_longest(prefixes, keyspace, slot) & present & question->able) != 0;
+    if (prefixes_are_complete(prefixes, keyspace, slot, present & question->able))
+        return true;
+    return (present == listed || prefixes_are_complete(prefixes, keyspace, slot, present)) &&
+           (prefixes_longest(prefixes, keyspace, slot, present) & question->able) != 0;
 }
 
 // Those of `group` that a slot of the keyspace keeps out.
@@ -100,7 +102,7 @@ node_set suspects_admissible(const struct cluster_map *map, const struct wants *
     node_set group = suspects_of(map, wants);
     struct question question = {.wants = wants,
                                 .holders = holders,
-                                .told = who_told(map, wants),
+                                .told = suspects_compared(map, wants),
                                 .absent = wants->lapsed | ~cluster_map_live(map),
                                 .able = ~cluster_map_in_state(map, NODE_FAILED)};
     group &= ~replicas_beside(map, wants->unconfirmed & cluster_map_live(map));

@@ -4,8 +4,8 @@
 // One may be named when nothing rests on what it lacks: each slot that it is listed for is held by
 // somebody who surely has everything; or all that are listed are suspects that may be named too and
 // have told what they have, and one with the longest prefix (prefixes.h) is not failed by an
-// operator: it is to serve alone. Absent replicas are not awaited if the answers prove that the
-// longest prefix has every committed write (rule 83).
+// operator: it is to serve alone. Absent and failed replicas are not awaited if the answers prove
+// that the longest prefix of the others has every committed write (rule 83).
 #ifndef BRUSIO_CORE_MAP_SUSPECTS_H
 #define BRUSIO_CORE_MAP_SUSPECTS_H
 
@@ -21,6 +21,10 @@ node_set suspects_of(const struct cluster_map *map, const struct wants *wants);
 // Those that surely have what they should: live, heard (not in `unheard`), and not started again.
 node_set suspects_holders(const struct cluster_map *map, const struct wants *wants,
                           node_set unheard);
+
+// Returns the suspects whose prefixes count. They have answered for all slots, and, with quorum
+// durability, have not fallen silent since.
+node_set suspects_compared(const struct cluster_map *map, const struct wants *wants);
 
 // The suspects that may be named now, with these holders.
 node_set suspects_admissible(const struct cluster_map *map, const struct wants *wants,

@@ -24,6 +24,7 @@ void wants_clear(struct wants *wants)
     wants->unproven = 0;
     wants->shortages = (struct space_shortages){0};
     wants->lapsed = 0;
+    wants->missing = 0;
     wants->unconfirmed = 0;
     wants->quorum_users = 0;
     wants->zoned = 0;

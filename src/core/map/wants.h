@@ -83,6 +83,7 @@ struct wants {
     node_set spared;
     node_set unproven; // members that may not begin to vote yet. Never on the wire
     node_set lapsed;   // members whose leases have expired at the coordinator. Never on the wire
+    node_set missing;  // members from which the coordinator hears nothing. Never on the wire
     // Running members that may lag, and cannot confirm a shrink yet (rule 83). Never on the wire
     node_set unconfirmed;
     node_set quorum_users;                         // members that announce `--durability quorum`

@@ -5,6 +5,7 @@ enum { WRITER = 1 };
 
 void teller_fill(struct teller *teller, uint64_t counter)
 {
+    teller->lag_limit = 0;
     for (unsigned slot = 0; slot < SLOTS; slot++)
         teller->counters[slot] = counter;
 }
@@ -16,7 +17,10 @@ void teller_row(const struct teller *teller, unsigned slot, struct buf *out)
         struct stamp greatest = {.counter = teller->counters[i], .id = WRITER};
         if (teller->counters[i] == 0)
             greatest.id = 0;
-        prefix_put(out, teller->counters[i] != TELLER_NO_PREFIX ? &greatest : NULL);
+        if (teller->lag_limit != 0)
+            prefix_put_intact(out, greatest, teller->lag_limit);
+        else
+            prefix_put(out, teller->counters[i] != TELLER_NO_PREFIX ? &greatest : NULL);
     }
 }
 

@@ -10,6 +10,7 @@
 // For each slot the counter of its greatest stamp.
 struct teller {
     uint64_t counters[SLOTS];
+    uint8_t lag_limit; // if not 0, the suspect is intact (rule 83); teller_fill resets it
 };
 
 void teller_fill(struct teller *teller, uint64_t counter);

@@ -239,3 +239,55 @@ TEST_WITH(test_next_prefixes__not_the_first_but_the_longest, scene_open, scene_c
     assert_true(newer_records_are_dropped(scene));
 #endif
 }
+
+// --- quorum durability (rule 83)
+
+static void tell_intact(struct scene *scene, node_id id, uint64_t counter)
+{
+    scene->map.nodes[id - 1].uses_quorum = true;
+    teller_fill(&scene->teller, counter);
+    scene->teller.lag_limit = 1;
+    scene_tell(scene, id);
+}
+
+// B has the longest prefix but cannot serve, so A needs the answer of C.
+static void assert_resumes_without_b(struct scene *scene)
+{
+    scene->wants.lapsed = scene->wants.spared = ABC;
+    tell_intact(scene, A, 10);
+    assert_false(scene_step(scene));
+    tell_intact(scene, C, 20);
+    assert_true(scene_step(scene));
+    assert_int_equal(scene_listed(scene, 0), node_bit(C));
+}
+
+TEST_WITH(test_next_prefixes__a_quorum_needs_no_node_in_a_drill, scene_open, scene_close)
+{
+    struct scene *scene = *state;
+    scene->map.nodes[B - 1].state = NODE_FAILED;
+    tell_intact(scene, B, 30);
+    assert_resumes_without_b(scene);
+}
+
+TEST_WITH(test_next_prefixes__a_quorum_needs_no_silent_node, scene_open, scene_close)
+{
+    struct scene *scene = *state;
+    tell_intact(scene, B, 30);
+    scene->wants.missing = node_bit(B);
+    assert_resumes_without_b(scene);
+}
+
+TEST_WITH(test_next_prefixes__a_quorum_ignores_a_partial_answer, scene_open, scene_close)
+{
+    struct scene *scene = *state;
+    struct effects effects;
+    effects_init(&effects);
+    scene_start_again(scene, B, CLAIM_SUSPECT);
+    teller_fill(&scene->teller, 30);
+    prefixes_pull(&scene->prefixes, effects_at(&effects, 0), &scene->map, B, SCENE_AGAIN);
+    teller_tell(&scene->teller, &scene->prefixes, &effects, &scene->map,
+                scene->map.nodes[B - 1].store_id, SCENE_AGAIN, scene->map.keyspaces[0].keyspace.id,
+                0);
+    effects_release(&effects);
+    assert_resumes_without_b(scene);
+}

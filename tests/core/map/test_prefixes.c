@@ -85,7 +85,7 @@ static void tell_all(struct bench *bench, node_id node, uint64_t counter)
 
 static node_set longest(const struct bench *bench, unsigned keyspace, unsigned slot)
 {
-    return prefixes_longest(&bench->prefixes, keyspace_of(bench, keyspace), slot);
+    return prefixes_longest(&bench->prefixes, keyspace_of(bench, keyspace), slot, fixture_nodes(3));
 }
 
 static bool knows_nothing(const struct bench *bench)
@@ -301,7 +301,7 @@ TEST_WITH(test_prefixes__each_slot_is_looked_at_alone, open_bench, close_bench)
     assert_int_equal(longest(bench, SECOND, PREFIX_SLOTS), node_bit(A) | node_bit(B));
     assert_int_equal(longest(bench, SECOND, PREFIX_SLOTS + 1), node_bit(A));
     assert_int_equal(longest(bench, SECOND, SLOTS - 1), node_bit(A));
-    assert_int_equal(prefixes_longest(&bench->prefixes, 7777, 0), 0);
+    assert_int_equal(prefixes_longest(&bench->prefixes, 7777, 0, fixture_nodes(3)), 0);
 }
 
 // --- maps and processes
