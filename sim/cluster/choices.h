@@ -69,7 +69,7 @@
     X(CRASHES, "crashes", 2, 1, 4)                                                                 \
     X(BUSY, "busy", 2, 1, 5)                                                                       \
     X(DAMAGE, "damage", 3, 1, 1)                                                                   \
-    X(RECOVERY, "recovery", 4, 1, 6)                                                               \
+    X(RECOVERY, "recovery", 10, 1, 6)                                                              \
     X(EVICTION, "eviction", 2, 1, EVICTION_POLICY_COUNT)                                           \
     X(REAL_ENGINE, "real-engine", 15, 1, 1)
 

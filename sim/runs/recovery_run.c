@@ -448,7 +448,7 @@ static void replace_disks(struct run *run)
 
 static void recover_optimistic(struct run *run)
 {
-    struct sim_node *nodes[3];
+    struct sim_node *nodes[3] = {0};
     unsigned count = 1 + (unsigned)rng_below(&run->script.rng, 2);
     optimistic_data_create(&run->optimistic, &run->script);
     shuffle_nodes(run, nodes);

@@ -25,6 +25,9 @@ static void send_command(struct workload *workload, struct sim_node *node)
     const struct slice words[] = {slice_of_text(writes ? "set" : "get"), slice_of(key, sizeof key),
                                   slice_of(workload->state, length)};
     client->node = node;
+    if (writes && workload_draw(workload, 2) == 0) // the batch merges both changes of the record
+        redis_client_add(client, "expire %.2s 1000", key);
+    client->sends_one_segment = workload_draw(workload, 2) == 0;
     redis_client_add_arguments(client, (struct arguments){words, writes ? 3 : 2});
     if (!writes) // a sliding TTL, which is replicated as a delta
         redis_client_add(client, "expire %.2s 1000", key);

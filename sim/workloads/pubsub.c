@@ -1,6 +1,6 @@
 // Transactions and scripts append a number to a list and publish it. A subscriber receives only
 // stored numbers, once and in the list's order. Unless it is disconnected, it receives all that
-// were sent after it had subscribed (rule 86).
+// were sent after it had subscribed (rule 86). No message interrupts a reply.
 #include "base/check.h"
 #include "sim/workloads/workload.h"
 
@@ -8,6 +8,7 @@ enum {
     CHANNELS = 3,
     SUBSCRIBERS = 5,
     BURST = 3,
+    PING_BYTES = 2000, // more than a small socket buffer holds
     MESSAGES_MAX = BURST * WORKLOAD_ACTS_MAX,
     DELIVERY_US = 1000 * 1000
 };
@@ -68,17 +69,29 @@ static void on_push(void *context, struct slice push)
     }
 }
 
-static void ignore_replies(void *context, struct cursor replies)
+static void on_pong(void *context, struct cursor replies)
 {
-    (void)context;
-    (void)replies;
+    const struct subscriber *subscriber = context;
+    struct slice reply = redis_reply_next(&replies);
+    if (redis_reply_error(reply) == ERR_OK && memchr(reply.bytes, '>', reply.length) != NULL)
+        cluster_sim_violation(subscriber->workload->cluster, "a message is inside a reply");
+}
+
+static void ping(struct subscriber *subscriber)
+{
+    static const uint8_t zeros[PING_BYTES];
+    const struct slice words[] = {slice_of_text("ping"), slice_of(zeros, sizeof zeros)};
+    if (!subscriber->is_subscribed || subscriber->client.awaited > 0)
+        return;
+    redis_client_add_arguments(&subscriber->client, (struct arguments){words, 2});
+    redis_client_send(&subscriber->client);
 }
 
 static void subscribe(struct workload *workload, struct subscriber *subscriber)
 {
     subscriber->workload = workload;
     subscriber->client = (struct redis_client){.node = workload_any_node(workload),
-                                               .on_replies = ignore_replies,
+                                               .on_replies = on_pong,
                                                .on_push = on_push,
                                                .context = subscriber};
     redis_client_add(&subscriber->client, "psubscribe feed*");
@@ -92,6 +105,7 @@ static void act(struct workload *workload)
     for (unsigned i = 0; i < SUBSCRIBERS; i++)
         if (pubsub->subscribers[i].client.connection == NULL)
             subscribe(workload, &pubsub->subscribers[i]);
+    ping(&pubsub->subscribers[workload_draw(workload, SUBSCRIBERS)]);
     struct redis_client *client = workload_open_pipeline(workload, NULL)->client;
     for (unsigned left = 1 + workload_draw(workload, BURST); left > 0; left--) {
         unsigned number = ++pubsub->count;
@@ -138,12 +152,8 @@ static void review(struct workload *workload)
     struct pubsub *pubsub = workload->state;
     unsigned positions[MESSAGES_MAX + 1] = {0};
     // Only a packet reveals that the other machine has lost power.
-    for (unsigned i = 0; i < SUBSCRIBERS; i++) {
-        if (pubsub->subscribers[i].is_subscribed) {
-            redis_client_add(&pubsub->subscribers[i].client, "ping");
-            redis_client_send(&pubsub->subscribers[i].client);
-        }
-    }
+    for (unsigned i = 0; i < SUBSCRIBERS; i++)
+        ping(&pubsub->subscribers[i]);
     size_t reception_count = pubsub->reception_count;
     bool is_readable[CHANNELS];
     read_positions(workload, positions, is_readable);
