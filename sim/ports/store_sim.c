@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "base/check.h"
+#include "base/delta.h"
 #include "base/list.h"
 #include "sim/ports/engine_sim.h"
 
@@ -100,14 +101,37 @@ static void batch_free(struct batch *batch)
     free(batch);
 }
 
+static void write_apply(const struct write *write, struct pairs tables[STORE_TABLE_COUNT])
+{
+    if (write->removal)
+        pairs_remove(&tables[write->table], write->key);
+    else
+        pairs_put(&tables[write->table], write->key, write->value);
+}
+
 static void batch_apply(const struct batch *batch, struct pairs tables[STORE_TABLE_COUNT])
+{
+    for (struct list *node = batch->writes.next; node != &batch->writes; node = node->next)
+        write_apply(LIST_ITEM(node, struct write, node), tables);
+}
+
+// The replay of a WAL skips a delta that does not fit, which would lose the write (rule 70).
+static void check_delta(const struct write *write, const struct pair *base)
+{
+    CHECK(base != NULL && delta_result_length(write->delta) == write->value.length);
+    uint8_t *bytes = memory_new(write->value.length);
+    CHECK(delta_apply(base->value, write->delta, bytes));
+    CHECK(slice_equal(slice_of(bytes, write->value.length), write->value));
+    free(bytes);
+}
+
+static void batch_show(const struct batch *batch, struct store_sim *store)
 {
     for (struct list *node = batch->writes.next; node != &batch->writes; node = node->next) {
         const struct write *write = LIST_ITEM(node, struct write, node);
-        if (write->removal)
-            pairs_remove(&tables[write->table], write->key);
-        else
-            pairs_put(&tables[write->table], write->key, write->value);
+        if (write->delta.length > 0 && pairs_find(&store->altered, write->key) == NULL)
+            check_delta(write, pairs_find(&store->seen[write->table], write->key));
+        write_apply(write, store->seen);
     }
 }
 
@@ -151,7 +175,7 @@ static void show(struct store_sim *store, uint64_t until)
          node = node->next) {
         const struct batch *batch = LIST_ITEM(node, struct batch, node);
         if (batch->number > store->visible && batch->number <= until) {
-            batch_apply(batch, store->seen);
+            batch_show(batch, store);
             if (store->engine != NULL)
                 batch_give_to_engine(batch, store->engine);
             store->visible = batch->number;
