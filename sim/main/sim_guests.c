@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -91,7 +92,6 @@ static int run_crowd(uint64_t seed, uint32_t guests)
     bool passes = guest_crowd_run(seed, guests, &result);
     print_phase("with", &result.online);
     print_phase("without", &result.offline);
-    fflush(stdout);
     return passes ? 0 : STATUS_REPORTED;
 }
 
@@ -105,7 +105,7 @@ static pid_t start_seed(uint64_t seed, const uint64_t *numbers)
     if (pid > 0)
         return pid;
     if (numbers[OPTION_CROWD] != 0)
-        _exit(run_crowd(seed, (uint32_t)numbers[OPTION_CROWD]));
+        exit(run_crowd(seed, (uint32_t)numbers[OPTION_CROWD]));
     (numbers[OPTION_DEVICES] != 0 ? device_run : guest_run)(seed, numbers[OPTION_TRACE] != 0,
                                                             &result);
     if (numbers[OPTION_VERBOSE] != 0)
@@ -113,8 +113,7 @@ static pid_t start_seed(uint64_t seed, const uint64_t *numbers)
                seed, result.writes, result.forgeries, result.events);
     if (result.violation[0] != '\0')
         print_failure(seed, numbers, result.violation);
-    fflush(stdout);
-    _exit(result.violation[0] != '\0' ? STATUS_REPORTED : 0);
+    exit(result.violation[0] != '\0' ? STATUS_REPORTED : 0);
 }
 
 static bool await_seed(uint64_t seed, const uint64_t *numbers, pid_t pid)
