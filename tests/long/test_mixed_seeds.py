@@ -33,6 +33,9 @@ class Seeds(Mixed):
     def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
         self.assert_pass("9100882")
 
+    def test_messages_for_a_lost_peer_delay_no_strong_write(self) -> None:
+        self.assert_pass("10000645")
+
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
         manual = pathlib.Path(seeds.ROOT, "docs/internals/data-loss.md").read_text(encoding="utf-8")

@@ -28,6 +28,8 @@ static uint64_t end_of(const struct parcel *parcel)
 static void drop_first(struct parcel_queue *queue)
 {
     struct parcel *parcel = parcel_of(list_take_first(&queue->parcels));
+    if (!message_is_optimistic(parcel->kind))
+        queue->strong_bytes -= rope_length(&parcel->bytes);
     rope_release(&parcel->bytes);
     free(parcel);
 }
@@ -87,6 +89,8 @@ size_t parcel_queue_give(struct parcel_queue *queue, uint64_t now_us, const stru
     if (queue->next == &queue->parcels)
         queue->next = &parcel->link;
     queue->end += rope_length(&parcel->bytes);
+    if (!message_is_optimistic(parcel->kind))
+        queue->strong_bytes += rope_length(&parcel->bytes);
     invariants(queue);
     return rope_length(&parcel->bytes);
 }
@@ -190,10 +194,16 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
 
 bool parcel_queue_is_optimistic(const struct parcel_queue *queue)
 {
-    for (struct list *link = queue->parcels.next; link != &queue->parcels; link = link->next)
-        if (!message_is_optimistic(parcel_of(link)->kind))
-            return false;
-    return true;
+    return queue->strong_bytes == 0;
+}
+
+size_t parcel_queue_strong_bytes(const struct parcel_queue *queue)
+{
+    if (parcel_queue_is_optimistic(queue))
+        return 0;
+    const struct parcel *first = parcel_of(queue->parcels.next);
+    uint64_t acknowledged = message_is_optimistic(first->kind) ? 0 : queue->taken - first->start;
+    return queue->strong_bytes - (size_t)acknowledged;
 }
 
 // A strong keyspace fails over instead of waiting for a slow peer. An optimistic one may have no

@@ -41,8 +41,9 @@ struct parcel_queue {
     uint64_t sent;
     uint64_t reached; // the highest stream position ever sent
     uint64_t end;
-    uint64_t moved_us; // time of the last acknowledged progress, or the start of the stream
-    uint64_t again_us; // retransmission deadline
+    size_t strong_bytes; // of the queued messages that belong to no optimistic keyspace
+    uint64_t moved_us;   // time of the last acknowledged progress, or the start of the stream
+    uint64_t again_us;   // retransmission deadline
     // The stream position where the last resend began. If the peer reports a gap at this position
     // again, the report is ignored.
     uint64_t again_from;
@@ -73,6 +74,8 @@ void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects);
 void parcel_queue_discard(struct parcel_queue *queue);
 // Returns whether all queued messages belong to optimistic keyspaces.
 bool parcel_queue_is_optimistic(const struct parcel_queue *queue);
+// Returns the unacknowledged part of `strong_bytes`.
+size_t parcel_queue_strong_bytes(const struct parcel_queue *queue);
 // Restarts the timeouts, and discards the current measurement of the delay.
 void parcel_queue_excuse(struct parcel_queue *queue, uint64_t now_us);
 

@@ -81,8 +81,13 @@ bool parcels_had_backlog(const struct parcels *parcels, uint64_t peer, uint64_t 
 // extends the deadline to at most PARCELS_AGE_MAX_US after the start.
 uint64_t parcels_deadline_us(uint64_t since_us, uint64_t age_us, uint64_t moved_us);
 
+struct parcel_bytes {
+    size_t total;
+    size_t strong; // without the messages of optimistic keyspaces
+};
+
 // Returns the size of all send queues.
-size_t parcels_unacknowledged_bytes(const struct parcels *parcels);
+struct parcel_bytes parcels_unacknowledged_bytes(const struct parcels *parcels);
 
 // Returns whether the send queue for the peer has space for another message of `bytes`.
 bool parcels_have_room(const struct parcels *parcels, uint64_t peer, size_t bytes);

@@ -186,7 +186,7 @@ void node_measure_memory(const struct node *node)
 {
     strong_measure_memory(&node->strong);
     node->strong.local.memory->used[USE_REPLICATION] +=
-        parcels_unacknowledged_bytes(&node->parcels) + node->posts.bytes;
+        parcels_unacknowledged_bytes(&node->parcels).total + node->posts.bytes;
 }
 
 struct background *node_background(struct node *node)

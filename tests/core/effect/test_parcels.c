@@ -346,6 +346,23 @@ TEST(test_parcels__wait_longer_for_optimistic_messages_only)
     bench_free(bench);
 }
 
+TEST(test_parcels__count_optimistic_messages_separately)
+{
+    struct bench *bench = bench_new(1);
+    const struct parcels *parcels = &bench->ends[ONE].parcels;
+    bench->lose_one_in = 1;
+    give_operations(bench);
+    struct parcel_bytes before = parcels_unacknowledged_bytes(parcels);
+    assert_true(before.total >= PARCEL_BYTES_MIN);
+    assert_int_equal(before.strong, 0);
+    give(bench, ONE, 1, PARCEL_BYTES_MIN);
+    struct parcel_bytes after = parcels_unacknowledged_bytes(parcels);
+    assert_int_equal(after.strong, after.total - before.total);
+    pass(bench, PARCEL_PATIENCE_US);
+    assert_int_equal(parcels_unacknowledged_bytes(parcels).strong, 0);
+    bench_free(bench);
+}
+
 TEST(test_parcels__do_not_wait_longer_for_a_peer_that_has_restarted)
 {
     struct bench *bench = bench_new(1);
