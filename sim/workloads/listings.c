@@ -109,6 +109,8 @@ static void ask_page(struct workload *workload, unsigned scans)
     if (scans != 0)
         redis_client_add(pipeline->client, "scan %" PRIu64 " match l[0-9]* count %u",
                          listings->cursor, 1u << workload_draw(workload, 9));
+    else if (workload_draw(workload, 2) == 0) // it scans a snapshot, and needs one primary
+        redis_client_add(pipeline->client, "eval_ro return(redis.call('keys','l[0-9]*')) 0");
     else
         redis_client_add(pipeline->client, "keys l[0-9]*");
     redis_client_send(pipeline->client);
