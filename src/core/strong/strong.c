@@ -301,7 +301,9 @@ void strong_on_open_requests(struct strong *strong, struct effects *effects, str
 void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
                         const struct message_prefix_want *want, bool is_intact)
 {
-    prefix_tell(&strong->storage, effects, peer, want, is_intact);
+    // A failed store would report no prefix, although it may have the longest after a restart.
+    if (!strong->failed)
+        prefix_tell(&strong->storage, effects, peer, want, is_intact);
 }
 
 static void route_background(struct strong *strong, struct effects *effects, node_id from,
@@ -457,7 +459,8 @@ void strong_tick(struct strong *strong, struct effects *effects)
     execute_waiting(&strong->execution, effects);
     execute_continue(&strong->execution, effects);
     strong_end_loop_turn(strong, effects);
-    prefix_tick(&strong->storage, effects);
+    if (!strong->failed)
+        prefix_tick(&strong->storage, effects);
     sweep_tick(&strong->cleanup, effects);
     clear_tick(&strong->cleanup, effects);
     wake_if_needed(strong, effects);

@@ -225,6 +225,15 @@ TEST(test_prefix__a_store_that_is_older_than_a_keyspace_has_empty_prefixes)
     bench_free(bench);
 }
 
+TEST(test_prefix__a_failed_store_does_not_answer)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    scenario_fail_store(bench, P);
+    ask(bench, P, 0);
+    assert_int_equal(bench_count(bench, P, J, MESSAGE_PREFIX), 0);
+    bench_free(bench);
+}
+
 TEST(test_prefix__invalid_questions_are_ignored)
 {
     struct strong_bench *bench = scenario_new_spread();
