@@ -10,6 +10,10 @@
 //
 // With LEARNER, node 0 has missed writes, its journal may lack any of them, and the source may have
 // lost a record. The learner must keep every current record, and be complete when it is promoted.
+//
+// With RESENT, node 0 follows node 1, and gets only the newest versions of the batches that it has
+// missed. Its records can become unreadable at any time. Its digest, here a sum with one bit for each
+// version, must always describe what it should have.
 
 #define WRITES 4
 #define KEY(version) ((version) % 2)
@@ -27,6 +31,11 @@
 #else
 #define HAD_THE_COMMITS (EXPECTED(1, committed) == EXPECTED(1, committed_at_request))
 #endif
+#ifdef MUTANT_OWN_DIGEST
+#define TAKES_DIGEST false
+#else
+#define TAKES_DIGEST true
+#endif
 #ifdef MUTANT_TRUST_SOURCE
 #define IS_SOURCE_INTACT true
 #else
@@ -43,7 +52,47 @@ byte committed = 2; // as far as node 0 knows
 byte own[2] = {2, 1};
 byte source[2] = {2, 1};
 
-#ifndef LEARNER
+#if defined(RESENT)
+#define RESENT_WRITES 6
+#define DIGEST(count) ((1 << EXPECTED(0, count)) + (1 << EXPECTED(1, count)))
+
+// A write names the version that it has replaced on the primary.
+inline replace(key) {
+    if
+    :: source[key] > applied[0] ->
+       met_damage = met_damage || own[key] == 0;
+       digest = digest - (1 << (own[key] != 0 -> own[key] : source[key] - 2)) + (1 << source[key]);
+       own[key] = source[key]
+    :: else
+    fi
+}
+
+active proctype follow()
+{
+    short digest = DIGEST(2);
+    bool met_damage;
+    do
+    :: own[0] = 0
+    :: own[1] = 0
+    :: atomic { applied[1] < RESENT_WRITES -> applied[1]++; source[KEY(applied[1])] = applied[1] }
+    :: atomic {
+           applied[0] < applied[1] ->
+           met_damage = false;
+           replace(0);
+           replace(1);
+#ifdef WITNESS_SKIPPED
+           assert(digest == DIGEST(applied[1]));
+#endif
+           if
+           :: met_damage && applied[1] > applied[0] + 1 && TAKES_DIGEST -> digest = DIGEST(applied[1])
+           :: else
+           fi;
+           applied[0] = applied[1];
+           assert(digest == DIGEST(applied[0]))
+       }
+    od
+}
+#elif !defined(LEARNER)
 active proctype repair()
 {
     byte committed_at_request, batch, answer;

@@ -84,12 +84,11 @@
       "request-dropped") /* a replica requests a batch that it had no room to defer */             \
     X(EXCLUDE_ADMITTED, "exclude-admitted") /* only an admitted voter excludes members */          \
     X(DOUBT_FLUSHED, "doubt-flushed") /* a delete fails if a flush may have hidden the lost key */ \
-    X(SENT_FORMER, "sent-former")     /* the sender names the version of a damaged record */       \
+    X(SENT_FORMER, "sent-former")     /* the sender accounts for a damaged record */               \
     X(BOUND_CONFIRMATIONS,                                                                         \
       "bound-confirmations") /* a request that cannot run is not confirmed forever */              \
     X(REFUSE_GATHERING, "refuse-gathering") /* a read waits only briefly for the slots to merge */ \
     X(STOP_AT_DAMAGE, "stop-at-damage") /* no write passes a pipelined write to a damaged key */   \
-    X(SAME_FORMER, "same-former")       /* a takeover may repeat the write of a damaged record */  \
     X(HEAR_QUORUM, "hear-quorum")       /* a voter that hears no quorum proposes nothing */        \
     X(DELETE_BEFORE_REVERT,                                                                        \
       "delete-before-revert")   /* a learner tries deletes before older versions */                \
@@ -97,34 +96,33 @@
     X(ADMIT_BEFORE_SHRINK,                                                                         \
       "admit-before-shrink") /* no shrink relies on a process that the same map admits */          \
     X(END_RELOCATION, "end-relocation") /* a deleted collection's relocation record is removed */  \
-    X(RECOUNT_INFERRED, "recount-inferred") /* a check corrects a wrongly inferred digest */       \
-    X(INTACT_WITNESS, "intact-witness")     /* a halt recommends no known older copy */            \
-    X(EVICT_BY_POLICY, "evict-by-policy")   /* volatile-lru spares the keys without a TTL */       \
-    X(SYNC_MAJORITY, "sync-majority")       /* a majority syncs a batch before it commits */       \
-    X(SYNC_LAG_NOTE, "sync-lag-note")       /* the lag note precedes early acknowledgments */      \
-    X(SYNC_SHRINK, "sync-shrink")           /* the remaining replicas sync before a shrink */      \
-    X(PREFIX_QUORUM, "prefix-quorum")       /* more prefixes than the lag limit are compared */    \
-    X(RECLAIM_FIRST, "reclaim-first")       /* deleted pages are freed before a key is evicted */  \
-    X(ESTIMATE_SIZES, "estimate-sizes")     /* a missing size report frees no space */             \
-    X(REPORT_READS, "report-reads")         /* a read at any replica protects a key */             \
-    X(UPDATE_CACHE, "update-cache")         /* a write replaces the cached record */               \
-    X(CLEAR_CACHE, "clear-cache")           /* damage and new maps invalidate the cache */         \
-    X(CHECK_DELTA, "check-delta")           /* a delta applies only to its own base */             \
-    X(DELTA_IN_SYNC, "delta-in-sync")       /* learners receive whole records */                   \
-    X(FETCH_BASE, "fetch-base")             /* an uncached base is read in the background */       \
-    X(LOG_BASE, "log-base")                 /* the WAL has a whole value before its deltas */      \
-    X(DISCARD_STAGED, "discard-staged")     /* an abandoned restore's pages are deleted */         \
-    X(STAGE_ONCE, "stage-once")             /* a restore skips a chunk that it already has */      \
-    X(STAGE_EXPIRY, "stage-expiry")         /* a restored collection keeps its TTL */              \
-    X(FRESH_ORIGIN, "fresh-origin")         /* a run writes under an origin of its own */          \
-    X(LIVE_FIRST, "live-first")             /* a write names what is live before all else */       \
-    X(CHECK_SIBLINGS, "check-siblings")     /* a merge fails if a version has arrived since */     \
-    X(KEEP_UNSEEN, "keep-unseen")   /* a write with one version's ETag spares the others */        \
-    X(MERGE_ALL, "merge-all")       /* a merge replaces all versions that it has read */           \
-    X(TIDY_CONTEXT, "tidy-context") /* a header goes only if others cover all it covers */         \
-    X(HORIZON, "horizon")           /* garbage is dropped under the horizon only */                \
-    X(CLOSE_LAST, "close-last")     /* knowledge is taken over when a session ends well */         \
-    X(BEHIND, "behind")             /* who missed what was dropped since compares everything */    \
+    X(INTACT_WITNESS, "intact-witness") /* a halt recommends no known older copy */                \
+    X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
+    X(SYNC_MAJORITY, "sync-majority")     /* a majority syncs a batch before it commits */         \
+    X(SYNC_LAG_NOTE, "sync-lag-note")     /* the lag note precedes early acknowledgments */        \
+    X(SYNC_SHRINK, "sync-shrink")         /* the remaining replicas sync before a shrink */        \
+    X(PREFIX_QUORUM, "prefix-quorum")     /* more prefixes than the lag limit are compared */      \
+    X(RECLAIM_FIRST, "reclaim-first")     /* deleted pages are freed before a key is evicted */    \
+    X(ESTIMATE_SIZES, "estimate-sizes")   /* a missing size report frees no space */               \
+    X(REPORT_READS, "report-reads")       /* a read at any replica protects a key */               \
+    X(UPDATE_CACHE, "update-cache")       /* a write replaces the cached record */                 \
+    X(CLEAR_CACHE, "clear-cache")         /* damage and new maps invalidate the cache */           \
+    X(CHECK_DELTA, "check-delta")         /* a delta applies only to its own base */               \
+    X(DELTA_IN_SYNC, "delta-in-sync")     /* learners receive whole records */                     \
+    X(FETCH_BASE, "fetch-base")           /* an uncached base is read in the background */         \
+    X(LOG_BASE, "log-base")               /* the WAL has a whole value before its deltas */        \
+    X(DISCARD_STAGED, "discard-staged")   /* an abandoned restore's pages are deleted */           \
+    X(STAGE_ONCE, "stage-once")           /* a restore skips a chunk that it already has */        \
+    X(STAGE_EXPIRY, "stage-expiry")       /* a restored collection keeps its TTL */                \
+    X(FRESH_ORIGIN, "fresh-origin")       /* a run writes under an origin of its own */            \
+    X(LIVE_FIRST, "live-first")           /* a write names what is live before all else */         \
+    X(CHECK_SIBLINGS, "check-siblings")   /* a merge fails if a version has arrived since */       \
+    X(KEEP_UNSEEN, "keep-unseen")         /* a write with one version's ETag spares the others */  \
+    X(MERGE_ALL, "merge-all")             /* a merge replaces all versions that it has read */     \
+    X(TIDY_CONTEXT, "tidy-context")       /* a header goes only if others cover all it covers */   \
+    X(HORIZON, "horizon")                 /* garbage is dropped under the horizon only */          \
+    X(CLOSE_LAST, "close-last")           /* knowledge is taken over when a session ends well */   \
+    X(BEHIND, "behind") /* who missed what was dropped since compares everything */                \
     X(DROP_UNDER_HORIZON, "drop-under-horizon") /* what is dead elsewhere is dropped */            \
     X(BUNDLE_SINCE, "bundle-since") /* a bundle's close counts for who knows its beginning */      \
     X(LIST_AGAIN, "list-again")     /* what became live behind the list is listed again */         \

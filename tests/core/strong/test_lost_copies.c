@@ -112,36 +112,74 @@ static void resend_two_writes(struct strong_bench *bench, const char *second)
     assert_true(bench_holds(bench, B, second, "4"));
 }
 
-// B never sees the version "3", so it subtracts the wrong one from its digest.
-static bool a_skipped_version_blocks_the_slot(void)
+// The level lasts until the next map.
+static void set_level(struct strong_bench *bench, enum level level)
+{
+    for (node_id id = P; id <= (node_id)Q; id++)
+        bench->nodes[id]->agreement.map.level = level;
+}
+
+// B never sees the version "3" of its damaged record, and then becomes the only in-sync replica.
+static struct strong_bench *skip_a_version(enum level level)
 {
     struct strong_bench *bench = damage_bench_new();
+    set_level(bench, level);
     damage_corrupt(bench, B, OTHER);
     resend_two_writes(bench, OTHER);
     bench_lose_all(bench);
     damage_map(bench, node_bit(B), node_bit(B), 0, B);
     damage_start_scrub(bench, B);
     damage_settle(bench);
+    return bench;
+}
+
+static bool a_skipped_version_blocks_the_slot(void)
+{
+    struct strong_bench *bench = skip_a_version(LEVEL_0_5);
     bool is_blocked = damage_of(bench, B)->damaged_slots > 0 || !shard_reads(bench, B, KEY, "1");
     bench_free(bench);
     return is_blocked;
 }
 
-TEST_WITH(test_lost_copies__a_check_corrects_an_inferred_digest, NULL, broken_rule_mend)
+TEST_WITH(test_lost_copies__a_follower_takes_the_digest_of_its_primary, NULL, broken_rule_mend)
 {
     assert_false(a_skipped_version_blocks_the_slot());
-    broken_rule_goes_wrong(RULE_RECOUNT_INFERRED, a_skipped_version_blocks_the_slot);
+    broken_rule_goes_wrong(RULE_SENT_FORMER, a_skipped_version_blocks_the_slot);
+}
+
+TEST(test_lost_copies__without_that_digest_the_slot_waits_for_the_other_replicas)
+{
+    struct strong_bench *bench = skip_a_version(LEVEL_OLDEST);
+    assert_int_equal(scenario_result(bench, bench_read(bench, B, KEY)), ERR_CORRUPT);
+    damage_map(bench, ALL, node_bit(B), WITHOUT(B), B);
+    bench_live(bench, 400, PROBE_US);
+    assert_true(bench_wants_promotion(bench, P) && bench_wants_promotion(bench, Q));
+    assert_true(shard_reads(bench, B, KEY, "1") && shard_reads(bench, B, OTHER, "4"));
+    bench_free(bench);
+}
+
+TEST(test_lost_copies__a_skipped_version_hides_no_dropped_record)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_drop(bench, B, KEY);
+    damage_corrupt(bench, B, OTHER);
+    resend_two_writes(bench, OTHER);
+    bench_lose_all(bench);
+    damage_map(bench, node_bit(B), node_bit(B), 0, B);
+    damage_settle(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, B, KEY)), ERR_CORRUPT);
+    bench_free(bench);
 }
 
 // Two records of one slot are damaged on B. A resent write replaces one of them, and B is the only
 // replica when it finds the other.
-static bool a_resent_write_prevents_a_recovery(void)
+static void expect_recovery_after_resend(enum level level, const char *second)
 {
     struct strong_bench *bench = damage_bench_new();
+    set_level(bench, level);
     damage_corrupt(bench, B, KEY);
     damage_corrupt(bench, B, OTHER);
-    resend_two_writes(bench, BENCH_TAG "later");
-    assert_true(bench_holds(bench, B, OTHER, "3"));
+    resend_two_writes(bench, second);
     bench_lose_all(bench);
     scenario_map(bench, node_bit(B), bench_set(node_bit(B), 0, 0, B));
     damage_start_scrub(bench, B);
@@ -149,15 +187,15 @@ static bool a_resent_write_prevents_a_recovery(void)
     assert_int_equal(scenario_result(bench, bench_read(bench, B, KEY)), ERR_CORRUPT);
     scenario_map(bench, EVERYONE, bench_set(node_bit(B), 0, 0, B));
     bench_live(bench, 400, PROBE_US);
-    bool is_lost = !shard_reads(bench, B, KEY, "1");
+    assert_true(shard_reads(bench, B, KEY, "1"));
     bench_free(bench);
-    return is_lost;
 }
 
-TEST_WITH(test_lost_copies__a_key_recovers_after_a_resent_write, NULL, broken_rule_mend)
+TEST(test_lost_copies__a_key_recovers_after_a_resent_write)
 {
-    assert_false(a_resent_write_prevents_a_recovery());
-    broken_rule_goes_wrong(RULE_SENT_FORMER, a_resent_write_prevents_a_recovery);
+    expect_recovery_after_resend(LEVEL_OLDEST, BENCH_TAG "later");
+    expect_recovery_after_resend(LEVEL_0_5, BENCH_TAG "later");
+    expect_recovery_after_resend(LEVEL_0_5, OTHER);
 }
 
 static void let_the_others_sweep(struct strong_bench *bench)
@@ -168,7 +206,7 @@ static void let_the_others_sweep(struct strong_bench *bench)
 
 // Two records of one slot are damaged on P. The followers have missed the commit of one of them, so
 // a takeover sends it back. P is the only replica when it finds the other.
-static bool a_repeated_write_prevents_a_recovery(void)
+static void expect_recovery_after_repeat(enum level level)
 {
     struct strong_bench *bench = damage_bench_new();
     (void)bench_put(bench, P, OTHER, "3");
@@ -179,6 +217,7 @@ static bool a_repeated_write_prevents_a_recovery(void)
     damage_corrupt(bench, P, OTHER);
     bench->cut[P] = 0;
     damage_map(bench, ALL, ALL, 0, B);
+    set_level(bench, level);
     for (unsigned i = 0; i < 40 && !bench_holds(bench, P, OTHER, "3"); i++) {
         bench_pass(bench, 1);
         for (node_id id = P; id <= (node_id)Q; id++) {
@@ -194,15 +233,14 @@ static bool a_repeated_write_prevents_a_recovery(void)
     damage_settle(bench);
     assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_CORRUPT);
     let_the_others_sweep(bench);
-    bool is_lost = !shard_reads(bench, P, KEY, "1");
+    assert_true(shard_reads(bench, P, KEY, "1"));
     bench_free(bench);
-    return is_lost;
 }
 
-TEST_WITH(test_lost_copies__a_key_recovers_after_a_repeated_write, NULL, broken_rule_mend)
+TEST(test_lost_copies__a_key_recovers_after_a_repeated_write)
 {
-    assert_false(a_repeated_write_prevents_a_recovery());
-    broken_rule_goes_wrong(RULE_SAME_FORMER, a_repeated_write_prevents_a_recovery);
+    expect_recovery_after_repeat(LEVEL_OLDEST);
+    expect_recovery_after_repeat(LEVEL_0_5);
 }
 
 static bool a_shrink_deletes_the_good_copies(void)

@@ -15,24 +15,22 @@ static void count_slot(struct storage *storage, const struct digests *digests, u
         storage->integrity.stalled_slots += (unsigned)sign;
 }
 
-struct txn_former damage_replaced_by(struct storage *storage, const struct tail_entry *entry,
-                                     const struct txn_write *write)
+bool damage_read_former(const struct storage *storage, const struct tail_entry *entry,
+                        struct txn_write *write)
 {
     struct record record;
     enum err error = tail_read(&storage->tail, entry, write->name, &record);
-    if (error == ERR_CORRUPT ||
-        (error == ERR_OK && stamp_compare(record.stamp, lost_version(0)) == 0)) {
-        struct digests *digests = digests_find(storage, store_key_keyspace(write->name));
-        if (digests != NULL && RULE(RECOUNT_INFERRED))
-            slot_set_add(&digests->inferred, store_key_slot(write->name));
-        // A takeover also sends writes that this replica has already committed.
-        bool is_repeated = write->record.stamp.id == storage->local->self || !write->former.exists;
-        if (is_repeated && RULE(SAME_FORMER))
-            return txn_former_of(&write->record);
-        if (RULE(SENT_FORMER))
-            return write->former;
+    bool is_damaged = error == ERR_CORRUPT ||
+                      (error == ERR_OK && stamp_compare(record.stamp, lost_version(0)) == 0);
+    if (!is_damaged || !RULE(SENT_FORMER)) {
+        write->former =
+            error == ERR_OK ? txn_former_of(&record) : (struct txn_former){.exists = false};
+        return true;
     }
-    return error == ERR_OK ? txn_former_of(&record) : (struct txn_former){.exists = false};
+    // A takeover also sends writes that this replica has already committed.
+    if (write->record.stamp.id == storage->local->self || !write->former.exists)
+        write->former = txn_former_of(&write->record);
+    return false;
 }
 
 void damage_count(struct storage *storage)

@@ -25,10 +25,11 @@ void damage_note(struct storage *storage, struct slice name);
 // Reports a damaged pair that a scan has met. Its name may be any bytes.
 void damage_note_pair(struct storage *storage, struct slice name);
 
-// Returns what another replica's write replaces on this in-sync replica. The digest still counts
-// the version of a damaged record, so this infers it from the write (rule 75).
-struct txn_former damage_replaced_by(struct storage *storage, const struct tail_entry *entry,
-                                     const struct txn_write *write);
+// Sets `write->former` to what another replica's write replaces on this in-sync replica. Returns
+// false if that record is damaged. The result then rests on the sender's version, and is wrong if
+// this replica had another one (rule 60).
+bool damage_read_former(const struct storage *storage, const struct tail_entry *entry,
+                        struct txn_write *write);
 
 // Updates the numbers of damaged slots. Must be called when the cluster map changes.
 void damage_count(struct storage *storage);

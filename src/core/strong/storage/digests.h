@@ -8,6 +8,8 @@
 //     intact disk, the digest therefore equals the sum over the stored records.
 //  2. A digest that was computed from the stored records is *unconfirmed* until another replica has
 //     the same one.
+//  3. A follower that cannot read the version that a write replaces takes the primary's digest
+//     (replication/batch_digests.h).
 #ifndef BRUSIO_CORE_STRONG_STORAGE_DIGESTS_H
 #define BRUSIO_CORE_STRONG_STORAGE_DIGESTS_H
 
@@ -33,8 +35,6 @@ struct digests {
     uint64_t generation;  // of the newest cluster map
     struct slot_set unconfirmed;
     struct slot_states health; // after a restart, every damaged slot is SLOT_REPAIRING
-
-    struct slot_set inferred; // their sums depend on a version that damage_replaced_by has inferred
 
     // The work queues.
     struct slot_set to_check;   // slot_check.h

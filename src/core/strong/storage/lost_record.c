@@ -30,9 +30,6 @@ static void replace_record(struct storage *storage, struct effects *effects, str
     if (gets_placeholder(name))
         record = (struct record){
             .stamp = lost_version(fingerprint), .type = VALUE_LOST, .value = buf_slice(&value)};
-    else // only the digest shows this loss, so a check must not replace it
-        slot_set_remove(&digests_find(storage, store_key_keyspace(name))->inferred,
-                        store_key_slot(name));
     if (fingerprint != 0 && store_key_tracks_pages(name))
         record.expiry_ms = 1; // the loss is accepted, so the task that rebuilds the record is due
     if (fingerprint == 0)

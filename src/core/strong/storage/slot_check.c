@@ -26,29 +26,18 @@ void slot_check_request_reset(struct storage *storage, struct digests *digests,
         slot_set_subtract(&storage->check.slots, slots);
 }
 
-// Returns whether a wrong inference is the only known reason for a mismatch (rule 75).
-static bool blames_inference(const struct storage *storage, const struct digests *digests,
-                             unsigned slot)
-{
-    return slot_set_has(&digests->inferred, slot) && storage->damaged_pairs.length == 0 &&
-           lost_table_span(&storage->integrity.lost, digests->keyspace, slot).count == 0;
-}
-
 static void judge(struct storage *storage, struct digests *digests, unsigned slot,
                   const struct slot_tally *found)
 {
     enum slot_health health = slot_health_of(&digests->health, slot);
     bool is_damaged = health != SLOT_INTACT;
     bool matches = found->sum == digests->sums[slot];
-    if (slot >= digests->built || (!matches && (slot_health_replaces_digest(health) ||
-                                                blames_inference(storage, digests, slot)))) {
+    if (slot >= digests->built || (!matches && slot_health_replaces_digest(health))) {
         digests->sums[slot] = found->sum;
         digests->sizes[slot] = found->size;
         digests_unconfirm(digests, slot);
         storage->needs_comparison = matches = true;
     }
-    if (matches)
-        slot_set_remove(&digests->inferred, slot);
     if (slot_health_replaces_digest(health)) {
         damage_move(storage, digests, slot, SLOT_INTACT);
     } else if (!matches && !is_damaged && RULE(CHECK_DIGEST)) {

@@ -111,6 +111,9 @@ struct txn_former tail_former(const struct tail *tail, const struct tail_entry *
 WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, struct slice end,
                                txn_visit *visit, void *context);
 
+// No encoded write begins with this byte, so it can separate the writes from other data.
+#define TAIL_WRITES_END 0x40
+
 // Encode and decode one write of a replication message. The result of tail_decode_write points into
 // the input.
 void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record);
