@@ -175,8 +175,9 @@ bool ledger_excuses_write(struct ledger *ledger, const char *key, uint64_t sent_
 
 // Returns whether records of the slot may stay unreadable.
 bool ledger_excuses_damage(struct ledger *ledger, unsigned slot);
-// Records may outlast the run in such a slot, and in that of a renamed collection with pages there.
-bool ledger_excuses_leftovers(const struct sim_node *node, unsigned slot);
+// A record may outlast the run if it is in such a slot, or belongs to a renamed collection that has
+// pages there.
+bool ledger_excuses_leftover(const struct sim_node *node, struct slice name);
 
 // Returns whether this unreadable record of the node's disk may stay so, although a copy exists.
 bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *pair);

@@ -225,7 +225,7 @@ static bool has_more_records(const struct sim_node *node, size_t most)
     for (size_t i = 0; i < records->count && count > most; i++) {
         struct slice key = records->items[i]->key;
         count -= is_stored_result(store_key_kind(key), store_key_name(key)) ||
-                 ledger_excuses_leftovers(node, store_key_slot(key));
+                 ledger_excuses_leftover(node, key);
     }
     return count > most;
 }
