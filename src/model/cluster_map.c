@@ -139,7 +139,7 @@ uint8_t cluster_map_lag_limit(const struct cluster_map *map, const struct map_ke
 {
     node_set able = cluster_map_quorum_users(map) & cluster_map_live(map);
     unsigned count = node_set_count(set->in_sync);
-    unsigned needed = count / 2 + 1;
+    unsigned needed = majority_of(count);
     if (needed < keyspace->keyspace.min_in_sync)
         needed = keyspace->keyspace.min_in_sync;
     return ((set->in_sync | set->joining) & ~able) == 0 && count > needed

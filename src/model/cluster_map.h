@@ -180,7 +180,7 @@ struct store_set cluster_map_voter_stores(const struct cluster_map *map);
 // Returns whether `nodes` include a majority of the voters.
 static inline bool cluster_map_is_quorum(const struct cluster_map *map, node_set nodes)
 {
-    return 2 * node_set_count(nodes & map->voters) > node_set_count(map->voters);
+    return node_set_count(nodes & map->voters) >= majority_of(node_set_count(map->voters));
 }
 
 // Returns the cluster ID from which the IDs of optimistic replicas derive.

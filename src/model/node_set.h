@@ -27,6 +27,12 @@ static inline unsigned node_set_count(node_set set)
     return (unsigned)__builtin_popcountll(set);
 }
 
+// Returns the size of the smallest majority of `count` nodes.
+static inline unsigned majority_of(unsigned count)
+{
+    return count / 2 + 1;
+}
+
 // The lowest id in the set, NODE_NONE when it is empty.
 static inline node_id node_set_first(node_set set)
 {

@@ -162,8 +162,8 @@ static void report_log(const struct replica *replica, const struct cluster_map *
     node_set new_voters = members_among(map, entry->new_voters.ids, entry->new_voters.count);
     bool is_stalled = decisions_are_stalled(replica) && proposer->phase != DECISION_IDLE;
     bool has_lost_voters =
-        is_stalled && (2 * node_set_count(old_voters) <= entry->old_voters.count ||
-                       2 * node_set_count(new_voters) <= entry->new_voters.count);
+        is_stalled && (node_set_count(old_voters) < majority_of(entry->old_voters.count) ||
+                       node_set_count(new_voters) < majority_of(entry->new_voters.count));
     if (is_stalled && out->stall.log_epoch == 0)
         out->stall = (struct stall_report){
             .log_epoch = replica->decisions->log_epoch,

@@ -298,7 +298,7 @@ static node_set lapsed_at_most(const struct coordinator *coordinator,
          voter = node_set_after(voters, voter)) {
         node_set lapsed = lapsed_at(coordinator, agreement, voter, now_us);
         for (node_id id = node_set_first(lapsed); id != NODE_NONE; id = node_set_after(lapsed, id))
-            if (2 * ++votes[id] > node_set_count(voters))
+            if (++votes[id] >= majority_of(node_set_count(voters)))
                 silent |= node_bit(id);
     }
     return silent;

@@ -163,7 +163,7 @@ static bool is_outlier(const struct health *health, const struct cluster_map *ma
         faster += health->members[other].report.disk_latency_us <= fast_us_max &&
                   !health_disk_is_recovering(&health->members[other].report);
     return !health_disk_is_recovering(&health->members[id].report) &&
-           2 * faster > node_set_count(others);
+           faster >= majority_of(node_set_count(others));
 }
 
 static node_id choose_for_disk(const struct health *health, const struct cluster_map *map)
@@ -257,7 +257,7 @@ static node_set slow_minority(const struct health *health, const struct cluster_
         if (node_set_has(primaries, id))
             primaries = nodes; // any node may take over
     }
-    return 2 * node_set_count(slow) < node_set_count(nodes) ? slow : 0;
+    return node_set_count(nodes & ~slow) >= majority_of(node_set_count(nodes)) ? slow : 0;
 }
 
 static node_id choose_for_slow_links(const struct health *health, const struct cluster_map *map,

@@ -144,7 +144,7 @@ bool health_disk_is_outlier(const struct health *health, node_id id)
         measured++;
         faster += other_us <= own_us / TIMES_MIN && own_us - other_us >= DIFFERENCE_US_MIN;
     }
-    return 2 * faster > measured;
+    return faster >= majority_of(measured);
 }
 
 struct space_shortages health_space_shortages(const struct health *health)

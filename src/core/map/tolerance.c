@@ -26,12 +26,7 @@ void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keys
         if (copies == 0 && out->awaited == 0)
             out->awaited = set->in_sync;
     }
-    out->has_single_copy &= 2 * out->votes > out->voters;
-}
-
-static unsigned majority(const struct tolerance *tolerance)
-{
-    return tolerance->voters / 2 + 1;
+    out->has_single_copy &= out->votes >= majority_of(out->voters);
 }
 
 static unsigned needed(const struct tolerance *tolerance)
@@ -41,7 +36,8 @@ static unsigned needed(const struct tolerance *tolerance)
 
 bool tolerance_is_served(const struct tolerance *tolerance)
 {
-    return tolerance->copies >= needed(tolerance) && tolerance->votes >= majority(tolerance);
+    return tolerance->copies >= needed(tolerance) &&
+           tolerance->votes >= majority_of(tolerance->voters);
 }
 
 unsigned tolerance_by_copies(const struct tolerance *tolerance)
@@ -51,7 +47,8 @@ unsigned tolerance_by_copies(const struct tolerance *tolerance)
 
 unsigned tolerance_by_votes(const struct tolerance *tolerance)
 {
-    return tolerance->votes > majority(tolerance) ? tolerance->votes - majority(tolerance) : 0;
+    unsigned majority = majority_of(tolerance->voters);
+    return tolerance->votes > majority ? tolerance->votes - majority : 0;
 }
 
 unsigned tolerance_nodes(const struct tolerance *tolerance)

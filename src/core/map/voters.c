@@ -16,7 +16,7 @@ static unsigned wanted_count(const struct cluster_map *map)
     struct zones zones;
     zones_init(&zones, map, staying);
     for (unsigned count = most; count > 1; count -= 2)
-        if (2 * zones_even_share(&zones, count) < count)
+        if (zones_even_share(&zones, count) < majority_of(count))
             return count;
     return most;
 }
@@ -77,7 +77,7 @@ static node_set spread(const struct cluster_map *map, node_set voters, node_set 
 static node_set keep_quorum(const struct cluster_map *map, node_set voters, node_set able)
 {
     unsigned count = node_set_count(voters);
-    while ((map->voters & ~voters) != 0 && 2 * node_set_count(voters & able) < count) {
+    while ((map->voters & ~voters) != 0 && node_set_count(voters & able) < majority_of(count)) {
         if ((able & ~voters) == 0)
             return map->voters;
         voters = fill(voters & ~one_to_drop(voters, able, map->voters), able, count);
