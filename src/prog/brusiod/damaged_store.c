@@ -1,6 +1,5 @@
 #include "prog/brusiod/damaged_store.h"
 
-#include "base/log.h"
 #include "prog/brusiod/new_store.h"
 #include "prog/offline/offline_voter.h"
 #include "store/common/store_suspicion.h"
@@ -13,15 +12,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CURRENT "data"
-#define NEW "data.new"
-#define DAMAGED "data.damaged"
-#define REPLACED "data.replaced"
-#define EMPTY_FILE "brusio.empty"
-#define KEEP_FILE                                                                                  \
-    "brusio.keep" // in a damaged store with unreadable data that may exist nowhere else
-
 enum { OPEN_DIRECTORIES_MAX = 4, NAME_BYTES_MAX = 64, KEPT_MAX = 1000 };
+
+static const char *const place_names[PLACE_COUNT] = {[PLACE_CURRENT] = STORE_NAME_CURRENT,
+                                                     [PLACE_NEW] = STORE_NAME_NEW,
+                                                     [PLACE_DAMAGED] = STORE_NAME_DAMAGED,
+                                                     [PLACE_REPLACED] = STORE_NAME_REPLACED};
+
+static const char *const flag_names[STORE_FLAG_COUNT] = {[STORE_FLAG_SUSPECT] =
+                                                             STORE_SUSPICION_FILE,
+                                                         [STORE_FLAG_EMPTY] = "brusio.empty",
+                                                         [STORE_FLAG_KEEP] = "brusio.keep"};
 
 // --- files; the functions that change them return false with errno set
 
@@ -56,7 +57,7 @@ static bool open_and_sync(const char *directory, const char *name, int flags)
     return is_synced;
 }
 
-static bool rename_store(const char *directory, const char *from, const char *to)
+static bool rename_and_sync(const char *directory, const char *from, const char *to)
 {
     return rename(path_of(directory, from).text, path_of(directory, to).text) == 0 &&
            open_and_sync(directory, ".", O_DIRECTORY);
@@ -70,26 +71,79 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
     return remove(path);
 }
 
-static bool remove_store(const char *directory, const char *name)
+// --- the port; `self` is the path of the data directory
+
+static bool has_store(void *self, enum rebuild_place place)
 {
-    return !exists(directory, name) || nftw(path_of(directory, name).text, remove_entry,
-                                            OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS) == 0;
+    return exists(self, place_names[place]);
 }
 
-// Gives a store a name under which it is never deleted.
-static bool keep_store(const char *directory, const char *name, char out[NAME_BYTES_MAX])
+static const char *flag_file(enum rebuild_place place, enum store_flag flag,
+                             char out[NAME_BYTES_MAX])
 {
-    unsigned number = 0;
+    snprintf(out, NAME_BYTES_MAX, "%s/%s", place_names[place], flag_names[flag]);
+    return out;
+}
+
+static bool has_flag(void *self, enum rebuild_place place, enum store_flag flag)
+{
+    char name[NAME_BYTES_MAX];
+    return exists(self, flag_file(place, flag, name));
+}
+
+static bool set_flag(void *self, enum rebuild_place place, enum store_flag flag, bool is_set)
+{
+    char name[NAME_BYTES_MAX];
+    const char *file = flag_file(place, flag, name);
+    return (is_set ? open_and_sync(self, file, O_CREAT) : unlink(path_of(self, file).text) == 0) &&
+           open_and_sync(self, place_names[place], O_DIRECTORY);
+}
+
+static bool create_store(void *self, enum rebuild_place place)
+{
+    return mkdir(path_of(self, place_names[place]).text, 0700) == 0;
+}
+
+static bool rename_store(void *self, enum rebuild_place from, enum rebuild_place to)
+{
+    return rename_and_sync(self, place_names[from], place_names[to]);
+}
+
+static bool keep_store(void *self, enum rebuild_place place, unsigned *number)
+{
+    char name[NAME_BYTES_MAX];
+    *number = 0;
     do
-        snprintf(out, NAME_BYTES_MAX, "data.kept-%u", ++number);
-    while (exists(directory, out) && number < KEPT_MAX);
-    return rename_store(directory, name, out);
+        snprintf(name, sizeof name, STORE_NAME_KEPT "%u", ++*number);
+    while (exists(self, name) && *number < KEPT_MAX);
+    return rename_and_sync(self, place_names[place], name);
 }
 
-static enum err file_failure(const char *directory, struct errmsg *detail)
+static bool remove_store(void *self, enum rebuild_place place)
 {
-    return errmsg_set(detail, ERR_IO, "cannot replace %.300s/" CURRENT ": %s", directory,
-                      strerror(errno));
+    return !has_store(self, place) || nftw(path_of(self, place_names[place]).text, remove_entry,
+                                           OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS) == 0;
+}
+
+static const char *describe_failure(void)
+{
+    return strerror(errno);
+}
+
+static struct rebuild_directory directory_port(const char *path)
+{
+    static const struct rebuild_directory_ops ops = {.exists = has_store,
+                                                     .has_flag = has_flag,
+                                                     .set_flag = set_flag,
+                                                     .create = create_store,
+                                                     .rename = rename_store,
+                                                     .keep = keep_store,
+                                                     .remove = remove_store,
+                                                     .failure = describe_failure};
+    return (struct rebuild_directory){.ops = &ops,
+                                      .self = (void *)(uintptr_t)path,
+                                      .path = path,
+                                      .has_link = is_link(path, STORE_NAME_CURRENT)};
 }
 
 // --- replacing the store
@@ -108,97 +162,60 @@ bool damaged_store_has_bad_metadata(const struct store *data)
     return data->ops->scan(data->self, STORE_META, none, none, skip_pair, NULL) == ERR_CORRUPT;
 }
 
-static enum err check_replaceable(const char *directory, const struct recovery_survivor *node,
-                                  struct errmsg *detail)
+struct builder {
+    struct new_store_config config;
+    struct new_store_plan plan;
+};
+
+static struct carry_over_result measure_store(void *context)
 {
-    const struct map_node *self = cluster_map_node_of_store(&node->map, node->identity.store_id);
-    if (self == NULL)
-        return errmsg_set(detail, ERR_ILLEGAL, "this node is not a member of a cluster");
-    if (exists(directory, DAMAGED))
-        return errmsg_set(detail, ERR_EXISTS,
-                          "the previous rebuild has not finished; check the disk, and move "
-                          "%.300s/" DAMAGED " away to try again",
-                          directory);
-    if (is_link(directory, CURRENT))
-        return errmsg_set(detail, ERR_ILLEGAL,
-                          "%.300s/" CURRENT " is a symbolic link, so a new store could end up on "
-                          "the wrong disk",
-                          directory);
-    return ERR_OK;
+    struct builder *builder = context;
+    builder->plan = new_store_measure(&builder->config);
+    return builder->plan.carried;
 }
 
-static enum err check_current(const struct daemon_options *options,
-                              const struct new_store_plan *plan, struct errmsg *detail)
+static enum err write_store(void *context, struct carry_over_result *out, struct errmsg *detail)
 {
-    if (plan->carried.outdated_slots == 0 || options->force)
-        return ERR_OK;
-    return errmsg_set(
-        detail, ERR_ILLEGAL,
-        "it has the last in-sync copy of %u slots, and the damage hides which of their keys "
-        "are missing or outdated; start the node once with --force to continue with what is "
-        "readable, or to restore a backup afterwards",
-        plan->carried.outdated_slots);
-}
-
-// Leaves a synced store in NEW, or nothing. Only `source`, `map` and `self` of `config` are set.
-static enum err create_store(const struct daemon_options *options, struct new_store_config config,
-                             struct new_store_plan *out, struct errmsg *detail)
-{
-    const char *directory = options->data_directory;
-    struct path target = path_of(directory, NEW);
-    config.target = target.text;
-    config.store_bytes_max = options->store_bytes_max;
-    *out = new_store_measure(&config);
-    enum err error = check_current(options, out, detail);
-    if (error != ERR_OK)
-        return error;
-    // The store of the previous rebuild may have a readable copy of what is lost now.
-    char kept[NAME_BYTES_MAX];
-    bool keeps_previous =
-        (out->carried.is_incomplete || config.map == NULL) && exists(directory, REPLACED);
-    if (!(keeps_previous ? keep_store(directory, REPLACED, kept)
-                         : remove_store(directory, REPLACED)) ||
-        !remove_store(directory, NEW) || mkdir(target.text, 0700) != 0)
-        return file_failure(directory, detail);
-    error = new_store_write(&config, out, detail);
-    // A failing disk can have become worse since the plan.
-    if (error == ERR_OK)
-        error = check_current(options, out, detail);
-    if (error != ERR_OK)
-        (void)remove_store(directory, NEW);
+    struct builder *builder = context;
+    enum err error = new_store_write(&builder->config, &builder->plan, detail);
+    *out = builder->plan.carried;
     return error;
 }
 
-static bool exchange_stores(const char *directory, bool keeps_damaged)
+// Only `source`, `map` and `self` of `store` are set.
+static enum err install_store(const struct daemon_options *options, struct new_store_config store,
+                              struct errmsg *detail)
 {
-    return (!keeps_damaged || (open_and_sync(directory, CURRENT "/" KEEP_FILE, O_CREAT) &&
-                               open_and_sync(directory, CURRENT, O_DIRECTORY))) &&
-           open_and_sync(directory, NEW "/" STORE_SUSPICION_FILE, O_CREAT) &&
-           open_and_sync(directory, NEW "/" EMPTY_FILE, O_CREAT) &&
-           open_and_sync(directory, NEW, O_DIRECTORY) &&
-           rename_store(directory, CURRENT, DAMAGED) && rename_store(directory, NEW, CURRENT);
+    struct path target = path_of(options->data_directory, STORE_NAME_NEW);
+    store.target = target.text;
+    store.store_bytes_max = options->store_bytes_max;
+    struct builder builder = {.config = store};
+    const struct replacement_config config = {.directory = directory_port(options->data_directory),
+                                              .is_forced = options->force,
+                                              .context = &builder,
+                                              .measure = measure_store,
+                                              .write = write_store};
+    return store.map != NULL ? replacement_begin(&config, detail)
+                             : replacement_create_first(&config, detail);
 }
 
 enum err damaged_store_replace(const struct daemon_options *options, struct errmsg *detail)
 {
     const char *directory = options->data_directory;
-    struct path source = path_of(directory, CURRENT);
+    struct path source = path_of(directory, STORE_NAME_CURRENT);
     struct offline_voter *voter = NULL;
     struct recovery_survivor node = {0};
-    struct new_store_plan result = {0};
     enum err error = offline_voter_open(directory, &voter, detail);
     if (error == ERR_OK)
         error = offline_voter_read(voter, &node, detail);
-    if (error == ERR_OK)
-        error = check_replaceable(directory, &node, detail);
     const struct new_store_config config = {
         .source = source.text,
         .map = &node.map,
         .self = cluster_map_node_of_store(&node.map, node.identity.store_id)};
+    if (error == ERR_OK && config.self == NULL)
+        error = errmsg_set(detail, ERR_ILLEGAL, "this node is not a member of a cluster");
     if (error == ERR_OK)
-        error = create_store(options, config, &result, detail);
-    if (error == ERR_OK && !exchange_stores(directory, result.carried.is_incomplete))
-        error = file_failure(directory, detail);
+        error = install_store(options, config, detail);
     cluster_map_release(&node.map);
     offline_voter_close(voter);
     return error;
@@ -208,142 +225,15 @@ enum err damaged_store_carry_optimistic(const struct daemon_options *options, co
                                         struct errmsg *detail)
 {
     const char *directory = options->data_directory;
-    struct new_store_plan result;
-    if (exists(directory, CURRENT) || exists(directory, "voter") || access(source, F_OK) != 0)
+    if (exists(directory, STORE_NAME_CURRENT) || exists(directory, "voter") ||
+        access(source, F_OK) != 0)
         return ERR_OK;
-    enum err error =
-        create_store(options, (struct new_store_config){.source = source}, &result, detail);
-    return error != ERR_OK || rename_store(directory, NEW, CURRENT)
-               ? error
-               : file_failure(directory, detail);
+    return install_store(options, (struct new_store_config){.source = source}, detail);
 }
 
-// The new store may have accepted optimistic writes.
-static bool put_back(const char *directory)
-{
-    char kept[NAME_BYTES_MAX];
-    if (!rename_store(directory, CURRENT, NEW) || !rename_store(directory, DAMAGED, CURRENT) ||
-        !keep_store(directory, NEW, kept))
-        return false;
-    log_line(LOG_WARNING,
-             "rebuild: canceled by --trust-store; the damaged store is used again, and the new "
-             "one is kept as %s/%s",
-             directory, kept);
-    return true;
-}
-
-enum err damaged_store_resume(struct damaged_store *store, const char *directory, bool trusts_store,
+enum err damaged_store_resume(const struct daemon_options *options, struct replacement *out,
                               struct errmsg *detail)
 {
-    if (!exists(directory, CURRENT) && exists(directory, DAMAGED) && exists(directory, NEW) &&
-        !rename_store(directory, NEW, CURRENT))
-        return file_failure(directory, detail);
-    if (trusts_store && exists(directory, CURRENT "/" EMPTY_FILE) && exists(directory, DAMAGED) &&
-        !put_back(directory))
-        return file_failure(directory, detail);
-    *store = (struct damaged_store){.directory = directory,
-                                    .is_pinned = trusts_store || is_link(directory, CURRENT),
-                                    .is_empty = exists(directory, CURRENT "/" EMPTY_FILE),
-                                    .is_refilling = exists(directory, DAMAGED)};
-    if (store->is_empty && store->is_refilling)
-        log_line(
-            LOG_WARNING,
-            "rebuild: the damaged store is kept as %s/" DAMAGED "; this node waits until "
-            "other replicas have its remaining data, and then copies it. If they are permanently "
-            "lost, restart it with --trust-store to use the damaged store again",
-            directory);
-    return ERR_OK;
-}
-
-static bool is_needed(const struct cluster_map *map, node_id id)
-{
-    node_set others = cluster_map_live(map) & ~node_bit(id);
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
-            node_set in_sync = map->keyspaces[i].sets[j].in_sync;
-            bool is_carried_over =
-                in_sync == node_bit(id) && map->keyspaces[i].sets[j].target == in_sync &&
-                eviction_takes_any_key(map->keyspaces[i].keyspace.options.eviction);
-            if (node_set_has(in_sync, id) && !is_carried_over &&
-                node_set_count(in_sync & others) < map->keyspaces[i].keyspace.min_in_sync)
-                return true;
-        }
-    return false;
-}
-
-bool damaged_store_should_replace(const struct damaged_store *store, const struct host *host)
-{
-    return !store->is_pinned && !store->is_refilling && host_is_serving(host) &&
-           host_integrity(host)->unrepaired_pairs > 0 &&
-           !is_needed(host_map(host), host_status(host).self);
-}
-
-// --- the end of a replacement
-
-static bool lacks_slots(const struct cluster_map *map, node_id id)
-{
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
-            const struct replica_set *set = &map->keyspaces[i].sets[j];
-            if (node_set_has(set->target & ~set->in_sync, id))
-                return true;
-        }
-    return false;
-}
-
-static bool record_admission(const char *directory)
-{
-    return unlink(path_of(directory, CURRENT "/" EMPTY_FILE).text) == 0 &&
-           open_and_sync(directory, CURRENT, O_DIRECTORY);
-}
-
-static void retire_damaged(const char *directory)
-{
-    char kept[NAME_BYTES_MAX];
-    bool keeps = exists(directory, DAMAGED "/" KEEP_FILE);
-    if (!exists(directory, DAMAGED))
-        log_line(LOG_INFO, "rebuild: done: this node is in sync");
-    else if (keeps && keep_store(directory, DAMAGED, kept))
-        log_line(LOG_WARNING,
-                 "rebuild: done: this node is in sync; the damaged store is kept as %s/%s, because "
-                 "some of its data may exist nowhere else",
-                 directory, kept);
-    else if (!keeps && rename_store(directory, DAMAGED, REPLACED))
-        log_line(LOG_INFO, "rebuild: done: this node is in sync, and you can delete %s/" REPLACED,
-                 directory);
-    else
-        log_line(LOG_WARNING, "rebuild: cannot rename %s/" DAMAGED ": %s", directory,
-                 strerror(errno));
-}
-
-// The damaged store is still a copy of most keys, so only an operator may trade it for space.
-static void advise_on_space(struct damaged_store *store, const struct host *host)
-{
-    if (!store->is_refilling || store->has_advised_on_space || !host_is_serving(host) ||
-        health_missing_mib(host_health(host), host_status(host).self) == 0)
-        return;
-    store->has_advised_on_space = true;
-    log_line(LOG_WARNING,
-             "rebuild: paused for lack of space; move %s/" DAMAGED
-             " to another disk, or delete it if "
-             "`brusio verify` finds the other replicas intact",
-             store->directory);
-}
-
-void damaged_store_watch(struct damaged_store *store, const struct host *host)
-{
-    const char *directory = store->directory;
-    advise_on_space(store, host);
-    if (!(store->is_empty || store->is_refilling) || !host_is_serving(host) ||
-        host_map(host)->epoch == store->checked_epoch)
-        return;
-    store->checked_epoch = host_map(host)->epoch;
-    if (store->is_empty && !record_admission(directory))
-        log_line(LOG_WARNING, "rebuild: cannot remove %s/" CURRENT "/" EMPTY_FILE ": %s", directory,
-                 strerror(errno));
-    store->is_empty = false;
-    if (!store->is_refilling || lacks_slots(host_map(host), host_status(host).self))
-        return;
-    store->is_refilling = false;
-    retire_damaged(directory);
+    const struct rebuild_directory directory = directory_port(options->data_directory);
+    return replacement_resume(&directory, options->trust_store, out, detail);
 }
