@@ -133,6 +133,23 @@ static void check_integrity(struct sim_node *node)
         node->index + 1, event->kind, event->slot, event->keyspace);
 }
 
+static void watch_replacement(struct sim_node *node)
+{
+    bool was_refilling = node->replacement.is_refilling;
+    replacement_watch(&node->replacement, node->host);
+    if (!was_refilling || node->replacement.is_refilling)
+        return;
+    cluster_sim_trace(node->cluster, "node %u: its rebuild is done", node->index + 1);
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        const struct replica_set *set =
+            map_keyspace_slot(&host_map(node->host)->keyspaces[0], (uint16_t)slot);
+        if (node_set_has(set->target & ~set->in_sync, sim_node_status(node).self))
+            cluster_sim_violation(node->cluster,
+                                  "node %u gives up its damaged store without slot %u",
+                                  node->index + 1, slot);
+    }
+}
+
 static void observe_step(const struct sim_node *node)
 {
     const struct cluster_observer *observer = &node->cluster->observer;
@@ -169,6 +186,7 @@ static void end_turn(void *context, void *argument)
     host_turn_end(node->host);
     observe_step(node);
     check_integrity(node);
+    watch_replacement(node);
     if (node->cluster->tracing)
         rot_trace(node);
     // A failed host discards its writes, so its state in memory is ahead of its store.
@@ -287,6 +305,8 @@ static void make_stores(struct sim_node *node)
         store_sim_add_engine(node->data);
     if (cluster->takes_snapshots || cluster->uses_quorum)
         store_sim_set_sight(node->data, STORE_SIM_SEES_COMMITTED);
+    node->directory = directory_sim_make();
+    node->replacement = (struct replacement){0};
     node->voter = store_sim_new(cluster->timeline, rng_u64(&cluster->rng), &cluster->sync);
 }
 
@@ -321,6 +341,7 @@ void sim_node_init(struct sim_node *node, struct cluster_sim *cluster, unsigned 
 {
     *node = (struct sim_node){.cluster = cluster, .index = index, .state = SIM_NODE_DEAD};
     snprintf(node->peer_address, sizeof node->peer_address, "node-%u:1", index + 1);
+    log_set_level(LOG_ERROR); // faults cause warnings about disconnections and rebuilds
     list_init(&node->kept);
     list_init(&node->requests);
     make_stores(node);
@@ -485,7 +506,6 @@ static void open_redis(struct sim_node *node)
 {
     struct cluster_sim *cluster = node->cluster;
     struct errmsg detail;
-    log_set_level(LOG_ERROR); // faults make the server warn about disconnections
     if (node->client_net == NULL)
         node->client_net =
             client_net_sim_new(cluster->timeline, rng_u64(&cluster->rng), serve_clients, node);

@@ -19,10 +19,12 @@
 #include "core/node/health/exit_notice.h"
 #include "core/node/rollback/watermark.h"
 #include "host/host.h"
+#include "host/replacement.h"
 #include "sim/check/decision_check.h"
 #include "sim/cluster/long_step.h"
 #include "sim/ports/client_net_sim.h"
 #include "sim/ports/clock_sim.h"
+#include "sim/ports/directory_sim.h"
 #include "sim/ports/net_sim.h"
 #include "sim/ports/store_sim.h"
 #include "sim/cluster/watcher_sim.h"
@@ -47,6 +49,8 @@ struct sim_node {
     uint64_t store_id;
     struct store_sim *data;
     struct store_sim *voter;
+    struct directory_sim directory;
+    struct replacement replacement; // of its data store, after a rebuild
     struct clock_sim *clock;
     struct script_engine script_engine;
     struct host *host;                 // NULL while dead

@@ -1,11 +1,14 @@
 // A node loses a page of its data store, and rebuilds the store as the daemon does (rule 79). The
-// page holds only what can be derived or copied again, so no write may be lost.
-#include "host/carry_over.h"
+// page holds only what can be derived or copied again, so no write may be lost. The process can
+// be killed between any two changes of its data directory.
+#include "base/check.h"
+#include "host/replacement.h"
 #include "sim/faults/fault_parts.h"
 
-enum { PAGE_PAIRS_MAX = 20 };
+enum { PAGE_PAIRS_MAX = 20, DIRECTORY_CHANGES_MAX = 8 };
 
 struct rebuild {
+    struct sim_node *node;
     const struct store_sim *disk;
     enum store_table lost_table;
     size_t lost_first; // the positions of the lost pairs in that table
@@ -81,28 +84,87 @@ static void lose_page(struct rebuild *rebuild, bool may_lose_records, struct rng
     rebuild->lost_end = rebuild->lost_first + 1 + rng_below(rng, PAGE_PAIRS_MAX);
 }
 
+static void release_built(struct rebuild *rebuild)
+{
+    for (unsigned table = 0; table < STORE_TABLE_COUNT; table++)
+        pairs_release(&rebuild->built[table]);
+}
+
+static struct carry_over_result build(struct rebuild *rebuild)
+{
+    const struct cluster_map *map = cluster_sim_map(rebuild->node->cluster);
+    return carry_over(&(struct carry_over_config){
+        .source = {rebuild, true, get, scan},
+        .target = {rebuild, put, append, put_damaged},
+        .map = map,
+        .self = cluster_map_node_of_store(map, rebuild->node->store_id)});
+}
+
+static struct carry_over_result measure_store(void *context)
+{
+    struct carry_over_result result = build(context);
+    release_built(context);
+    return result;
+}
+
+static enum err write_store(void *context, struct carry_over_result *out, struct errmsg *detail)
+{
+    struct rebuild *rebuild = context;
+    (void)detail;
+    *out = build(rebuild);
+    rebuild->node->directory.places[PLACE_CURRENT].has_only_copy = out->is_incomplete;
+    return ERR_OK;
+}
+
+// Tries the replacement with a limit on the directory's changes, and then does what the next
+// process does first. Returns whether the new store is in place.
+static bool try_replacement(struct rebuild *rebuild, uint64_t changes_max)
+{
+    struct sim_node *node = rebuild->node;
+    const struct placed_store *current = &node->directory.places[PLACE_CURRENT];
+    const struct replacement_config config = {.directory = directory_sim_port(&node->directory),
+                                              .context = rebuild,
+                                              .measure = measure_store,
+                                              .write = write_store};
+    unsigned damaged_id = current->id;
+    struct errmsg detail;
+    release_built(rebuild);
+    node->directory.changes_left = changes_max;
+    if (replacement_begin(&config, &detail) != ERR_OK)
+        cluster_sim_trace(node->cluster, "node %u: its rebuild stops: %s", node->index + 1,
+                          detail.text);
+    node->directory.changes_left = UINT64_MAX;
+    enum err error = replacement_resume(&config.directory, false, &node->replacement, &detail);
+    CHECK(error == ERR_OK && current->id != 0);
+    return current->id != damaged_id;
+}
+
 bool fault_rebuild(struct faults *faults, const struct fault *fault, struct rng *rng)
 {
     struct sim_node *node = fault_node(faults, fault, rng);
-    const struct cluster_map *map = cluster_sim_map(faults->cluster);
-    struct rebuild rebuild = {.disk = node->data};
+    struct rebuild rebuild = {.node = node, .disk = node->data};
     if (!fault_runs(node) || node->disk_fails || !ledger_permits_rebuild(node) ||
         !fault_may_end(faults, rng))
         return false;
+    // A node that finds the damage in a scrub can continue, and decides whether it stops.
+    bool is_found_by_scrub = rng_one_in(rng, 4);
+    if (is_found_by_scrub && !replacement_is_allowed(&node->replacement, node->host))
+        return false;
     sim_node_crash(node);
     lose_page(&rebuild, ledger_has_other_copies(node), rng);
-    cluster_sim_trace(faults->cluster, "node %u: its store is rebuilt without a page of table %u",
-                      node->index + 1, (unsigned)rebuild.lost_table);
-    ledger_on_rebuild(node);
-    (void)carry_over(
-        &(struct carry_over_config){.source = {&rebuild, true, get, scan},
-                                    .target = {&rebuild, put, append, put_damaged},
-                                    .map = map,
-                                    .self = cluster_map_node_of_store(map, node->store_id)});
-    store_sim_put_back(node->data, rebuild.built);
-    store_sim_distrust(node->data);
-    for (unsigned table = 0; table < STORE_TABLE_COUNT; table++)
-        pairs_release(&rebuild.built[table]);
+    // If the replacement is refused, the page is readable again.
+    if (try_replacement(&rebuild, rng_below(rng, DIRECTORY_CHANGES_MAX + 1)) ||
+        try_replacement(&rebuild, UINT64_MAX)) {
+        cluster_sim_trace(faults->cluster,
+                          "node %u: its store is rebuilt without a page of table %u",
+                          node->index + 1, (unsigned)rebuild.lost_table);
+        CHECK(node->directory.places[PLACE_CURRENT].flags[STORE_FLAG_SUSPECT] &&
+              node->replacement.is_empty && node->replacement.is_refilling);
+        ledger_on_rebuild(node);
+        store_sim_put_back(node->data, rebuild.built);
+        store_sim_distrust(node->data);
+    }
+    release_built(&rebuild);
     fault_start_later(faults, node, fault->lasts_us);
     return true;
 }
