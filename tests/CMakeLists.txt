@@ -76,7 +76,7 @@ brusio_tests(core/causal core_causal tests_broken_rule)
 brusio_tests(core/space core_space tests_core_causal_helpers tests_disk tests_broken_rule)
 brusio_tests(core/gossip core_gossip tests_core_space_helpers tests_broken_rule)
 brusio_tests(core/node core_node tests_disk tests_broken_rule)
-brusio_tests(host host tests_disk store_lmdb)
+brusio_tests(host host tests_disk store_lmdb sim_ports)
 brusio_tests(json json)
 brusio_tests(app/annotations app_annotations tests_json_helpers)
 target_compile_definitions(tests_app_annotations PRIVATE

@@ -46,7 +46,7 @@ enum rebuild_place { PLACE_CURRENT, PLACE_NEW, PLACE_DAMAGED, PLACE_REPLACED, PL
 enum store_flag {
     STORE_FLAG_SUSPECT, // the store may lack acknowledged writes (rule 28)
     STORE_FLAG_EMPTY,   // the node has not been admitted with this store
-    STORE_FLAG_KEEP,    // its unreadable data may exist nowhere else
+    STORE_FLAG_KEEP,    // some of its data may exist nowhere else
     STORE_FLAG_COUNT
 };
 
