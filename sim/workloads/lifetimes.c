@@ -87,6 +87,11 @@ static void check_presence(const struct pipeline *pipeline, struct slice reply)
         problem = "expires late";
     else if (!is_present && now_ms(workload) + tolerance_ms(workload) < item->earliest_ms)
         problem = "has expired early";
+    // KEYS lists a lost key until it is deleted, because its TTL is lost with it (rule 61).
+    bool is_listed = is_present && is_key(pipeline->items[NUMBER]) && reply.bytes[0] == '*';
+    if (problem != NULL && is_listed &&
+        ledger_excuses_key(workload->cluster, key_of(workload, pipeline->items[NUMBER])))
+        return;
     if (problem != NULL)
         cluster_sim_key_loss(workload->cluster, key_of(workload, pipeline->items[NUMBER]),
                              "item %u %s", pipeline->items[NUMBER], problem);
