@@ -152,3 +152,16 @@ TEST(test_fanout__a_rolling_restart_is_no_gap)
     assert_true(receives(bench, J, ""));
     bench_free(bench);
 }
+
+TEST(test_fanout__a_node_that_returns_while_no_replica_is_live_reports_a_gap)
+{
+    struct strong_bench *bench = new_bench();
+    group_next_map(bench, WITHOUT(Q), WITHOUT(Q), P);
+    bench_run(bench);
+    publish(bench, "!a");
+    bench_run(bench);
+    group_next_map(bench, node_bit(Q), WITHOUT(Q), NODE_NONE);
+    bench_run(bench);
+    assert_true(receives(bench, Q, "?"));
+    bench_free(bench);
+}

@@ -196,6 +196,16 @@ static unsigned fewest_copies(const struct fanout *fanout)
     return fewest;
 }
 
+static bool is_in_sync_everywhere(const struct fanout *fanout)
+{
+    const struct cluster_map *map = map_of(fanout);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            if (!node_set_has(map->keyspaces[i].sets[j].in_sync, fanout->local->self))
+                return false;
+    return true;
+}
+
 // Returns the IDs that now name another process, or none.
 static node_set update_peers(struct fanout *fanout)
 {
@@ -242,7 +252,8 @@ void fanout_on_map(struct fanout *fanout, struct effects *effects)
     if (fanout->live == 0)
         return;
     unsigned copies = fewest_copies(fanout);
-    if (copies == UNLIMITED_MARGIN && fanout->margin == UNLIMITED_MARGIN)
+    // Even a shard without a live copy may have committed messages that this node has missed.
+    if (fanout->margin == UNLIMITED_MARGIN && !fanout->is_joining && is_in_sync_everywhere(fanout))
         return;
     fanout->is_joining |= were_live == 0;
     if (has_skipped) // a shard may have had a single copy in between
