@@ -535,14 +535,12 @@ static void empty_stores(struct sim_node *node)
     node->leaves = false;
 }
 
-void sim_node_put_back(struct sim_node *node, const struct pairs data[STORE_TABLE_COUNT],
-                       const struct pairs voter[STORE_TABLE_COUNT])
+void sim_node_put_back(struct sim_node *node, struct disk_copy *copy)
 {
     CHECK(node->state == SIM_NODE_DEAD);
     tell_loss(node);
     ledger_on_disk_replaced(node);
-    store_sim_put_back(node->data, data);
-    store_sim_put_back(node->voter, voter);
+    disk_copy_restore(copy, node->data, node->voter);
     node->lacks_votes = true;
     cluster_sim_trace(node->cluster, "node %u: an old copy of its stores is restored",
                       node->index + 1);

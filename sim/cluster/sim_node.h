@@ -25,6 +25,7 @@
 #include "sim/ports/client_net_sim.h"
 #include "sim/ports/clock_sim.h"
 #include "sim/ports/directory_sim.h"
+#include "sim/ports/disk_copy.h"
 #include "sim/ports/net_sim.h"
 #include "sim/ports/store_sim.h"
 #include "sim/cluster/watcher_sim.h"
@@ -119,9 +120,8 @@ void sim_node_report_stall(struct sim_node *node);
 void sim_node_request(struct sim_node *node, const struct request *request, host_reply *reply,
                       void *context);
 
-// The stores of a dead node are what they were when these copies were made, a table each.
-void sim_node_put_back(struct sim_node *node, const struct pairs data[STORE_TABLE_COUNT],
-                       const struct pairs voter[STORE_TABLE_COUNT]);
+// Replaces the stores of a dead node, and leaves `copy` empty.
+void sim_node_put_back(struct sim_node *node, struct disk_copy *copy);
 
 // The time of day by its machine's clock, dead or not.
 uint64_t sim_node_wall_ms(const struct sim_node *node);

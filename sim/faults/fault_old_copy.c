@@ -8,37 +8,21 @@
 
 enum { START_SPREAD_US = 500 * 1000, REPORT_US = 10 * 1000 * 1000 };
 
-void old_copy_take(struct old_copy *copy, const struct sim_node *node)
-{
-    copy->store_id = node->store_id;
-    store_sim_copy(node->data, copy->data);
-    store_sim_copy(node->voter, copy->voter);
-    cluster_sim_trace(node->cluster, "node %u: its stores are copied", node->index + 1);
-}
-
-void old_copy_release(struct old_copy *copy)
-{
-    for (int table = 0; table < STORE_TABLE_COUNT; table++) {
-        pairs_release(&copy->data[table]);
-        pairs_release(&copy->voter[table]);
-    }
-    copy->store_id = 0;
-}
-
 bool fault_copy_stores(struct fault_event *event, struct rng *rng)
 {
     struct faults *faults = event->faults;
-    struct old_copy *copy = &faults->copy;
     struct sim_node *node = fault_node(faults, event->fault, rng);
     const struct cluster_map *map = cluster_sim_map(faults->cluster);
     bool stopped = rng_one_in(rng, 2);
-    if (copy->store_id != 0 || !fault_runs(node) || store_sim_is_suspect(node->data) ||
+    if (faults->copied_store_id != 0 || !fault_runs(node) || store_sim_is_suspect(node->data) ||
         (cluster_map_node_of_store(map, node->store_id) == NULL && !node->roams) ||
         (stopped && !fault_may_end(faults, rng)))
         return false;
     if (stopped)
         notifier_sim_crash_at_random(node);
-    old_copy_take(copy, node);
+    faults->copied_store_id = node->store_id;
+    disk_copy_take(&faults->copy, node->data, node->voter);
+    cluster_sim_trace(node->cluster, "node %u: its stores are copied", node->index + 1);
     event->from = UINT32_C(1) << node->index;
     fault_start(faults, node);
     return true;
@@ -67,11 +51,10 @@ static bool has_decision_log(const struct cluster_map *map)
 void fault_put_back_copy(struct fault_event *event)
 {
     struct faults *faults = event->faults;
-    struct old_copy *copy = &faults->copy;
     struct sim_node *node = &faults->cluster->nodes[__builtin_ctz(event->from)];
     struct rng rng;
     rng_init(&rng, event->fault->seed + 1);
-    if (node->store_id == copy->store_id && ledger_permits_disk_loss(node) &&
+    if (node->store_id == faults->copied_store_id && ledger_permits_disk_loss(node) &&
         !has_decision_log(cluster_sim_map(faults->cluster))) {
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
@@ -79,11 +62,12 @@ void fault_put_back_copy(struct fault_event *event)
         struct watermark lost = disks_watermark(*store_sim_durable(node->data, STORE_META));
         node->rolled_back_from = watermark_position(&lost);
         ledger_on_loss(node, LOSS_ROLLBACK);
-        sim_node_put_back(node, copy->data, copy->voter);
+        sim_node_put_back(node, &faults->copy);
         faults->must_serve = true;
         fault_start_later(faults, node, rng_below(&rng, START_SPREAD_US));
     }
-    old_copy_release(copy);
+    disk_copy_release(&faults->copy);
+    faults->copied_store_id = 0;
 }
 
 bool faults_is_excused(struct faults *faults)

@@ -60,13 +60,6 @@ struct disk_loop {
     uint64_t left;
 };
 
-// An earlier state of a node's stores, while there is one to be put back.
-struct old_copy {
-    uint64_t store_id; // 0: none
-    struct pairs data[STORE_TABLE_COUNT];
-    struct pairs voter[STORE_TABLE_COUNT];
-};
-
 struct faults {
     struct cluster_sim *cluster;
     const struct fault_plan *plan;
@@ -79,7 +72,8 @@ struct faults {
     unsigned changes_waiting; // changes of operators that were not answered yet
     struct stop_all stop_all;
     struct disk_loop disk_loop;
-    struct old_copy copy;
+    struct disk_copy copy;
+    uint64_t copied_store_id;             // 0 if `copy` is empty
     uint64_t effective[FAULT_ROUNDS_MAX]; // the kinds that took effect, as FAULT_KIND_BIT
     uint32_t away;                        // nodes that do not start again, one bit for each index
     bool must_serve;                      // the cluster, as it is once faults have stopped
@@ -106,10 +100,6 @@ bool faults_is_excused(struct faults *faults);
 
 // Returns a node with an unreadable record that the ledger does not excuse, and its slot, or NULL.
 const struct sim_node *faults_find_unrepaired(const struct faults *faults, unsigned *slot);
-
-// Copies the stores of a node into `copy`, which must be empty, and frees such a copy.
-void old_copy_take(struct old_copy *copy, const struct sim_node *node);
-void old_copy_release(struct old_copy *copy);
 
 // Adds a delay to all links of a node, in both directions. 0 removes it.
 void faults_delay_links(const struct sim_node *node, uint64_t extra_us);

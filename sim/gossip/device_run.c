@@ -30,16 +30,11 @@ enum {
 
 static const char *const keyspaces[KEYSPACES] = {DEVICE_SEATS, DEVICE_CARTS};
 
-struct disk_copy {
-    struct guest_machine *machine; // NULL if there is no copy
-    struct pairs data[STORE_TABLE_COUNT];
-    struct pairs voter[STORE_TABLE_COUNT];
-};
-
 struct run {
     struct guest_world world;
     struct device_oracle oracle;
     struct keyspace_grant grants[KEYSPACES];
+    struct guest_machine *copied; // the device whose disk is in `device_disk`, or NULL
     struct disk_copy device_disk;
     struct disk_copy member_disk;
     struct buf backups[KEYSPACES];
@@ -102,32 +97,12 @@ static void pass_time(struct run *run, uint64_t duration_us)
         guest_world_violation(&run->world, "a guest has learned of a keyspace");
 }
 
-// --- disks
-
-static void copy_disk(struct disk_copy *copy, struct guest_machine *machine)
+static void roll_back(struct run *run, struct guest_machine *machine, struct disk_copy *copy)
 {
-    copy->machine = machine;
-    store_sim_copy(machine->data, copy->data);
-    store_sim_copy(machine->voter, copy->voter);
-}
-
-static void release_disk(struct disk_copy *copy)
-{
-    for (unsigned i = 0; copy->machine != NULL && i < STORE_TABLE_COUNT; i++) {
-        pairs_release(&copy->data[i]);
-        pairs_release(&copy->voter[i]);
-    }
-    copy->machine = NULL;
-}
-
-static void roll_back(struct run *run, struct disk_copy *copy)
-{
-    guest_machine_crash(copy->machine);
-    device_oracle_on_crash(&run->oracle, copy->machine);
-    store_sim_put_back(copy->machine->data, copy->data);
-    store_sim_put_back(copy->machine->voter, copy->voter);
-    guest_machine_start(copy->machine);
-    release_disk(copy);
+    guest_machine_crash(machine);
+    device_oracle_on_crash(&run->oracle, machine);
+    disk_copy_restore(copy, machine->data, machine->voter);
+    guest_machine_start(machine);
 }
 
 // --- actions
@@ -263,11 +238,13 @@ static bool has_uploaded_all(const struct guest_machine *device)
 
 static void copy_or_roll_back(struct run *run, struct guest_machine *machine)
 {
-    struct disk_copy *copy = &run->device_disk;
-    if (copy->machine == NULL && is_writing_device(machine))
-        copy_disk(copy, machine);
-    else if (copy->machine != NULL && has_uploaded_all(copy->machine))
-        roll_back(run, copy);
+    if (run->copied == NULL && is_writing_device(machine)) {
+        run->copied = machine;
+        disk_copy_take(&run->device_disk, machine->data, machine->voter);
+    } else if (run->copied != NULL && has_uploaded_all(run->copied)) {
+        roll_back(run, run->copied, &run->device_disk);
+        run->copied = NULL;
+    }
 }
 
 // Returns the name under which a random key's list of versions is stored.
@@ -501,7 +478,7 @@ static void back_up(struct run *run)
     while (!store_sim_is_even(member->data) || store->durable < store->token)
         CHECK(timeline_step(member->timeline));
     if (run->world.member_count == 1)
-        copy_disk(&run->member_disk, member);
+        disk_copy_take(&run->member_disk, member->data, member->voter);
     for (unsigned i = 0; i < KEYSPACES; i++)
         guest_disaster_export(device_oracle_space(member, keyspaces[i]), keyspaces[i],
                               &run->backups[i]);
@@ -540,8 +517,8 @@ static void lose_and_restore(struct run *run)
             write_key(run, device_of(run, person));
     }
     run->is_restored = true;
-    if (run->member_disk.machine != NULL)
-        roll_back(run, &run->member_disk);
+    if (run->world.member_count == 1)
+        roll_back(run, run->world.machines, &run->member_disk);
     else
         restore_backup(run);
     (void)settle(run);
@@ -570,7 +547,7 @@ void device_run(uint64_t seed, bool trace, struct guest_run_result *out)
                                      .forgeries = run->forgeries,
                                      .events = timeline_steps(world->timeline)};
     memcpy(out->violation, world->violation, sizeof out->violation);
-    release_disk(&run->device_disk);
+    disk_copy_release(&run->device_disk);
     for (unsigned i = 0; i < KEYSPACES; i++)
         buf_release(&run->backups[i]);
     guest_world_release(world);

@@ -63,10 +63,7 @@ void guest_disaster_release(struct guest_disaster *disaster)
     history_release(&disaster->history);
     buf_release(&disaster->notes);
     buf_release(&disaster->control);
-    for (unsigned i = 0; disaster->has_snapshot && i < STORE_TABLE_COUNT; i++) {
-        pairs_release(&disaster->data[i]);
-        pairs_release(&disaster->voter[i]);
-    }
+    disk_copy_release(&disaster->snapshot);
 }
 
 void guest_disaster_export(struct space *space, const char *family, struct buf *out)
@@ -95,11 +92,8 @@ void guest_disaster_back_up(struct guest_disaster *disaster, const struct guest_
     guest_disaster_export(space, KEYSPACE_ANNOTATIONS, &disaster->notes);
     guest_disaster_export(&control->space, KEYSPACE_CONTROL, &disaster->control);
     bool is_exact = is_snapshot || disaster->kind == GUEST_DISASTER_REPLICAS;
-    disaster->has_snapshot = is_snapshot;
-    if (is_snapshot) {
-        store_sim_copy(member->data, disaster->data);
-        store_sim_copy(member->voter, disaster->voter);
-    }
+    if (is_snapshot)
+        disk_copy_take(&disaster->snapshot, member->data, member->voter);
     for (uint32_t i = 0; i < disaster->oracle->count; i++) {
         const struct guest_oracle_write *write = &disaster->oracle->writes[i];
         struct shown shown = read_note(disaster, space, write);
@@ -168,8 +162,7 @@ static void record_proofs(struct guest_disaster *disaster, const struct guest_ma
 
 static void roll_back(struct guest_disaster *disaster, struct guest_machine *member)
 {
-    store_sim_put_back(member->data, disaster->data);
-    store_sim_put_back(member->voter, disaster->voter);
+    disk_copy_restore(&disaster->snapshot, member->data, member->voter);
     buf_clear(&disaster->oracle->world->hoard);
     guest_machine_start(member);
     while (!host_is_serving(member->host))

@@ -28,9 +28,7 @@ struct guest_disaster {
     struct history history;
     struct buf notes; // the bundles of the channel and of its control channel
     struct buf control;
-    bool has_snapshot;
-    struct pairs data[STORE_TABLE_COUNT];
-    struct pairs voter[STORE_TABLE_COUNT];
+    struct disk_copy snapshot;
     bool is_ban_held; // an honest device had the ban of person 0, which no backup has
     struct guest_disaster_write writes[GUEST_ORACLE_WRITES_MAX];
 };

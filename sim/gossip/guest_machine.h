@@ -7,6 +7,7 @@
 #include "host/guest_host.h"
 #include "sim/gossip/guest_links.h"
 #include "sim/ports/clock_sim.h"
+#include "sim/ports/disk_copy.h"
 #include "sim/ports/net_sim.h"
 #include "sim/ports/store_sim.h"
 

@@ -26,9 +26,8 @@ struct run {
     struct guest_oracle oracle;
     struct guest_disaster disaster;
     struct guest_machine *forger;
-    struct guest_machine *copied; // the guest whose disk was copied to `data` and `voter`, or NULL
-    struct pairs data[STORE_TABLE_COUNT];
-    struct pairs voter[STORE_TABLE_COUNT];
+    struct guest_machine *copied; // the guest whose disk is in `copy`, or NULL
+    struct disk_copy copy;
     bool trace;
     uint64_t forgeries;
 };
@@ -92,15 +91,6 @@ static void crash(struct run *run, struct guest_machine *machine)
     guest_world_set_side(&run->world, machine, machine->endpoint.side);
 }
 
-static void release_copy(struct run *run)
-{
-    for (unsigned i = 0; run->copied != NULL && i < STORE_TABLE_COUNT; i++) {
-        pairs_release(&run->data[i]);
-        pairs_release(&run->voter[i]);
-    }
-    run->copied = NULL;
-}
-
 // Saves a copy of a guest's disk if no copy exists. Otherwise rolls that guest back to the copy,
 // but only after all members have its writes, so that the rollback loses none of them.
 static void copy_or_restore(struct run *run, struct guest_machine *machine)
@@ -109,15 +99,13 @@ static void copy_or_restore(struct run *run, struct guest_machine *machine)
     if (copied == NULL && guest_machine_family(machine, KEYSPACE_CONTROL) != 0 &&
         is_guest(machine)) {
         run->copied = machine;
-        store_sim_copy(machine->data, run->data);
-        store_sim_copy(machine->voter, run->voter);
+        disk_copy_take(&run->copy, machine->data, machine->voter);
     } else if (copied != NULL && guest_oracle_is_uploaded(&run->oracle, copied)) {
         guest_machine_crash(copied);
-        store_sim_put_back(copied->data, run->data);
-        store_sim_put_back(copied->voter, run->voter);
+        disk_copy_restore(&run->copy, copied->data, copied->voter);
         guest_oracle_on_restore(&run->oracle, copied);
         guest_machine_start(copied);
-        release_copy(run);
+        run->copied = NULL;
     }
 }
 
@@ -298,7 +286,7 @@ void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
                                      .forgeries = run->forgeries,
                                      .events = timeline_steps(run->world.timeline)};
     memcpy(out->violation, run->world.violation, sizeof out->violation);
-    release_copy(run);
+    disk_copy_release(&run->copy);
     guest_disaster_release(&run->disaster);
     guest_world_release(&run->world);
     free(run);

@@ -243,17 +243,17 @@ static void read_survivor(const struct sim_node *node, struct buf *copy_ages,
 
 static void write_map(struct sim_node *node, const struct cluster_map *map)
 {
-    struct old_copy copy = {0};
+    struct disk_copy copy = {0};
     struct effects effects;
     effects_init(&effects);
     voter_store_put_map(&effects, map);
     voter_store_put_acceptor(&effects, &(struct acceptor_state){.base_epoch = map->epoch});
-    old_copy_take(&copy, node);
+    disk_copy_take(&copy, node->data, node->voter);
     for (size_t i = 0; i < effects.write_count; i++)
         pairs_put(&copy.voter[STORE_META], effects_bytes(&effects, effects.writes[i].key),
                   effects_bytes(&effects, effects.writes[i].value));
     store_sim_put_back(node->voter, copy.voter);
-    old_copy_release(&copy);
+    disk_copy_release(&copy);
     effects_release(&effects);
 }
 
@@ -331,7 +331,7 @@ static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cu
 static void roll_back(struct run *run, struct sim_node **nodes, unsigned count)
 {
     unsigned total = run->script.cluster->node_count;
-    struct old_copy copies[CLUSTER_SIM_NODES_MAX] = {0};
+    struct disk_copy copies[CLUSTER_SIM_NODES_MAX] = {0};
     bool has_maintenance = count + 2 <= total && rng_one_in(&run->script.rng, 2);
     uint64_t maintenance_at = rng_below(&run->script.rng, count + 1);
     uint64_t spread_ms = rng_one_in(&run->script.rng, 2) ? SECOND_MS : 0;
@@ -340,7 +340,7 @@ static void roll_back(struct run *run, struct sim_node **nodes, unsigned count)
             crash(nodes[count]);
         write_for(run, 0, spread_ms);
         if (i < count)
-            old_copy_take(&copies[i], nodes[i]);
+            disk_copy_take(&copies[i], nodes[i]->data, nodes[i]->voter);
     }
     // The first history gets maps that the copies lack.
     for (uint64_t left = has_maintenance ? 0 : rng_below(&run->script.rng, 4); left > 0; left--) {
@@ -354,10 +354,8 @@ static void roll_back(struct run *run, struct sim_node **nodes, unsigned count)
     for (unsigned i = 0; i < total; i++)
         if (i + 1 < total || !rng_one_in(&run->script.rng, 3))
             crash(nodes[i]);
-    for (unsigned i = 0; i < count; i++) {
-        sim_node_put_back(nodes[i], copies[i].data, copies[i].voter);
-        old_copy_release(&copies[i]);
-    }
+    for (unsigned i = 0; i < count; i++)
+        sim_node_put_back(nodes[i], &copies[i]);
 }
 
 static void choose(void *context, const struct node_parts *parts)

@@ -312,12 +312,11 @@ TEST(test_cluster__an_old_copy_does_not_inherit_a_pending_admission)
 {
     struct cluster_sim cluster;
     struct held_kinds held = {0};
-    struct pairs data[STORE_TABLE_COUNT], voter[STORE_TABLE_COUNT];
+    struct disk_copy copy = {0};
     form(&cluster, 3, STRATEGY_FULL, 3);
     struct sim_node *node = &cluster.nodes[2];
     run_for(&cluster, 3 * SECOND_US);
-    store_sim_copy(node->data, data);
-    store_sim_copy(node->voter, voter);
+    disk_copy_take(&copy, node->data, node->voter);
     put_keys(&cluster);
     run_for(&cluster, SECOND_US);
 
@@ -326,16 +325,12 @@ TEST(test_cluster__an_old_copy_does_not_inherit_a_pending_admission)
     assert_true(sim_node_start(node));
     run_for(&cluster, SECOND_US / 4);
     sim_node_crash(node);
-    sim_node_put_back(node, data, voter);
+    sim_node_put_back(node, &copy);
     assert_true(sim_node_start(node));
     run_for(&cluster, SECOND_US / 4);
     held_kinds_end(&held, cluster.net);
 
     run_for(&cluster, 10 * SECOND_US);
     read_keys(&cluster);
-    for (int table = 0; table < STORE_TABLE_COUNT; table++) {
-        pairs_release(&data[table]);
-        pairs_release(&voter[table]);
-    }
     end(&cluster);
 }
