@@ -4,6 +4,7 @@
 #include "core/space/changes.h"
 #include "core/space/write_status.h"
 #include "sim/check/epidemic_oracle.h"
+#include "sim/check/refusal_check.h"
 
 #include <stdlib.h>
 
@@ -161,9 +162,11 @@ static struct stable_value read_stable(struct space *space, uint32_t key)
     struct stable_value value = {.value_hash = 0};
     uint64_t utc_ms = space->utc_ms;
     space->utc_ms = 0;
-    enum err error =
-        space_read(space, epidemic_oracle_key(key, text), SPACE_STABLE, copy_stable, &value);
+    struct slice name = epidemic_oracle_key(key, text);
+    enum err error = space_read(space, name, SPACE_STABLE, copy_stable, &value);
     space->utc_ms = utc_ms;
+    CHECK(error == ERR_OK || error == ERR_NOT_FOUND ||
+          (error == ERR_UNAVAILABLE && refusal_excuses_key(space, name)));
     return error == ERR_OK ? value : (struct stable_value){.value_hash = 0};
 }
 
@@ -243,10 +246,26 @@ static bool is_latest_view_whole(const struct epidemic_finality *oracle, struct 
     return true;
 }
 
-// A replica that lacks its view refuses all reads.
+// A refusal needs its reason when it begins, and lasts until the next checkpoint (rule R42).
+static const char *check_refusal(const struct epidemic_finality *oracle, struct space *space,
+                                 bool begins)
+{
+    char text[EPIDEMIC_KEY_BYTES];
+    struct stable_value value;
+    bool is_excused = !begins;
+    for (uint32_t key = 0; key < oracle->keys; key++) {
+        struct slice name = epidemic_oracle_key(key, text);
+        is_excused = is_excused || refusal_excuses_replica(space, name);
+        if (space_read(space, name, SPACE_STABLE, copy_stable, &value) != ERR_UNAVAILABLE ||
+            space_read(space, name, SPACE_LATEST, copy_stable, &value) != ERR_UNAVAILABLE)
+            return "a replica that has lost its view serves a read";
+    }
+    return is_excused ? NULL : "a replica refuses reads although no key has lost its value";
+}
+
 static const char *check_views(const struct epidemic_finality *oracle, struct space *space)
 {
-    if (!oracle->has_transactions || space->lacks_view || space->forgetting)
+    if (!oracle->has_transactions)
         return NULL;
     if (oracle->first_transaction != 0 && !is_stable_view_whole(oracle, space))
         return "the stable view shows a state that the primary never had";
@@ -266,6 +285,12 @@ const char *epidemic_finality_check_step(struct epidemic_finality *oracle,
     if (changes_walk(space, &space->known, &view->examined, inspect_operation, &inspection) !=
         ERR_OK)
         return "the operations are unreadable";
+    if (inspection.violation != NULL || space->forgetting)
+        return inspection.violation;
+    bool has_served = view->has_served;
+    view->has_served = !space->lacks_view;
+    if (space->lacks_view)
+        return check_refusal(oracle, space, has_served);
     for (uint32_t key = 0; key < FINALITY_KEYS_MAX && inspection.violation == NULL; key++)
         if ((inspection.keys >> key & 1) != 0)
             inspection.violation = check_stable(oracle, view, space, key);

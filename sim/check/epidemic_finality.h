@@ -42,6 +42,7 @@ struct finality_view {
     uint64_t revision;
     struct knowledge examined;
     uint32_t ranks[FINALITY_KEYS_MAX]; // of each key's stable value
+    bool has_served;                   // it accepted reads at the last check
 };
 
 void epidemic_finality_release(struct epidemic_finality *oracle);

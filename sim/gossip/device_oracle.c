@@ -2,7 +2,9 @@
 
 #include "base/check.h"
 #include "core/gossip/sync_table.h"
+#include "core/space/space_store.h"
 #include "model/conditional_codec.h"
+#include "sim/check/refusal_check.h"
 
 struct space *device_oracle_space(const struct guest_machine *machine, const char *keyspace)
 {
@@ -25,6 +27,23 @@ static bool add_shown(void *context, const struct space_version *version)
     return shown->count < VERSIONS_MAX;
 }
 
+static bool fails_checksum(struct space *space, struct slice key)
+{
+    struct space_key name;
+    struct slice value;
+    space_key_versions(&name, space->id, slot_of_key(key), key);
+    return overlay_get(space->store, STORE_VERSIONS, space_key_slice(&name), &value) == ERR_CORRUPT;
+}
+
+// check_refusal verifies the reason for `lacks_view`.
+static bool is_excused(struct space *space, struct slice key, enum space_view view, enum err error)
+{
+    if (error == ERR_CORRUPT)
+        return fails_checksum(space, key);
+    return error == ERR_UNAVAILABLE &&
+           (space->lacks_view || (view == SPACE_STABLE && refusal_excuses_key(space, key)));
+}
+
 static void read_key(struct space *space, uint8_t key, enum space_view view, struct shown *out)
 {
     out->count = out->numbers[0] = 0;
@@ -32,11 +51,8 @@ static void read_key(struct space *space, uint8_t key, enum space_view view, str
     space->utc_ms = 0;
     enum err error = space_read(space, slice_of(&key, 1), view, add_shown, out);
     space->utc_ms = utc_ms;
-    // Only the disks of members return errors. Rule R42 lets a replica refuse reads for a while,
-    // and a full disk can leave it with only the header of a final value.
     CHECK(error == ERR_OK || error == ERR_NOT_FOUND ||
-          (error == ERR_CORRUPT && space->setting.person == 0) ||
-          (error == ERR_UNAVAILABLE && (space->lacks_view || view == SPACE_STABLE)));
+          is_excused(space, slice_of(&key, 1), view, error));
 }
 
 uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view view)
@@ -119,16 +135,32 @@ static bool shows_half(struct space *seats, enum space_view view)
 void device_oracle_on_crash(struct device_oracle *oracle, const struct guest_machine *machine)
 {
     memset(oracle->has_shown[machine - oracle->world->machines], 0, sizeof *oracle->has_shown);
+    oracle->has_served[machine - oracle->world->machines] = false;
+}
+
+// A refusal needs its reason when it begins, and lasts until the next checkpoint (rule R42).
+static void check_refusal(struct device_oracle *oracle, uint32_t machine, struct space *seats)
+{
+    bool needs_reason = oracle->has_served[machine] && seats->lacks_view;
+    oracle->has_served[machine] = !seats->lacks_view;
+    for (uint8_t key = 0; key <= DEVICE_MOVE_KEY + 1 && needs_reason; key++)
+        needs_reason = !refusal_excuses_replica(seats, slice_of(&key, 1));
+    if (needs_reason)
+        guest_world_violation(
+            oracle->world, "machine %u refuses reads although no key has lost its value", machine);
 }
 
 void device_oracle_check_views(struct device_oracle *oracle)
 {
     struct guest_world *world = oracle->world;
-    for (uint32_t i = world->member_count; i < world->machine_count; i++) {
+    for (uint32_t i = 0; i < world->machine_count; i++) {
         struct space *seats = device_oracle_space(&world->machines[i], DEVICE_SEATS);
-        if (seats == NULL || seats->lacks_view || seats->revision == oracle->checked_revisions[i])
+        if (seats == NULL || seats->revision == oracle->checked_revisions[i])
             continue;
         oracle->checked_revisions[i] = seats->revision;
+        check_refusal(oracle, i, seats);
+        if (i < world->member_count || seats->lacks_view)
+            continue;
         if (shows_half(seats, SPACE_LATEST) || shows_half(seats, SPACE_STABLE))
             guest_world_violation(world, "machine %u shows half of a transaction", i);
         for (uint8_t key = 0; key < DEVICE_LASTING_KEYS; key++) {

@@ -37,6 +37,7 @@ struct device_oracle {
     uint32_t forgotten; // the writes up to this number are no longer checked
     uint64_t swept_ms;  // the values that expired before this time must have been removed
     uint64_t checked_revisions[DEVICE_MACHINES_MAX];
+    bool has_served[DEVICE_MACHINES_MAX]; // it accepted reads at the last check
     bool has_shown[DEVICE_MACHINES_MAX][DEVICE_LASTING_KEYS];
 };
 
@@ -59,7 +60,7 @@ void device_oracle_transact(struct device_oracle *oracle, struct guest_machine *
 void device_oracle_on_crash(struct device_oracle *oracle, const struct guest_machine *machine);
 
 // Checks that no device shows half of a transaction, or has stopped showing a seat that is never
-// deleted. It is cheap.
+// deleted, and that no machine refuses all reads without a reason. It is cheap.
 void device_oracle_check_views(struct device_oracle *oracle);
 // Checks that all machines report the same outcomes, and that no seat is sold twice.
 void device_oracle_check_outcomes(struct device_oracle *oracle);
