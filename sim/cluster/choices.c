@@ -43,8 +43,8 @@ static const struct {
     uint64_t excluded;
 } conflicts[] = {
     // The optimistic workload has its own phases, and its roaming peers serve no strong keyspace.
-    {CHOICE_OPTIMISTIC,
-     ~(STORAGE | BIT(RANDOM_FAULTS) | BIT(ZONES) | BIT(SLOW_FETCHES) | BIT(MERGES))},
+    {CHOICE_OPTIMISTIC, ~(STORAGE | BIT(RANDOM_FAULTS) | BIT(ZONES) | BIT(SLOW_FETCHES) |
+                          BIT(MERGES) | BIT(FIRST_WINS))},
     // These scripts revert, give up or evict any key of the keyspace, and end the run.
     {CHOICE_DAMAGE, ~(STORAGE | BIT(ONE_PRIMARY))},
     {CHOICE_RECOVERY, ~(STORAGE | BIT(ONE_PRIMARY))},
@@ -60,8 +60,10 @@ static const struct {
     {CHOICE_COMMANDS, CHECKED_KEYS | BIT(COUNTERS) | BIT(RENAMES)},
     // Their keys with a TTL must live until they expire.
     {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS) | BIT(LIFETIMES)},
-    // A run has one optimistic keyspace.
+    // A run with a strong workload has one optimistic keyspace.
     {CHOICE_GOSSIP, BIT(FIRST_WINS)},
+    // Both use the ledger's tags.
+    {CHOICE_FIRST_WINS, BIT(MERGES)},
     // Both set the size of the memory account.
     {CHOICE_ACCOUNT_KIB, BIT(BYSTANDER_KB)},
     // Both replace the scene.

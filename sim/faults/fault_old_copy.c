@@ -45,7 +45,7 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
 // Rule R31 assumes that no member forgets a vote while it keeps its store ID.
 static bool has_decision_log(const struct cluster_map *map)
 {
-    return map->optimistic_count > 0 && map->optimistic[0].is_first_wins;
+    return map->optimistic_count > 0 && map->optimistic[map->optimistic_count - 1].is_first_wins;
 }
 
 void fault_put_back_copy(struct fault_event *event)
@@ -55,7 +55,7 @@ void fault_put_back_copy(struct fault_event *event)
     struct rng rng;
     rng_init(&rng, event->fault->seed + 1);
     if (node->store_id == faults->copied_store_id && ledger_permits_disk_loss(node) &&
-        !has_decision_log(cluster_sim_map(faults->cluster))) {
+        (node->roams || !has_decision_log(cluster_sim_map(faults->cluster)))) {
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
             notifier_sim_crash_at_random(node);

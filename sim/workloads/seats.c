@@ -78,9 +78,10 @@ static void prepare(struct workload *workload)
     change.optimistic.rumor_ms = 200;
     change.optimistic.anti_entropy_ms = 1000;
     change.optimistic.stability_ms = 200 + workload_draw(workload, 800);
-    change_keyspaces(workload, &change, 1);
+    unsigned others = workload->cluster->newest.optimistic_count;
+    change_keyspaces(workload, &change, others + 1);
     if (workload->cluster->violation == NULL)
-        seats->keyspace = workload->cluster->newest.optimistic[0].id;
+        seats->keyspace = workload->cluster->newest.optimistic[others].id;
 }
 
 // --- clients
@@ -328,8 +329,9 @@ static void check(struct workload *workload)
     if (undecided != 0)
         cluster_sim_violation(cluster, "booking %u was acknowledged, but is lost or undecided",
                               undecided);
-    change_keyspaces(
-        workload, &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = seats->keyspace}, 0);
+    change_keyspaces(workload,
+                     &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = seats->keyspace},
+                     cluster->newest.optimistic_count - 1u);
 }
 
 const struct workload_kind seat_workload = {.choice = CHOICE_FIRST_WINS,
