@@ -209,6 +209,9 @@ static void fill(struct cursor *input, struct message *message)
     case MESSAGE_SESSION_TAKEN:
         message->session_taken.number = cursor_u8(input);
         break;
+    case MESSAGE_SESSION_LEARNED:
+        message->session_learned.learned = input_run(input, SPAN_BYTES_MAX);
+        break;
     case MESSAGE_SESSION_CLOSE:
         message->session_close.number = cursor_u8(input);
         message->session_close.claims = input_below(input, 2) != 0;
@@ -225,10 +228,11 @@ static void fill(struct cursor *input, struct message *message)
 
 static void make_up(struct talk *talk)
 {
-    static const enum message_kind kinds[] = {
-        MESSAGE_SESSION_KNOWN, MESSAGE_SESSION_PORTION, MESSAGE_SESSION_TAKEN,
-        MESSAGE_SESSION_CLOSE, MESSAGE_SESSION_END,     MESSAGE_AUDIT_GROUPS,
-        MESSAGE_AUDIT_SLOTS,   MESSAGE_AUDIT_LIST,      MESSAGE_AUDIT_VERDICT};
+    static const enum message_kind kinds[] = {MESSAGE_SESSION_KNOWN, MESSAGE_SESSION_PORTION,
+                                              MESSAGE_SESSION_TAKEN, MESSAGE_SESSION_CLOSE,
+                                              MESSAGE_SESSION_END,   MESSAGE_AUDIT_GROUPS,
+                                              MESSAGE_AUDIT_SLOTS,   MESSAGE_AUDIT_LIST,
+                                              MESSAGE_AUDIT_VERDICT, MESSAGE_SESSION_LEARNED};
     struct message message = {0};
     message.kind = kinds[input_below(&talk->input, sizeof kinds / sizeof kinds[0])];
     fill(&talk->input, &message);

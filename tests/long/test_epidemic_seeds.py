@@ -49,6 +49,9 @@ class FirstWins(Epidemic):
     def test_long_sessions_do_not_send_operations_back(self) -> None:
         self.assert_pass("1077")
 
+    def test_long_sessions_omit_what_has_arrived_from_elsewhere(self) -> None:
+        self.assert_pass("7001118")
+
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
         self.caught("final-base")

@@ -178,6 +178,7 @@ uint64_t session_of_message(const struct message *message)
         OF_SESSION(SESSION_KNOWN, session_known)
         OF_SESSION(SESSION_PORTION, session_portion)
         OF_SESSION(SESSION_TAKEN, session_taken)
+        OF_SESSION(SESSION_LEARNED, session_learned)
         OF_SESSION(SESSION_CLOSE, session_close)
         OF_SESSION(SESSION_END, session_end)
         OF_SESSION(AUDIT_GROUPS, audit_groups)
@@ -273,6 +274,9 @@ static void dispatch(struct session *session, struct effects *effects,
         break;
     case MESSAGE_SESSION_TAKEN:
         session_send_on_taken(session, effects, message->session_taken.number);
+        break;
+    case MESSAGE_SESSION_LEARNED:
+        session_send_on_learned(session, effects, message->session_learned.learned);
         break;
     case MESSAGE_SESSION_CLOSE:
         session_take_close(session, effects, &message->session_close);

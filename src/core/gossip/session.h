@@ -22,7 +22,7 @@
 //
 // Invariants
 //  1. What was closed was sent: K of the close has no dot whose header stood in the sender's store
-//     then and was not in a portion, unless the receiver knew the dot at the beginning.
+//     then and was not in a portion, unless the receiver has reported the dot in this session.
 //  2. At most SESSION_WINDOW portions are not answered, and but for the last of them they have less
 //     than SESSION_WINDOW_BYTES.
 //  3. One session of a space at most compares everything at a time: the one whose horizon the space
@@ -105,6 +105,7 @@ struct session_in {
     struct knowledge known;   // the other's K, as it told
     struct knowledge horizon; // the other's H, as it told
     uint64_t number;          // of the last portion taken
+    size_t duplicate_bytes;   // of known values that have arrived since the last SESSION_LEARNED
     bool refused;             // something of it was
     bool drained;             // the other has sent all for now
     bool ended;               // the verdict is clear; END goes once all is durable

@@ -117,7 +117,7 @@ static bool add_operation(void *context, const struct operation *operation,
     struct pass *pass = context;
     struct buf *portion = &pass->session->scratch;
     (void)id_head;
-    if (form != pass->form)
+    if (form != pass->form || knowledge_has(&pass->session->out.given, operation->dot))
         return true;
     size_t expected = OPERATION_HEADER_BYTES_MAX + operation->value.length;
     if (portion->length > 0 && portion->length + expected > SESSION_PORTION_BYTES) {
@@ -200,6 +200,38 @@ static enum err fill(struct session *session, bool *out_complete)
     return error == ERR_OK && session->scratch.overflown ? ERR_TOO_LARGE : error;
 }
 
+// --- operations that arrive from elsewhere during the session
+
+static void encode_learned(struct session *session)
+{
+    struct knowledge learned = {0};
+    knowledge_missing(&session->space->known, &session->told_known, &learned);
+    buf_clear(&session->scratch);
+    knowledge_encode(&session->scratch, &learned);
+    knowledge_release(&learned);
+}
+
+void session_send_learned(struct session *session, struct effects *effects)
+{
+    encode_learned(session);
+    struct message message = {.kind = MESSAGE_SESSION_LEARNED,
+                              .session_learned = {.space = session->space->id,
+                                                  .session = session->id,
+                                                  .learned = buf_slice(&session->scratch)}};
+    if (!session->scratch.overflown)
+        session_send(session, effects, &message);
+}
+
+void session_send_on_learned(struct session *session, struct effects *effects, struct slice dots)
+{
+    struct knowledge learned = {0};
+    struct cursor in = cursor_of(dots);
+    knowledge_decode(&in, &learned);
+    if (cursor_finish(&in) != ERR_OK || knowledge_merge(&session->out.given, &learned) != ERR_OK)
+        session_break(session, effects, SESSION_BROKEN, true);
+    knowledge_release(&learned);
+}
+
 // --- the close
 
 // R11, R17, R19. What was dropped here under a horizon that the other neither knew at the beginning
@@ -215,11 +247,7 @@ static bool may_claim(const struct session *session)
 static void send_close(struct session *session, struct effects *effects)
 {
     const struct space *space = session->space;
-    struct knowledge learned = {0};
-    knowledge_missing(&space->known, &session->told_known, &learned);
-    buf_clear(&session->scratch);
-    knowledge_encode(&session->scratch, &learned);
-    knowledge_release(&learned);
+    encode_learned(session);
     if (session->scratch.overflown || !knowledge_contains(&space->known, &session->told_known)) {
         session_break(session, effects, SESSION_BROKEN, true);
         return;

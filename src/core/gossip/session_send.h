@@ -20,7 +20,11 @@ void session_send_pump(struct session *session, struct effects *effects);
 
 void session_send_on_taken(struct session *session, struct effects *effects, uint64_t number);
 
-// Excludes an operation that the peer has sent from the later rounds.
+// Excludes an operation that the peer has sent from the rest of the session.
 void session_send_skip(struct session *session, struct dot dot, enum operation_form form);
+
+// Tells the peer what this replica has learned during the session, so that the peer omits it.
+void session_send_learned(struct session *session, struct effects *effects);
+void session_send_on_learned(struct session *session, struct effects *effects, struct slice dots);
 
 #endif

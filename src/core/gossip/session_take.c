@@ -5,6 +5,8 @@
 #include "core/gossip/session_send.h"
 #include "core/gossip/session_talk.h"
 
+enum { DUPLICATE_BYTES_MAX = 64 << 10 };
+
 // An operation that this peer gave up for one that the other has lost: that one is sent back (rule
 // R13a). False past the bounds.
 static bool answer_with_coverer(struct session *session, const struct operation *operation)
@@ -38,6 +40,8 @@ static bool take_operation(struct session *session, struct effects *effects, str
         return false;
     session_send_skip(session, operation.dot, form);
     bool was_known = knowledge_has(&space->known, operation.dot);
+    if (was_known && !audit)
+        session->in.duplicate_bytes += operation.value.length;
     switch (space_apply(space, effects, &operation, form,
                         audit ? SPACE_FROM_AUDIT : SPACE_FROM_SESSION)) {
     case SPACE_NEWS:
@@ -109,6 +113,10 @@ void session_take_portion(struct session *session, struct effects *effects,
     if (!good) {
         session_break(session, effects, SESSION_BROKEN, true);
         return;
+    }
+    if (in->duplicate_bytes >= DUPLICATE_BYTES_MAX) {
+        in->duplicate_bytes = 0;
+        session_send_learned(session, effects);
     }
     in->number = portion->number;
     if (portion->last && portion->audit)
