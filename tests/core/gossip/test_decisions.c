@@ -316,6 +316,34 @@ TEST_WITH(test_decisions__a_change_of_voters_needs_the_old_majority, set_up, tea
     assert_int_equal(outcome_at(bench, A, write_seat(bench, A, "Bruno", 0)), OUTCOME_FINAL);
 }
 
+TEST_WITH(test_decisions__a_new_log_waits_for_all_live_members, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    struct cluster_map *map = &bench->maps[bench->peers[A].map];
+    map->nodes[C].state = NODE_UP;
+    map->optimistic[0].log_epoch++;
+    gossip_bench_isolate(bench, C, true);
+    struct stamp sale = write_seat(bench, A, "Anna", 0);
+    assert_int_equal(outcome_at(bench, A, sale), OUTCOME_TENTATIVE);
+    reconnect(bench, C);
+    assert_int_equal(outcome_at(bench, A, sale), OUTCOME_FINAL);
+}
+
+TEST_WITH(test_decisions__a_member_with_an_unreadable_vote_abstains, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    uint8_t name[sizeof "decision/" - 1 + 8] = "decision/";
+    put_be(name + sizeof name - 8, 8, GOSSIP_BENCH_SPACE);
+    overlay_put(&gossip_bench_core(bench, B)->overlay, &bench->peers[B].effects, STORE_META,
+                slice_of(name, sizeof name), slice_of_text("\1"));
+    gossip_bench_carry(bench, B);
+    gossip_bench_run(bench, SECOND);
+    restart(bench, B);
+    uint64_t votes = gossip_bench_sent(bench, MESSAGE_DECISION_VOTE);
+    ask_b(bench, 100, NULL);
+    assert_int_equal(gossip_bench_sent(bench, MESSAGE_DECISION_VOTE), votes);
+}
+
 // --- outlines
 
 static bool passes_only_the_log(struct gossip_bench *bench, unsigned from, unsigned to,
