@@ -15,16 +15,34 @@ enum { PORT_BYTES_MAX = 8 };
 
 static const char port_file[] = "guest.port";
 
-// If `bytes` is empty, reads the file `name` into it. Otherwise replaces the file with the contents
-// of `bytes`.
-static enum err transfer(const char *directory, const char *name, struct buf *bytes)
+static enum err open_directory(const char *directory, struct file_os *out)
 {
-    struct file_os os = {.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    struct files files = file_os_port(&os);
-    if (os.directory_fd < 0)
+    *out = (struct file_os){.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (out->directory_fd < 0)
         return errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
-    enum err error = bytes->length == 0 ? file_note_read(&files, name, bytes)
-                                        : file_note_replace(&files, name, buf_slice(bytes));
+    return ERR_OK;
+}
+
+static enum err read_file(const char *directory, const char *name, struct buf *out)
+{
+    struct file_os os;
+    enum err error = open_directory(directory, &os);
+    if (error != ERR_OK)
+        return error;
+    struct files files = file_os_port(&os);
+    error = file_note_read(&files, name, out);
+    close(os.directory_fd);
+    return error;
+}
+
+enum err guest_files_replace(const char *directory, const char *name, struct slice contents)
+{
+    struct file_os os;
+    enum err error = open_directory(directory, &os);
+    if (error != ERR_OK)
+        return error;
+    struct files files = file_os_port(&os);
+    error = file_note_replace(&files, name, contents);
     close(os.directory_fd);
     return error;
 }
@@ -32,7 +50,7 @@ static enum err transfer(const char *directory, const char *name, struct buf *by
 enum err guest_files_read_credentials(const char *directory, struct buf *bytes,
                                       struct guest_credentials *out, struct errmsg *detail)
 {
-    enum err error = transfer(directory, GUEST_CREDENTIALS_FILE, bytes);
+    enum err error = read_file(directory, GUEST_CREDENTIALS_FILE, bytes);
     if (error == ERR_OK)
         error = guest_credentials_decode(buf_slice(bytes), out);
     if (error == ERR_NOT_FOUND || (error == ERR_OK && out->admission.person == 0))
@@ -49,7 +67,7 @@ uint16_t guest_files_read_port(const char *directory)
 {
     struct buf text;
     buf_init(&text, PORT_BYTES_MAX);
-    enum err error = transfer(directory, port_file, &text);
+    enum err error = read_file(directory, port_file, &text);
     buf_append_u8(&text, '\0');
     unsigned long port =
         error == ERR_OK && !text.overflown ? strtoul((const char *)text.bytes, NULL, 10) : 0;
@@ -62,7 +80,7 @@ void guest_files_write_port(const char *directory, uint16_t port)
     struct buf text;
     buf_init(&text, PORT_BYTES_MAX);
     buf_append_format(&text, "%u\n", port);
-    enum err error = transfer(directory, port_file, &text);
+    enum err error = guest_files_replace(directory, port_file, buf_slice(&text));
     if (error != ERR_OK)
         log_line(LOG_WARNING,
                  "cannot write %s/%s, so the guest port will change at the next start: %s",
@@ -72,13 +90,9 @@ void guest_files_write_port(const char *directory, uint16_t port)
 
 void guest_files_write_marker(const char *directory, const char *name)
 {
-    struct buf text;
-    buf_init(&text, 1);
-    buf_append_u8(&text, '\n');
-    enum err error = transfer(directory, name, &text);
+    enum err error = guest_files_replace(directory, name, slice_of_text("\n"));
     if (error != ERR_OK)
         log_line(LOG_WARNING, "cannot write %s/%s: %s", directory, name, err_sentence(error));
-    buf_release(&text);
 }
 
 enum err guest_files_set_stores_aside(const char *directory, struct errmsg *detail)

@@ -4,6 +4,7 @@
 #include "app/annotations/annotation_proof.h"
 #include "base/log.h"
 #include "guest/guest_files.h"
+#include "guest/lost_decisions.h"
 #include "store/engine/store_logged.h"
 
 #include <inttypes.h>
@@ -93,22 +94,27 @@ static void ignore_completion(void *context, uint64_t batch, enum err error)
     (void)error;
 }
 
-static void load_directory(struct guest_restore *restore, char *directory,
-                           const struct guest_options *options, const struct guest_config *config)
+// Leaves `out` unchanged if the directory has no data store.
+static enum err open_store(const struct guest_options *options, const char *directory,
+                           struct store_logged **out, struct errmsg *detail)
 {
     char path[PATH_MAX];
-    struct errmsg detail = {""};
-    struct store_logged *store = NULL;
     struct store_logged_config store_config = {.directory = path,
                                                .size_bytes_max = options->store_bytes_max,
                                                .durability = options->durability,
                                                .notify = ignore_notification,
                                                .done = ignore_completion};
     snprintf(path, sizeof path, "%s/data", directory);
-    if (access(path, F_OK) != 0)
-        return;
-    enum err error = store_logged_open(&store_config, &store, &detail);
-    if (error == ERR_OK) {
+    return access(path, F_OK) == 0 ? store_logged_open(&store_config, out, detail) : ERR_OK;
+}
+
+static void load_directory(struct guest_restore *restore, char *directory,
+                           const struct guest_config *config)
+{
+    struct errmsg detail = {""};
+    struct store_logged *store = NULL;
+    enum err error = open_store(restore->options, directory, &store, &detail);
+    if (error == ERR_OK && store != NULL) {
         struct store port = store_logged_port(store);
         error = guest_formers_load(&restore->formers, &port, config, is_unrecovered, directory);
         store_logged_close(store);
@@ -122,6 +128,7 @@ void guest_restore_load(struct guest_restore *restore, const struct guest_option
                         const struct guest_config *config)
 {
     struct buf pattern;
+    restore->options = options;
     buf_init(&pattern, 3 * PATH_MAX);
     for (const char *at = options->data_directory; *at != '\0'; at++)
         buf_append_format(&pattern, "%s%c", strchr("\\*?[", *at) != NULL ? "\\" : "", *at);
@@ -130,7 +137,29 @@ void guest_restore_load(struct guest_restore *restore, const struct guest_option
         (void)glob((const char *)pattern.bytes, 0, NULL, &restore->directories);
     buf_release(&pattern);
     for (size_t i = 0; i < restore->directories.gl_pathc; i++)
-        load_directory(restore, restore->directories.gl_pathv[i], options, config);
+        load_directory(restore, restore->directories.gl_pathv[i], config);
+}
+
+// Returns false if the next start must try again.
+static bool save_lost_decisions(const struct guest_restore *restore,
+                                const struct guest_former *former, struct replica *successor)
+{
+    struct errmsg detail = {""};
+    struct store_logged *store = NULL;
+    if (successor == NULL || !successor->space.setting.is_first_wins)
+        return true;
+    enum err error = open_store(restore->options, former->store, &store, &detail);
+    if (error == ERR_OK && store != NULL) {
+        struct store port = store_logged_port(store);
+        error = lost_decisions_save(former->store, &port, former, successor);
+        store_logged_close(store);
+    }
+    if (error != ERR_OK)
+        log_line(LOG_WARNING,
+                 "cannot list the lost decisions in %s: %s; the next start tries again",
+                 (const char *)former->store,
+                 detail.text[0] != '\0' ? detail.text : err_sentence(error));
+    return error == ERR_OK;
 }
 
 static void log_report(const struct guest_former *former, const struct replica *replica)
@@ -170,10 +199,11 @@ void guest_restore_record_finished(struct guest_restore *restore, const struct g
 {
     const struct guest_former *former;
     while (gossip != NULL && (former = guest_recovery_take_report(&restore->formers)) != NULL) {
-        const struct replica *replica = replica_find(gossip, former->successor);
+        struct replica *replica = replica_find(gossip, former->successor);
         char name[sizeof "recovered-" + 16];
         snprintf(name, sizeof name, MARKER_FORMAT, former->space);
-        if (former->report == GUEST_FORMER_COMPLETE)
+        if (former->report == GUEST_FORMER_COMPLETE &&
+            save_lost_decisions(restore, former, replica))
             guest_files_write_marker(former->store, name);
         if (replica != NULL)
             log_report(former, replica);

@@ -16,7 +16,8 @@ extern const struct guest_value_rules guest_restore_rules;
 // Must not be moved after guest_restore_init.
 struct guest_restore {
     struct guest_formers formers;
-    glob_t directories; // of the stores that were set aside
+    const struct guest_options *options; // borrowed; set by guest_restore_load
+    glob_t directories;                  // of the stores that were set aside
     bool has_reported_missing;
 };
 

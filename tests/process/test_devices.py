@@ -1,5 +1,7 @@
 """Devices that use optimistic keyspaces without the cluster key, and the listing of devices and roaming peers."""
 
+import glob
+import json
 import os
 import unittest
 import urllib.parse
@@ -138,6 +140,36 @@ class Devices(cluster.ClusterTest):
         await_value(self.office.client(1), "seats/2A", b"unsent")
         self.assertIn("van", self.office.succeed("keyspaces", "resume", "seats", "--yes").errors)
         self.assertEqual([people.ask(van.own(), "GET", write)["outcome"] for write in writes], ["rejected", "final"])
+
+    def test_a_device_lists_the_decisions_that_a_restore_has_lost(self) -> None:
+        self.begin(1)
+        van = self.join("van")
+        for seat in ("1A", "2A", "3A"):
+            people.ask(van.own(), "GET", self.put(van.own(), f"seats/{seat}", "Anna"))
+        backup = os.path.join(self.office.scratch, "backup")
+        self.office.succeed("backup", backup)
+        van.stop()
+        self.office.succeed("delete", "--keyspace", "seats", "2A", "--wait", "25s")
+        self.office.stop()
+        van.succeed("join")
+        writes = [self.put(van.own(), f"seats/{seat}", "Bruno") for seat in ("2A", "3A", "%FF")]
+        self.office.start()
+        self.assertEqual([people.ask(van.own(), "GET", write)["outcome"] for write in writes],
+                         ["rejected", "final", "final"])
+        self.office.stop()
+        self.office = self.new_cluster(1)
+        self.office.succeed("restore", backup)
+        van.join(self.invite("--keyspace", "seats"))
+        pattern = os.path.join(van.directory, "node-1", "before-restore-*", "lost-seats.jsonl")
+        with open(cluster.wait_for("the list exists", lambda: glob.glob(pattern))[0], encoding="utf-8") as lines:
+            lost = [json.loads(line) for line in lines]
+        self.assertCountEqual([(line["event"], line.get("key") or line["key_base64"], line["value"]) for line in lost],
+                              [("delete", "2A", "Anna"), ("rejected", "2A", "Bruno"), ("put", "3A", "Bruno"),
+                               ("put", "/w==", "Bruno")])
+        self.office.succeed("delete", "--keyspace", "seats", "2A", "--if-match", lost[-1]["version"])
+        self.office.succeed("put", "--keyspace", "seats", "3A", "Bruno")
+        self.office.succeed("keyspaces", "resume", "seats", "--yes")
+        await_value(van.own(), "seats/3A?view=stable", b"Bruno")
 
     def test_an_invitation_is_for_one_device_and_a_suitable_keyspace(self) -> None:
         self.begin(1)

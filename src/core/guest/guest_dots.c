@@ -49,3 +49,16 @@ struct buf guest_dots_encode(const struct knowledge *set, struct baseline *share
     baseline_encode_set(&bytes, set, shared);
     return bytes;
 }
+
+enum err guest_dots_walk_all(struct space *space, space_walk *visit, void *context)
+{
+    const struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
+    struct knowledge known = {0};
+    enum err error = ERR_OK;
+    knowledge_copy(&known, &space->known);
+    knowledge_rebase(&known, NULL);
+    for (uint32_t i = 0; i < known.count && error == ERR_OK; i++)
+        error = space_walk_origin(space, known.origins[i].origin, all, visit, context);
+    knowledge_release(&known);
+    return error;
+}

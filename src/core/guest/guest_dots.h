@@ -21,4 +21,7 @@ WARN_UNUSED bool guest_dots_decode(struct slice bytes, struct knowledge *out);
 // The receiver has the baselines of `shared` (rule R46).
 struct buf guest_dots_encode(const struct knowledge *set, struct baseline *shared);
 
+// Calls space_walk_origin for all operations of each known origin.
+WARN_UNUSED enum err guest_dots_walk_all(struct space *space, space_walk *visit, void *context);
+
 #endif

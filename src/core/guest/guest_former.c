@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/causal/origin_range.h"
+#include "core/guest/guest_dots.h"
 #include "core/space/space_store.h"
 
 #include <stdlib.h>
@@ -140,7 +141,6 @@ static int compare_versions(const void *left, const void *right)
 
 static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted, void *context)
 {
-    const struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
     struct space space;
     enum err error =
         space_open(&space, id, &(struct space_setting){.is_signed = true}, &loader->store, 0);
@@ -160,9 +160,8 @@ static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted,
     // In a damaged replica, a missing version does not prove a deletion.
     if (!space.damaged)
         knowledge_copy(&former->horizon, &space.horizon);
-    knowledge_rebase(&space.known, NULL);
-    for (uint32_t i = 0; is_wanted && i < space.known.count && error == ERR_OK; i++)
-        error = space_walk_origin(&space, space.known.origins[i].origin, all, add_version, former);
+    if (is_wanted)
+        error = guest_dots_walk_all(&space, add_version, former);
     space_release(&space);
     if (error != ERR_OK || knowledge_is_empty(&former->known)) {
         free_former(former);

@@ -372,7 +372,9 @@ static const struct command keyspaces[] = {
      .summary = "let a first-wins keyspace decide writes again",
      .detail = "A first-wins keyspace decides nothing after a restore, or after most voters were\n"
                "lost, because a roaming peer may hold the only copy of a decision. Synchronize\n"
-               "every peer with the cluster first, over the network or with a bundle.",
+               "every peer with the cluster first, over the network or with a bundle.\n"
+               "An invited device cannot give decisions back. It lists them in\n"
+               "DIR/node-1/before-restore-*/lost-NAME.jsonl; repeat those writes first.",
      .examples = "brusio keyspaces resume seats",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES),
      .words_min = 1,
