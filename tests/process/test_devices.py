@@ -92,7 +92,8 @@ class Devices(cluster.ClusterTest):
         create(self.office, "seats")
         cluster.wait_for("the copies are removed",
                          lambda: all(each.own().ask("GET", "/v1/changes/seats").status == 404 for each in (van, board)))
-        self.put(van.join(self.invite("--keyspace", "seats")).own(), "seats/1A", "new")
+        van.join(self.invite("--keyspace", "seats"))
+        cluster.wait_for("the grant has arrived", lambda: van.own().ask("PUT", "/v1/kv/seats/1A", "new").status == 201)
         await_value(self.office.client(1), "seats/1A", b"new")
 
     def test_transactions_of_several_runs_exceed_one_upload_and_the_quota_of_a_key(self) -> None:
