@@ -36,6 +36,9 @@ class Seeds(Mixed):
     def test_messages_for_a_lost_peer_delay_no_strong_write(self) -> None:
         self.assert_pass("10000645")
 
+    def test_a_loss_is_not_accepted_while_a_replica_waits_to_catch_up(self) -> None:
+        self.assert_pass("10100345")
+
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
         manual = pathlib.Path(seeds.ROOT, "docs/internals/data-loss.md").read_text(encoding="utf-8")

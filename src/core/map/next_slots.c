@@ -87,10 +87,20 @@ static node_set targets_with_space(const struct slots_step *step, const struct r
     return set->target & ~shortages->home & ~(shortages->total & set->stand_ins);
 }
 
-static void begin_joins(const struct slots_step *step, struct replica_set *set, node_set live)
+// A request to shrink a set that has no down replica concerns its learners (rule 64).
+static bool restarts_joins(const struct slots_step *step, uint32_t keyspace, unsigned slot,
+                           const struct replica_set *set)
+{
+    const struct slot_set *asked = shrinks_of(step->wants, keyspace);
+    return asked != NULL && (slot == SLOTS || slot_set_has(asked, slot)) &&
+           (set->in_sync & ~step->was_live) == 0;
+}
+
+static void begin_joins(const struct slots_step *step, struct replica_set *set, node_set live,
+                        bool restarts)
 {
     node_set missing = targets_with_space(step, set) & live & ~set->in_sync;
-    if (missing == 0 || set->joining != 0 || (set->in_sync & live) == 0)
+    if (missing == set->joining || (set->joining != 0 && !restarts) || (set->in_sync & live) == 0)
         return;
     set->joining = missing;
     set->join_epoch = step->map->epoch;
@@ -156,6 +166,7 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
                       node_set live, enum shrink shrink, struct replica_set *set)
 {
     node_set promoted = set->joining != 0 ? reported(step, keyspace, set, slot) : 0;
+    bool restarts = set->joining != 0 && restarts_joins(step, keyspace, slot, set);
     settle_doubt(step, keyspace, slot, live, set);
     node_set in_sync_before = set->in_sync;
     set->joining &= live & targets_with_space(step, set) & ~step->restarted;
@@ -181,7 +192,7 @@ static void step_slot(const struct slots_step *step, uint32_t keyspace, unsigned
     if ((down & ~set->in_sync) != 0)
         set->in_sync |= next_slots_retained(
             step->map, &cluster_map_keyspace(step->map, keyspace)->keyspace, set->in_sync | down);
-    begin_joins(step, set, live);
+    begin_joins(step, set, live, restarts);
 }
 
 // Returns the down nodes that have already left the in-sync sets of SHRINKS_ONE_BY_ONE shards.

@@ -58,7 +58,7 @@ struct want_promote {
 };
 
 // A primary cannot commit in these slots before the nodes that are not live are dropped from the
-// lists.
+// lists. Without such nodes, it asks to restart the learners together with the waiting targets.
 struct want_shrink {
     uint32_t keyspace;
     struct slot_set slots;

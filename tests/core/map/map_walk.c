@@ -133,7 +133,9 @@ static void assert_slot_explained(const struct map_walk *walk, uint32_t keyspace
     assert_true((dropped & after->target & live) == 0);
     assert_int_equal(after->joining & ~(live & after->target), 0);
     // A join that goes on keeps its id, and nobody else begins beside it.
-    if ((before->joining & after->joining & same) != 0)
+    bool restarts = may_shrink && (before->in_sync & ~cluster_map_live(&walk->map)) == 0 &&
+                    (after->joining & ~(before->joining & same)) != 0; // rule 64
+    if ((before->joining & after->joining & same) != 0 && !restarts)
         assert_int_equal(after->join_epoch, before->join_epoch);
     node_set stable = after->in_sync & live & ~crash_loop_on_probation(&walk->next);
     if (node_set_has(stable != 0 ? stable : after->in_sync & live, after->target_primary))
