@@ -16,6 +16,9 @@ class Guests(seeds.SeedsTest):
     def test_many_seeds(self) -> None:
         self.run_all(seeds.FAST, 1, SEEDS)
 
+    def test_a_stale_guest_relays_an_edit_of_a_lost_note(self) -> None:
+        self.assert_pass("8500104")
+
     def test_a_large_group_converges_and_stays_quiet_with_and_without_its_cluster(self) -> None:
         self.assertIn("1 seeds passed", self.simulate(seeds.FAST, "--seeds", "1", "--crowd", "60").stdout)
 

@@ -20,14 +20,23 @@ static bool is_own(const struct guest_access *sender, const struct operation *op
            (origin_person(operation->dot.origin) == grant->number || !RULE(GUEST_ORIGIN));
 }
 
-bool guest_intake_is_plausible(struct space *space, const struct operation *operation,
-                               uint32_t author)
+// After a rollback, another guest can relay a stability record that confirms lost operations. A
+// member would refuse for good what this guest accepted on that ground (rule R28).
+static bool is_below_confirmed(const struct guest_local *local, const struct space *space,
+                               struct dot dot)
+{
+    return dot.sequence <= knowledge_greatest(&space->stable, dot.origin) &&
+           !guest_formers_know(local->config.formers, space->id, dot);
+}
+
+bool guest_intake_is_plausible(const struct guest_local *local, struct space *space,
+                               const struct operation *operation, uint32_t author)
 {
     for (uint32_t i = 0; i < operation->context.count && RULE(GUEST_CONTEXT); i++) {
         struct dot dot = operation->context.entries[i];
         if (origin_person(dot.origin) != author && !origin_is_alias(dot.origin) &&
             dot.sequence > knowledge_greatest(&space->known, dot.origin) &&
-            dot.sequence > knowledge_greatest(&space->stable, dot.origin) &&
+            !is_below_confirmed(local, space, dot) &&
             (space_hand_load(space, operation->key) != ERR_OK ||
              !versions_cover(&space->versions, dot)))
             return false;
@@ -82,7 +91,7 @@ static enum guest_outcome judge_relayed(struct guest_local *local,
 {
     struct replica *notes = sender->replica;
     struct control_access author = guest_relay_author(local, notes, operation);
-    if (!guest_intake_is_plausible(&notes->space, operation,
+    if (!guest_intake_is_plausible(local, &notes->space, operation,
                                    author.number != 0 ? author.number : sender->grant.number))
         return GUEST_REFUSED;
     if (is_confirmed(local, sender, &author, operation))
@@ -115,7 +124,7 @@ static enum guest_outcome judge(struct guest_local *local, const struct guest_ac
         return GUEST_REFUSED;
     if (!is_upload)
         return judge_relayed(local, sender, quota, operation, form);
-    if (!guest_intake_is_plausible(space, operation, sender->grant.number))
+    if (!guest_intake_is_plausible(local, space, operation, sender->grant.number))
         return GUEST_REFUSED;
     return charge(local, space, sender->grant.number, quota, operation, form);
 }

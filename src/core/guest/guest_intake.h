@@ -17,8 +17,8 @@
 // knows, has not been written yet. That writer would conclude that it has been cloned, abandon its
 // writer ID (origin) and reissue its writes (rule R1). The author's own writer IDs are not checked.
 // Nor are entries that the key's stored versions already have.
-bool guest_intake_is_plausible(struct space *space, const struct operation *operation,
-                               uint32_t author);
+bool guest_intake_is_plausible(const struct guest_local *local, struct space *space,
+                               const struct operation *operation, uint32_t author);
 
 // Applies one operation if it passes the trust rules. `quota` is zeroed before the first operation
 // of a message.

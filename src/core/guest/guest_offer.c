@@ -102,7 +102,7 @@ static enum guest_outcome store(struct offer *offer, const struct operation *ope
         (offer->author.is_trusted || (!offer->author.has_secret && offer->may_copy && person == 0));
     if (!sender.is_member &&
         (person != offer->grant.number ||
-         !guest_intake_is_plausible(&sender.replica->space, operation, person)))
+         !guest_intake_is_plausible(offer->local, &sender.replica->space, operation, person)))
         return GUEST_ACCEPTED;
     return guest_intake_operation(offer->local, &sender, &offer->quota, operation, form);
 }

@@ -2,6 +2,7 @@
 
 #include "base/rule.h"
 #include "core/causal/origin_range.h"
+#include "core/guest/guest_dots.h"
 
 static struct replica *control_of(const struct guest_local *local, const struct replica *notes)
 {
@@ -39,14 +40,10 @@ static bool collect_revoked(void *context, const struct operation *operation,
 // access records. The result is cached until they change.
 static bool refresh_revoked(struct guest_revoked *revoked, struct space *control)
 {
-    const struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
-    enum err error = ERR_OK;
     if (revoked->space == control->id && revoked->revision == control->revision)
         return true;
     buf_clear(&revoked->authors);
-    for (uint32_t i = 0; i < control->known.count && error == ERR_OK; i++)
-        error = space_walk_origin(control, control->known.origins[i].origin, all, collect_revoked,
-                                  &revoked->authors);
+    enum err error = guest_dots_walk_all(control, collect_revoked, &revoked->authors);
     bool is_complete = error == ERR_OK && !revoked->authors.overflown;
     revoked->space = is_complete ? control->id : 0;
     revoked->revision = control->revision;
