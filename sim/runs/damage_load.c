@@ -99,8 +99,14 @@ void damage_load_begin_write(struct damage_load *load, struct sim_node *node, un
     const struct request request = {.kind = REQUEST_RUN,
                                     .slot = slot_of_key(slice_of_text(key_text(key, text))),
                                     .run.for_primary = true};
-    load->values[key] = ++load->last_value;
-    redis_call_send(node, &request, ignore_answer, NULL, "set %s %u", text, load->values[key]);
+    redis_call_send(node, &request, ignore_answer, NULL, "set %s %u", text, ++load->last_value);
+}
+
+void damage_load_end_write(struct damage_load *load, struct sim_node *node, unsigned key)
+{
+    char text[TEXT_BYTES];
+    if (call(load, node, "get", key_text(key, text), "").number == load->last_value)
+        load->values[key] = load->last_value;
 }
 
 bool damage_load_read(struct damage_load *load, struct sim_node *node, unsigned key)

@@ -33,8 +33,10 @@ void damage_load_counter_name(unsigned tag, struct store_key *out);
 // Overwrites or deletes a key, and returns when that is acknowledged.
 void damage_load_write(struct damage_load *load, unsigned key, bool deletes);
 
-// Sends a write without waiting. The caller must make sure that it takes effect.
+// Sends a write without waiting.
 void damage_load_begin_write(struct damage_load *load, struct sim_node *node, unsigned key);
+// Reads whether that write has taken effect. A primary with a full window may never have run it.
+void damage_load_end_write(struct damage_load *load, struct sim_node *node, unsigned key);
 
 // Reads a key at a node, and reports a wrong value as a violation. Returns false after an error.
 bool damage_load_read(struct damage_load *load, struct sim_node *node, unsigned key);

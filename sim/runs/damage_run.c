@@ -218,6 +218,7 @@ static void spare_a_crashed_primary(struct run *run)
     sim_node_crash(primary);
     sim_node_continue(follower);
     scripted_run_wait(&run->script, 5000, 5000);
+    damage_load_end_write(&run->load, follower, key);
     harm_all_but(run, primary, key, DROP);
     scripted_run_repair(&run->script);
 }
