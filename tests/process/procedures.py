@@ -58,7 +58,8 @@ def full_disk(site: Site, node: int) -> None:
 
 
 def all_disks_full(site: Site, node: int) -> None:
-    fillers = [small_disks.fill(site.home(each)) for each in (node, *others_of(node))]
+    """A node that is full for two seconds while the others have ample space would leave the in-sync sets."""
+    fillers = small_disks.fill_together(*map(site.home, (node, *others_of(node))))
     site.await_problem("full", "nodes 1, 2, 3 are out of space, so writes that add data fail")
     cluster.wait_for("the problem lasts", lambda: "are out of space" in site.log(node))
     site.test.assertEqual(site.client(node).put("refused", b"1").status, 507)

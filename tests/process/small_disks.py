@@ -16,14 +16,26 @@ def mount(test: unittest.TestCase, path: str, size_bytes: int) -> None:
     test.addCleanup(lambda: subprocess.run(["umount", "--lazy", path], check=True))
 
 
-def fill(directory: str) -> str:
-    """Takes all free space of the directory's file system, as another program might. Returns the file that has it."""
-    path = os.path.join(directory, "filler")
+def grow(path: str) -> bool:
+    """Appends up to 1 MiB to the file. Returns False if its file system is full."""
     with open(path, "ab", buffering=0) as stream:
         try:
-            while True:
-                stream.write(bytes(1 << 20))
+            stream.write(bytes(1 << 20))
         except OSError as error:
             if error.errno != errno.ENOSPC:
                 raise
-    return path
+            return False
+    return True
+
+
+def fill_together(*directories: str) -> list[str]:
+    """Like `fill`, but fills the file systems at the same rate."""
+    growing = paths = [os.path.join(directory, "filler") for directory in directories]
+    while growing:
+        growing = [path for path in growing if grow(path)]
+    return paths
+
+
+def fill(directory: str) -> str:
+    """Takes all free space of the directory's file system, as another program might. Returns the file that has it."""
+    return fill_together(directory)[0]
