@@ -36,6 +36,24 @@ static bool is_damaged(const struct sim_node *node)
             host_map(node->host) != NULL && host_integrity(node->host)->damaged_slots > 0);
 }
 
+// A node with a damaged tail restarts as a suspect (rule 20), and needs a complete replica of each
+// of its slots in every keyspace.
+static bool awaits_replica(const struct sim_node *node, node_set complete)
+{
+    const struct cluster_map *map = &node->cluster->newest;
+    const struct map_node *member = cluster_map_node_of_store(map, node->store_id);
+    if (member == NULL || member->incarnation == sim_node_status(node).incarnation ||
+        store_sim_pairs(node->data, STORE_MARKS) == 0 || !is_damaged(node))
+        return false;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            node_set in_sync = map->keyspaces[i].sets[j].in_sync;
+            if (node_set_has(in_sync, member->id) && (in_sync & complete) == 0)
+                return true;
+        }
+    return false;
+}
+
 // Returns whether the manual promises progress, by the maps that the healed nodes know and the
 // newest one. A node that has lost power may have to wait for all replicas (rule 28).
 static bool must_progress(const struct quorum_check *check)
@@ -62,6 +80,9 @@ static bool must_progress(const struct quorum_check *check)
     }
     for (unsigned i = 0; i < keyspace->set_count; i++)
         if (node_set_count(keyspace->sets[i].in_sync & healed) < keyspace->keyspace.min_in_sync)
+            return false;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (is_healed(check, &cluster->nodes[i]) && awaits_replica(&cluster->nodes[i], healed))
             return false;
     return lag_check_can_resume(cluster, &cluster->newest, healed);
 }
