@@ -13,6 +13,7 @@ struct rebuild {
     enum store_table lost_table;
     size_t lost_first; // the positions of the lost pairs in that table
     size_t lost_end;
+    bool doubts_operations; // their table has an unreadable page, which was empty
     struct pairs built[STORE_TABLE_COUNT];
 };
 
@@ -40,7 +41,7 @@ static bool scan(void *self, enum store_table table, struct slice first, struct 
     const struct rebuild *rebuild = self;
     const struct pairs *pairs = store_sim_durable(rebuild->disk, table);
     size_t end_at = end.length > 0 ? pairs_from(pairs, end) : pairs->count;
-    bool is_intact = true;
+    bool is_intact = table != STORE_OPERATIONS || !rebuild->doubts_operations;
     for (size_t at = pairs_from(pairs, first); at < end_at; at++) {
         const struct pair *pair = pairs->items[at];
         is_intact &= !is_lost(rebuild, table, at) && !store_sim_is_corrupt(pair);
@@ -152,6 +153,9 @@ bool fault_rebuild(struct faults *faults, const struct fault *fault, struct rng 
         return false;
     sim_node_crash(node);
     lose_page(&rebuild, ledger_has_other_copies(node), rng);
+    // A replica that may have lost operations needs another member for its audit (rule R17).
+    rebuild.doubts_operations = faults->cluster->newest.node_count > 1 &&
+                                rebuild.lost_table == STORE_VERSIONS && rebuild.lost_end % 2 == 0;
     // If the replacement is refused, the page is readable again.
     if (try_replacement(&rebuild, rng_below(rng, DIRECTORY_CHANGES_MAX + 1)) ||
         try_replacement(&rebuild, UINT64_MAX)) {

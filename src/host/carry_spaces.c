@@ -12,6 +12,7 @@ struct derivation {
     enum store_table table; // that is being copied
     struct buf scratch;
     bool is_complete;
+    bool keeps_sets; // only the lists of versions are derived
 
     // The keyspace whose operations are being read.
     bool has_space;
@@ -97,7 +98,21 @@ static void finish_space(struct derivation *derivation)
     baseline_assign(&derivation->chain, NULL);
 }
 
-static bool add_version(struct derivation *derivation, const struct stored *stored,
+static bool add_to_sets(struct derivation *derivation, const struct stored *stored)
+{
+    const struct operation *operation = &stored->operation;
+    struct knowledge *set =
+        stored->state == VERSION_BARE ? &derivation->strays : &derivation->known;
+    if (!knowledge_has(&derivation->known, operation->dot) &&
+        knowledge_add(set, operation->dot) != ERR_OK)
+        return false;
+    if (operation->counter > derivation->state.clock &&
+        operation->counter - derivation->state.clock <= CLOCK_STEP_MAX)
+        derivation->state.clock = operation->counter;
+    return true;
+}
+
+static void add_version(struct derivation *derivation, uint64_t space, const struct stored *stored,
                         uint64_t id_head)
 {
     const struct operation *operation = &stored->operation;
@@ -105,20 +120,12 @@ static bool add_version(struct derivation *derivation, const struct stored *stor
                                       .expires = operation->expiry_ms != 0,
                                       .dot = operation->dot,
                                       .id_head = id_head};
-    struct knowledge *set =
-        stored->state == VERSION_BARE ? &derivation->strays : &derivation->known;
     struct space_key key;
-    if (!knowledge_has(&derivation->known, entry.dot) && knowledge_add(set, entry.dot) != ERR_OK)
-        return false;
-    if (operation->counter > derivation->state.clock &&
-        operation->counter - derivation->state.clock <= CLOCK_STEP_MAX)
-        derivation->state.clock = operation->counter;
-    space_key_versions(&key, derivation->space, slot_of_key(operation->key), operation->key);
+    space_key_versions(&key, space, slot_of_key(operation->key), operation->key);
     space_entry_append(&derivation->scratch, &entry);
     derivation->target->append(derivation->target->self, STORE_VERSIONS, space_key_slice(&key),
                                buf_slice(&derivation->scratch));
     buf_clear(&derivation->scratch);
-    return true;
 }
 
 static void derive_from(void *context, struct slice key, const struct slice *value)
@@ -131,16 +138,18 @@ static void derive_from(void *context, struct slice key, const struct slice *val
     uint64_t id_head;
     if (value == NULL)
         return;
-    if (!derivation->has_space || space != derivation->space) {
+    if (!derivation->keeps_sets && (!derivation->has_space || space != derivation->space)) {
         finish_space(derivation);
         begin_space(derivation, space);
     }
     if (space_key_read_operation(key, &dot, &id_head) &&
         stored_decode(*value, space, &stored) == ERR_OK &&
-        add_version(derivation, &stored, id_head))
+        (derivation->keeps_sets || add_to_sets(derivation, &stored))) {
+        add_version(derivation, space, &stored, id_head);
         derivation->target->put(derivation->target->self, STORE_OPERATIONS, key, *value);
-    else
+    } else {
         derivation->is_complete = false;
+    }
 }
 
 static void copy_pair(void *context, struct slice key, const struct slice *value)
@@ -150,30 +159,27 @@ static void copy_pair(void *context, struct slice key, const struct slice *value
         derivation->target->put(derivation->target->self, derivation->table, key, *value);
 }
 
-// The index of labels is left out, because a node builds a missing one.
-static bool scan_tables(struct derivation *derivation, salvage_visit *visit)
+static bool scan_table(struct derivation *derivation, enum store_table table, salvage_visit *visit)
 {
-    static const enum store_table tables[] = {STORE_OPERATIONS, STORE_VERSIONS, STORE_SPACES};
     struct slice none = slice_of(NULL, 0);
-    bool is_intact = true;
-    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
-        derivation->table = tables[i];
-        is_intact &= derivation->source->scan(derivation->source->self, tables[i], none, none,
-                                              visit, derivation);
-    }
-    return is_intact;
+    derivation->table = table;
+    return derivation->source->scan(derivation->source->self, table, none, none, visit, derivation);
 }
 
+// The index of labels is left out, because a node builds a missing one.
 bool carry_spaces(const struct rebuild_source *source, const struct rebuild_target *target)
 {
     struct derivation derivation = {
         .source = source, .target = target, .is_complete = source->is_current};
-    struct slice none = slice_of(NULL, 0);
-    if (derivation.is_complete && scan_tables(&derivation, NULL))
-        return scan_tables(&derivation, copy_pair);
+    derivation.keeps_sets = source->is_current && scan_table(&derivation, STORE_OPERATIONS, NULL) &&
+                            scan_table(&derivation, STORE_SPACES, NULL);
+    bool is_readable = !derivation.keeps_sets || scan_table(&derivation, STORE_SPACES, copy_pair);
+    if (derivation.keeps_sets && scan_table(&derivation, STORE_VERSIONS, NULL)) {
+        is_readable &= scan_table(&derivation, STORE_OPERATIONS, copy_pair);
+        return scan_table(&derivation, STORE_VERSIONS, copy_pair) && is_readable;
+    }
     buf_init(&derivation.scratch, STORE_VALUE_BYTES_MAX);
-    bool is_readable =
-        source->scan(source->self, STORE_OPERATIONS, none, none, derive_from, &derivation);
+    is_readable &= scan_table(&derivation, STORE_OPERATIONS, derive_from);
     finish_space(&derivation);
     buf_release(&derivation.scratch);
     return is_readable && derivation.is_complete;

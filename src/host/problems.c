@@ -167,8 +167,8 @@ static bool find_stalled_decisions(const struct inputs *in, struct problem *out)
             snprintf(
                 out->text, sizeof out->text,
                 "writes to keyspace '%s' stay tentative, because its primary, node %u, has lost "
-                "too many voters: let all peers synchronize, and then run `brusio keyspaces "
-                "resume %s`",
+                "data or too many voters: let all peers synchronize, and then run `brusio "
+                "keyspaces resume %s`",
                 keyspace->name, keyspace->primary, keyspace->name);
         else
             snprintf(

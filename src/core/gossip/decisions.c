@@ -34,6 +34,13 @@ void decisions_close(struct replica *replica)
     replica->decisions = NULL;
 }
 
+// The only member may have no peer for an audit, so an operator must accept its loss (rule R32).
+static bool is_only_copy_damaged(const struct replica *replica)
+{
+    return replica->space.damaged && replica->primary.is_self &&
+           replica->primary.map->node_count == 1;
+}
+
 // Switches to the log that the cluster map names. Returns false if there is none to take part in.
 static bool follow_log(struct gossip *gossip, struct replica *replica)
 {
@@ -43,6 +50,8 @@ static bool follow_log(struct gossip *gossip, struct replica *replica)
         return false;
     if (state->log_epoch < keyspace->log_epoch) {
         bool is_replaced = state->log_epoch != 0 && state->acceptor.is_unreadable;
+        if (state->log_epoch != 0 && is_only_copy_damaged(replica))
+            replica->space.damaged = false;
         reset_state(state);
         state->log_epoch = keyspace->log_epoch;
         if (!is_replaced)
@@ -127,7 +136,8 @@ bool decisions_need_former_voter(const struct gossip *gossip, const struct repli
 bool decisions_are_stalled(const struct replica *replica)
 {
     return replica->decisions != NULL && replica->primary.is_self &&
-           replica->decisions->ticks_without_progress >= STALLED_TICKS;
+           (replica->decisions->ticks_without_progress >= STALLED_TICKS ||
+            is_only_copy_damaged(replica));
 }
 
 // --- the primary's report
@@ -162,7 +172,8 @@ static void report_log(const struct replica *replica, const struct cluster_map *
     node_set new_voters = members_among(map, entry->new_voters.ids, entry->new_voters.count);
     bool is_stalled = decisions_are_stalled(replica) && proposer->phase != DECISION_IDLE;
     bool has_lost_voters =
-        is_stalled && (node_set_count(old_voters) < majority_of(entry->old_voters.count) ||
+        is_stalled && (is_only_copy_damaged(replica) ||
+                       node_set_count(old_voters) < majority_of(entry->old_voters.count) ||
                        node_set_count(new_voters) < majority_of(entry->new_voters.count));
     if (is_stalled && out->stall.log_epoch == 0)
         out->stall = (struct stall_report){

@@ -1,5 +1,6 @@
 // The outcomes of a first-wins keyspace (rule R30), and the log that stores them (rule R31).
 #include "core/space/outcome.h"
+#include "core/gossip/decisions.h"
 #include "gossip_bench.h"
 #include "testing.h"
 
@@ -326,6 +327,24 @@ TEST_WITH(test_decisions__a_new_log_waits_for_all_live_members, set_up, tear_dow
     struct stamp sale = write_seat(bench, A, "Anna", 0);
     assert_int_equal(outcome_at(bench, A, sale), OUTCOME_TENTATIVE);
     reconnect(bench, C);
+    assert_int_equal(outcome_at(bench, A, sale), OUTCOME_FINAL);
+}
+
+TEST_WITH(test_decisions__a_new_log_accepts_the_damage_of_the_only_member, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    struct cluster_map *map = &bench->maps[bench->peers[A].map];
+    gossip_bench_isolate(bench, A, true);
+    map->node_count = 1;
+    map->voters = node_bit(map->nodes[A].id);
+    gossip_bench_space(bench, A)->damaged = true;
+    struct stamp sale = write_seat(bench, A, "Anna", 0);
+    assert_int_equal(outcome_at(bench, A, sale), OUTCOME_TENTATIVE);
+    assert_true(
+        decisions_are_stalled(replica_find(gossip_bench_core(bench, A), GOSSIP_BENCH_SPACE)));
+    map->optimistic[0].log_epoch++;
+    map->optimistic[0].first_voters = cluster_map_voter_stores(map);
+    gossip_bench_run(bench, SETTLE_US);
     assert_int_equal(outcome_at(bench, A, sale), OUTCOME_FINAL);
 }
 
