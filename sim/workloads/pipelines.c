@@ -215,9 +215,10 @@ static void act(struct workload *workload)
 }
 
 // Returns why the final counters contradict the replies, or NULL. Consumes `counters`.
-static const char *find_violation(const struct series *series, const struct cluster_sim *cluster,
+static const char *find_violation(struct workload *workload, const struct series *series,
                                   uint64_t counters[KEYS])
 {
+    struct cluster_sim *cluster = workload->cluster;
     const struct step *end = series->steps + series->step_count;
     bool has_gap[KEYS] = {false};
     bool has_refusal = false;
@@ -236,7 +237,10 @@ static const char *find_violation(const struct series *series, const struct clus
         if (is_applied && is_behind && series->is_one_segment)
             return "applied a write behind a failed one";
         counters[step->key] -= is_late;
-        has_gap[step->key] |= !is_applied;
+        // A write that was never acknowledged disappears if its only copy rots.
+        has_gap[step->key] |=
+            !is_applied && (step->outcome != ERR_UNKNOWN ||
+                            !ledger_excuses_key(cluster, key_of(workload, series, step->key)));
         has_refusal |= !is_applied && step->outcome != ERR_UNKNOWN;
     }
     for (unsigned i = 0; i < KEYS; i++)
@@ -292,7 +296,7 @@ static void review(struct workload *workload)
                           series->keys[0], counters[0], counters[1], counters[2], counters[3]);
         const char *violation = NULL;
         if (is_readable && !is_reverted(workload, series))
-            violation = find_violation(series, workload->cluster, counters);
+            violation = find_violation(workload, series, counters);
         else if (has_success_behind_refusal(series, workload->cluster))
             violation = "applied a write behind a failed one";
         if (violation != NULL)
