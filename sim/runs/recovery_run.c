@@ -490,7 +490,8 @@ static void fill_disks(struct run *run)
         optimistic_data_add(&run->optimistic, nodes[total - 1]);
     for (unsigned i = 0; i < count; i++)
         store_sim_lift_limit(nodes[i]->data);
-    write_for(run, 0, 2 * SECOND_MS);
+    // a node refuses writes until it notices the space
+    write_for(run, SECOND_MS / 2, 2 * SECOND_MS);
     optimistic_data_add(&run->optimistic, nodes[0]);
     run->outcome = continues ? "without the full nodes" : "once there was space";
 }
