@@ -58,6 +58,7 @@ struct rotten_record {
     uint32_t intact_disks; // the indexes of the nodes that have had this version since the damage
     bool was_written;      // a primary has sent or stored a later write of the record
     bool is_beside_flush;  // the last copy has rotted during an unfinished FLUSHDB
+    bool was_only_copy;    // a map has left the damaged disk as the only in-sync replica
     bool is_at_risk;       // a disk that is losing power has the last intact copy
     struct store_key name;
     struct stamp traced[NODES_MAX]; // by node index: see rot_trace.h
@@ -188,6 +189,10 @@ bool ledger_excuses_key(struct cluster_sim *cluster, const char *key);
 // Returns whether an earlier FLUSHDB may have deleted the key, because its version is lost (rule
 // 61).
 bool ledger_excuses_absence(struct ledger *ledger, const char *key);
+
+// Returns whether the system record `name` was damaged on the only in-sync replica. It gets no
+// placeholder, so no other copy restores it.
+bool ledger_excuses_system_record(struct ledger *ledger, struct slice name);
 
 // Returns whether an entry of the node's expiry index may remain, because its slot may stay
 // damaged, or because its record has rotted there and it is not due yet (rule 40).
