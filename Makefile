@@ -29,10 +29,11 @@ build_tools = CMAKE_GENERATOR=$$(command -v ninja >/dev/null && echo Ninja || ec
 # $(call configure,PRESET[,OPTIONS]): applies a preset of CMakePresets.json.
 configure = @$(build_tools) cmake --preset $(1) $(2) --log-level=WARNING >/dev/null
 compile = @tools/timed "$(strip compile $(1) $(2))" cmake --build $(1) --parallel $(JOBS) $(if $(2),--target $(2))
+as_root = $$([ "$$(id -u)" -eq 0 ] || echo sudo)
 
 .PHONY: help
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 	@echo
 	@echo "variables: NODES=$(NODES) HTTP_PORT=$(HTTP_PORT) REDIS_PORT=$(REDIS_PORT) BRUSIO_RUN_DIR=$(BRUSIO_RUN_DIR)" \
 		"FUZZ_SECONDS=$(FUZZ_SECONDS) SOAK_SECONDS=$(SOAK_SECONDS) JOBS=$(JOBS)"
@@ -160,19 +161,31 @@ test-clients: programs ## run current Java, Go and Python client libraries throu
 	@PYTHON=$(PYTHON) tools/install-clients
 	@build/clients/venv/bin/python tools/run-tests --clients --build build --jobs 1
 
+.PHONY: test-arm64
+test-arm64: test-programs ## under QEMU, run the arm64 unit tests, a cluster of both architectures and power cuts; uses sudo
+	@tools/install-deps test-arm64
+	@$(MAKE) --no-print-directory --silent build/arm64/initrd
+	$(call configure,arm64)
+	$(call compile,build/arm64)
+	@$(as_root) env CI=$(CI) $(PYTHON) tools/run-tests --arm64 build/arm64 --build build/test --jobs $(JOBS)
+
+build/arm64/initrd: tools/arm64-system tools/install-deps
+	@tools/arm64-system $(@D)
+
 .PHONY: test-release
 test-release: ## before a release: run all tests, thousands of fresh seeds, and more fuzzing and static analysis
 	@CI=true $(MAKE) --no-print-directory test
 	@CI=true $(MAKE) --no-print-directory test-long DEEP=yes
 	@CI=true $(MAKE) --no-print-directory test-threads
 	@CI=true $(MAKE) --no-print-directory test-clients
+	@CI=true $(MAKE) --no-print-directory test-arm64
 	@tools/smoke
 	@$(MAKE) --no-print-directory test-image
 
 .PHONY: test-image
 test-image: ## build the container image and serve a Redis client from it; uses sudo
 	@tools/install-deps test-image
-	@$$([ "$$(id -u)" -eq 0 ] || echo sudo) tools/test-image
+	@$(as_root) tools/test-image
 
 .PHONY: test-fresh
 test-fresh: ## as root: try `make run` and `make test` on a minimal system of each of DEBIAN_RELEASES

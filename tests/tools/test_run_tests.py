@@ -105,6 +105,9 @@ class Selection(unittest.TestCase):
         release = {name for name in files if name.startswith("tests/release/")}
         clients = {name for name in files if name.startswith("tests/clients/")}
         self.assertCountEqual(self.checked("--clients"), clients)
+        arm64 = {name for name in files if name.startswith("tests/arm64/")}
+        self.assertCountEqual(self.checked("--arm64", "build"), arm64)
+        files -= arm64
         self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release - clients)
         self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files - clients)
 
