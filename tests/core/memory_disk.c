@@ -174,19 +174,18 @@ uint32_t memory_disk_commit(struct memory_disk *disk)
     return disk->batch++;
 }
 
-// Makes room at `at`. A loop, and no memmove: that goes byte by byte under the sanitizer.
+// Makes room at `at`.
 static void open_gap(struct memory_disk *disk, size_t at)
 {
     grow(&disk->pairs, disk->pair_count, &disk->pair_capacity);
-    for (size_t i = disk->pair_count++; i > at; i--)
-        disk->pairs[i] = disk->pairs[i - 1];
+    memmove(disk->pairs + at + 1, disk->pairs + at, (disk->pair_count - at) * sizeof *disk->pairs);
+    disk->pair_count++;
 }
 
 static void close_gap(struct memory_disk *disk, size_t at)
 {
-    for (size_t i = at + 1; i < disk->pair_count; i++)
-        disk->pairs[i - 1] = disk->pairs[i];
     disk->pair_count--;
+    memmove(disk->pairs + at, disk->pairs + at + 1, (disk->pair_count - at) * sizeof *disk->pairs);
 }
 
 // Takes the pair's bytes over.
