@@ -101,8 +101,8 @@ deb: ## build Debian packages of the programs of `make release` in build/deb
 	$(call build_installation,/usr,/lib/systemd/system)
 	@tools/build-deb $(installed)
 
-# `make test` runs a sample of the process tests and of the randomized unit tests' seeds, and `make test-long` runs them
-# all. THOROUGH=yes or THOROUGH=no overrides either default.
+# `make test` runs a sample of the process tests and of the randomized unit tests' seeds, and omits the slowest unit
+# tests. `make test-long` runs them all. THOROUGH=yes or THOROUGH=no overrides either default.
 thorough = $(if $(filter yes,$(or $(THOROUGH),$(1))),--thorough)
 
 .PHONY: test-programs
@@ -112,8 +112,10 @@ test-programs:
 	$(call compile,build/test)
 
 .PHONY: test
-test: test-programs ## run the unit tests, the main process tests and a few simulator seeds under the sanitizers
-	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(call thorough,no)
+test: ## run the unit tests, the main process tests and a few simulator seeds under the sanitizers
+	@tools/install-deps test
+	$(call configure,sanitize)
+	@$(PYTHON) tools/run-tests --compile --build build/test --jobs $(JOBS) $(call thorough,no)
 
 .PHONY: test-folder
 test-folder: ## rebuild and run the unit tests of FOLDER, such as FOLDER=core/tree

@@ -4,6 +4,7 @@ import glob
 import importlib.machinery
 import importlib.util
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -18,6 +19,7 @@ def load_tool():
     loader = importlib.machinery.SourceFileLoader("run_tests", TOOL)
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader("run_tests", loader))
     sys.dont_write_bytecode = True
+    sys.path.append(os.path.dirname(TOOL))
     loader.exec_module(module)
     return module
 
@@ -111,6 +113,17 @@ class Selection(unittest.TestCase):
         self.assertCountEqual([*self.checked("--thorough"), *self.checked("--long")], files - release - clients)
         self.assertEqual({*self.checked(), *self.checked("--long", "--thorough", "--deep")}, files - clients)
 
+    def unit_tests(self, *options):
+        build = os.environ.get("BRUSIO_BUILD_DIR", os.path.join(ROOT, "build", "test"))
+        with unittest.mock.patch.object(sys, "argv", [TOOL, "--build", build, *options]):
+            return [suite.name for suite in run_tests.cmocka_suites(run_tests.parse_arguments())]
+
+    def test_ci_runs_every_unit_test_once(self):
+        names = {path.removesuffix(".c") for path in glob.glob("tests/**/test_*.c", root_dir=ROOT, recursive=True)}
+        self.assertCountEqual(self.unit_tests("--thorough") + self.unit_tests("--long"), names)
+        self.assertEqual({*self.unit_tests(), *self.unit_tests("--long", "--thorough")}, names)
+        self.assertEqual(names - {*self.unit_tests(), *self.unit_tests("--long")}, run_tests.SLOW_UNIT_TESTS)
+
     def test_the_listed_process_tests_exist(self):
         for options, listed in (([], run_tests.MAIN_PROCESS_TESTS),
                                 (["--long", "--optimized", "build"], run_tests.OPTIMIZED_PROCESS_TESTS)):
@@ -142,7 +155,12 @@ class Running(unittest.TestCase):
             open(results, "w", encoding="utf-8").close()
             suite = run_tests.Suite("sample", [sys.executable, TOOL, "--unittest-file", path, "--results", results],
                                     timeout, run_tests.count_unittest(results))
-            return run_tests.execute(suite)[0]
+            outcome, self.output, _ = run_tests.execute(suite)
+            return outcome
+
+    def test_prints_every_failed_subtest(self):
+        self.run_file(UNITTEST.format(extra=""))
+        self.assertLessEqual({"AssertionError: 0 != 1", "AssertionError: 2 != 1"}, set(self.output))
 
     def test_counts_each_test_of_a_unittest_file(self):
         outcome = self.run_file(UNITTEST.format(extra=""))
@@ -164,6 +182,59 @@ class Running(unittest.TestCase):
         listed = subprocess.run(["ps", "-A", "-o", "stat=,args="], capture_output=True, text=True, check=True).stdout
         left = [line for line in listed.split("\n") if "sleep 1000.125" in line and not line.startswith("Z")]
         self.assertEqual(left, [])
+
+
+# The last step of this build waits for a file that the suite creates.
+PROJECT = """
+cmake_minimum_required(VERSION 3.22)
+project(sample C)
+enable_testing()
+foreach(program brusiod brusio brusio-sim)
+  add_custom_target(${program})
+endforeach()
+add_executable(test_sample sample.c)
+set_target_properties(test_sample PROPERTIES RUNTIME_OUTPUT_DIRECTORY tests)
+target_compile_definitions(test_sample PRIVATE MARK="${CMAKE_BINARY_DIR}/ran")
+add_test(NAME tests/test_sample COMMAND test_sample)
+add_custom_target(last ALL timeout 120 sh -c "until [ -e ran ]; do sleep 0.1; done" DEPENDS test_sample VERBATIM)
+"""
+SAMPLE = r"""
+#include <stdio.h>
+int main(void)
+{
+    for (int i = 0; i < 1000; i++)
+        puts("a detail");
+    puts("[==========] Running 1 test(s).\n[ RUN      ] test_a\n[ RESULT ] test_a");
+    return fopen(MARK, "w") == NULL;
+}
+"""
+
+
+class Compiling(unittest.TestCase):
+    def setUp(self):
+        self.project = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))  # TMPDIR may be noexec
+        (self.project / "CMakeLists.txt").write_text(PROJECT)
+
+    def run_tool(self, source):
+        (self.project / "sample.c").write_text(source)
+        subprocess.run(["cmake", "-G", "Ninja", "."], cwd=self.project, check=True, capture_output=True)
+        ran = subprocess.run([sys.executable, TOOL, "--compile", "--build", self.project, "tests/test_sample"],
+                             capture_output=True, text=True, check=False)
+        return ran.returncode, ran.stdout
+
+    def test_a_suite_runs_during_the_build_but_never_on_an_outdated_program(self):
+        status, output = self.run_tool(SAMPLE.replace("RESULT", "OK"))
+        self.assertEqual(status, 0, output)
+        self.assertIn("[1/1]\n", output)
+        status, output = self.run_tool("#error on purpose\n")
+        self.assertEqual(status, 1)
+        self.assertIn("#error on purpose", output)
+        self.assertNotIn("passed", output)
+
+    def test_a_failure_is_printed_in_full_and_listed_at_the_end(self):
+        status, output = self.run_tool(SAMPLE.replace("RESULT", "FAILED"))
+        self.assertEqual((status, output.count("a detail")), (1, 1000))
+        self.assertEqual(output.splitlines()[-2:], ["failed: tests/test_sample", "0 passed, 1 failed"])
 
 
 if __name__ == "__main__":
