@@ -26,6 +26,10 @@ class KernelTest(unittest.TestCase):
     def test_adapters(self) -> None:
         self.run_suites("tests/adapter")
 
+    def test_servers(self) -> None:
+        """They use TCP_INFO, which QEMU's emulation of system calls does not pass on in full."""
+        self.run_suites("tests/front")
+
     def test_store(self) -> None:
         self.run_suites("tests/store")
 
