@@ -34,3 +34,8 @@ int in_child(int (*work)(void))
     CHECK(waitpid(child, &status, 0) == child);
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
+
+unsigned scale_to_page_size(unsigned values)
+{
+    return getpagesize() == 4096 ? values : values / 2;
+}

@@ -20,4 +20,8 @@ int remove_scratch(void **state);
 // code.
 int in_child(int (*work)(void));
 
+// Scales a number of chunked values that fit into a store with 4 KiB pages to this machine. Larger
+// pages keep the chunks in leaves, which may be only half full.
+unsigned scale_to_page_size(unsigned values);
+
 #endif

@@ -228,11 +228,11 @@ static void change_large(unsigned number, bool removes)
 // What was admitted before goes on, and so do deletes, which make room within the file.
 static void check_small_disk(enum store_kind kind)
 {
-    enum { TAKEN = 105 };
+    unsigned taken = scale_to_page_size(105);
     assert_int_equal(store_fixture_open(&fixture, kind, scratch.path, STORE_BYTES, &detail),
                      ERR_OK);
     wait_for_room(STORE_ROOM_PLENTY);
-    for (unsigned number = 0; number < TAKEN; number++)
+    for (unsigned number = 0; number < taken; number++)
         change_large(number, false);
     wait_for_room(STORE_ROOM_PLENTY);
     wait_for_base();
@@ -240,7 +240,7 @@ static void check_small_disk(enum store_kind kind)
     wait_for_room(STORE_ROOM_LOW);
     for (int round = 0; round < 100; round++)
         assert_int_equal(write_pair("small", round % 2 == 0 ? "text" : "other text"), ERR_OK);
-    for (unsigned number = 0; number < TAKEN; number++)
+    for (unsigned number = 0; number < taken; number++)
         change_large(number, true);
     wait_for_room(STORE_ROOM_PLENTY);
     change_large(0, false);
@@ -373,6 +373,21 @@ static size_t find(struct slice wanted, size_t from)
     return (size_t)(found - data.bytes);
 }
 
+// Writes the data file with a bit flipped at `offset` from each copy of `value`. A page split can
+// leave an unused copy behind.
+static void write_flipped(struct slice value, ptrdiff_t offset, uint8_t bit)
+{
+    write_data(data.length);
+    int fd = open(path, O_WRONLY);
+    const uint8_t *end = data.bytes + data.length;
+    for (const uint8_t *copy = data.bytes + find(value, 0); copy != NULL;
+         copy = memmem(copy + 1, (size_t)(end - copy - 1), value.bytes, value.length)) {
+        uint8_t flipped = copy[offset] ^ bit;
+        CHECK(pwrite(fd, &flipped, 1, copy + offset - data.bytes) == 1);
+    }
+    close(fd);
+}
+
 TEST_WITH(test_store_failures__a_rotten_value_is_never_returned, make_scratch, unmount_scratch)
 {
     struct rng rng;
@@ -381,12 +396,10 @@ TEST_WITH(test_store_failures__a_rotten_value_is_never_returned, make_scratch, u
     for (uint32_t number = 0; number < PAIRS; number += 7) {
         uint8_t bytes[VALUE_BYTES];
         struct slice value = value_of(number, bytes);
-        size_t at = find(value, 0) + (size_t)rng_below(&rng, value.length + STORE_SUM_BYTES);
+        ptrdiff_t offset = (ptrdiff_t)rng_below(&rng, value.length + STORE_SUM_BYTES);
         unsigned visits;
         struct slice found;
-        uint8_t former = data.bytes[at];
-        data.bytes[at] ^= (uint8_t)(1u << rng_below(&rng, 8));
-        write_data(data.length);
+        write_flipped(value, offset, (uint8_t)(1u << rng_below(&rng, 8)));
         open_store(KIND_LMDB_COMMIT);
         assert_int_equal(get_number(number, &found), ERR_CORRUPT);
         assert_int_equal(found.length, 0);
@@ -394,7 +407,6 @@ TEST_WITH(test_store_failures__a_rotten_value_is_never_returned, make_scratch, u
         assert_int_equal(scan(&visits), ERR_CORRUPT);
         assert_true(visits < PAIRS);
         store_fixture_close(&fixture);
-        data.bytes[at] = former;
     }
     buf_release(&data);
 }
@@ -405,9 +417,7 @@ TEST_WITH(test_store_failures__a_rotten_key_shows_in_a_scan, make_scratch, unmou
     uint8_t bytes[VALUE_BYTES];
     fill();
     uint32_t number = 30; // a short one, whose value follows the key
-    size_t at = find(value_of(number, bytes), 0) - 1;
-    data.bytes[at] ^= 1;
-    write_data(data.length);
+    write_flipped(value_of(number, bytes), -1, 1);
     open_store(KIND_LMDB_COMMIT);
     assert_int_equal(scan(&visits), ERR_CORRUPT);
     store_fixture_close(&fixture);

@@ -187,7 +187,7 @@ static void check_scattered(enum store_kind kind)
         number++;
     }
     assert_int_equal(room(), STORE_ROOM_LOW);
-    assert_true(number - (1 << 20) >= 10);
+    assert_true(number - (1 << 20) >= scale_to_page_size(10));
     scratch_directory_path(&scratch, STORE_DATA_FILE, path);
     CHECK(stat(path, &file) == 0);
     assert_true(file.st_size <= LIMIT_BYTES); // and it did not grow for them

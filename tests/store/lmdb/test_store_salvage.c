@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 // The long keys make a tree of three levels.
-enum { PAIRS = 150, KEY_BYTES = 400, LARGE_BYTES = 9000, LEAF_PAIRS_MAX = 10, PAGE_BYTES = 4096 };
+enum { PAIRS = 150, KEY_BYTES = 400, LARGE_BYTES = 9000 };
 
 static struct slice key_of(unsigned number)
 {
@@ -78,11 +78,12 @@ static int count_lost(void)
 
 TEST_WITH(test_store_salvage__a_lost_page_costs_only_its_own_pairs, make_scratch, remove_scratch)
 {
-    static const uint8_t zeros[PAGE_BYTES];
+    static const uint8_t zeros[STORE_PAGE_BYTES_MAX];
+    const int size = getpagesize();
     char path[SCRATCH_PATH_BYTES_MAX];
     union {
         struct store_page_header header;
-        uint8_t bytes[PAGE_BYTES];
+        uint8_t bytes[STORE_PAGE_BYTES_MAX];
     } page;
     int total = 0;
     for (uint8_t version = 1; version <= 2; version++) {
@@ -92,12 +93,12 @@ TEST_WITH(test_store_salvage__a_lost_page_costs_only_its_own_pairs, make_scratch
     scratch_directory_path(&scratch, STORE_DATA_FILE, path);
     int fd = open(path, O_RDWR | O_CLOEXEC);
     CHECK(fd >= 0);
-    for (off_t at = 0; pread(fd, &page, PAGE_BYTES, at) == PAGE_BYTES; at += PAGE_BYTES) {
-        CHECK(pwrite(fd, zeros, PAGE_BYTES, at) == PAGE_BYTES);
+    for (off_t at = 0; pread(fd, &page, (size_t)size, at) == size; at += size) {
+        CHECK(pwrite(fd, zeros, (size_t)size, at) == size);
         int lost = count_lost();
-        assert_true(page.header.kind == STORE_PAGE_BRANCH ? lost == 0 : lost <= LEAF_PAIRS_MAX);
+        assert_true(page.header.kind == STORE_PAGE_BRANCH ? lost == 0 : lost <= size / KEY_BYTES);
         total += lost;
-        CHECK(pwrite(fd, &page, PAGE_BYTES, at) == PAGE_BYTES);
+        CHECK(pwrite(fd, &page, (size_t)size, at) == size);
     }
     close(fd);
     assert_true(total >= PAIRS);
