@@ -55,11 +55,13 @@ uint64_t store_budget_file_left(const struct store_budget *budget)
 
 // Keys and small values count twice, because a B+tree leaf is only half full after a split. Each
 // large value wastes up to one LMDB page. The extra 1/8 and 1/16 allow for branch pages and for the
-// keys of the chunks into which long values are split.
+// keys of the chunks into which long values are split. In pages of more than 4 KiB, the chunks lie
+// in the leaves, so they count twice too.
 uint64_t store_budget_need(const struct store_budget *budget, const struct store_load *load)
 {
     uint64_t leaves = 2 * load->small_bytes;
-    uint64_t own = load->large_bytes + load->large * budget->page_bytes;
+    uint64_t chunks = (budget->page_bytes > 4096 ? 2 : 1) * load->large_bytes;
+    uint64_t own = chunks + load->large * budget->page_bytes;
     return leaves + leaves / 8 + own + own / 16;
 }
 
