@@ -81,6 +81,9 @@ static void lose_page(struct rebuild *rebuild, bool may_lose_records, struct rng
                                               STORE_RECORDS};
     rebuild->lost_table =
         tables[rng_below(rng, sizeof tables / sizeof *tables - !may_lose_records)];
+    // Few runs have an optimistic keyspace.
+    if (store_sim_pairs(rebuild->disk, STORE_VERSIONS) > 0 && rng_one_in(rng, 2))
+        rebuild->lost_table = STORE_VERSIONS;
     rebuild->lost_first = rng_below(rng, store_sim_pairs(rebuild->disk, rebuild->lost_table) + 1);
     rebuild->lost_end = rebuild->lost_first + 1 + rng_below(rng, PAGE_PAIRS_MAX);
 }

@@ -3,11 +3,13 @@
 #include "base/check.h"
 #include "sim/ports/file_sim.h"
 #include "sim/ports/store_sim.h"
+#include "store/wal/log_file.h"
 #include <stdlib.h>
 
 struct engine_sim {
     struct rng rng;
     struct file_sim *disk;
+    struct files_ops file_ops;
     struct timeline *timeline; // of the base, which advances only when the engine lets it
     struct store_sim *base;
     struct hot_store_config config;
@@ -80,6 +82,15 @@ static void advance(void *context)
     engine_sim_sync(engine);
 }
 
+// Only the first record of a WAL file may end beyond the file's limit.
+static enum err write_checked(void *disk, struct file *file, uint64_t offset, struct slice head,
+                              struct rope_view body, size_t zeros)
+{
+    bool is_later_record = offset > 0 && head.length > 0 && body.length > 0;
+    CHECK(!is_later_record || offset + head.length + body.length <= LOG_FILE_BYTES_MAX);
+    return file_sim_port(disk).ops->write(disk, file, offset, head, body, zeros);
+}
+
 static void recover(struct engine_sim *engine)
 {
     engine->config.seed = rng_u64(&engine->rng);
@@ -103,10 +114,12 @@ struct engine_sim *engine_sim_new(uint64_t seed, enum durability durability,
     rng_init(&engine->rng, seed);
     size_t table_bytes = (size_t)TABLE_BYTES_MIN << rng_below(&engine->rng, DOUBLINGS);
     engine->disk = file_sim_new(seed);
+    engine->file_ops = *file_sim_port(engine->disk).ops;
+    engine->file_ops.write = write_checked;
     engine->timeline = timeline_new();
     engine->base = store_sim_new(engine->timeline, seed, &base_sync);
     store_sim_put_back(engine->base, contents);
-    engine->config = (struct hot_store_config){.files = file_sim_port(engine->disk),
+    engine->config = (struct hot_store_config){.files = {&engine->file_ops, engine->disk},
                                                .boot = {0, 1},
                                                .durability = durability,
                                                .table_bytes_max = table_bytes,

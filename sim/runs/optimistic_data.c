@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 enum { LISTS, TEAMS, SEATS, KINDS };
-enum { STEP_MS = 100, STEPS_MAX = 600, KEY_BYTES = 16, VALUE_BYTES = 20000, FIRST_KEYS_MAX = 30 };
+enum { STEP_MS = 100, STEPS_MAX = 600, KEY_BYTES = 16, VALUE_BYTES = 20000, FIRST_KEYS_MIN = 15 };
 
 static const char *const NAMES[KINDS] = {"lists", "teams", "seats"};
 
@@ -90,7 +90,8 @@ void optimistic_data_create(struct optimistic_data *data, struct scripted_run *s
         scripted_run_wait(script, 1000, 2000);
         CHECK(keyspace_of(script->cluster, kind) != NULL);
     }
-    for (uint64_t left = 1 + rng_below(&script->rng, FIRST_KEYS_MAX); left > 0; left--) {
+    for (uint64_t left = FIRST_KEYS_MIN + rng_below(&script->rng, FIRST_KEYS_MIN); left > 0;
+         left--) {
         put_all_kinds(scripted_run_any_node(script), data->count++, VALUE_BYTES);
         scripted_run_wait(script, STEP_MS, STEP_MS);
     }

@@ -430,7 +430,7 @@ static void replace_disks(struct run *run)
     struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
     const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000},
                                            .bytes_per_s = UINT64_C(100000)
-                                                          << rng_below(&run->script.rng, 5)};
+                                                          << rng_below(&run->script.rng, 3)};
     optimistic_data_create(&run->optimistic, &run->script);
     net_sim_set_faults(cluster->net, &network);
     shuffle_nodes(run, nodes);
