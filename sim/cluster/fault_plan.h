@@ -120,7 +120,6 @@ struct fault_plan {
     bool hot;           // faults mostly hit the primary of a key
     uint64_t victim;    // of the whole run, where the scene has one
     message_kinds held; // message kinds of which some are late, or lost; 0: any
-    bool is_strict;     // damage excuses no key; only a plan file sets this
     bool is_unguarded;  // faults may destroy the last copy of a write (ledger.h)
     bool optimistic;    // those of optimistic keyspaces, too
 };

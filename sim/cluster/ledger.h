@@ -86,7 +86,6 @@ struct ledger {
     uint64_t rolled_back[NODES_MAX + 1];
     enum tag_state tags[LEDGER_TAGS_MAX];
     bool was_on_lost_disk[LEDGER_TAGS_MAX];
-    bool is_strict;     // as in struct fault_plan
     bool has_ended_run; // by a late loss
     bool was_used[EXCUSE_COUNT];
     struct slot_set excused; // the slots for which an excuse was granted

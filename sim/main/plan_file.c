@@ -139,7 +139,6 @@ static void write_plan(FILE *out, const struct strong_run_setting *setting)
     write_number(out, "nodes", setting->nodes);
     write_number(out, "steps", setting->steps);
     write_number(out, "hot", plan.faults.hot);
-    write_number(out, "strict", plan.faults.is_strict);
     write_number(out, "victim", plan.faults.victim);
     print_kinds(" only=", setting->only, name_of_fault, out);
     print_kinds(" held=", plan.faults.held, name_of_message, out);
@@ -202,8 +201,6 @@ static bool read_run_field(struct field *field, struct strong_run_setting *setti
         setting->steps = (unsigned)field->number;
     else if (is_number(field, "hot", 0, 1))
         plan->hot = field->number != 0;
-    else if (is_number(field, "strict", 0, 1))
-        plan->is_strict = field->number != 0;
     else if (is_number(field, "victim", 0, UINT64_MAX))
         plan->victim = field->number;
     else
