@@ -15,6 +15,7 @@
 // Each row has the identifier, and the beginning of the manual's row.
 #define EXCUSE_TABLE(X)                                                                            \
     X(ROLLBACK, "Data directories are rolled back")                                                \
+    X(UNSEEN_ROLLBACK, "A data directory is rolled back, and no other node remembers")             \
     X(POWER_LOSS, "All in-sync replicas lose power")                                               \
     X(LAST_COPY, "The stores of all in-sync replicas are destroyed or damaged")                    \
     X(OUTDATED_COPY, "A record is damaged on the only in-sync replica")                            \
@@ -77,6 +78,7 @@ struct ledger {
     struct slot_set outdated;       // ledger_excuses_placeholder has excused a record
     struct slot_set unsynced;       // a power loss has taken writes from one disk
     struct slot_set reverted;       // it has done so in a blackout
+    struct slot_set forgotten;      // a rollback that no member could notice has changed them
     struct pairs before_power_loss; // the records of the disk that is losing power
     struct rotten_record rotten[LEDGER_ROTTEN_MAX];
     unsigned rotten_count;
@@ -126,6 +128,10 @@ void ledger_on_loss(const struct sim_node *node, enum loss loss);
 // Must be called before any disk is replaced, which may have the last intact copy of a record.
 void ledger_on_disk_replaced(const struct sim_node *node);
 void ledger_on_rebuild(const struct sim_node *node);
+
+// The dead node's records are about to be replaced by a copy of the given age.
+void ledger_before_rollback(const struct sim_node *node, const struct pairs *records,
+                            uint64_t age_us);
 
 // Must be called before and after a disk loses its unsynced writes, for the same reason.
 void ledger_before_power_loss(const struct sim_node *node);
