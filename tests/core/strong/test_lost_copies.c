@@ -73,6 +73,21 @@ TEST_WITH(test_lost_copies__lost_keys_recover_when_their_copies_return, NULL, br
     broken_rule_goes_wrong(RULE_KEEP_COPY, a_returning_copy_is_destroyed);
 }
 
+TEST(test_lost_copies__a_lost_key_counts_after_an_earlier_flush)
+{
+    struct strong_bench *bench = replace_the_others();
+    uint64_t count = 0;
+    scenario_set_clocks(bench, node_bit(P), 1000 * 1000); // the flush needs a due time
+    assert_int_equal(scenario_result(bench, scenario_flush(bench, P)), ERR_OK);
+    damage_settle(bench);
+    (void)scenario_put(bench, KEY, "1");
+    damage_settle(bench);
+    lose_key(bench);
+    assert_true(strong_count_keys(&bench->nodes[P]->strong, BENCH_KEYSPACE, &count));
+    assert_int_equal(count, 1);
+    bench_free(bench);
+}
+
 static bool an_older_copy_is_served(void)
 {
     struct strong_bench *bench = replace_the_others();

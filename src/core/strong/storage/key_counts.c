@@ -133,6 +133,35 @@ void key_counts_on_write(struct storage *storage, const struct txn_write *write)
         count(counts, write->name, record->stamp, record->expiry_ms, 1);
 }
 
+// Returns the version of the FLUSHDB whose keys are still being deleted, or zero.
+static struct stamp unfinished_flush(const struct storage *storage, uint32_t keyspace)
+{
+    struct store_key name;
+    struct record record;
+    flush_name(&name, keyspace);
+    struct slice flush = store_key_slice(&name);
+    enum err error = tail_read(&storage->tail, tail_find(&storage->tail, flush), flush, &record);
+    return error == ERR_OK ? flush_decode(&record) : (struct stamp){0};
+}
+
+// A placeholder's version is below that of any FLUSHDB, but a finished flush hides nothing.
+static uint64_t uncounted_lost_keys(const struct storage *storage,
+                                    const struct keyspace_counts *counts,
+                                    const struct slot_set *slots)
+{
+    const struct lost_table *lost = &storage->integrity.lost;
+    uint64_t keys = 0;
+    if (lost->count == 0 || stamp_is_zero(counts->flushed) ||
+        !stamp_is_zero(unfinished_flush(storage, counts->keyspace)))
+        return 0;
+    for (size_t i = 0; i < lost->count; i++) {
+        struct slice name = lost_name(lost->records[i]);
+        keys += is_covered(counts, name) &&
+                (slots == NULL || slot_set_has(slots, store_key_slot(name)));
+    }
+    return keys;
+}
+
 bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const struct slot_set *slots,
                     struct key_count *out)
 {
@@ -146,6 +175,7 @@ bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const stru
         out->keys += counts->slots[slot].keys;
         out->expiring += counts->slots[slot].expiring;
     }
+    out->keys += uncounted_lost_keys(storage, counts, slots);
     return true;
 }
 
@@ -178,13 +208,7 @@ void key_counts_correct(struct storage *storage, const struct tally *tally)
 static void begin_scan(const struct storage *storage, struct effects *effects,
                        struct keyspace_counts *counts, bool may_have_flush)
 {
-    struct store_key name;
-    struct record record;
-    flush_name(&name, counts->keyspace);
-    struct slice flush = store_key_slice(&name);
-    bool exists = may_have_flush && tail_read(&storage->tail, tail_find(&storage->tail, flush),
-                                              flush, &record) == ERR_OK;
-    reset(counts, exists ? flush_decode(&record) : (struct stamp){0});
+    reset(counts, may_have_flush ? unfinished_flush(storage, counts->keyspace) : (struct stamp){0});
     record_scan_begin(&counts->scan, counts->keyspace, RECORD_KEY);
     counts->is_counting = true;
     counts->needs_recount = false;
