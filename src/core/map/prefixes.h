@@ -15,8 +15,8 @@
 //  1. What is here was told by the sources that are here, each by one process. A map that names
 //     one of them, or another process of one, makes all begin anew.
 //  2. Every answer is kept, so any subset of the replicas can be compared (rule 83).
-//  3. Memory is bounded by the replicas of all slots, whatever is told, and taken only while
-//     somebody is suspect.
+//  3. The module stores at most one answer per replica and slot, and allocates memory only while
+//     a suspect awaits admission.
 //
 // It does not decide who is admitted (suspects.h), nor read stores (core/strong/storage/prefix.c).
 #ifndef BRUSIO_CORE_MAP_PREFIXES_H
