@@ -77,7 +77,6 @@ struct replay {
     uint32_t *positions; // by transaction: its position in the journal, from 1; 0 if it is absent
     struct command_model *states; // `states[n]`: the model's keys after the first n writes
     struct buf expected;
-    struct key_excuse excuse;
     struct errmsg *anomaly;
 };
 
@@ -110,19 +109,6 @@ static enum err replay_entry(struct replay *replay, uint32_t position, uint32_t 
     return ERR_OK;
 }
 
-static bool uses_excused_key(const struct key_excuse *excuse,
-                             const struct command_transaction *transaction)
-{
-    char name[MODEL_KEY_BYTES];
-    for (unsigned i = 0; excuse->allows != NULL && i < 2 * transaction->step_count; i++) {
-        const struct model_step *step = &transaction->steps[i / 2];
-        model_key_name(step->family, i % 2 == 0 ? step->key : step->other, name);
-        if (excuse->allows(excuse->context, name))
-            return true;
-    }
-    return false;
-}
-
 static enum err check_reply(struct replay *replay, uint32_t number)
 {
     const struct entry *entry = &replay->history->entries[number];
@@ -139,7 +125,7 @@ static enum err check_reply(struct replay *replay, uint32_t number)
     predict(replay, entry, &model);
     struct slice actual = buf_slice(&entry->replies);
     struct slice expected = buf_slice(&replay->expected);
-    if (slice_equal(actual, expected) || uses_excused_key(&replay->excuse, &entry->transaction))
+    if (slice_equal(actual, expected))
         return ERR_OK;
     return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u returned [%.*s] instead of [%.*s]",
                       number, (int)actual.length,
@@ -148,12 +134,11 @@ static enum err check_reply(struct replay *replay, uint32_t number)
 }
 
 enum err command_history_check(const struct command_history *history, struct slice journal,
-                               struct key_excuse excuse, struct errmsg *anomaly)
+                               struct errmsg *anomaly)
 {
     struct cursor in = cursor_of(journal);
     struct replay replay = {.history = history,
                             .length = (uint32_t)(journal.length / COMMAND_JOURNAL_ENTRY_BYTES),
-                            .excuse = excuse,
                             .anomaly = anomaly};
     enum err error = ERR_OK;
     replay.positions = memory_zeroed((size_t)history->count + 1, sizeof *replay.positions);

@@ -41,16 +41,9 @@ void command_history_refuse(struct command_history *history, uint32_t number);
 void command_history_commit(struct command_history *history, uint32_t number, uint32_t position,
                             struct slice replies);
 
-// Decides whether a key may differ from the model. `allows` may be NULL.
-struct key_excuse {
-    bool (*allows)(void *context, const char *key);
-    void *context;
-};
-
 // Checks the history against the final value of the journal key, which lists all committed writes
 // in order. Returns ERR_MISMATCH and describes the first anomaly if there is one.
 WARN_UNUSED enum err command_history_check(const struct command_history *history,
-                                           struct slice journal, struct key_excuse excuse,
-                                           struct errmsg *anomaly);
+                                           struct slice journal, struct errmsg *anomaly);
 
 #endif

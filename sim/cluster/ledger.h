@@ -15,7 +15,6 @@
 // Each row has the identifier, and the beginning of the manual's row.
 #define EXCUSE_TABLE(X)                                                                            \
     X(ROLLBACK, "Data directories are rolled back")                                                \
-    X(UNSEEN_ROLLBACK, "A data directory is rolled back, and no other node remembers")             \
     X(POWER_LOSS, "All in-sync replicas lose power")                                               \
     X(LAST_COPY, "The stores of all in-sync replicas are destroyed or damaged")                    \
     X(OUTDATED_COPY, "A record is damaged on the only in-sync replica")                            \
@@ -58,8 +57,6 @@ struct rotten_record {
     uint64_t term;         // its part of the slot's digest
     uint32_t intact_disks; // the indexes of the nodes that have had this version since the damage
     bool was_written;      // a primary has sent or stored a later write of the record
-    bool is_beside_flush;  // the last copy has rotted during an unfinished FLUSHDB
-    bool was_only_copy;    // a map has left the damaged disk as the only in-sync replica
     bool is_at_risk;       // a disk that is losing power has the last intact copy
     struct store_key name;
     struct stamp traced[NODES_MAX]; // by node index: see rot_trace.h
@@ -78,7 +75,6 @@ struct ledger {
     struct slot_set outdated;       // ledger_excuses_placeholder has excused a record
     struct slot_set unsynced;       // a power loss has taken writes from one disk
     struct slot_set reverted;       // it has done so in a blackout
-    struct slot_set forgotten;      // a rollback that no member could notice has changed them
     struct pairs before_power_loss; // the records of the disk that is losing power
     struct rotten_record rotten[LEDGER_ROTTEN_MAX];
     unsigned rotten_count;
@@ -128,10 +124,6 @@ void ledger_on_loss(const struct sim_node *node, enum loss loss);
 // Must be called before any disk is replaced, which may have the last intact copy of a record.
 void ledger_on_disk_replaced(const struct sim_node *node);
 void ledger_on_rebuild(const struct sim_node *node);
-
-// The dead node's records are about to be replaced by a copy of the given age.
-void ledger_before_rollback(const struct sim_node *node, const struct pairs *records,
-                            uint64_t age_us);
 
 // Must be called before and after a disk loses its unsynced writes, for the same reason.
 void ledger_before_power_loss(const struct sim_node *node);
@@ -190,14 +182,6 @@ bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *
 
 // Returns whether the key may stay unreadable, because of damage in its slot or that of its pages.
 bool ledger_excuses_key(struct cluster_sim *cluster, const char *key);
-
-// Returns whether an earlier FLUSHDB may have deleted the key, because its version is lost (rule
-// 61).
-bool ledger_excuses_absence(struct ledger *ledger, const char *key);
-
-// Returns whether the system record `name` was damaged on the only in-sync replica. It gets no
-// placeholder, so no other copy restores it.
-bool ledger_excuses_system_record(struct ledger *ledger, struct slice name);
 
 // Returns whether an entry of the node's expiry index may remain, because its slot may stay
 // damaged, or because its record has rotted there and it is not due yet (rule 40).

@@ -62,7 +62,6 @@ void fault_put_back_copy(struct fault_event *event)
         struct watermark lost = disks_watermark(*store_sim_durable(node->data, STORE_META));
         node->rolled_back_from = watermark_position(&lost);
         ledger_on_loss(node, LOSS_ROLLBACK);
-        ledger_before_rollback(node, &faults->copy.data[STORE_RECORDS], event->fault->lasts_us);
         sim_node_put_back(node, &faults->copy);
         faults->must_serve = true;
         fault_start_later(faults, node, rng_below(&rng, START_SPREAD_US));

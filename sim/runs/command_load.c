@@ -327,19 +327,13 @@ static void read_everything(struct command_load *load, struct sim_node *node)
     }
 }
 
-static bool may_be_absent(void *ledger, const char *key)
-{
-    return ledger_excuses_absence(ledger, key);
-}
-
 static void check_history(struct command_load *load)
 {
-    const struct key_excuse excuse = {may_be_absent, &load->cluster->ledger};
     struct buf journal;
     struct errmsg anomaly;
     buf_init(&journal, VALUE_BYTES_MAX);
     if (request_key(load, REQUEST_READ, COMMAND_JOURNAL_KEY, &journal) &&
-        command_history_check(load->history, buf_slice(&journal), excuse, &anomaly) != ERR_OK)
+        command_history_check(load->history, buf_slice(&journal), &anomaly) != ERR_OK)
         cluster_sim_key_loss(load->cluster, COMMAND_JOURNAL_KEY, "not strictly serializable: %s",
                              anomaly.text);
     buf_release(&journal);

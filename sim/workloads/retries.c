@@ -52,16 +52,6 @@ static bool contradicts(const struct attempt *attempt, const struct reply *reply
            reply->existed != write->has_replaced;
 }
 
-static bool has_lost_result(const struct attempt *attempt, const char *key)
-{
-    const uint8_t place[] = {SYSTEM_DONE, (uint8_t)(attempt->number % IDEMPOTENCY_PLACES)};
-    struct store_key name;
-    store_key_of(&name, 0, RECORD_SYSTEM, slot_of_key(slice_of_text(key)),
-                 slice_of(place, sizeof place));
-    return ledger_excuses_system_record(&attempt->workload->cluster->ledger,
-                                        store_key_slice(&name));
-}
-
 static void on_reply(void *context, const struct reply *reply)
 {
     const struct attempt *attempt = context;
@@ -72,8 +62,7 @@ static void on_reply(void *context, const struct reply *reply)
     workload->operations++;
     cluster_sim_trace(workload->cluster, "write %u of kind %d to %s: %s", attempt->number,
                       (int)write->kind, key, err_name(reply->error));
-    if (contradicts(attempt, reply) && !ledger_excuses_key(workload->cluster, key) &&
-        !has_lost_result(attempt, key))
+    if (contradicts(attempt, reply) && !ledger_excuses_key(workload->cluster, key))
         cluster_sim_key_loss(workload->cluster, key, "a retry of write %u to %s has another result",
                              attempt->number, key);
     if (reply->error == ERR_OK) {

@@ -31,8 +31,7 @@ static void expect(struct command_history *history, const char *order, const cha
     buf_init(&journal, 100);
     for (; *order != '\0'; order++)
         buf_append_u32_be(&journal, (uint32_t)(*order - '0'));
-    enum err error =
-        command_history_check(history, buf_slice(&journal), (struct key_excuse){0}, &anomaly);
+    enum err error = command_history_check(history, buf_slice(&journal), &anomaly);
     buf_release(&journal);
     command_history_free(history);
     assert_string_equal(anomaly.text, expected);
