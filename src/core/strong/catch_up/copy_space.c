@@ -14,6 +14,8 @@ enum {
     MARGIN_BYTES_MAX = 8 << 20,
     // A stand-in leaves room for its data to grow by one part in this many.
     GROWTH_SHARE = 8,
+    // A full replica frees a little space by leaving, which must not let it rejoin.
+    REJOIN_BYTES_MIN = 1 << 20,
     AMPLE_BYTES_MIN = 32 << 20
 };
 
@@ -44,7 +46,8 @@ void copy_space_on_map(struct copy_space *space, const struct storage *storage)
 {
     const struct cluster_map *map = &storage->local->agreement->map;
     node_id self = storage->local->self;
-    *space = (struct copy_space){.shortage = space->shortage,
+    *space = (struct copy_space){.was_full = space->was_full,
+                                 .shortage = space->shortage,
                                  .home_hold = space->home_hold,
                                  .total_hold = space->total_hold};
     for (unsigned i = 0; i < map->keyspace_count; i++)
@@ -112,12 +115,18 @@ bool copy_space_is_ample(const struct storage *storage)
            (spare >= AMPLE_BYTES_MIN && spare >= total_size(storage) / GROWTH_SHARE);
 }
 
+void copy_space_on_room(struct copy_space *space, enum room room)
+{
+    if (room != ROOM_LOW)
+        space->was_full = room == ROOM_FULL;
+}
+
 // --- the verdict
 
 // Even a copy that adds nothing needs a store that is not full.
-static uint64_t with_margin(uint64_t growth)
+static uint64_t with_margin(const struct copy_space *space, uint64_t growth)
 {
-    return growth + least(growth, MARGIN_BYTES_MAX) + 1;
+    return growth + least(growth, MARGIN_BYTES_MAX) + (space->was_full ? REJOIN_BYTES_MIN : 1);
 }
 
 // A full replica stops no writes that its primaries do not refuse already, so it may then use its
@@ -131,7 +140,7 @@ static uint64_t home_shortage(const struct copy_space *space, const struct stora
     uint64_t growth = wanted_bytes - stored_bytes;
     return space->full == space->primaries
                ? excess(excess(growth, spare), storage_headroom(storage))
-               : excess(with_margin(growth), spare);
+               : excess(with_margin(space, growth), spare);
 }
 
 static struct space_report find_shortage(const struct copy_space *space,
@@ -148,7 +157,7 @@ static struct space_report find_shortage(const struct copy_space *space,
         return (struct space_report){home_bytes, home_bytes};
     uint64_t growth = excess(wanted.home_bytes, stored.home_bytes) +
                       excess(wanted.stand_in_bytes, stored.stand_in_bytes);
-    uint64_t needed = with_margin(growth) + (total_size(storage) + growth) / GROWTH_SHARE;
+    uint64_t needed = with_margin(space, growth) + (total_size(storage) + growth) / GROWTH_SHARE;
     return (struct space_report){home_bytes, excess(needed, store_spare(storage->data))};
 }
 
@@ -185,8 +194,10 @@ bool copy_space_suffices(const struct copy_space *space, const struct storage *s
 
 bool copy_space_permits_promotion(const struct copy_space *space, const struct storage *storage)
 {
+    bool has_room = !storage_is_full(storage) &&
+                    (!space->was_full || store_spare(storage->data) >= REJOIN_BYTES_MIN);
     return copy_space_suffices(space, storage) &&
-           (!is_checked(storage) || !storage_is_full(storage) || space->full == space->primaries);
+           (!is_checked(storage) || has_room || space->full == space->primaries);
 }
 
 // --- messages

@@ -35,6 +35,7 @@ struct copy_space {
     uint64_t ask_us;
     struct copy_sizes sizes[NODES_MAX + 1]; // by primary
 
+    bool was_full; // this node has reported a full disk, and no ample space since (rule 80)
     struct space_report shortage;
     struct shortage_hold home_hold;
     struct shortage_hold total_hold;
@@ -56,5 +57,8 @@ bool copy_space_permits_promotion(const struct copy_space *space, const struct s
 
 // Returns whether this node has the space to continue without a full replica (rule 80).
 bool copy_space_is_ample(const struct storage *storage);
+
+// Call this with each classification of this node's free space.
+void copy_space_on_room(struct copy_space *space, enum room room);
 
 #endif
