@@ -316,16 +316,42 @@ static unsigned find_undecided(struct workload *workload)
     return 0;
 }
 
+// Acts as an operator who follows the primary's report.
+static void resume(struct workload *workload)
+{
+    struct cluster_sim *cluster = workload->cluster;
+    const struct optimistic_keyspace *keyspace =
+        &cluster->newest.optimistic[cluster->newest.optimistic_count - 1];
+    struct change change = {
+        .kind = CHANGE_RESUME, .keyspace = keyspace->id, .epoch = keyspace->log_epoch};
+    snprintf(change.name, sizeof change.name, "%s", keyspace->name);
+    cluster_sim_request(workload_any_node(workload),
+                        &(struct request){.kind = REQUEST_CHANGE, .change = &change}, on_changed,
+                        cluster);
+}
+
+// Returns what find_undecided still finds after a long wait.
+static unsigned await_outcomes(struct workload *workload)
+{
+    unsigned undecided = 0;
+    for (unsigned polls = 0; polls < POLLS_MAX && workload->cluster->violation == NULL &&
+                             (undecided = find_undecided(workload)) != 0;
+         polls++)
+        workload_wait(workload, POLL_US);
+    return undecided;
+}
+
 static void check(struct workload *workload)
 {
     struct cluster_sim *cluster = workload->cluster;
     const struct seats *seats = workload->state;
-    unsigned undecided = 0;
     ledger_search_tags(cluster, 0);
-    for (unsigned polls = 0; polls < POLLS_MAX && cluster->violation == NULL &&
-                             (undecided = find_undecided(workload)) != 0;
-         polls++)
-        workload_wait(workload, POLL_US);
+    unsigned undecided = await_outcomes(workload);
+    // If the lost voters had the last whole checkpoint, only a new log shows its decisions (R42).
+    if (undecided != 0 && awaits_resume(workload)) {
+        resume(workload);
+        undecided = await_outcomes(workload);
+    }
     if (undecided != 0)
         cluster_sim_violation(cluster, "booking %u was acknowledged, but is lost or undecided",
                               undecided);
