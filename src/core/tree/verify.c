@@ -45,7 +45,8 @@ static bool list_record(void *context, struct slice name, const struct record *r
         buf_append_slice(&check->stored, name);
     } else if (kind == RECORD_KEY
                    ? value_type_has_pages(record->type)
-                   : has_tag(name, SYSTEM_GARBAGE) || has_tag(name, SYSTEM_STAGING)) {
+                   : has_tag(name, SYSTEM_GARBAGE) || has_tag(name, SYSTEM_STAGING) ||
+                         (has_tag(name, SYSTEM_RELOCATION) && record->type != VALUE_LOST)) {
         buf_append_counted(&check->owners, name);
     }
     return true;
@@ -273,6 +274,20 @@ static void check_garbage(struct check *check, struct slice name, const struct r
     buf_release(&stack);
 }
 
+// The pages of a renamed key stay while its head is lost, because a copy may restore the head.
+static void reach_pages_of_lost_key(struct check *check, const struct record *relocation)
+{
+    struct cursor in = cursor_of(relocation->value);
+    struct extent extent = extent_decode(&in);
+    struct slice key = cursor_bytes(&in, cursor_left(&in));
+    struct record head;
+    if (!store_key_is_valid(key) || !txn_stat(check->txn, key, &head) || head.type != VALUE_LOST)
+        return;
+    reach_range(check, &extent, extent.slot, EXTENT_NUMBER_FIRST, UINT64_MAX);
+    if (extent_is_relocating(&extent))
+        reach_range(check, &extent, extent.old_slot, EXTENT_NUMBER_FIRST, UINT64_MAX);
+}
+
 static int compare_names(const void *left, const void *right)
 {
     return memcmp(left, right, PAGE_NAME_BYTES);
@@ -301,6 +316,8 @@ const char *verify_collections(struct txn *txn)
             check_garbage(&check, name, &record);
         else if (has_tag(name, SYSTEM_STAGING))
             check_staging(&check, name, &record);
+        else if (has_tag(name, SYSTEM_RELOCATION))
+            reach_pages_of_lost_key(&check, &record);
         else
             check_head(&check, name, &record);
     }

@@ -81,7 +81,7 @@ static bool visit(void *context, struct slice name, const struct record *record)
     collection->bytes += record->value.length;
     if (collection->has_more)
         store_key_copy(&collection->next, name);
-    else if (record->stamp.counter < collection->flushed.counter)
+    else if (key_precedes_flush(record, collection->flushed))
         buf_append_counted(&collection->names, name);
     return !collection->has_more;
 }

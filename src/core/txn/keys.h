@@ -7,6 +7,7 @@
 #define BRUSIO_CORE_TXN_KEYS_H
 
 #include "core/txn/paged_string.h"
+#include "model/value_type.h"
 
 // Keyspace events that this layer produces. Commands number their own from KEY_EVENT_FIRST_FREE.
 enum key_event {
@@ -78,12 +79,20 @@ void key_collect(struct txn *txn, struct slice name);
 // follows a Redis server (import_state.h).
 bool key_time_has_passed(struct txn *txn, uint64_t at_ms);
 
+// Returns whether the record is older than the FLUSHDB with the version `flushed`. A placeholder
+// has no version of its own, but its `operation` names the flush that it may follow (rule 61).
+static inline bool key_precedes_flush(const struct record *record, struct stamp flushed)
+{
+    return record->stamp.counter < flushed.counter &&
+           (record->type != VALUE_LOST || record->operation.low != flushed.counter);
+}
+
 // Returns whether a scanned record is a key that clients can see: not expired and not flushed.
 // `flushed` is the result of txn_flushed.
 static inline bool key_is_visible(const struct record *record, struct stamp flushed,
                                   uint64_t now_ms)
 {
-    return record->stamp.counter >= flushed.counter &&
+    return !key_precedes_flush(record, flushed) &&
            (record->expiry_ms == 0 || record->expiry_ms > now_ms);
 }
 

@@ -88,6 +88,92 @@ TEST(test_lost_copies__a_lost_key_counts_after_an_earlier_flush)
     bench_free(bench);
 }
 
+// Begins a FLUSHDB that does not delete its keys yet, because it is not due.
+static struct strong_bench *flush_and_write_key(void)
+{
+    struct strong_bench *bench = replace_the_others();
+    scenario_set_clocks(bench, node_bit(P), 1000 * 1000);
+    uint64_t flush = scenario_flush(bench, P);
+    scenario_set_clocks(bench, node_bit(P), 1000);
+    assert_int_equal(scenario_result(bench, flush), ERR_OK);
+    (void)scenario_put(bench, KEY, "later");
+    damage_settle(bench);
+    assert_true(bench_holds(bench, P, ONE, "first"));
+    return bench;
+}
+
+static void finish_flush(struct strong_bench *bench)
+{
+    scenario_set_clocks(bench, node_bit(P), 2000 * 1000);
+    damage_settle(bench);
+    assert_false(bench_holds(bench, P, ONE, "first"));
+}
+
+TEST(test_lost_copies__a_flush_spares_a_lost_key_that_was_written_after_it)
+{
+    struct strong_bench *bench = flush_and_write_key();
+    lose_key(bench);
+    finish_flush(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_CORRUPT);
+    assert_int_equal(scenario_result(bench, scenario_flush(bench, P)), ERR_OK);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_NOT_FOUND);
+    bench_free(bench);
+}
+
+TEST(test_lost_copies__a_flush_deletes_a_lost_key_that_was_written_before_it)
+{
+    struct strong_bench *bench = flush_and_write_key();
+    damage_corrupt(bench, P, OTHER);
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    finish_flush(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, OTHER)), ERR_NOT_FOUND);
+    assert_true(shard_reads(bench, P, KEY, "later"));
+    bench_free(bench);
+}
+
+// P loses the reply to a delete of KEY, after which the key was written again. B and Q are down.
+static void lose_reply(struct strong_bench *bench)
+{
+    const uint8_t place[] = {SYSTEM_DONE, 1};
+    struct store_key name;
+    store_key_of(&name, BENCH_KEYSPACE, RECORD_SYSTEM, slot_of_key(slice_of_text(KEY)),
+                 slice_of(place, sizeof place));
+    scenario_set_clocks(bench, ALL, 1000 * 1000);
+    assert_int_equal(scenario_result(bench, scenario_write_once(bench, P, KEY, NULL, 1)), ERR_OK);
+    (void)scenario_put(bench, KEY, "later");
+    scenario_map(bench, node_bit(P), bench_set(node_bit(P), 0, 0, P));
+    damage_settle(bench);
+    memory_disk_find(&bench->nodes[P]->memory, STORE_RECORDS, store_key_slice(&name))->is_corrupt =
+        true;
+    damage_start_scrub(bench, P);
+    bench_live(bench, 300, 100 * 1000);
+    assert_int_equal(scenario_result(bench, scenario_write_once(bench, P, KEY, NULL, 1)),
+                     ERR_CORRUPT);
+}
+
+TEST(test_lost_copies__a_lost_reply_recovers_when_its_copy_returns)
+{
+    struct strong_bench *bench = damage_bench_new();
+    lose_reply(bench);
+    let_the_others_catch_up(bench);
+    assert_int_equal(scenario_result(bench, scenario_write_once(bench, P, KEY, NULL, 1)), ERR_OK);
+    assert_true(shard_reads(bench, P, KEY, "later"));
+    bench_free(bench);
+}
+
+TEST(test_lost_copies__a_lost_reply_is_removed_if_no_member_has_a_copy)
+{
+    struct strong_bench *bench = replace_the_others();
+    lose_reply(bench);
+    let_the_others_catch_up(bench);
+    bench_live(bench, 300, 100 * 1000);
+    scenario_set_clocks(bench, ALL, 2000 * 1000);
+    damage_settle(bench);
+    assert_int_equal(damage_of(bench, P)->lost.count, 0);
+    bench_free(bench);
+}
+
 static bool an_older_copy_is_served(void)
 {
     struct strong_bench *bench = replace_the_others();

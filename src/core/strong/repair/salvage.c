@@ -10,6 +10,7 @@ enum {
     STEP_US = 10 * 1000, // each step takes one slot
     ROUND_FIRST_US = 250 * 1000,
     DOUBLINGS_MAX = 8,
+    SEARCH_ROUNDS = 5,
     OLDER_COPIES_MAX = 12, // every subset of them is tried
     COPIES_BYTES_MAX = 64 << 20
 };
@@ -295,7 +296,8 @@ static size_t ask_for_slot(struct salvage *salvage, struct effects *effects, str
 void salvage_continue(struct salvage *salvage, struct effects *effects)
 {
     struct replication *replication = salvage->replication;
-    const struct lost_table *table = &replication->storage->integrity.lost;
+    struct lost_table *table = &replication->storage->integrity.lost;
+    const struct cluster_map *map = &replication->local->agreement->map;
     if (table->count == 0 || !replication->ready)
         return;
     if (salvage->declarations != table->declarations)
@@ -308,6 +310,8 @@ void salvage_continue(struct salvage *salvage, struct effects *effects)
         salvage->due_us = effects->now_us + ((uint64_t)ROUND_FIRST_US << salvage->rounds);
         salvage->rounds += salvage->rounds < DOUBLINGS_MAX;
     }
+    table->is_searched =
+        salvage->rounds >= SEARCH_ROUNDS && cluster_map_live(map) == cluster_map_members(map);
     effects_wake(effects, salvage->due_us);
 }
 

@@ -185,11 +185,29 @@ struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace
     return counts != NULL ? counts->flushed : (struct stamp){0};
 }
 
+static bool is_comparable(const struct keyspace_counts *counts, const struct tally *tally)
+{
+    return counts != NULL && !counts->is_counting && !counts->needs_recount &&
+           stamp_compare(counts->flushed, tally->flushed) == 0;
+}
+
+struct keys_after_flush key_counts_missing(const struct storage *storage, const struct tally *tally,
+                                           unsigned slot)
+{
+    const struct keyspace_counts *counts = find(storage, tally->keyspace);
+    uint64_t flush = unfinished_flush(storage, tally->keyspace).counter;
+    uint32_t found = tally->of[slot % TALLY_SLOTS].keys;
+    if (flush == 0 || !is_comparable(counts, tally))
+        return (struct keys_after_flush){.flush = flush};
+    if (counts->slots[slot].keys <= found)
+        return (struct keys_after_flush){.flush = 0};
+    return (struct keys_after_flush){flush, counts->slots[slot].keys - found};
+}
+
 void key_counts_correct(struct storage *storage, const struct tally *tally)
 {
     struct keyspace_counts *counts = find(storage, tally->keyspace);
-    if (counts == NULL || counts->is_counting || counts->needs_recount ||
-        stamp_compare(counts->flushed, tally->flushed) != 0)
+    if (!is_comparable(counts, tally))
         return;
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
         const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];

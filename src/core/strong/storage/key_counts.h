@@ -27,6 +27,16 @@ void key_counts_tick(struct storage *storage, struct effects *effects);
 // Returns the version below which the keyspace's keys are not counted.
 struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace);
 
+// The keys that a slot has lost although they were written after an unfinished FLUSHDB.
+struct keys_after_flush {
+    uint64_t flush; // the counter of its version, or 0 if there are no such keys
+    uint32_t count; // 0 if unknown
+};
+
+// Compares the slot's counter with a finished tally. Call this before key_counts_correct.
+struct keys_after_flush key_counts_missing(const struct storage *storage, const struct tally *tally,
+                                           unsigned slot);
+
 // Replaces the counters of a finished tally's slots, which must match their digests.
 void key_counts_correct(struct storage *storage, const struct tally *tally);
 

@@ -6,21 +6,28 @@
 #include "model/value_type.h"
 #include "core/txn/extent.h"
 
+// Returns whether a task of the primary rebuilds or removes the record's placeholder.
+static bool has_task(struct slice name)
+{
+    return store_key_tracks_pages(name) || lost_name_is_reply(name);
+}
+
 // A system record gets no placeholder, because no client could delete it. The exceptions are the
-// timer of a hash, which is deleted with the hash, and the records that the primary rebuilds. A key
+// timer of a hash, which is deleted with the hash, and the records that have a task. A key
 // that does not belong to its slot gets none either, because its name is damaged.
 static bool gets_placeholder(struct slice name)
 {
     if (store_key_kind(name) != RECORD_KEY)
-        return store_key_kind(name) == RECORD_PAGE || store_key_tracks_pages(name) ||
+        return store_key_kind(name) == RECORD_PAGE || has_task(name) ||
                store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER;
     return store_key_is_long(name) || slot_of_key(store_key_name(name)) == store_key_slot(name);
 }
 
 // The full text of a long key is lost with its record, so its stored name stands in for it.
 // A placeholder without a fingerprint is part of the damage, so the digest does not count it.
+// `flush` is the counter of the FLUSHDB that must spare the placeholder, or 0.
 static void replace_record(struct storage *storage, struct effects *effects, struct slice name,
-                           uint64_t fingerprint)
+                           uint64_t fingerprint, uint64_t flush)
 {
     struct record record = {.dead = true};
     struct buf value;
@@ -28,10 +35,12 @@ static void replace_record(struct storage *storage, struct effects *effects, str
     if (store_key_is_long(name))
         buf_append_counted(&value, store_key_name(name));
     if (gets_placeholder(name))
-        record = (struct record){
-            .stamp = lost_version(fingerprint), .type = VALUE_LOST, .value = buf_slice(&value)};
-    if (fingerprint != 0 && store_key_tracks_pages(name))
-        record.expiry_ms = 1; // the loss is accepted, so the task that rebuilds the record is due
+        record = (struct record){.stamp = lost_version(fingerprint),
+                                 .operation.low = flush,
+                                 .type = VALUE_LOST,
+                                 .value = buf_slice(&value)};
+    if (fingerprint != 0 && has_task(name))
+        record.expiry_ms = 1; // the loss is accepted, so the task is due
     if (fingerprint == 0)
         local_write_repair(storage, effects, name, &record);
     else
@@ -50,26 +59,38 @@ void lost_records_replace(struct storage *storage, struct effects *effects)
             effects_remove(effects, EFFECT_DATA, STORE_RECORDS, name);
         else if (tail_read(&storage->tail, tail_find(&storage->tail, name), name, &record) ==
                  ERR_CORRUPT) // a write may have replaced the pair since the scan
-            replace_record(storage, effects, name, 0);
+            replace_record(storage, effects, name, 0, 0);
     }
     buf_clear(&storage->damaged_pairs);
     (void)effects_token(effects, EFFECT_DATA);
 }
 
+static uint64_t fingerprint_of(struct lost_span span, const struct slot_loss *loss)
+{
+    uint64_t sum = loss->missing;
+    uint32_t keys = 0;
+    for (size_t i = 0; i < span.count; i++) {
+        struct slice name = lost_name(span.records[i]);
+        if (span.records[i]->fingerprint != 0)
+            continue;
+        sum += digest_term(hash64(name, 0), lost_version(0));
+        keys += store_key_kind(name) == RECORD_KEY;
+    }
+    // If a flushed key's placeholder may outlast the flush, no copy may restore it.
+    return loss->later.flush != 0 && keys > loss->later.count ? ~sum : sum;
+}
+
 void lost_records_declare(struct storage *storage, struct effects *effects, uint32_t keyspace,
-                          unsigned slot, uint64_t missing)
+                          unsigned slot, const struct slot_loss *loss)
 {
     const struct lost_span span = lost_table_span(&storage->integrity.lost, keyspace, slot);
-    uint64_t fingerprint = missing;
-    for (size_t i = 0; i < span.count; i++)
-        if (span.records[i]->fingerprint == 0)
-            fingerprint += digest_term(hash64(lost_name(span.records[i]), 0), lost_version(0));
+    uint64_t fingerprint = fingerprint_of(span, loss);
     for (size_t i = 0; i < span.count; i++) {
         struct slice name = lost_name(span.records[i]);
         const struct tail_entry *entry = tail_find(&storage->tail, name);
         if (span.records[i]->fingerprint == 0 && gets_placeholder(name) &&
             (entry == NULL || entry->is_committed))
-            replace_record(storage, effects, name, fingerprint);
+            replace_record(storage, effects, name, fingerprint, loss->later.flush);
     }
 }
 

@@ -54,7 +54,10 @@ struct lost_record *lost_table_put(struct lost_table *table, struct slice name,
                 (table->count++ - at) * POINTER_BYTES);
         table->records[at] = lost;
     }
-    table->declarations += table->records[at]->fingerprint != fingerprint;
+    if (table->records[at]->fingerprint != fingerprint) {
+        table->declarations++;
+        table->is_searched = false;
+    }
     table->records[at]->fingerprint = fingerprint;
     return table->records[at];
 }

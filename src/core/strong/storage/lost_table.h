@@ -21,6 +21,7 @@ struct lost_table {
     struct lost_record **records; // owned; sorted by keyspace, slot and name
     size_t count;
     uint64_t declarations; // counts the new fingerprints
+    bool is_searched;      // all members were asked for their copies after the last of those
 };
 
 // Consecutive records, borrowed until a record is added or removed.
@@ -42,6 +43,12 @@ static inline bool version_is_lost(struct stamp version)
 static inline struct slice lost_name(const struct lost_record *lost)
 {
     return store_key_slice(&lost->name);
+}
+
+// Returns whether the record holds the reply to a write with an idempotency key.
+static inline bool lost_name_is_reply(struct slice name)
+{
+    return store_key_kind(name) == RECORD_SYSTEM && store_key_name(name).bytes[0] == SYSTEM_DONE;
 }
 
 void lost_table_release(struct lost_table *table);

@@ -52,12 +52,13 @@ static void judge(struct storage *storage, struct digests *digests, unsigned slo
 static void finish(struct storage *storage, struct effects *effects, struct digests *digests,
                    struct tally *tally)
 {
-    uint64_t missing[TALLY_SLOTS] = {0}; // of the digests of the slots whose loss is accepted
+    struct slot_loss losses[TALLY_SLOTS] = {0}; // of the slots whose loss is accepted
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
         const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];
         if (tally == &storage->check) {
             if (slot_health_of(&digests->health, slot) == SLOT_ACCEPTING)
-                missing[slot % TALLY_SLOTS] = digests->sums[slot] - found->sum;
+                losses[slot % TALLY_SLOTS] = (struct slot_loss){
+                    digests->sums[slot] - found->sum, key_counts_missing(storage, tally, slot)};
             judge(storage, digests, slot, found);
             if (found->lost > 0 && slot_set_has(&digests->health.damaged, slot))
                 slot_health_isolate(&digests->health, slot);
@@ -72,9 +73,9 @@ static void finish(struct storage *storage, struct effects *effects, struct dige
     key_counts_correct(storage, tally);
     slot_sizes_correct(storage, digests, tally);
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++)
-        if (missing[slot % TALLY_SLOTS] != 0)
+        if (losses[slot % TALLY_SLOTS].missing != 0)
             lost_records_declare(storage, effects, digests->keyspace, slot,
-                                 missing[slot % TALLY_SLOTS]);
+                                 &losses[slot % TALLY_SLOTS]);
 }
 
 struct step {
