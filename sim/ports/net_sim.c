@@ -10,7 +10,7 @@
 struct route {
     struct table_node node;
     uint64_t peer;
-    char address[NET_SIM_ADDRESS_BYTES_MAX];
+    char address[]; // of PEER_SEED, a list
 };
 
 // One stay of one store on the net; kept when it is over, so that its port stays harmless.
@@ -396,8 +396,7 @@ static void net_route(void *self, uint64_t peer, const char *address)
     }
     if (route != NULL || address == NULL)
         return;
-    CHECK(strlen(address) < NET_SIM_ADDRESS_BYTES_MAX);
-    route = memory_zeroed(1, sizeof *route);
+    route = memory_zeroed(1, sizeof *route + strlen(address) + 1);
     route->peer = peer;
     memcpy(route->address, address, strlen(address) + 1);
     table_add(&attachment->routes, &route->node, hash_id(peer));
