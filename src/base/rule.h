@@ -38,8 +38,9 @@
     X(PREFIX_SWEPT, "prefix-swept") /* a prefix reaches as far as the deletes swept from it */     \
     X(READY_OPTIMISTIC, "ready-optimistic") /* a ready member has the optimistic keyspaces */      \
     X(CLEAR_DELETED, "clear-deleted")       /* what deleted keyspaces leave is removed */          \
-    X(KNOWN_DATA, "known-data")   /* an older copy claims no data that others know it lacks */     \
-    X(KNOWN_VOTES, "known-votes") /* nor votes where it may have voted before */                   \
+    X(KNOWN_DATA, "known-data") /* an older copy claims no data that others know it lacks */       \
+    X(AWAIT_TAKEOVER, "await-takeover") /* a restarted node serves reads only after a takeover */  \
+    X(KNOWN_VOTES, "known-votes")       /* nor votes where it may have voted before */             \
     X(EXIT_INCARNATION, "exit-incarnation") /* an exit notice applies to one process */            \
     X(KEEP_MINIMUM, "keep-minimum") /* a down replica stays in sync while too few others are up */ \
     X(NEWEST_COPY, "newest-copy")   /* a recovery continues from the newest complete copy */       \

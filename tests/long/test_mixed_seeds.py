@@ -39,6 +39,9 @@ class Seeds(Mixed):
     def test_a_loss_is_not_accepted_while_a_replica_waits_to_catch_up(self) -> None:
         self.assert_pass("10100345")
 
+    def test_a_full_replica_does_not_rejoin_with_the_space_that_it_freed_by_leaving(self) -> None:
+        self.assert_pass("10902151")
+
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
         manual = pathlib.Path(seeds.ROOT, "docs/internals/data-loss.md").read_text(encoding="utf-8")

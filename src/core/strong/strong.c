@@ -89,6 +89,18 @@ void strong_release(struct strong *strong)
 
 // --- a new map
 
+void strong_await_takeovers(struct strong *strong)
+{
+    strong->local.awaited_primaries = RULE(AWAIT_TAKEOVER) ? ~(node_set)0 : 0;
+}
+
+static void update_awaited(struct strong *strong, struct effects *effects)
+{
+    if (strong->local.awaited_primaries != 0 && strong->local.live)
+        strong->local.awaited_primaries =
+            failover_await_first_batches(&strong->replication, effects);
+}
+
 static void begin_epoch(struct strong *strong, struct effects *effects)
 {
     strong->cleanup.is_sweeping = false;
@@ -104,6 +116,7 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
     salvage_restart(&strong->salvage);
     scrub_on_map(&strong->scrub, effects);
     failover_begin(&strong->replication, effects);
+    update_awaited(strong, effects);
     continuation_ask_again(&strong->replication, effects);
     execute_on_map(&strong->execution);
     execute_waiting(&strong->execution, effects);
@@ -397,6 +410,7 @@ void strong_on_message(struct strong *strong, struct effects *effects, node_id f
                        const struct message *message)
 {
     route(strong, effects, from, message);
+    update_awaited(strong, effects);
     execute_waiting(&strong->execution, effects);
     wake_if_needed(strong, effects);
 }
@@ -448,6 +462,7 @@ void strong_end_store_batch(struct strong *strong, struct effects *effects)
 void strong_tick(struct strong *strong, struct effects *effects)
 {
     replication_tick(&strong->replication, effects);
+    update_awaited(strong, effects);
     early_ack_tick(&strong->replication, effects);
     continue_jobs(strong, effects);
     key_counts_tick(&strong->storage, effects);

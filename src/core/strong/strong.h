@@ -50,6 +50,10 @@ void strong_on_map(struct strong *strong, struct effects *effects);
 void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
                         const struct message_prefix_want *want, bool is_intact);
 
+// Call this before the first map if the store may have been rolled back. The node then serves a
+// shard's reads only after it has the result of a takeover (rule 32).
+void strong_await_takeovers(struct strong *strong);
+
 // Returns what the notes that strong_init has found say about the store (rules 20 and 83).
 enum claim strong_claim(const struct strong *strong);
 

@@ -1,3 +1,4 @@
+#include "broken_rule.h"
 #include "core/map/coordinator.h"
 #include "core/map/next_map.h"
 #include "lone_voter.h"
@@ -307,4 +308,44 @@ TEST_WITH(test_coordinator__nobody_counts_beside_a_suspect_by_an_old_word, open_
     tick(bench, now_us);
     assert_int_equal(bench->coordinator.spared, node_bit(3));
     assert_true(proposes(bench));
+}
+
+// Returns whether the voter proposes a map because node 3 reports that it does not hear the voter.
+static bool excludes_for_a_broken_link(bool is_admitted)
+{
+    enum { END_US = 6 * 1000 * 1000, STEP_US = 100 * 1000 };
+    void *state;
+    (void)open_bench(&state);
+    struct bench *bench = state;
+    struct agreement *agreement = &bench->voter.agreement;
+    struct health *health = &bench->coordinator.health;
+    const struct replica_set set = fixture_settled(fixture_nodes(3));
+    if (agreement->map.keyspace_count == 0)
+        fixture_add_keyspace(&agreement->map, &set);
+    agreement->identity.incarnation += !is_admitted;
+    coordinator_on_map(&bench->coordinator, &agreement->map, 1);
+    for (uint64_t now_us = 1; now_us < END_US && !proposes(bench); now_us += STEP_US) {
+        for (node_id id = 1; id <= 3; id++) {
+            const struct health_report report = {.unheard = id == 3 ? node_bit(LONE_SELF) : 0};
+            hear(bench, id, now_us);
+            contacts_on_sign(&agreement->contacts, id, CONTACT_LEASE_REQUEST, now_us);
+            health_on_report(health, id, &report, now_us);
+        }
+        tick(bench, now_us);
+    }
+    bool excludes = proposes(bench);
+    (void)close_bench(&state);
+    return excludes;
+}
+
+static bool excludes_before_its_admission(void)
+{
+    return excludes_for_a_broken_link(false);
+}
+
+TEST_WITH(test_coordinator__only_an_admitted_voter_excludes_members, NULL, broken_rule_mend)
+{
+    assert_true(excludes_for_a_broken_link(true));
+    assert_false(excludes_before_its_admission());
+    broken_rule_goes_wrong(RULE_EXCLUDE_ADMITTED, excludes_before_its_admission);
 }

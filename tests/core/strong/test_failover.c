@@ -1,7 +1,7 @@
 // New epochs: takeovers, receipts and restarts.
 
 #include "broken_rule.h"
-#include "shard_bench.h"
+#include "scenario.h"
 #include "testing.h"
 
 #include <stdlib.h>
@@ -207,4 +207,52 @@ TEST_WITH(test_failover__a_write_intent_keeps_a_tombstone_across_a_restart, NULL
 {
     assert_false(restart_exposes_an_uncommitted_delete());
     broken_rule_goes_wrong(RULE_KEEP_MARKS, restart_exposes_an_uncommitted_delete);
+}
+
+// All nodes are killed just after a commit, and B returns with a disk from before the write.
+static bool a_rolled_back_node_is_stale(node_id primary)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct memory_disk copy = {0};
+    (void)scenario_put(bench, KEY, "old");
+    (void)scenario_put(bench, OTHER, "removes the write intent");
+    memory_disk_copy(&copy, &bench->nodes[B]->memory);
+    uint64_t put = bench_put(bench, P, KEY, "new");
+    bench_run_until(bench, P, Q, MESSAGE_BATCH_COMMIT);
+    assert_int_equal(bench_error(bench, put), ERR_OK);
+    bench_lose_all(bench);
+    memory_disk_copy(&bench->nodes[B]->memory, &copy);
+    memory_disk_release(&copy);
+    for (node_id id = P; id <= (node_id)Q; id++) {
+        bench_restart(bench, id);
+        strong_await_takeovers(&bench->nodes[id]->strong);
+    }
+    scenario_map(bench, ALL, bench_set(ALL, 0, 0, primary));
+    bool is_stale = bench_gave(bench, bench_read(bench, B, KEY), "old");
+    bench_run(bench);
+    assert_true(shard_reads(bench, B, KEY, "new"));
+    bench_free(bench);
+    return is_stale;
+}
+
+static bool both_roles_are_stale(void)
+{
+    return a_rolled_back_node_is_stale(P) && a_rolled_back_node_is_stale(B);
+}
+
+TEST_WITH(test_failover__a_restarted_node_reads_only_after_a_takeover, NULL, broken_rule_mend)
+{
+    assert_false(a_rolled_back_node_is_stale(P) || a_rolled_back_node_is_stale(B));
+    broken_rule_goes_wrong(RULE_AWAIT_TAKEOVER, both_roles_are_stale);
+}
+
+TEST(test_failover__a_restarted_follower_asks_for_an_empty_takeover)
+{
+    struct strong_bench *bench = shard_bench_new();
+    bench_restart(bench, B);
+    strong_await_takeovers(&bench->nodes[B]->strong);
+    scenario_map(bench, ALL, bench_set(ALL, 0, 0, P));
+    bench_live(bench, 3, PROBE_US);
+    assert_int_equal(scenario_read_now(bench, B, KEY, CONSISTENCY_STRONG), ERR_NOT_FOUND);
+    bench_free(bench);
 }

@@ -116,6 +116,8 @@ TEST(test_lost_copies__a_flush_spares_a_lost_key_that_was_written_after_it)
     finish_flush(bench);
     assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_CORRUPT);
     assert_int_equal(scenario_result(bench, scenario_flush(bench, P)), ERR_OK);
+    scenario_set_clocks(bench, node_bit(P), 3000 * 1000);
+    damage_settle(bench);
     assert_int_equal(scenario_result(bench, bench_read(bench, P, KEY)), ERR_NOT_FOUND);
     bench_free(bench);
 }
@@ -130,6 +132,49 @@ TEST(test_lost_copies__a_flush_deletes_a_lost_key_that_was_written_before_it)
     assert_int_equal(scenario_result(bench, bench_read(bench, P, OTHER)), ERR_NOT_FOUND);
     assert_true(shard_reads(bench, P, KEY, "later"));
     bench_free(bench);
+}
+
+// The repair waits for B and Q, so P cannot tell yet whether the flush hides the key.
+static bool a_delete_guesses_whether_the_key_exists(void)
+{
+    struct strong_bench *bench = flush_and_write_key();
+    damage_map(bench, node_bit(P), node_bit(P), 0, P);
+    damage_corrupt(bench, P, KEY);
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    assert_int_equal(damage_of(bench, P)->stalled_slots, 1);
+    bool guesses = scenario_result(bench, bench_delete(bench, P, KEY)) != ERR_CORRUPT;
+    bench_free(bench);
+    return guesses;
+}
+
+TEST_WITH(test_lost_copies__a_damaged_key_is_in_doubt_during_a_flush, NULL, broken_rule_mend)
+{
+    assert_false(a_delete_guesses_whether_the_key_exists());
+    broken_rule_goes_wrong(RULE_SHOW_LOST, a_delete_guesses_whether_the_key_exists);
+    broken_rule_goes_wrong(RULE_DOUBT_FLUSHED, a_delete_guesses_whether_the_key_exists);
+}
+
+// Only B and Q have the newest version of KEY, but they have missed a delete.
+static bool a_missed_delete_costs_the_newest_version(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_map(bench, node_bit(P), node_bit(P), 0, P);
+    (void)scenario_delete(bench, OTHER);
+    (void)scenario_put(bench, ONE, "removes the write intent");
+    damage_revert(bench, P, KEY);
+    bench_restart(bench, P); // discards the journal
+    damage_map(bench, ALL, node_bit(P), WITHOUT(P), P);
+    bench_live(bench, 400, PROBE_US);
+    bool is_lost = !bench_wants_promotion(bench, B) || !bench_holds(bench, B, KEY, "1");
+    bench_free(bench);
+    return is_lost;
+}
+
+TEST_WITH(test_lost_copies__a_learner_tries_deletes_before_older_versions, NULL, broken_rule_mend)
+{
+    assert_false(a_missed_delete_costs_the_newest_version());
+    broken_rule_goes_wrong(RULE_DELETE_BEFORE_REVERT, a_missed_delete_costs_the_newest_version);
 }
 
 // P loses the reply to a delete of KEY, after which the key was written again. B and Q are down.
@@ -527,4 +572,16 @@ TEST_WITH(test_lost_copies__all_replicas_sync_before_the_slots_part, NULL, broke
 {
     assert_false(slots_part_before_a_follower_has_synced());
     broken_rule_goes_wrong(RULE_SYNC_PARTING, slots_part_before_a_follower_has_synced);
+}
+
+TEST(test_lost_copies__no_repair_waits_for_a_removed_member_in_a_drill)
+{
+    struct strong_bench *bench = damage_bench_new();
+    const struct replica_set set = bench_set(WITHOUT(Q), 0, 0, P);
+    bench_make_whole_map(bench, node_bit(P), &set);
+    bench->map.nodes[B - 1].state = NODE_FAILED;
+    bench->map.nodes[B - 1].leaving = true;
+    bench_tell(bench, P);
+    lose_key(bench);
+    bench_free(bench);
 }

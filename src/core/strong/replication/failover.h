@@ -16,6 +16,10 @@ void failover_on_tail_want(struct replication *replication, struct effects *effe
 void failover_on_tail(struct replication *replication, struct effects *effects, node_id from,
                       const struct message_tail *tail);
 
+// Returns the primaries of the shards in which this live node is in sync and lacks batch 1. Asks
+// them from time to time, because they do not send an empty batch 1.
+node_set failover_await_first_batches(struct replication *replication, struct effects *effects);
+
 // Returns whether this node can stop cleanly: it has no uncommitted records, and the replicas of
 // its slots know that all of its batches are committed. If not, and `may_ask` is true, it asks the
 // nodes that it is waiting for about their progress.

@@ -124,6 +124,10 @@ struct shard *shard_of(struct replication *replication, uint32_t keyspace, unsig
 const struct shard *shard_find(const struct replication *replication, uint32_t keyspace,
                                unsigned slot);
 
+// Like shard_of, for the index of a replica set. Returns NULL if no slot has that set.
+struct shard *shard_of_set(struct replication *replication, const struct map_keyspace *placement,
+                           unsigned set);
+
 // Returns the shard that a message names, or NULL if there is none or this node is not live.
 struct shard *shard_of_message(struct replication *replication, uint64_t keyspace, uint64_t slot);
 // Like shard_of_message, but returns NULL unless all `slots` are in the shard.

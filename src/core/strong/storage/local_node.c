@@ -37,8 +37,10 @@ bool local_holds(const struct local_node *local, uint32_t keyspace, unsigned slo
 
 bool local_serves(const struct local_node *local, uint32_t keyspace, uint16_t slot)
 {
-    return local->live && agreement_serves(local->agreement) &&
-           local_is_in_sync(local, keyspace, slot);
+    const struct replica_set *set = local_slot(local, keyspace, slot);
+    return local->live && agreement_serves(local->agreement) && set != NULL &&
+           node_set_has(set->in_sync, local->self) &&
+           !node_set_has(local->awaited_primaries, set->primary);
 }
 
 node_set local_learners(const struct local_node *local)

@@ -14,6 +14,8 @@ struct local_node {
     const struct agreement *agreement;
     node_id self; // NODE_NONE unless the map names this incarnation
     bool live;    // the map calls this node up, and its store has not failed
+    // The primaries whose takeovers this process must see before it serves reads (rule 32).
+    node_set awaited_primaries;
 };
 
 // The replicas of a slot in the newest map; NULL when the keyspace is not there.

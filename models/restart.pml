@@ -1,0 +1,82 @@
+// A rollback that no node has recorded (rule 32 of docs/internals/strong).
+//
+// Node 0 replicates one write to the nodes 1 and 2. All three are killed at any time, and any one
+// returns with a disk from before the write. Any in-sync node then takes over. No node may serve
+// reads without the write if it was acknowledged.
+
+#define BIT(n) (1 << (n))
+#define HAS(set, n) (((set) >> (n)) & 1)
+
+// These sets of nodes are on disk.
+byte stored;   // they have the write
+byte tail;     // they do not know that it is committed
+byte heard[3]; // by node: it has saved their watermarks from after the write
+
+bool acknowledged;
+byte in_sync = 7;
+byte primary;
+bool resends;   // batch 1 of the takeover has the write
+byte has_batch; // the nodes that have that batch
+
+#if defined(MUTANT_SERVE_AT_ONCE)
+#define MAY_SERVE(n) true
+#elif defined(MUTANT_FOLLOWER_AT_ONCE)
+#define MAY_SERVE(n) ((n) != primary || HAS(has_batch, n))
+#else
+#define MAY_SERVE(n) HAS(has_batch, n)
+#endif
+
+inline choose(n)
+{
+    if
+    :: HAS(in_sync, 0) -> n = 0
+    :: HAS(in_sync, 1) -> n = 1
+    :: HAS(in_sync, 2) -> n = 2
+    fi
+}
+
+inline replicate(n)
+{
+    if
+    :: !HAS(stored, n) -> stored = stored | BIT(n); tail = tail | BIT(n)
+    :: stored == 7 -> acknowledged = true
+    :: acknowledged ->
+#ifndef MUTANT_COMMIT_UNMARKED
+        heard[n] = (n == 0 -> 6 : 1);
+#endif
+        tail = tail & ~BIT(n)
+    :: else
+    fi
+}
+
+init
+{
+    byte node;
+
+    do
+    :: choose(node); replicate(node)
+    :: break
+    od;
+
+    choose(node);
+    stored = stored & ~BIT(node);
+    tail = tail & ~BIT(node);
+    heard[node] = 0;
+    in_sync = in_sync & ~(BIT(node) & (heard[0] | heard[1] | heard[2]));
+    choose(primary);
+    resends = (tail & in_sync) != 0;
+#ifdef WITNESS_UNDETECTED
+    assert(!(acknowledged && in_sync == 7));
+#endif
+
+    do
+    :: choose(node);
+        assert(!acknowledged || !MAY_SERVE(node) || HAS(stored, node));
+        if
+        :: node == primary || HAS(has_batch, primary) ->
+            has_batch = has_batch | BIT(node);
+            stored = stored | (resends -> BIT(node) : 0)
+        :: else
+        fi
+    od
+}
