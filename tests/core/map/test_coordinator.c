@@ -21,6 +21,7 @@ static int open_bench(void **state)
 static int close_bench(void **state)
 {
     struct bench *bench = *state;
+    coordinator_release(&bench->coordinator);
     lone_voter_release(&bench->voter);
     return 0;
 }
@@ -310,7 +311,8 @@ TEST_WITH(test_coordinator__nobody_counts_beside_a_suspect_by_an_old_word, open_
     assert_true(proposes(bench));
 }
 
-// Returns whether the voter proposes a map because node 3 reports that it does not hear the voter.
+// Returns whether the voter wants to mark node 3 as down, which reports that it does not hear the
+// voter.
 static bool excludes_for_a_broken_link(bool is_admitted)
 {
     enum { END_US = 6 * 1000 * 1000, STEP_US = 100 * 1000 };
@@ -320,20 +322,19 @@ static bool excludes_for_a_broken_link(bool is_admitted)
     struct agreement *agreement = &bench->voter.agreement;
     struct health *health = &bench->coordinator.health;
     const struct replica_set set = fixture_settled(fixture_nodes(3));
-    if (agreement->map.keyspace_count == 0)
-        fixture_add_keyspace(&agreement->map, &set);
+    fixture_add_keyspace(&agreement->map, &set);
     agreement->identity.incarnation += !is_admitted;
     coordinator_on_map(&bench->coordinator, &agreement->map, 1);
-    for (uint64_t now_us = 1; now_us < END_US && !proposes(bench); now_us += STEP_US) {
+    for (uint64_t now_us = 1; now_us < END_US; now_us += STEP_US) {
         for (node_id id = 1; id <= 3; id++) {
             const struct health_report report = {.unheard = id == 3 ? node_bit(LONE_SELF) : 0};
             hear(bench, id, now_us);
             contacts_on_sign(&agreement->contacts, id, CONTACT_LEASE_REQUEST, now_us);
             health_on_report(health, id, &report, now_us);
         }
-        tick(bench, now_us);
+        coordinator_watch(&bench->coordinator, agreement, now_us);
     }
-    bool excludes = proposes(bench);
+    bool excludes = bench->coordinator.due.down == node_bit(3);
     (void)close_bench(&state);
     return excludes;
 }
