@@ -79,11 +79,8 @@ void field_expiry_step(struct txn *txn, struct slice timer)
     struct store_key head;
     struct collection hash;
     struct buf text;
-    if (!txn_get(txn, timer, &record) || !store_key_is_valid(record.value)) {
-        txn_fail(txn, ERR_CORRUPT);
+    if (!field_timer_find_head(txn, timer, &head))
         return;
-    }
-    store_key_copy(&head, record.value);
     struct slice name = store_key_slice(&head);
     txn_remove(txn, timer, slice_of(NULL, 0));
     buf_init(&text, LONG_KEY_BYTES_MAX);

@@ -4,7 +4,7 @@
 #include "base/rule.h"
 #include "model/value_type.h"
 
-enum { TRAILER_MARK = 0xff };
+enum { TRAILER_MARK = 0xff, SEARCHED_KEYS_MAX = 512 };
 
 void field_times_encode(struct buf *out, struct field_times times)
 {
@@ -62,4 +62,57 @@ void field_timer_follow(struct txn *txn, struct slice head, const struct record 
     // A timer that is too early is left alone, because its task sets it again.
     if (old_ms == 0 ? new_ms != 0 : new_ms < old_ms && RULE(FIELD_TIMER))
         field_timer_set(txn, head, new_ms);
+}
+
+static bool is_timer_of(struct slice timer, struct slice head)
+{
+    struct store_key name;
+    field_timer_name(&name, head);
+    return slice_equal(store_key_slice(&name), timer);
+}
+
+struct search {
+    struct slice timer;
+    unsigned visits;
+    struct store_key stop; // the head or the next position; empty if the slot has no such head
+};
+
+static bool visit_key(void *context, struct slice name, const struct record *record)
+{
+    struct search *search = context;
+    (void)record;
+    if (is_timer_of(search->timer, name) || search->visits++ == SEARCHED_KEYS_MAX)
+        store_key_copy(&search->stop, name);
+    return search->stop.length == 0;
+}
+
+static void search_head(struct txn *txn, struct slice timer, const struct store_key *first)
+{
+    struct search search = {.timer = timer};
+    struct store_key end;
+    store_key_make(&end, store_key_keyspace(timer), store_key_slot(timer) + 1u, slice_of(NULL, 0));
+    txn_scan(txn, store_key_slice(first), store_key_slice(&end), visit_key, &search);
+    const struct record next = {.value = store_key_slice(&search.stop),
+                                .expiry_ms = txn->setting.now_ms};
+    if (next.value.length == 0)
+        txn_remove(txn, timer, slice_of(NULL, 0));
+    else
+        txn_put(txn, timer, &next);
+}
+
+bool field_timer_find_head(struct txn *txn, struct slice timer, struct store_key *out)
+{
+    struct record record;
+    if (txn_stat(txn, timer, &record) && record.type == VALUE_LOST) {
+        store_key_make(out, store_key_keyspace(timer), store_key_slot(timer), slice_of(NULL, 0));
+    } else if (txn_get(txn, timer, &record) && store_key_is_valid(record.value)) {
+        store_key_copy(out, record.value);
+        if (is_timer_of(timer, record.value))
+            return true;
+    } else {
+        txn_fail(txn, ERR_CORRUPT);
+        return false;
+    }
+    search_head(txn, timer, out);
+    return false;
 }

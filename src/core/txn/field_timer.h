@@ -9,7 +9,7 @@
 //
 // Invariants
 //  1. A key has a timer, a system record in its own slot, exactly if its head has the trailer. The
-//     timer's value is the store key of the head.
+//     timer's value is the store key of the head, or the position of a search for it.
 //  2. The timer is due at `next_ms` or earlier, and at once if the hash has hidden fields. While
 //     an import suspends expiry (import_state.h), an overdue timer runs every FIELD_TIMER_RETRY_MS.
 #ifndef BRUSIO_CORE_TXN_FIELD_TIMER_H
@@ -44,5 +44,9 @@ void field_timer_name(struct store_key *out, struct slice head);
 void field_timer_set(struct txn *txn, struct slice head, uint64_t due_ms);
 // Adjusts the timer before the record `head` is replaced with `successor`.
 void field_timer_follow(struct txn *txn, struct slice head, const struct record *successor);
+
+// Copies the head that the timer names to `out`. If the timer was lost, performs one step of a
+// search for that head instead, and returns false.
+bool field_timer_find_head(struct txn *txn, struct slice timer, struct store_key *out);
 
 #endif

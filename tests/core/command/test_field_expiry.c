@@ -113,6 +113,32 @@ COMMAND_TEST(test_field_expiry__the_timer_follows_the_key)
     assert_int_equal(fixture.source.counts[RECORD_KEY], 0);
 }
 
+static void lose_timer(const char *key)
+{
+    struct store_key head;
+    struct store_key timer;
+    store_key_of_key(&head, 0, slice_of_text(key));
+    field_timer_name(&timer, store_key_slice(&head));
+    struct txn *txn = memory_source_begin(&fixture.source);
+    txn_put(txn, store_key_slice(&timer), &(struct record){.type = VALUE_LOST, .expiry_ms = 1});
+    assert_int_equal(txn_commit(txn), ERR_OK);
+}
+
+COMMAND_TEST(test_field_expiry__a_lost_timer_is_rebuilt)
+{
+    enum { NEIGHBORS = 1200 }; // the search takes several steps
+    for (unsigned i = 0; i < NEIGHBORS; i++)
+        run_line("set a{h}%u 1", i);
+    add_expiring(3);
+    lose_timer("h");
+    lose_timer("deleted{h}");
+    run_tasks();
+    EXPECT("hlen h", ":3");
+    setting->now_ms += 100;
+    run_tasks();
+    assert_int_equal(fixture.source.records.count, NEIGHBORS);
+}
+
 COMMAND_TEST(test_field_expiry__restore_keeps_the_times)
 {
     struct key key;

@@ -84,7 +84,7 @@ static void run_task(void *context, struct txn *txn, struct slice name)
 {
     (void)context;
     // The bench has no collections, so a search for orphans has nothing to find.
-    if (store_key_name(name).bytes[0] == SYSTEM_ORPHANS || lost_name_is_reply(name)) {
+    if (store_key_name(name).bytes[0] == SYSTEM_ORPHANS || lost_name_awaits_search(name)) {
         txn_remove(txn, name, slice_of(NULL, 0));
         return;
     }

@@ -18,7 +18,7 @@ void housekeeping_tick(struct cleanup *cleanup, struct effects *effects);
 void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effects);
 
 // Returns whether `name` is a task that needs every key, and must wait for a stalled repair, or
-// a lost reply of which a member may still have a copy (rule 75).
+// a lost record of which a member may still have a copy (rule 75).
 bool housekeeping_awaits_repair(const struct storage *storage, struct slice name);
 
 // Runs one step of the background task `name` now, if the shard can take a write.

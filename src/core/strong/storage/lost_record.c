@@ -9,17 +9,15 @@
 // Returns whether a task of the primary rebuilds or removes the record's placeholder.
 static bool has_task(struct slice name)
 {
-    return store_key_tracks_pages(name) || lost_name_is_reply(name);
+    return store_key_tracks_pages(name) || lost_name_awaits_search(name);
 }
 
-// A system record gets no placeholder, because no client could delete it. The exceptions are the
-// timer of a hash, which is deleted with the hash, and the records that have a task. A key
+// A system record without such a task gets no placeholder, because no client could delete it. A key
 // that does not belong to its slot gets none either, because its name is damaged.
 static bool gets_placeholder(struct slice name)
 {
     if (store_key_kind(name) != RECORD_KEY)
-        return store_key_kind(name) == RECORD_PAGE || has_task(name) ||
-               store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER;
+        return store_key_kind(name) == RECORD_PAGE || has_task(name);
     return store_key_is_long(name) || slot_of_key(store_key_name(name)) == store_key_slot(name);
 }
 

@@ -45,10 +45,13 @@ static inline struct slice lost_name(const struct lost_record *lost)
     return store_key_slice(&lost->name);
 }
 
-// Returns whether the record holds the reply to a write with an idempotency key.
-static inline bool lost_name_is_reply(struct slice name)
+// Returns whether the primary replaces the record's placeholder, but only after a search for
+// copies. These are the replies to idempotent writes and the timers of hashes.
+static inline bool lost_name_awaits_search(struct slice name)
 {
-    return store_key_kind(name) == RECORD_SYSTEM && store_key_name(name).bytes[0] == SYSTEM_DONE;
+    return store_key_kind(name) == RECORD_SYSTEM &&
+           (store_key_name(name).bytes[0] == SYSTEM_DONE ||
+            store_key_name(name).bytes[0] == SYSTEM_FIELD_TIMER);
 }
 
 void lost_table_release(struct lost_table *table);
