@@ -2,6 +2,7 @@
 
 #include "core/command/dump.h"
 #include "core/tree/verify.h"
+#include "core/txn/field_timer.h"
 #include "core/txn/import_state.h"
 
 #include <inttypes.h>
