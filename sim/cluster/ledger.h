@@ -180,6 +180,10 @@ bool ledger_excuses_leftover(const struct sim_node *node, struct slice name);
 // Returns whether this unreadable record of the node's disk may stay so, although a copy exists.
 bool ledger_excuses_placeholder(const struct sim_node *node, const struct pair *pair);
 
+// Returns whether the record may belong to a malformed collection. The slots of its pages decide
+// for all of its records, because a renamed collection has its head in another slot.
+bool ledger_excuses_structure(const struct sim_node *node, struct slice name);
+
 // Returns whether the key may stay unreadable, because of damage in its slot or that of its pages.
 bool ledger_excuses_key(struct cluster_sim *cluster, const char *key);
 

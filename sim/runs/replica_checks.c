@@ -16,8 +16,8 @@ struct node_records {
     const struct tail *tail;
     const struct map_keyspace *keyspace;
     node_id self;
-    struct ledger *ledger; // if it is not NULL, scans skip the slots that may stay damaged
-    txn_visit *visit;      // the callback of the scan in progress
+    const struct sim_node *damaged; // unless NULL, scans skip what may stay damaged there
+    txn_visit *visit;               // the callback of the scan in progress
     void *context;
 };
 
@@ -36,8 +36,7 @@ static bool visit_own(void *source, struct slice name, const struct record *reco
 {
     const struct node_records *replica = source;
     return !has_slot(replica, store_key_slot(name)) ||
-           (replica->ledger != NULL &&
-            ledger_excuses_damage(replica->ledger, store_key_slot(name))) ||
+           (replica->damaged != NULL && ledger_excuses_structure(replica->damaged, name)) ||
            replica->visit(replica->context, name, record);
 }
 
@@ -59,14 +58,14 @@ static struct stamp never_flushed(void *source)
 }
 
 static const char *check_collections(struct node_records replica, const struct cluster_sim *cluster,
-                                     struct ledger *ledger)
+                                     const struct sim_node *damaged)
 {
     static const struct txn_source_ops ops = {
         .get = replica_get, .scan = replica_scan, .flushed = never_flushed};
     struct txn txn;
     txn_init(&txn);
     txn.page_entries_max = cluster->page_entries_max;
-    replica.ledger = ledger;
+    replica.damaged = damaged;
     txn_begin(&txn, &(struct txn_setting){.ops = &ops, .source = &replica, .reach = TXN_ALL_SLOTS});
     const char *violation = verify_collections(&txn);
     txn_release(&txn);
@@ -145,9 +144,9 @@ static const char *find_violation(struct cluster_sim *cluster, unsigned *index)
                                        .self = sim_node_status(&cluster->nodes[i]).self};
         *index = i;
         violation = compare_records(&replica, digests, is_set);
-        // Skipping a slot can hide intact pages of a renamed collection, so the whole comes first.
+        // Each excuse is counted, so the check first runs without any.
         if (violation == NULL && check_collections(replica, cluster, NULL) != NULL)
-            violation = check_collections(replica, cluster, &cluster->ledger);
+            violation = check_collections(replica, cluster, &cluster->nodes[i]);
         if (violation == NULL)
             violation = check_size(&replica, &host_strong(cluster->nodes[i].host)->storage);
     }
