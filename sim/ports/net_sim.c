@@ -294,10 +294,10 @@ static struct attachment *connected_to(const struct net_sim *net, const struct m
 }
 
 // Who is there for a message now; NULL for nobody. An own connection is preferred.
-static struct attachment *receiver_now(const struct net_sim *net, struct message *message)
+static struct attachment *receiver_now(const struct net_sim *net, struct message *message,
+                                       const char *address)
 {
-    const struct route *route = route_of(message->sender, message->peer);
-    struct attachment *there = route != NULL ? attachment_at(net, route->address) : NULL;
+    struct attachment *there = address != NULL ? attachment_at(net, address) : NULL;
     bool right = there != NULL && !there->unreachable &&
                  (message->peer == PEER_SEED || there->store_id == message->peer);
     if (right)
@@ -307,10 +307,10 @@ static struct attachment *receiver_now(const struct net_sim *net, struct message
 }
 
 // Takes the message, which is in no list.
-static void launch(struct net_sim *net, struct message *message)
+static void launch_to(struct net_sim *net, struct message *message, const char *address)
 {
     enum net_sim_fate fate = NET_SIM_SENT;
-    struct attachment *receiver = receiver_now(net, message);
+    struct attachment *receiver = receiver_now(net, message, address);
     if (receiver != NULL) {
         message->link = link_of(net, message->sender->store_id, receiver->store_id);
         message->to_number = receiver->number;
@@ -349,6 +349,23 @@ static void launch(struct net_sim *net, struct message *message)
         count(net, NET_SIM_DUPLICATED, again);
         put_in_flight(net, again, late_us);
     }
+}
+
+// Takes the message. Each address in a list of seeds gets a copy, except the sender's own.
+static void launch(struct net_sim *net, struct message *message)
+{
+    const struct route *route = route_of(message->sender, message->peer);
+    if (route == NULL || message->peer != PEER_SEED || strchr(route->address, ',') == NULL) {
+        launch_to(net, message, route != NULL ? route->address : NULL);
+        return;
+    }
+    const struct rope_view bytes = rope_view_of(slice_of(message->bytes, message->length));
+    char *list = memory_copy(route->address, strlen(route->address) + 1);
+    for (char *rest = list, *address; (address = strsep(&rest, ",")) != NULL;)
+        if (strcmp(address, message->sender->address) != 0)
+            launch_to(net, message_new(message->sender, PEER_SEED, message->lane, bytes), address);
+    free(list);
+    message_free(message);
 }
 
 static void queue_message(void *self, uint64_t peer, enum net_lane lane, struct rope_view bytes)

@@ -226,6 +226,18 @@ TEST(test_net_sim__reaches_seeds_by_address_alone)
     stop();
 }
 
+TEST(test_net_sim__reaches_each_seed_of_a_list)
+{
+    start(&calm, 5);
+    const struct net *port = &fixture.inboxes[1].port;
+    port->ops->route(port->self, PEER_SEED, "two:2,nowhere:1,one:1,four:4");
+    send_now(1, PEER_SEED, 1);
+    run();
+    for (unsigned id = 1; id <= NODES; id++)
+        assert_int_equal(fixture.inboxes[id].count, id % 2 == 0);
+    stop();
+}
+
 TEST(test_net_sim__does_not_deliver_across_a_restart_unless_asked)
 {
     for (int outlives = 0; outlives < 2; outlives++) {
