@@ -257,9 +257,11 @@ static uint64_t walls_apart_us(const struct cluster_sim *cluster)
     return (most_ms - least_ms) * 1000;
 }
 
-// A lost key never expires, and keeps its pages until an operator deletes it (rule 61).
-static void delete_lost_keys(struct sim_node *node)
+// A lost key never expires, and keeps its pages until an operator deletes it (rule 61). Returns
+// whether the node had such a key.
+static bool delete_lost_keys(struct sim_node *node)
 {
+    bool has_lost = false;
     struct pairs records = {0};
     pairs_copy(&records, store_sim_durable(node->data, STORE_RECORDS));
     for (size_t i = 0; i < records.count; i++) {
@@ -268,10 +270,13 @@ static void delete_lost_keys(struct sim_node *node)
                                         .keyspace = store_key_keyspace(name),
                                         .key = store_key_name(name)};
         if (store_key_kind(name) == RECORD_KEY && disks_is_unreadable(records.items[i]) &&
-            ledger_excuses_damage(&node->cluster->ledger, store_key_slot(name)))
+            ledger_excuses_damage(&node->cluster->ledger, store_key_slot(name))) {
             cluster_sim_request(node, &request, host_ignore_reply, NULL);
+            has_lost = true;
+        }
     }
     pairs_release(&records);
+    return has_lost;
 }
 
 // Returns what first_unclean still finds after a long wait.
@@ -286,10 +291,9 @@ static const struct sim_node *await_cleanup(struct workload_sim *workload)
 static void wait_until_clean(struct workload_sim *workload)
 {
     const struct sim_node *node = await_cleanup(workload);
-    if (node != NULL && workload->cluster->has_bit_rot) {
-        delete_lost_keys(&workload->cluster->nodes[node->index]);
+    if (node != NULL && workload->cluster->has_bit_rot &&
+        delete_lost_keys(&workload->cluster->nodes[node->index]))
         node = await_cleanup(workload);
-    }
     const struct pairs *records =
         node != NULL ? store_sim_durable(node->data, STORE_RECORDS) : NULL;
     for (size_t i = 0; records != NULL && i < records->count; i++) {
