@@ -247,8 +247,12 @@ static void tell_room(struct gossip *gossip)
     if (gossip->room_low == gossip->room_low_told)
         return;
     gossip->room_low_told = gossip->room_low;
-    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next)
-        LIST_ITEM(at, struct replica, link)->space.room_low = gossip->room_low;
+    gossip->room_changed_us = gossip->now_us;
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        struct replica *replica = LIST_ITEM(at, struct replica, link);
+        replica->space.room_low = gossip->room_low;
+        replica->sync_retry_us = 0;
+    }
 }
 
 static void tick_replica(struct gossip *gossip, struct effects *effects, struct replica *replica)

@@ -233,15 +233,19 @@ static void note_other(const struct gossip *gossip, struct replica *replica,
         replica->entrusted = replica->given;
 }
 
-static void record_member_sync(struct replica *replica, const struct session *session)
+static void record_member_sync(const struct gossip *gossip, struct replica *replica,
+                               const struct session *session)
 {
     const struct cluster_map *map = replica->primary.map;
     const struct map_node *member =
         map != NULL ? cluster_map_node_of_store(map, session->peer) : NULL;
     if (member == NULL || !session->opener)
         return;
-    // A node without space would refuse the same operations again.
-    uint64_t pause_ms = session->verdict == SESSION_REFUSED ? REPLICA_ANTI_ENTROPY_MS : PAUSE_MS;
+    // A node without space would refuse the same operations again, unless space was freed
+    // meanwhile.
+    bool would_refuse =
+        session->verdict == SESSION_REFUSED && session->began_us > gossip->room_changed_us;
+    uint64_t pause_ms = would_refuse ? REPLICA_ANTI_ENTROPY_MS : PAUSE_MS;
     if (session->verdict == SESSION_APPLIED || session->verdict == SESSION_EQUAL)
         replica->synced_us[member->id] = session->began_us;
     else
@@ -265,7 +269,7 @@ static void conclude(struct gossip *gossip, struct effects *effects, struct sess
     note_other(gossip, replica, session);
     if (session->known_seen || session->verdict == SESSION_EQUAL)
         sync_table_note_peer(gossip, session->peer, replica);
-    record_member_sync(replica, session);
+    record_member_sync(gossip, replica, session);
     // The data changed during the session (SESSION_AGAIN), so schedule the next session early.
     if (session->opener && session->verdict == SESSION_AGAIN) {
         uint64_t soon_ms = replica->setting.anti_entropy_ms / AGAIN_SOONER;

@@ -94,7 +94,8 @@ struct gossip {
     uint64_t refill_rest; // fractional part of the token bucket, in millionths of a byte
     // The store is too full for client writes. The caller sets this before a tick.
     bool room_low;
-    bool room_low_told; // the value of room_low that the replicas last received
+    bool room_low_told;       // the value of room_low that the replicas last received
+    uint64_t room_changed_us; // when they received it
     struct clocks clocks;
     struct gossip_asked *asked;          // recently requested operations; allocated on first use
     const struct signing_secret *author; // the key that signs local writes; not owned
