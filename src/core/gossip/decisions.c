@@ -14,6 +14,7 @@ static void reset_state(struct decision_state *state)
     decision_proposer_reset(&state->proposer);
     decision_entry_release(&state->acceptor.entry);
     state->acceptor = (struct decision_acceptor){.entry = state->acceptor.entry};
+    state->ticks_without_progress = 0;
 }
 
 void decisions_open(struct gossip *gossip, struct replica *replica)
@@ -133,11 +134,15 @@ bool decisions_need_former_voter(const struct gossip *gossip, const struct repli
            decision_entry_has_voter(&replica->decisions->acceptor.entry, gossip->config.self);
 }
 
+static bool lacks_progress(const struct replica *replica)
+{
+    return replica->decisions->ticks_without_progress >= STALLED_TICKS ||
+           is_only_copy_damaged(replica);
+}
+
 bool decisions_are_stalled(const struct replica *replica)
 {
-    return replica->decisions != NULL && replica->primary.is_self &&
-           (replica->decisions->ticks_without_progress >= STALLED_TICKS ||
-            is_only_copy_damaged(replica));
+    return replica->decisions != NULL && replica->primary.is_self && lacks_progress(replica);
 }
 
 // --- the primary's report
@@ -170,12 +175,14 @@ static void report_log(const struct replica *replica, const struct cluster_map *
     const struct decision_entry *entry = &proposer->entry;
     node_set old_voters = members_among(map, entry->old_voters.ids, entry->old_voters.count);
     node_set new_voters = members_among(map, entry->new_voters.ids, entry->new_voters.count);
-    bool is_stalled = decisions_are_stalled(replica) && proposer->phase != DECISION_IDLE;
+    bool is_stalled = lacks_progress(replica) && proposer->phase != DECISION_IDLE;
     bool has_lost_voters =
         is_stalled && (is_only_copy_damaged(replica) ||
                        node_set_count(old_voters) < majority_of(entry->old_voters.count) ||
                        node_set_count(new_voters) < majority_of(entry->new_voters.count));
-    if (is_stalled && out->stall.log_epoch == 0)
+    // Lost voters stay lost while the lease is interrupted, as it is when their replacements become
+    // voters.
+    if (is_stalled && (replica->primary.is_self || has_lost_voters) && out->stall.log_epoch == 0)
         out->stall = (struct stall_report){
             .log_epoch = replica->decisions->log_epoch,
             .keyspace = replica->keyspace,

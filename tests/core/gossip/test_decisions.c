@@ -363,6 +363,65 @@ TEST_WITH(test_decisions__a_member_with_an_unreadable_vote_abstains, set_up, tea
     assert_int_equal(gossip_bench_sent(bench, MESSAGE_DECISION_VOTE), votes);
 }
 
+// --- the primary's report
+
+// Removes B and C from the cluster map, as `recover-voters` does.
+static void lose_voters(struct gossip_bench *bench)
+{
+    struct cluster_map *map = &bench->maps[bench->peers[A].map];
+    gossip_bench_isolate(bench, A, true);
+    map->node_count = 1;
+    map->voters = node_bit(map->nodes[A].id);
+    gossip_bench_run(bench, 2 * SETTLE_US);
+    assert_true(decisions_are_stalled(gossip_bench_replica(bench, A)));
+}
+
+static struct stall_report stall_without_lease(struct gossip_bench *bench)
+{
+    const struct cluster_map *map = &bench->maps[bench->peers[A].map];
+    struct status_report report = {0};
+    bench->peers[A].has_lease = false;
+    gossip_bench_run(bench, SETTLE_US);
+    decisions_report(gossip_bench_core(bench, A), map, map->nodes[A].id, &report);
+    return report.stall;
+}
+
+TEST_WITH(test_decisions__lost_voters_are_reported_without_a_lease, set_up, tear_down)
+{
+    lose_voters(*state);
+    assert_true(stall_without_lease(*state).has_lost_voters);
+}
+
+TEST_WITH(test_decisions__an_isolated_primary_reports_no_stall_without_a_lease, set_up, tear_down)
+{
+    gossip_bench_isolate(*state, A, true);
+    write_seat(*state, A, "Anna", 0);
+    gossip_bench_run(*state, SETTLE_US);
+    assert_true(decisions_are_stalled(gossip_bench_replica(*state, A)));
+    assert_int_equal(stall_without_lease(*state).log_epoch, 0);
+}
+
+TEST_WITH(test_decisions__a_returning_primary_forgets_its_stall, set_up, tear_down)
+{
+    lose_voters(*state);
+    gossip_bench_primary(*state, B);
+    gossip_bench_run(*state, SETTLE_US);
+    gossip_bench_primary(*state, A);
+    assert_int_equal(stall_without_lease(*state).log_epoch, 0);
+}
+
+TEST_WITH(test_decisions__a_new_log_does_not_inherit_a_stall, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    struct cluster_map *map = &bench->maps[bench->peers[A].map];
+    lose_voters(bench);
+    map->optimistic[0].log_epoch = ++map->epoch;
+    map->optimistic[0].first_voters = cluster_map_voter_stores(map);
+    bench->peers[A].holds = true;
+    gossip_bench_run(bench, SECOND);
+    assert_false(decisions_are_stalled(gossip_bench_replica(bench, A)));
+}
+
 // --- outlines
 
 static bool passes_only_the_log(struct gossip_bench *bench, unsigned from, unsigned to,
