@@ -143,6 +143,16 @@ class Some(unittest.TestCase):
             with self.subTest(i): self.assertEqual(i, 1)
     {extra}
 """
+INTERRUPTED = """
+import signal, unittest
+class Some(unittest.TestCase):
+    def test_first(self):
+        self.addCleanup(print, "ran the test's cleanup")
+        self.addClassCleanup(print, "ran the class's cleanup")
+        with self.subTest(): signal.raise_signal(signal.SIGINT)
+        print("ran the rest")
+    def test_second(self): print("ran the next test")
+"""
 
 
 class Running(unittest.TestCase):
@@ -170,6 +180,12 @@ class Running(unittest.TestCase):
     def test_fails_a_file_that_is_cut_off(self):
         outcome = self.run_file(UNITTEST.format(extra="def test_z(self): os._exit(0)"))
         self.assertEqual((outcome.passed, outcome.failed), (1, 4))
+
+    def test_an_interrupted_file_runs_only_its_cleanups(self):
+        outcome = self.run_file(INTERRUPTED)
+        self.assertEqual([line for line in self.output if line.startswith("ran ")],
+                         ["ran the test's cleanup", "ran the class's cleanup"])
+        self.assertIn("the suite exited before its last test finished", outcome.notes)
 
     def test_fails_a_file_that_cannot_be_loaded(self):
         self.assertEqual(self.run_file("import nothing_of_that_name").failed, 1)
