@@ -82,8 +82,7 @@ void node_hold_writes(struct node *node, uint64_t until_us)
     node->router.held_until_us = until_us;
 }
 
-// Returns the in-sync replicas of this suspect's slots that have not answered its rollback check.
-static node_set awaited_replicas(const struct node *node)
+node_set node_awaited_replicas(const struct node *node)
 {
     const struct cluster_map *map = &node->agreement.map;
     node_id self = agreement_self(&node->agreement);
@@ -112,7 +111,7 @@ struct node_status node_status(const struct node *node)
                                 .is_catching_up = !node->readiness.has_caught_up,
                                 .readiness = &node->readiness,
                                 .sync = &node->peering.sync,
-                                .awaited = awaited_replicas(node),
+                                .awaited = node_awaited_replicas(node),
                                 .roams = node->membership.roams,
                                 .stranding = &node->succession.stranding,
                                 .is_old_copy = node->rollback_check.is_old_copy,

@@ -54,4 +54,7 @@ struct node {
 // Returns the members that have been silent for longer than a running member would be.
 node_set node_unheard(const struct node *node);
 
+// Returns the in-sync replicas of this suspect's slots that have not answered its rollback check.
+node_set node_awaited_replicas(const struct node *node);
+
 #endif

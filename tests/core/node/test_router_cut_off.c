@@ -1,5 +1,6 @@
 // A node that reaches no majority: what it says, and what becomes of changes of the map there.
 
+#include "core/node/node_state.h"
 #include "node_bench.h"
 #include "testing.h"
 
@@ -109,5 +110,38 @@ TEST(test_router__ends_a_drill_while_nobody_holds_a_lease)
     uint64_t read = node_bench_read(bench, 2, "a", CONSISTENCY_STRONG);
     assert_int_equal(node_bench_await(bench, read), ERR_OK);
     assert_true(node_bench_gave(bench, read, "1"));
+    node_bench_free(bench);
+}
+
+static uint64_t cut_off_after_long_turn_us(struct node_bench *bench, unsigned number)
+{
+    bench->nodes[number].node->agreement.busy.any_turn_us = bench->now_us;
+    node_bench_tell(bench, number, NODE_EVENT_TICK);
+    return node_bench_status(bench, number).cut_off_us;
+}
+
+TEST(test_router__a_long_turn_does_not_hide_a_missing_quorum)
+{
+    struct node_bench *bench = node_bench_new(3);
+    node_bench_isolate(bench, 1, true);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    assert_in_range(cut_off_after_long_turn_us(bench, 1), 3 * BENCH_SECOND, 5 * BENCH_SECOND);
+    node_bench_free(bench);
+}
+
+TEST(test_router__a_long_turn_does_not_hide_an_awaited_replica)
+{
+    struct node_bench *bench = node_bench_new(3);
+    bench->claim = CLAIM_SUSPECT;
+    for (unsigned number = 1; number <= 3; number++)
+        node_bench_kill(bench, number);
+    node_bench_start(bench, 1);
+    node_bench_start(bench, 2);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    assert_int_equal(node_bench_status(bench, 1).awaited, node_bit(3));
+    assert_in_range(cut_off_after_long_turn_us(bench, 1), 3 * BENCH_SECOND, 5 * BENCH_SECOND);
+    node_bench_start(bench, 3);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    assert_int_equal(node_bench_status(bench, 1).cut_off_us, 0);
     node_bench_free(bench);
 }

@@ -32,7 +32,7 @@ void router_look_at_time(struct router *router, uint64_t now_us)
     if (router->granted_us < now_us)
         router->expired_us = now_us;
     // A lease that is missing because this node or a voter is busy will come back.
-    if (router->agreement->busy.any_turn_us > held_us)
+    if (router->agreement->busy.any_turn_us > held_us && !router->awaits_members)
         held_us = router->agreement->busy.any_turn_us;
     if (held_us > router->leased_us || router->leased_us == 0)
         router->leased_us = held_us > 0 ? held_us : now_us;

@@ -29,6 +29,7 @@ struct router {
     uint64_t granted_us;    // the latest end of any lease that this node has held
     uint64_t expired_us;    // when this node was last seen past `granted_us`
     bool hears_voters;      // most of them, lately; the node sets it
+    bool awaits_members;    // it is cut off until absent members return; the node sets it
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
     bool is_stopping;       // blocking commands neither begin nor resume
