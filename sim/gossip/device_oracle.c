@@ -241,6 +241,8 @@ static const char *pending_in(const struct guest_world *world, const struct gues
             return "the reads differ";
     if (!knowledge_contains(&space->stable, &space->known))
         return "an operation is not stable";
+    if (space->queue.writes.count > 0)
+        return "a write stays queued";
     if (host_gossip(machine->host)->differs_from_cluster)
         return "a device reports a difference";
     for (uint32_t i = 0; device != 0 && i < world->member_count; i++) {

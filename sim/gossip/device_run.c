@@ -16,7 +16,7 @@ enum { FIRST_WRITER = 2, READER = 5, STOLEN, BYSTANDER };
 enum {
     ACTIONS = 150,
     ACTIONS_AFTER_BACKUP = 30,
-    BURST_MAX = 24,
+    BURST_MAX = 40,
     LARGE_VALUE_ONE_IN = 100,
     LARGE_VALUE_BYTES = 150 << 10,
     SIDES = 3,
@@ -250,7 +250,8 @@ static bool has_uploaded_all(const struct guest_machine *device)
 {
     for (unsigned i = 0; i < KEYSPACES; i++) {
         const struct space *space = device_oracle_space(device, keyspaces[i]);
-        if (space == NULL || !knowledge_contains(&space->stable, &space->known))
+        if (space == NULL || space->queue.writes.count > 0 ||
+            !knowledge_contains(&space->stable, &space->known))
             return false;
     }
     return true;

@@ -157,6 +157,8 @@
     X(DEVICE_VERSION, "device-version")         /* its versions are in its own range */            \
     X(DEVICE_CONTEXT, "device-context")         /* its tentative writes supersede nothing */       \
     X(DEVICE_PARENT, "device-parent")           /* they wait only for writes that exist */         \
+    X(QUEUE_TOGETHER, "queue-together")         /* reads show a queued transaction whole */        \
+    X(QUEUE_RECOVER, "queue-recover")           /* queued writes outlast a restore */              \
     X(DEVICE_CLOCK, "device-clock")             /* it cannot use up the logical clock */           \
     X(GUEST_RECOVER, "guest-recover") /* a guest writes its notes again after a restore */         \
     X(GUEST_RECOVER_OBSOLETE, "guest-recover-obsolete") /* and repeats its deletions */            \

@@ -44,7 +44,7 @@ class Devices(seeds.SeedsTest):
     @seeds.needs_mutants
     def test_each_disabled_rule_is_detected(self) -> None:
         for rule in ("device-tentative", "device-version", "device-context", "device-parent", "device-clock",
-                     "guest-origin", "guest-recover"):
+                     "queue-together", "queue-recover", "guest-origin", "guest-recover"):
             with self.subTest(rule=rule):
                 self.caught(rule)
         self.caught("guest-late-drop", start=31)

@@ -6,19 +6,42 @@
 
 #include <stdlib.h>
 
-enum { FORMAT = 1 };
+enum { FORMAT = 1, FORMAT_WITH_QUEUE };
 
 void change_cursor_release(struct change_cursor *cursor)
 {
     knowledge_release(&cursor->seen);
     knowledge_release(&cursor->tentative);
     knowledge_release(&cursor->floor);
+    knowledge_release(&cursor->queue.dots);
     for (unsigned i = 0; i < CHANGE_TIMERS; i++)
         knowledge_release(&cursor->timers[i].dots);
     *cursor = (struct change_cursor){0};
 }
 
-// A cursor without timers and baselines has the format of release 0.4.0.
+static void encode_head(struct buf *out, const struct queue_cursor *queue)
+{
+    bool has_queue = !knowledge_is_empty(&queue->dots);
+    buf_append_u8(out, has_queue ? FORMAT_WITH_QUEUE : FORMAT);
+    if (!has_queue)
+        return;
+    knowledge_encode(out, &queue->dots);
+    buf_append_u64_be(out, queue->generation);
+    buf_append_varint(out, queue->position);
+}
+
+static void decode_head(struct cursor *in, struct queue_cursor *queue)
+{
+    uint8_t format = cursor_u8(in);
+    if (format == FORMAT)
+        return;
+    knowledge_decode(in, &queue->dots);
+    queue->generation = cursor_u64_be(in);
+    queue->position = cursor_varint_max(in, INT64_MAX);
+    in->failed |= format != FORMAT_WITH_QUEUE || knowledge_is_empty(&queue->dots);
+}
+
+// A cursor without a queue, timers and baselines has the format of release 0.4.0.
 static void encode_timers(struct buf *out, const struct change_timer timers[CHANGE_TIMERS])
 {
     for (unsigned i = 0; i < CHANGE_TIMERS; i++) {
@@ -56,7 +79,7 @@ void change_cursor_format(const struct change_cursor *cursor, struct buf *out)
 {
     struct buf bytes;
     buf_init(&bytes, CHANGE_CURSOR_BYTES_MAX);
-    buf_append_u8(&bytes, FORMAT);
+    encode_head(&bytes, &cursor->queue);
     buf_append_u64_be(&bytes, cursor->space);
     buf_append_u64_be(&bytes, cursor->digest);
     encode_set(&bytes, &cursor->seen, cursor->seen_baseline);
@@ -76,8 +99,7 @@ enum err change_cursor_parse(struct slice text, struct change_cursor *out)
     bool is_text = base64url_decode(text, bytes, capacity, &length) == ERR_OK;
     struct cursor in = cursor_of(slice_of(bytes, is_text ? length : 0));
     *out = (struct change_cursor){0};
-    if (cursor_u8(&in) != FORMAT)
-        in.failed = true;
+    decode_head(&in, &out->queue);
     out->space = cursor_u64_be(&in);
     out->digest = cursor_u64_be(&in);
     out->seen_baseline = baseline_name_decode(&in);

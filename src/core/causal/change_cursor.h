@@ -14,6 +14,13 @@ struct change_timer {
     struct knowledge dots;
 };
 
+// What the client has received of a device's queue (core/space/queue_changes.h).
+struct queue_cursor {
+    struct knowledge dots; // of the whole queue at the last step
+    uint64_t generation;
+    uint64_t position;
+};
+
 // A zeroed cursor belongs to a client that has nothing.
 struct change_cursor {
     uint64_t space;
@@ -22,6 +29,7 @@ struct change_cursor {
     struct knowledge tentative; // those of `seen` that were not stable yet, and the awaited ones
     struct knowledge floor;     // cannot hide a deletion: a new pass's horizon, and repeated dots
     struct change_timer timers[CHANGE_TIMERS];
+    struct queue_cursor queue;
     // The baselines that a parsed cursor names, until change_cursor_resolve adds them to the sets.
     struct baseline_name seen_baseline;
     struct baseline_name floor_baseline;

@@ -265,6 +265,19 @@ static void make_batch(struct gossip *gossip, struct replica *replica, struct bu
     }
 }
 
+// A device sends its next queued writes one round trip after a decision (rule R49). The pause after
+// such a round is therefore short, and then doubles until it reaches the stability interval.
+static uint64_t next_pause_ms(const struct replica *replica, bool has_decided)
+{
+    enum { PAUSE_MS_MIN = 5 };
+    struct decision_proposer *proposer = &replica->decisions->proposer;
+    uint64_t pause_ms = has_decided && proposer->batches.has_full_window
+                            ? PAUSE_MS_MIN
+                            : 2 * proposer->short_pause_ms;
+    proposer->short_pause_ms = pause_ms < replica->setting.stability_ms ? pause_ms : 0;
+    return proposer->short_pause_ms != 0 ? pause_ms : replica->setting.stability_ms;
+}
+
 // Replaces the applied entry with the next one, if there is anything to propose. An entry that
 // decides or changes something is always followed by another, which tells the members that it was
 // chosen. A member that has forgotten its entry needs a new one too (rule R50).
@@ -291,9 +304,10 @@ static void propose(struct gossip *gossip, struct replica *replica)
         entry->new_voters = voters;
         enter_phase(proposer, DECISION_ACCEPTING);
     }
-    replica->decisions->wake_us = can_decide && proposer->batches.is_in_round
-                                      ? gossip->now_us
-                                      : pace_jittered_us(gossip, replica->setting.stability_ms);
+    replica->decisions->wake_us =
+        can_decide && proposer->batches.is_in_round
+            ? gossip->now_us
+            : pace_jittered_us(gossip, next_pause_ms(replica, can_decide));
 }
 
 void decision_proposer_tick(struct gossip *gossip, struct effects *effects, struct replica *replica)

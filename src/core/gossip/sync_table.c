@@ -251,10 +251,10 @@ void sync_table_note_peer(struct gossip *gossip, uint64_t peer, struct replica *
 }
 
 void sync_table_note_device(struct gossip *gossip, uint64_t device, const struct replica *replica,
-                            const struct knowledge *known, const struct knowledge *unsent)
+                            const struct knowledge *known, uint64_t unsent)
 {
     struct sync_record record = record_of(device, &replica->space, known);
-    record.unsent = count_missing(unsent, &replica->space.known);
+    record.unsent = unsent < UINT32_MAX ? unsent : UINT32_MAX;
     record.is_device = true;
     note_now(gossip, record);
 }

@@ -24,9 +24,9 @@ void sync_table_flush(struct gossip *gossip, struct effects *effects);
 
 // Records a session, after replica_remember_known. Sessions with members are ignored.
 void sync_table_note_peer(struct gossip *gossip, uint64_t peer, struct replica *replica);
-// Records the operations that a device has, and those of its own writes that this member lacks.
+// Records the operations that a device has, and how many of its own this member lacks.
 void sync_table_note_device(struct gossip *gossip, uint64_t device, const struct replica *replica,
-                            const struct knowledge *known, const struct knowledge *unsent);
+                            const struct knowledge *known, uint64_t unsent);
 // Updates the time of a device's record. If `has_all` is set, the device has caught up since.
 void sync_table_note_idle(struct gossip *gossip, uint64_t device, const struct replica *replica,
                           bool has_all);

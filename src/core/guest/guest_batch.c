@@ -5,7 +5,6 @@
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_relay.h"
 #include "core/space/outcome.h"
-#include "core/space/upload_window.h"
 
 // Limits the store scans per batch. Each range of operation IDs costs one scan, even if the range
 // contains no stored operation.
@@ -187,9 +186,5 @@ enum err guest_batch_collect(struct guest_local *local, const struct guest_acces
     // Access records are signed by the cluster, so a guest may send all of them to another guest.
     if (!guest_local_is_member(local) && !receiver->is_control)
         keep_acceptable(local, receiver, &out->operations);
-    out->withholds = scope == GUEST_BATCH_OWN && space->setting.is_first_wins &&
-                     upload_window_trim(space, &out->operations);
-    if (out->withholds)
-        out->id = hash64(buf_slice(&out->operations), out->id) >> 1 | 1;
     return ERR_OK;
 }

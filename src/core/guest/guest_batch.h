@@ -33,7 +33,6 @@ struct guest_batch {
     struct guest_progress covered;
     uint64_t id; // a hash of the operations' IDs and forms, from 1 to INT64_MAX
     bool is_last;
-    bool withholds; // it covers writes that must wait for decisions (upload_window.h)
 };
 
 // A guest uploads to a member in two rounds, so that a refusal of another person's operation does

@@ -130,6 +130,22 @@ static bool add_version(void *context, const struct operation *operation, enum o
     return true;
 }
 
+// Omits the parts that the replica has too.
+static enum err add_queued(struct guest_former *former, struct space *space)
+{
+    enum err error = ERR_OK;
+    for (const struct queued_write *write = write_queue_after(&space->queue, 0);
+         write != NULL && error == ERR_OK; write = queued_write_next(write)) {
+        struct queued_operations stored;
+        error = write_queue_read(space, write, &stored);
+        for (uint32_t i = 0; i < stored.count && error == ERR_OK; i++)
+            if (!knowledge_has(&space->known, stored.parts[i].dot))
+                guest_former_insert(former, former->version_count, &stored.parts[i]);
+        queued_operations_release(&stored);
+    }
+    return error;
+}
+
 static int compare_versions(const void *left, const void *right)
 {
     const struct guest_former_version *a = left;
@@ -163,6 +179,8 @@ static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted,
         knowledge_copy(&former->horizon, &space.horizon);
     if (is_wanted)
         error = guest_dots_walk_all(&space, add_version, former);
+    if (is_wanted && error == ERR_OK)
+        error = add_queued(former, &space);
     space_release(&space);
     if (error != ERR_OK || knowledge_is_empty(&former->known)) {
         free_former(former);

@@ -42,10 +42,9 @@ struct guest_former {
     bool is_waiting;       // an OFFER for the versions from `next` to `offer_end` is pending
     size_t offer_end;
     uint32_t offer_count;
-    struct dot last_tombstone;  // the last one that the recovery has created itself
-    uint64_t recovered;         // the number of operations that members have accepted
-    struct stamp moved_version; // of the last write that was moved into a keyspace
-    uint64_t moved_token;       // the store write that has moved a keyspace's last write, or 0
+    struct dot last_tombstone; // the last one that the recovery has created itself
+    uint64_t recovered;        // the number of operations that members have accepted
+    uint64_t moved_token;      // the store write that has moved a keyspace's last write, or 0
     struct buf list; // of lost decisions (lost_list.h), until a member has answered its upload
     bool is_list_answered;
     bool is_list_accepted;

@@ -121,7 +121,8 @@ bool guest_keyspaces_keep_deleted(const struct node_parts *node, const struct re
     if (replica == NULL)
         return false;
     guest_dots_of_person(&replica->space.known, replica->space.setting.person, &own);
-    bool has_unconfirmed = !knowledge_contains(&replica->space.stable, &own);
+    bool has_unconfirmed =
+        replica->space.queue.writes.count > 0 || !knowledge_contains(&replica->space.stable, &own);
     knowledge_release(&own);
     if (has_unconfirmed)
         set_state(node, replica->keyspace, SUBSCRIPTION_DELETED);

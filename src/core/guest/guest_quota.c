@@ -5,8 +5,9 @@
 #include "core/gossip/stability.h"
 #include "core/guest/guest_dots.h"
 #include "core/node/guest_requests.h"
+#include "core/space/checkpoint.h"
+#include "core/space/outcome.h"
 #include "core/space/space_change.h"
-#include "core/space/upload_window.h"
 
 #include <stdlib.h>
 
@@ -31,7 +32,7 @@ enum {
 // which members refuse each other's operations, or anti-entropy between members could not finish
 // (rule R18).
 _Static_assert(HEADERS_PER_KEY < VERSIONS_MAX / NODES_MAX, "a key has room for all uploads");
-_Static_assert(HEADERS_PER_KEY == UPLOAD_WINDOW_WRITES, "a device sends what a member takes");
+_Static_assert(HEADERS_PER_KEY == FIRST_WINS_DEVICE_WINDOW, "a device sends what a member takes");
 _Static_assert(2 * CHANNEL_INTERVALS * INTERVAL_BYTES_MAX < STABILITY_BYTES_MAX,
                "a stability record has room for the guests' dots in both of its sets");
 
@@ -148,6 +149,9 @@ bool guest_quota_key_has_room(const struct guest_quota *quota, const struct oper
     struct versions *versions = &quota->space->versions;
     if (space_hand_load_tidy(quota->space, operation->key) != ERR_OK)
         return false;
+    // Decided writes that were retained until their checkpoint do not count (rule R42).
+    if (quota->space->setting.is_first_wins)
+        checkpoint_retain(quota->space);
     uint32_t before = count_headers(quota->space, quota->usage->person);
     if (before < quota->limits->headers_per_key)
         return true;

@@ -1,5 +1,6 @@
 #include "core/guest/guest_recovery.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/causal/origin_range.h"
 #include "core/guest/guest_batch.h"
@@ -8,6 +9,10 @@
 #include "core/guest/guest_keyspaces.h"
 #include "core/guest/guest_offer.h"
 #include "core/guest/guest_upload.h"
+#include "core/space/outcome.h"
+#include "core/space/space_records.h"
+
+#include <stdlib.h>
 
 enum {
     COMPARISONS_PER_OFFER = 2048,
@@ -202,39 +207,69 @@ static bool ask(struct guest_local *local, struct guest_former *former, struct r
 // A member cannot verify an unsigned operation of another writer. A device therefore only moves its
 // own writes into the new replica, from which they are uploaded as usual (rule R45).
 
-// Returns the number of the next writes that are parts of one transaction, if a part is missing. A
-// decision that had begun to arrive has then superseded that part.
-static size_t count_torn_parts(const struct guest_former *former)
+// Decodes the next write, with all parts that the former replica has, and returns their number.
+static uint32_t decode_write(const struct guest_former *former, struct operation *parts)
 {
-    struct operation first, part;
-    bool is_whole = true;
-    size_t at = former->next;
-    guest_former_decode(former, at, &first);
-    if (first.next_key_bytes == 0 || stamp_compare(first.version, former->moved_version) == 0)
-        return 0;
-    struct operation last = first;
-    while (++at < former->version_count) {
-        guest_former_decode(former, at, &part);
-        if (stamp_compare(part.version, first.version) != 0)
+    uint32_t count = 1;
+    guest_former_decode(former, former->next, &parts[0]);
+    while (parts[0].next_key_bytes > 0 && count < FIRST_WINS_TRANSACTION_KEYS_MAX &&
+           former->next + count < former->version_count) {
+        guest_former_decode(former, former->next + count, &parts[count]);
+        if (stamp_compare(parts[count].version, parts[0].version) != 0)
             break;
-        is_whole &= slice_equal(operation_next_key(&last), part.key);
-        last = part;
+        count++;
     }
-    return is_whole && slice_equal(operation_next_key(&last), first.key) ? 0 : at - former->next;
+    return count;
 }
 
-// Returns false if the store is busy.
-static bool move_write(struct guest_local *local, struct guest_former *former, struct space *space)
+// A part is missing if a decision that had begun to arrive has superseded it.
+static bool is_whole(const struct operation *parts, uint32_t count)
 {
-    struct operation write;
-    guest_former_decode(former, former->next, &write);
-    former->moved_version = write.version;
-    guest_upload_unlink(space, &write);
-    enum space_outcome outcome =
-        space_apply(space, local->effects, &write, write.dead ? OPERATION_DELETE : OPERATION_PUT,
-                    SPACE_FROM_SESSION);
-    former->recovered += outcome == SPACE_NEWS;
-    return outcome != SPACE_REFUSED;
+    for (uint32_t i = 0; i < count && parts[0].next_key_bytes > 0; i++)
+        if (!slice_equal(operation_next_key(&parts[i]), parts[(i + 1) % count].key))
+            return false;
+    return true;
+}
+
+// Returns false if the store is busy. A write that was queued is queued again (rule R49).
+static bool move_write(struct guest_local *local, struct guest_former *former, struct space *space,
+                       struct operation *parts, uint32_t count)
+{
+    uint32_t queued = 0;
+    for (struct operation *part = parts; part < parts + count; part++) {
+        guest_upload_unlink(space, part);
+        if (!knowledge_has(&former->known, part->dot)) {
+            queued++;
+            continue;
+        }
+        enum space_outcome outcome =
+            space_apply(space, local->effects, part, part->dead ? OPERATION_DELETE : OPERATION_PUT,
+                        SPACE_FROM_SESSION);
+        if (outcome == SPACE_REFUSED)
+            return false;
+        former->recovered += outcome == SPACE_NEWS;
+    }
+    if (queued == 0 || knowledge_has(&space->queue.dots, parts[0].dot) || !RULE(QUEUE_RECOVER))
+        return true;
+    if (space->room_low || !space_has_room(space, 2 * FIRST_WINS_VALUE_BYTES_MAX) ||
+        write_queue_append(space, local->effects, parts, count) != ERR_OK)
+        return false;
+    former->recovered += queued;
+    return true;
+}
+
+// Returns whether all writes have been moved.
+static bool move_writes(struct guest_local *local, struct guest_former *former, struct space *space)
+{
+    struct operation *parts = memory_new(FIRST_WINS_TRANSACTION_KEYS_MAX * sizeof *parts);
+    while (former->next < former->version_count) {
+        uint32_t count = decode_write(former, parts);
+        if (is_whole(parts, count) && !move_write(local, former, space, parts, count))
+            break;
+        former->next += count;
+    }
+    free(parts);
+    return former->next == former->version_count;
 }
 
 // A downloaded keyspace is complete once it has the device's own writes too.
@@ -258,12 +293,8 @@ static void move_own_writes(struct guest_local *local, struct guest_former *form
         former->is_finished = store->durable >= former->moved_token;
         return;
     }
-    while (former->next < former->version_count) {
-        size_t torn = count_torn_parts(former);
-        if (torn == 0 && !move_write(local, former, space))
-            return;
-        former->next += torn > 0 ? torn : 1;
-    }
+    if (!move_writes(local, former, space))
+        return;
     // The writes that were superseded would otherwise remain as gaps.
     guest_dots_of_person(&former->known, former->person, &own);
     if (space_apply_close(space, local->effects, &own) == ERR_OK)

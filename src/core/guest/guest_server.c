@@ -417,13 +417,15 @@ static void sync_before_reply(struct guest_local *local)
 // Only what the device reports to have counts as received. It can also be ahead of this member by
 // what it has downloaded from another one.
 static void note_download(struct guest_local *local, uint64_t device,
-                          const struct guest_access *access, const struct knowledge *known)
+                          const struct guest_access *access, const struct knowledge *known,
+                          uint64_t queued)
 {
     struct knowledge ahead = {0};
     struct knowledge unsent = {0};
     knowledge_missing(known, &access->replica->space.known, &ahead);
     guest_dots_of_person(&ahead, access->grant.number, &unsent);
-    sync_table_note_device(local->gossip, device, access->replica, known, &unsent);
+    sync_table_note_device(local->gossip, device, access->replica, known,
+                           knowledge_dots(&unsent) + queued);
     knowledge_release(&unsent);
     knowledge_release(&ahead);
 }
@@ -469,7 +471,8 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
     if (ok && !encode_part(request, &batch, reply))
         encode_batch(local, access->replica, &batch, request, shared, reply);
     if (ok && batch.is_last && replica_is_keyspace(access->replica))
-        note_download(local, device, access, &have.known);
+        note_download(local, device, access, &have.known,
+                      request->queue_end > 0 ? request->queue_end - 1 : 0);
     if (ok && (replica_is_keyspace(access->replica) || keyspace_grant_is(access->replica->channel)))
         sync_before_reply(local);
     guest_batch_release(&batch);

@@ -8,6 +8,7 @@
 #include "core/guest/guest_loss.h"
 #include "core/guest/guest_recovery.h"
 #include "core/space/checkpoint.h"
+#include "core/space/queue_admission.h"
 #include "core/space/space_damage.h"
 
 #include <stdlib.h>
@@ -69,6 +70,12 @@ static void note_outcome(struct guest_sync *sync, enum guest_outcome outcome)
         sync->outcome = outcome;
 }
 
+static void admit_queued(struct guest_sync *sync, struct guest_local *local, struct space *space)
+{
+    if (queue_admission_advance(space, local->effects) != ERR_OK)
+        note_outcome(sync, GUEST_REFUSED);
+}
+
 // --- downloading from the server (pull)
 
 static struct guest_parts_key download_key(const struct guest_sync *sync)
@@ -91,8 +98,10 @@ static void ask_pull(const struct guest_sync *sync, const struct guest_local *lo
                                              .stability = replica->stability_number,
                                              .have = buf_slice(&known),
                                              .have_strays = buf_slice(&strays)}};
-    if (sync->has_parts)
+    if (sync->has_parts) {
         message.pull.budget = sync->budget.download_bytes;
+        message.pull.queue_end = 1 + knowledge_dots(&replica->space.queue.dots);
+    }
     if (sync->has_parts && partial != NULL) {
         message.pull.partial = partial->id;
         message.pull.held = partial->bytes.length;
@@ -148,6 +157,7 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
         sync->stage = GUEST_SYNC_DROP;
         return true;
     }
+    admit_queued(sync, local, &server->replica->space);
     sync->stage = GUEST_SYNC_PUSH;
     sync->scope = server->is_member ? GUEST_BATCH_OWN : GUEST_BATCH_ALL;
     sync->stability = batch->stability;
@@ -321,8 +331,6 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
         bool ok = guest_batch_collect(local, server, &wanted, &batch) == ERR_OK &&
                   guest_progress_add(&sync->have, &batch.covered);
         sync->is_last_push = batch.is_last || !ok;
-        if (batch.withholds)
-            note_outcome(sync, GUEST_REFUSED);
         if (sync->scope != GUEST_BATCH_RELAYED)
             sync->pushed_revision = server->replica->space.revision;
         if (ok)

@@ -16,7 +16,7 @@ static bool is_present(struct space *space, struct slice key, struct stamp versi
         if (version_is_live(&space->versions.list[i]) &&
             stamp_compare(space->versions.list[i].header.version, version) == 0)
             return true;
-    return stamp_is_zero(version) ||
+    return stamp_is_zero(version) || write_queue_find_part(&space->queue, key, version) != NULL ||
            (outcome_find(space, (struct write_id){key, version}, &stored) == ERR_OK &&
             outcome_check_forgotten(space, version, &stored.outcome) == ERR_OK &&
             stored.outcome != OUTCOME_TENTATIVE);

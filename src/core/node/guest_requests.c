@@ -8,10 +8,11 @@ struct usage {
     uint64_t operations;
 };
 
-// Counts the device's own dots that are not in `excluded`.
+// Counts the device's queued dots, and its known ones that are not in `excluded`.
 static struct usage count_own(const struct space *space, const struct knowledge *excluded)
 {
-    struct usage usage = {0};
+    struct usage usage = {knowledge_origins(&space->queue.dots),
+                          knowledge_dots(&space->queue.dots)};
     struct knowledge dots = {0};
     knowledge_missing(&space->known, excluded, &dots);
     for (uint32_t i = 0; i < dots.count; i++) {
@@ -33,7 +34,8 @@ const char *guest_request_limit(const struct replica *replica)
         return NULL;
     const struct space *space = &replica->space;
     struct usage unconfirmed = count_own(space, &space->stable);
-    bool adds_origin = knowledge_of(&space->known, space->origin) == NULL;
+    bool adds_origin = knowledge_of(&space->known, space->origin) == NULL &&
+                       knowledge_of(&space->queue.dots, space->origin) == NULL;
     if (unconfirmed.operations >= DEVICE_UNCONFIRMED_MAX ||
         (adds_origin && !space->setting.is_first_wins &&
          unconfirmed.origins >= DEVICE_UNCONFIRMED_ORIGINS_MAX))

@@ -83,24 +83,10 @@ enum err change_repeats_on_outcome(struct space *space, struct change_cursor *cu
 
 // --- keys that tentative transactions link (rule R41)
 
-// Returns the next time at which a version of the linked keys expires, or UINT64_MAX.
-static uint64_t next_expiry_ms(const struct space *space, const struct forecast *forecast)
-{
-    uint64_t next_ms = UINT64_MAX;
-    for (const struct forecast_key *key = forecast->first; key != NULL; key = key->next)
-        for (uint32_t i = 0; i < key->versions.count; i++) {
-            const struct version *version = &key->versions.list[i];
-            uint64_t expiry_ms = version->header.expiry_ms;
-            if (version_is_live(version) && expiry_ms > space->utc_ms && expiry_ms < next_ms)
-                next_ms = expiry_ms;
-        }
-    return next_ms;
-}
-
 static enum err set_linked_timers(const struct space *space, struct change_cursor *cursor,
                                   const struct forecast *forecast)
 {
-    uint64_t expiry_ms = next_expiry_ms(space, forecast);
+    uint64_t expiry_ms = forecast_next_expiry_ms(space, forecast);
     enum err error = ERR_OK;
     for (uint32_t i = 0; i < forecast->count && expiry_ms != UINT64_MAX && error == ERR_OK; i++)
         error = set_timer(cursor, space->utc_ms, expiry_ms, forecast->steps[i].write->header.dot);

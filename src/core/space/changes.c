@@ -78,13 +78,17 @@ static bool count_operation(void *count, const struct operation *operation,
 bool changes_cursor_is_ahead(const struct space *space, struct change_cursor *cursor)
 {
     struct knowledge visible = {0};
+    struct knowledge dequeued = {0};
+    knowledge_missing(&cursor->queue.dots, &space->queue.dots, &dequeued);
     knowledge_copy(&visible, &space->known);
     knowledge_subtract(&visible, &space->hidden);
     bool is_ahead = !change_cursor_resolve(cursor, space->baseline) ||
                     !knowledge_contains(&visible, &cursor->seen) ||
+                    !knowledge_contains(&visible, &dequeued) ||
                     (knowledge_contains(&cursor->seen, &visible) &&
                      !knowledge_contains(&visible, &cursor->tentative));
     knowledge_release(&visible);
+    knowledge_release(&dequeued);
     return is_ahead;
 }
 
@@ -113,6 +117,8 @@ void changes_restart(const struct space *space, struct change_cursor *cursor)
 {
     knowledge_clear(&cursor->seen);
     knowledge_clear(&cursor->tentative);
+    knowledge_clear(&cursor->queue.dots);
+    cursor->queue.position = 0;
     knowledge_copy(&cursor->floor, &space->horizon);
     cursor->seen_baseline = cursor->floor_baseline = (struct baseline_name){0};
     cursor->space = space->id;

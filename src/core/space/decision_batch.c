@@ -1,6 +1,7 @@
 #include "core/space/decision_batch.h"
 
 #include "base/check.h"
+#include "core/causal/origin_range.h"
 #include "core/space/forecast.h"
 #include "core/space/key_list.h"
 #include "core/space/outcome_retention.h"
@@ -152,6 +153,9 @@ static enum err append_decisions(struct page *page, const struct forecast *forec
     for (uint32_t i = 0; i < count && error == ERR_OK; i++)
         if (!forecast->steps[i].is_repeat)
             error = append_records(builder, &forecast->steps[i]);
+    page->batches->has_full_window |=
+        count >= FIRST_WINS_DEVICE_WINDOW &&
+        origin_person(forecast->steps[count - 1].write->header.dot.origin) != 0;
     free(by_key);
     return error;
 }
@@ -211,6 +215,7 @@ enum err decision_batch_make(struct decision_batches *batches, struct space *spa
     struct page page = {.batches = batches};
     if (!batches->is_in_round) {
         batches->is_in_round = true;
+        batches->has_full_window = false;
         continue_after(batches, (struct list_cursor){0});
         knowledge_copy(&batches->known, &space->known);
         knowledge_clear(&batches->waiting);

@@ -11,7 +11,8 @@
 struct decision_batches {
     struct decision_origins origins;
     bool is_in_round;
-    uint16_t slot; // the round continues after this key
+    bool has_full_window; // the round has decided so many writes that a device may have queued more
+    uint16_t slot;        // the round continues after this key
     uint16_t key_bytes;
     uint8_t key[KEY_BYTES_MAX];
     struct knowledge known;    // at the start of the round

@@ -318,6 +318,29 @@ enum err forecast_add_tentative(const struct forecast_key *key, struct knowledge
     return error;
 }
 
+uint64_t forecast_next_expiry_ms(const struct space *space, const struct forecast *forecast)
+{
+    uint64_t next_ms = UINT64_MAX;
+    for (const struct forecast_key *key = forecast->first; key != NULL; key = key->next)
+        for (uint32_t i = 0; i < key->versions.count; i++) {
+            const struct version *version = &key->versions.list[i];
+            uint64_t expiry_ms = version->header.expiry_ms;
+            if (version_is_live(version) && expiry_ms > space->utc_ms && expiry_ms < next_ms)
+                next_ms = expiry_ms;
+        }
+    return next_ms;
+}
+
+enum err forecast_find_outcome(struct space *space, struct forecast_key *key, struct stamp version,
+                               enum outcome *out)
+{
+    struct dependency dependency;
+    enum err error =
+        find_dependency(space, &(struct candidate){.key = key}, version, true, &dependency);
+    *out = outcome_of(&dependency);
+    return error;
+}
+
 // --- reads and new writes
 
 // Releases the forecast, but moves its first key to `space->versions`. Returns its latest write.
@@ -376,6 +399,16 @@ enum err forecast_latest(struct space *space, struct slice key, const struct ver
     return error;
 }
 
+const struct version *forecast_build_on(const struct space *space, const struct version *latest,
+                                        struct operation *write)
+{
+    const struct version *replaced = forecast_visible(space, latest);
+    write->base = replaced != NULL ? replaced->header.version : (struct stamp){0};
+    if (latest != NULL && version_is_tentative(latest))
+        write->parent = latest->header.version;
+    return replaced;
+}
+
 enum err forecast_link_write(struct space *space, struct operation *write,
                              const struct version **replaced, struct knowledge *linked)
 {
@@ -385,18 +418,12 @@ enum err forecast_link_write(struct space *space, struct operation *write,
     for (uint32_t i = 0; i < key->candidate_count; i++)
         if (key->candidates[i].write->header.dot.origin == space->origin)
             write->previous = key->candidates[i].write->header.version;
-    if (key->candidate_count >=
-        (space->setting.person != 0 ? FIRST_WINS_DEVICE_TENTATIVE_MAX : FIRST_WINS_TENTATIVE_MAX))
+    if (space->setting.person == 0 && key->candidate_count >= FIRST_WINS_TENTATIVE_MAX)
         error = ERR_TOO_LARGE;
     for (; linked != NULL && key != NULL && error == ERR_OK; key = key->next)
         error = forecast_add_tentative(key, linked);
-    const struct version *latest = keep_first_key(space, &forecast);
-    *replaced = forecast_visible(space, latest);
     write->role = OPERATION_TENTATIVE;
-    if (*replaced != NULL)
-        write->base = (*replaced)->header.version;
-    if (latest != NULL && version_is_tentative(latest))
-        write->parent = latest->header.version;
+    *replaced = forecast_build_on(space, keep_first_key(space, &forecast), write);
     return error;
 }
 

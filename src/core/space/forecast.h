@@ -72,11 +72,24 @@ WARN_UNUSED enum err forecast_latest(struct space *space, struct slice key,
 // Adds the dots of the key's tentative writes to `out`.
 WARN_UNUSED enum err forecast_add_tentative(const struct forecast_key *key, struct knowledge *out);
 
+// Returns the next time at which a version of the linked keys expires, or UINT64_MAX.
+uint64_t forecast_next_expiry_ms(const struct space *space, const struct forecast *forecast);
+
+// Finds the known or expected outcome of a write to a linked key. It is OUTCOME_TENTATIVE if the
+// write is missing, or waits for one that is.
+WARN_UNUSED enum err forecast_find_outcome(struct space *space, struct forecast_key *key,
+                                           struct stamp version, enum outcome *out);
+
 // Returns the key's final value or expiry marker, or NULL.
 const struct version *forecast_newest_final(const struct versions *versions);
 
 // Returns `version`, or NULL if it is NULL, is a delete or has expired.
 const struct version *forecast_visible(const struct space *space, const struct version *version);
+
+// Sets the base and the parent of a write that follows `latest`, and returns the value that it
+// replaces. Both may be NULL.
+const struct version *forecast_build_on(const struct space *space, const struct version *latest,
+                                        struct operation *write);
 
 // Sets the role and the dependencies of a new write, and returns the value that it replaces, or
 // NULL, like forecast_latest. Adds the tentative writes of the linked keys to `linked`, unless that

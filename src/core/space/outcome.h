@@ -15,10 +15,10 @@
 #define FIRST_WINS_VALUE_BYTES_MAX (1u << 20)
 // A peer refuses a write to a key that has this many tentative writes.
 #define FIRST_WINS_TENTATIVE_MAX 256u
-// A device allows more, because other peers get only a few of them at a time (upload_window.h).
-#define FIRST_WINS_DEVICE_TENTATIVE_MAX 512u
 // It refuses a transaction that would link more tentative writes, because a read visits them all.
 #define FIRST_WINS_LINKED_MAX 1024u
+// A device has neither limit. It queues its writes while a key has this many of them (rule R49).
+#define FIRST_WINS_DEVICE_WINDOW 15u
 // The keys that one transaction writes or has conditions on.
 #define FIRST_WINS_TRANSACTION_KEYS_MAX 32u
 

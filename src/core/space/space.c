@@ -37,6 +37,7 @@ static void init_memory(struct space *space)
     knowledge_init(&space->visible);
     knowledge_init(&space->hidden);
     buf_init(&space->forecast_cache.results, SIZE_MAX / 2);
+    write_queue_init(&space->queue);
     versions_init(&space->versions);
     buf_init(&space->entries, STORE_VALUE_BYTES_MAX);
     buf_init(&space->scratch, 1 + OPERATION_BYTES_MAX);
@@ -57,6 +58,7 @@ static void release_memory(struct space *space)
     knowledge_release(&space->visible);
     knowledge_release(&space->hidden);
     buf_release(&space->forecast_cache.results);
+    write_queue_release(&space->queue);
     versions_release(&space->versions);
     buf_release(&space->entries);
     buf_release(&space->scratch);
@@ -71,6 +73,7 @@ enum err space_open(struct space *space, uint64_t id, const struct space_setting
     *space = (struct space){.id = id, .setting = *setting, .store = store};
     rng_init(&space->rng, seed);
     init_memory(space);
+    space->queue.generation = hash64(slice_of(&id, sizeof id), seed);
     enum err error = space_records_load(space);
     if (error == ERR_OK)
         error = space_labels_load(space);

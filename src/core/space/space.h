@@ -28,6 +28,7 @@
 
 #include "core/effect/overlay.h"
 #include "core/space/space_digests.h"
+#include "core/space/write_queue.h"
 #include "core/causal/versions.h"
 #include "model/request.h"
 
@@ -167,6 +168,7 @@ struct space {
     struct knowledge hidden;  // the later ones that have begun to arrive
     bool lacks_view;          // a value that reads need until the next checkpoint is gone
     struct forecast_cache forecast_cache;
+    struct write_queue queue; // empty except on a device
 };
 
 // The id of a keyspace on disk and wire: of its cluster, the keyspace's id in the map, and the

@@ -8,7 +8,8 @@
 #include "base/rule.h"
 #include "core/causal/origin_range.h"
 #include "core/space/checkpoint.h"
-#include "core/space/forecast.h"
+#include "core/space/queue_admission.h"
+#include "core/space/queue_forecast.h"
 #include "core/space/space_damage.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_load.h"
@@ -69,19 +70,12 @@ static bool encode_with_stored_value(struct space *space, const struct version *
     return true;
 }
 
-// Even a store without headroom takes headers, so that deletes work on a full disk.
-static bool fits_on_disk(const struct space *space, size_t value_bytes)
-{
-    return value_bytes == 0 ||
-           overlay_bytes(space->store) + value_bytes <= store_headroom(space->store->base);
-}
-
 // Retaining a superseded version for stable reads writes its value again. If the disk cannot take
 // that, the value is dropped instead (rule R15).
 static bool can_retain(const struct space *space, const struct operation *arrived)
 {
-    return fits_on_disk(space,
-                        space->scratch.length + (arrived != NULL ? arrived->value.length : 0));
+    return space_fits_on_disk(space, space->scratch.length +
+                                         (arrived != NULL ? arrived->value.length : 0));
 }
 
 static void put_version(struct space *space, struct effects *effects, struct version *version,
@@ -238,8 +232,10 @@ void space_hand_store_as_is(struct space *space, struct effects *effects, struct
         changed |= store_version(space, effects, version, arrived);
         live_changed |= note_live(space, effects, slot, version);
     }
-    if (changed)
+    if (changed) {
         store_entries(space, effects, slot, key);
+        write_queue_invalidate(&space->queue, key);
+    }
     if (live_changed)
         space_put_digest(space, effects, slot);
     if (live_changed && space->on_change != NULL)
@@ -262,7 +258,8 @@ static bool is_named(const struct space *space, uint64_t origin)
 {
     return knowledge_of(&space->known, origin) != NULL ||
            knowledge_of(&space->stable, origin) != NULL ||
-           knowledge_of(&space->strays, origin) != NULL;
+           knowledge_of(&space->strays, origin) != NULL ||
+           knowledge_of(&space->queue.dots, origin) != NULL;
 }
 
 static void draw_origin(struct space *space)
@@ -301,6 +298,11 @@ static bool lose_origin(struct space *space, struct dot named)
     return true;
 }
 
+void space_abandon_origin(struct space *space)
+{
+    lose_origin(space, (struct dot){.origin = space->origin, .sequence = space->next});
+}
+
 static void take_dot(struct space *space, struct operation *operation)
 {
     if (space->origin == 0 || space->next > KNOWLEDGE_SEQUENCE_MAX)
@@ -311,6 +313,23 @@ static void take_dot(struct space *space, struct operation *operation)
         space->clock < OPERATION_COUNTER_MAX ? space->clock + 1 : OPERATION_COUNTER_MAX;
     if (operation->role == OPERATION_TENTATIVE && stamp_is_zero(operation->version))
         operation->version = forecast_new_version(operation, 1);
+}
+
+static void consume_dot(struct space *space, const struct operation *operation)
+{
+    space->clock = operation->counter;
+    space->next++;
+    space->issued++;
+    space->last_origin = space->origin;
+    space->last_next = space->next;
+}
+
+void space_reserve_dots(struct space *space, struct operation *parts, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        take_dot(space, &parts[i]);
+        consume_dot(space, &parts[i]);
+    }
 }
 
 // - issuing new operations
@@ -344,11 +363,7 @@ static enum err issue(struct space *space, struct effects *effects, struct opera
     if (error != ERR_OK)
         return error;
     space_hand_store(space, effects, operation->key, operation);
-    space->clock = operation->counter;
-    space->next++;
-    space->issued++;
-    space->last_origin = space->origin;
-    space->last_next = space->next;
+    consume_dot(space, operation);
     space_put_state(space, effects);
     return ERR_OK;
 }
@@ -397,7 +412,7 @@ static enum err check_author(const struct space *space, struct slice key,
 
 static enum err check_room(const struct space *space, const struct space_write *write)
 {
-    if ((!write->dead && space->room_low) || !fits_on_disk(space, write->value.length))
+    if ((!write->dead && space->room_low) || !space_fits_on_disk(space, write->value.length))
         return ERR_FULL;
     return space_has_room(space, write->value.length) ? ERR_OK : ERR_BUSY;
 }
@@ -485,7 +500,7 @@ static enum err make_tentative(struct space *space, const struct space_write *wr
         return ERR_BUSY;
     operation->is_delete = write->dead;
     operation->dead = false;
-    return forecast_link_write(space, operation, winner, NULL);
+    return queue_forecast_link_write(space, operation, winner, NULL);
 }
 
 static enum err write_key(struct space *space, struct effects *effects,
@@ -526,7 +541,9 @@ static enum err write_key(struct space *space, struct effects *effects,
     } else if (!is_tentative) {
         error = replace_versions(space, effects, write, &operation.context, &out->count);
     }
-    if (error == ERR_OK)
+    if (is_tentative && queue_admission_must_wait(space, &operation, 1))
+        error = queue_admission_enqueue(space, effects, &operation, 1);
+    else if (error == ERR_OK)
         error = issue(space, effects, &operation, write->author);
     if (error != ERR_OK)
         return error;
@@ -546,13 +563,16 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
 enum err space_issue_parts(struct space *space, struct effects *effects, struct operation *parts,
                            uint32_t count, size_t bytes)
 {
-    if (!fits_on_disk(space, bytes))
+    if (!space_fits_on_disk(space, bytes))
         return ERR_FULL;
     enum err error = ERR_OK;
     take_dot(space, &parts[0]);
     struct stamp version = forecast_new_version(parts, count);
-    for (uint32_t i = 0; i < count && error == ERR_OK; i++) {
+    for (uint32_t i = 0; i < count; i++)
         parts[i].version = version;
+    if (queue_admission_must_wait(space, parts, count))
+        return queue_admission_enqueue(space, effects, parts, count);
+    for (uint32_t i = 0; i < count && error == ERR_OK; i++) {
         error = space_hand_load_tidy(space, parts[i].key);
         if (error == ERR_OK)
             error = issue(space, effects, &parts[i], NULL);
@@ -705,7 +725,7 @@ bool space_reissue(struct space *space, struct effects *effects)
             return false;
     }
     lost->next = walk.at;
-    if (walk.is_ended && !failed)
+    if ((walk.is_ended && !failed) || !queue_admission_leave_origin(space, effects, lost->origin))
         return false;
     space->lost_count--;
     memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);
@@ -824,7 +844,7 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     bool changes = result.arrival != ARRIVAL_KNOWN && result.arrival != ARRIVAL_TWIN;
     if (!changes && !result.learned)
         return SPACE_KNOWN;
-    if (!fits_on_disk(space, operation->value.length) ||
+    if (!space_fits_on_disk(space, operation->value.length) ||
         checkpoint_hide(space, effects, operation) != ERR_OK ||
         note_dot(space, effects, operation->dot, result) != ERR_OK)
         return SPACE_REFUSED;

@@ -1,7 +1,7 @@
 // What readers see of a key, and of all keys.
 
 #include "core/space/checkpoint.h"
-#include "core/space/forecast.h"
+#include "core/space/queue_forecast.h"
 #include "core/space/space_change.h"
 
 #include "base/check.h"
@@ -31,7 +31,7 @@ static enum err choose_first(struct space *space, struct slice key, enum space_v
 {
     const struct version *latest = NULL;
     enum err error = view == SPACE_STABLE ? checkpoint_load_visible(space, key, &space->versions)
-                                          : forecast_latest(space, key, &latest);
+                                          : queue_forecast_latest(space, key, &latest);
     const struct version *final = forecast_newest_final(&space->versions);
     *winner = forecast_visible(space, view == SPACE_STABLE ? final : latest);
     for (uint32_t i = 0; i < space->versions.count; i++) {
@@ -87,20 +87,32 @@ static uint32_t count_others(const struct space *space, const struct version *wi
     return count;
 }
 
-// Gives the version with its value. `out_more` becomes false when the visitor has enough.
-static enum err give(struct space *space, const struct version *version, uint32_t others,
-                     space_visit *visit, void *context, bool *out_more)
+static enum err load_value(struct space *space, const struct version *version, struct stored *out)
 {
     struct space_key name;
     struct slice value;
-    struct stored stored;
     const struct operation *header = &version->header;
+    const struct queued_key *queued = write_queue_find_key(&space->queue, header->key);
+    if (queued != NULL && queued->latest != NULL && dot_equal(queued->latest->dot, header->dot))
+        return write_queue_read_part(space, queued->latest, &out->operation);
     space_key_operation(&name, space->id, header->dot, sha256_head(&version->id));
     enum err error = overlay_get(space->store, STORE_OPERATIONS, space_key_slice(&name), &value);
     if (error != ERR_OK)
         return error == ERR_NOT_FOUND ? ERR_CORRUPT : error;
-    if (stored_decode(value, space->id, &stored) != ERR_OK || !state_has_value(stored.state))
+    if (stored_decode(value, space->id, out) != ERR_OK || !state_has_value(out->state))
         return ERR_CORRUPT;
+    return ERR_OK;
+}
+
+// Gives the version with its value. `out_more` becomes false when the visitor has enough.
+static enum err give(struct space *space, const struct version *version, uint32_t others,
+                     space_visit *visit, void *context, bool *out_more)
+{
+    struct stored stored;
+    const struct operation *header = &version->header;
+    enum err error = load_value(space, version, &stored);
+    if (error != ERR_OK)
+        return error;
     struct space_version given = {.dot = header->dot,
                                   .id = version->id,
                                   .stamp = operation_stamp(header),
@@ -248,7 +260,37 @@ struct page {
     uint16_t last_slot;
     struct space_key last; // the store key that was visited last
     enum err error;
+    uint64_t space;
+    const struct queued_key *queued; // the next key with queued writes, or NULL
 };
+
+// `name` is the key's name in the store.
+static void pass_key(struct page *page, struct slice name, struct slice key, bool is_live)
+{
+    if (is_live && slice_begins(key, page->prefix) &&
+        !(page->shows_first && outcome_key_is_reserved(key))) {
+        buf_append_counted(page->keys, key);
+        page->count++;
+    }
+    memcpy(page->last.bytes, name.bytes, name.length);
+    page->last.length = name.length;
+    page->visits++;
+    page->is_full = page->count >= page->limit || page->visits >= LIST_VISITS_MAX;
+}
+
+// Passes the keys with queued writes up to and including `end`, or all of them if that is empty.
+static void pass_queued(struct page *page, struct slice end)
+{
+    while (page->queued != NULL && !page->is_full) {
+        struct slice key = page->queued->name;
+        struct space_key name;
+        space_key_versions(&name, page->space, slot_of_key(key), key);
+        if (end.length > 0 && slice_compare(space_key_slice(&name), end) > 0)
+            return;
+        pass_key(page, space_key_slice(&name), key, true);
+        page->queued = (const struct queued_key *)ordered_next(&page->queued->node);
+    }
+}
 
 static bool visit_key(void *context, struct slice name, struct slice value)
 {
@@ -265,15 +307,9 @@ static bool visit_key(void *context, struct slice name, struct slice value)
         page->error = ERR_CORRUPT;
         return false;
     }
-    if (is_live && slice_begins(key, page->prefix) &&
-        !(page->shows_first && outcome_key_is_reserved(key))) {
-        buf_append_counted(page->keys, key);
-        page->count++;
-    }
-    memcpy(page->last.bytes, name.bytes, name.length);
-    page->last.length = name.length;
-    page->visits++;
-    page->is_full = page->count >= page->limit || page->visits >= LIST_VISITS_MAX;
+    pass_queued(page, name);
+    if (!page->is_full && !slice_equal(space_key_slice(&page->last), name))
+        pass_key(page, name, key, is_live);
     return !page->is_full;
 }
 
@@ -332,6 +368,7 @@ static enum err list(struct space *space, const uint64_t *label, struct slice pr
     struct page page = {.keys = &space->scratch,
                         .prefix = prefix,
                         .limit = limit,
+                        .space = space->id,
                         .shows_first = space->setting.is_first_wins && label == NULL};
     if (space->setting.labelling == NULL || space->labels_state != LABELS_WHOLE)
         label = NULL;
@@ -344,9 +381,12 @@ static enum err list(struct space *space, const uint64_t *label, struct slice pr
     if (cursor->slot >= SLOTS || cursor->key.length > KEY_BYTES_MAX)
         return ERR_INVALID;
     bound(space, label, cursor, &first, &end);
+    if (page.shows_first)
+        page.queued = write_queue_key_after(&space->queue, cursor->slot, cursor->key);
     buf_clear(&space->scratch);
     enum err error = overlay_scan(space->store, label != NULL ? STORE_LABELS : STORE_VERSIONS,
                                   space_key_slice(&first), space_key_slice(&end), visit_key, &page);
+    pass_queued(&page, slice_of(NULL, 0));
     if (error == ERR_OK)
         error = page.error;
     if (error == ERR_OK)

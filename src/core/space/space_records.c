@@ -46,9 +46,8 @@ void space_put_digest(struct space *space, struct effects *effects, uint16_t slo
                 buf_slice(&space->scratch));
 }
 
-// Removes the record if `value` is empty.
-static void put_record(struct space *space, struct effects *effects, enum record_kind kind,
-                       uint64_t number, const struct buf *value)
+void space_put_record(struct space *space, struct effects *effects, enum record_kind kind,
+                      uint64_t number, const struct buf *value)
 {
     struct space_key key;
     CHECK(!value->overflown);
@@ -72,7 +71,7 @@ void space_put_origin(struct space *space, struct effects *effects, enum record_
     buf_clear(&space->scratch);
     if (intervals != NULL)
         intervals_encode(&space->scratch, intervals);
-    put_record(space, effects, kind, origin, &space->scratch);
+    space_put_record(space, effects, kind, origin, &space->scratch);
 }
 
 void space_put_set(struct space *space, struct effects *effects, enum record_kind kind,
@@ -90,7 +89,7 @@ void space_put_set(struct space *space, struct effects *effects, enum record_kin
         return;
     buf_clear(&space->scratch);
     baseline_name_encode(&space->scratch, baseline_name_of(after->baseline));
-    put_record(space, effects, RECORD_SET_BASELINE, kind, &space->scratch);
+    space_put_record(space, effects, RECORD_SET_BASELINE, kind, &space->scratch);
 }
 
 void space_put_baselines(struct space *space, struct effects *effects, struct baseline *chain)
@@ -99,11 +98,11 @@ void space_put_baselines(struct space *space, struct effects *effects, struct ba
     struct buf value;
     buf_init(&value, BASELINE_CHAIN_BYTES_MAX);
     for (uint32_t depth = baseline_depth(space->baseline); depth > baseline_depth(chain); depth--)
-        put_record(space, effects, RECORD_BASELINE, depth, &value);
+        space_put_record(space, effects, RECORD_BASELINE, depth, &value);
     for (const struct baseline *at = chain; at != common; at = at->parent) {
         buf_clear(&value);
         baseline_encode(&value, at);
-        put_record(space, effects, RECORD_BASELINE, at->name.depth, &value);
+        space_put_record(space, effects, RECORD_BASELINE, at->name.depth, &value);
     }
     buf_release(&value);
 }
@@ -182,6 +181,8 @@ static bool load_record(void *context, struct slice key, struct slice value)
         loading->error = load_origin(&loading->space->visible, origin, value);
     else if (kind == RECORD_STRAYS)
         loading->error = load_origin(&loading->space->strays, origin, value);
+    else if (kind == RECORD_QUEUED)
+        loading->error = write_queue_load(loading->space, origin, value);
     else
         loading->error = load_sets(loading->space, kind, origin, value);
     return loading->error == ERR_OK;
@@ -219,6 +220,12 @@ enum err space_records_load(struct space *space)
 bool space_has_room(const struct space *space, size_t bytes)
 {
     return overlay_bytes(space->store) + bytes + ROOM_BYTES_SPARED <= OVERLAY_BYTES_MAX;
+}
+
+bool space_fits_on_disk(const struct space *space, size_t value_bytes)
+{
+    return value_bytes == 0 ||
+           overlay_bytes(space->store) + value_bytes <= store_headroom(space->store->base);
 }
 
 void space_fingerprint(const struct signing_key *author, uint8_t out[SPACE_FINGERPRINT_BYTES])

@@ -10,6 +10,9 @@ WARN_UNUSED enum err space_records_load(struct space *space);
 // Writes the replica's state record, which includes its logical clock.
 void space_put_state(struct space *space, struct effects *effects);
 void space_put_digest(struct space *space, struct effects *effects, uint16_t slot);
+// Removes the record if `value` is empty.
+void space_put_record(struct space *space, struct effects *effects, enum record_kind kind,
+                      uint64_t number, const struct buf *value);
 // Writes the record of one origin of a set.
 void space_put_origin(struct space *space, struct effects *effects, enum record_kind kind,
                       const struct knowledge *set, uint64_t origin);
@@ -29,6 +32,8 @@ void space_remove_stray(struct space *space, struct effects *effects, struct dot
 
 // Returns whether `bytes` more may be queued for the store.
 bool space_has_room(const struct space *space, size_t bytes);
+// Even a store without headroom takes headers, so that deletes work on a full disk.
+bool space_fits_on_disk(const struct space *space, size_t value_bytes);
 
 // Returns whether the key starts with the fingerprint of the public signing key `author`.
 bool space_key_is_of(struct slice key, const struct signing_key *author);

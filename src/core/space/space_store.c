@@ -143,6 +143,7 @@ bool space_key_read_record(struct slice bytes, enum record_kind *kind, uint64_t 
     case RECORD_SET_BASELINE:
     case RECORD_HORIZON:
     case RECORD_KNOWN:
+    case RECORD_QUEUED:
     case RECORD_STABLE:
         *origin = cursor_u64_be(&in);
         return cursor_finish(&in) == ERR_OK && *origin != 0;

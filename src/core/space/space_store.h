@@ -6,6 +6,7 @@
 //                         origin 8                                        intervals
 //                         depth 8                                         a baseline
 //                         the kind of a set 8                             its baseline's name
+//                         position 8                                      a queued write
 //                         slot 2                                          the slot's digest
 //                         nothing                                         struct space_state
 //     STORE_LABELS      space 8, label 8, slot 2, key                  nothing
@@ -36,6 +37,7 @@ enum record_kind {
     RECORD_SET_BASELINE = 'f', // the set has records only for the origins that differ from it
     RECORD_HORIZON = 'h',      // of an origin
     RECORD_KNOWN = 'k',        // of an origin
+    RECORD_QUEUED = 'q',       // the operations of a queued write
     RECORD_STABLE = 's'        // of an origin
 };
 

@@ -322,6 +322,7 @@ static bool remove_torn_keys(struct space *space, struct effects *effects, uint1
         }
         overlay_remove(space->store, effects, STORE_VERSIONS, name);
         space_damage_note(space, effects, key);
+        write_queue_invalidate(&space->queue, key);
         has_removed = true;
     }
     buf_release(&pairs);

@@ -1,7 +1,7 @@
 #include "core/space/transaction.h"
 
 #include "base/check.h"
-#include "core/space/forecast.h"
+#include "core/space/queue_forecast.h"
 #include "core/space/space_change.h"
 #include "core/space/space_records.h"
 
@@ -18,7 +18,7 @@ static enum err make_part(struct space *space, const struct transaction_part *pa
         out->next_key_bytes = (uint16_t)next_key.length;
         memcpy(out->next_key, next_key.bytes, next_key.length);
     }
-    enum err error = forecast_link_write(space, out, &replaced, linked);
+    enum err error = queue_forecast_link_write(space, out, &replaced, linked);
     out->is_delete = part->kind == PART_DELETE && replaced != NULL;
     out->is_condition = part->kind != PART_PUT && !out->is_delete;
     return part->kind == PART_PUT && space->room_low ? ERR_FULL : error;
@@ -34,7 +34,7 @@ static enum err make_parts(struct space *space, const struct transaction_part *p
         error = make_part(space, &parts[i], parts[(i + 1) % count].key, &linked, &out[i]);
         writes |= !out[i].is_condition;
     }
-    if (knowledge_dots(&linked) + count > FIRST_WINS_LINKED_MAX)
+    if (space->setting.person == 0 && knowledge_dots(&linked) + count > FIRST_WINS_LINKED_MAX)
         error = ERR_TOO_LARGE;
     knowledge_release(&linked);
     return error == ERR_OK && !writes ? ERR_NOT_FOUND : error;

@@ -12,6 +12,24 @@ static bool may_have_superseded(const struct operation *header, struct stamp ver
     return false;
 }
 
+static struct write_status status_of_tentative(const struct operation *header, struct slice value)
+{
+    return (struct write_status){.result = {.outcome = OUTCOME_TENTATIVE,
+                                            .is_delete = header->is_delete,
+                                            .is_condition = header->is_condition},
+                                 .has_value = !header->is_condition,
+                                 .value = value};
+}
+
+static enum err find_queued(struct space *space, const struct queued_part *part,
+                            struct write_status *out)
+{
+    struct operation stored = {0};
+    enum err error = write_queue_read_part(space, part, &stored);
+    *out = status_of_tentative(&stored, stored.value);
+    return error;
+}
+
 static enum err find_unrecorded(struct space *space, struct write_id write,
                                 struct write_status *out)
 {
@@ -31,12 +49,8 @@ static enum err find_unrecorded(struct space *space, struct write_id write,
             *outcome = OUTCOME_FINAL;
             return ERR_OK;
         }
-        *outcome = OUTCOME_TENTATIVE;
         error = space_find(space, version->header.dot, sha256_head(&version->id), &stored, &form);
-        out->result.is_delete = version->header.is_delete;
-        out->result.is_condition = version->header.is_condition;
-        out->has_value = !version->header.is_condition;
-        out->value = stored.value;
+        *out = status_of_tentative(&version->header, stored.value);
         return error;
     }
     return error == ERR_OK && !is_known && *outcome != OUTCOME_FORGOTTEN ? ERR_NOT_FOUND : error;
@@ -50,8 +64,11 @@ enum err write_status_find(struct space *space, struct write_id write, struct wr
     enum err error = outcome_find(space, write, &out->result);
     if (error != ERR_OK || out->result.outcome == OUTCOME_FINAL)
         return error;
-    if (out->result.outcome == OUTCOME_TENTATIVE)
-        return find_unrecorded(space, write, out);
+    if (out->result.outcome == OUTCOME_TENTATIVE) {
+        const struct queued_part *part =
+            write_queue_find_part(&space->queue, write.key, write.version);
+        return part != NULL ? find_queued(space, part, out) : find_unrecorded(space, write, out);
+    }
     error = outcome_find_rejected(space, write, &out->value);
     out->has_value = error == ERR_OK;
     return error == ERR_NOT_FOUND ? ERR_OK : error;

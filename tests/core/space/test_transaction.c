@@ -2,13 +2,13 @@
 #include "core/space/decision_batch.h"
 #include "core/space/transaction.h"
 #include "core/space/write_status.h"
-#include "space_bench.h"
+#include "bench_decide.h"
 #include "testing.h"
 
 #include <stdlib.h>
 
 enum { PRIMARY, VAN, OTHER, REPLICAS };
-enum { RETENTION_MS = 1000, BATCH_BYTES_MAX = 4 << 20, SHUFFLES = 40 };
+enum { RETENTION_MS = 1000, SHUFFLES = 40 };
 
 #define SEATS "abcd"
 
@@ -68,38 +68,10 @@ static void assert_row(struct space_bench *bench, unsigned replica, const char *
     assert_string_equal(rows[1], stable);
 }
 
-// Starts a new term of a primary, which runs until it has nothing to decide or to forget.
-static void decide(struct space_bench *bench, unsigned replica)
-{
-    struct space *space = bench_space(bench, replica);
-    struct decision_batches batches = {.is_in_round = false};
-    struct knowledge settled = {0};
-    struct buf batch;
-    buf_init(&batch, BATCH_BYTES_MAX);
-    do {
-        buf_clear(&batch);
-        assert_int_equal(decision_batch_expire(&batches, space, slice_of(NULL, 0), 0, &batch),
-                         ERR_OK);
-        if (batch.length == 0)
-            assert_int_equal(decision_batch_make(&batches, space, &settled, &batch), ERR_OK);
-        for (struct cursor in = cursor_of(buf_slice(&batch)); cursor_left(&in) > 0;) {
-            struct operation operation;
-            enum operation_form form;
-            operation_decode(&in, BENCH_SPACE, &operation, &form);
-            assert_int_equal(bench_apply(bench, replica, &operation, form, SPACE_FROM_SESSION),
-                             SPACE_NEWS);
-        }
-        bench_sync(bench, replica);
-    } while (batch.length > 0 || batches.is_in_round);
-    buf_release(&batch);
-    knowledge_release(&settled);
-    decision_batches_release(&batches);
-}
-
 static void book_everywhere(struct space_bench *bench, const char *row)
 {
     commit(bench, PRIMARY, row);
-    decide(bench, PRIMARY);
+    bench_decide(bench, PRIMARY);
     bench_send(bench, PRIMARY, VAN);
     bench_send(bench, PRIMARY, OTHER);
 }
@@ -107,7 +79,7 @@ static void book_everywhere(struct space_bench *bench, const char *row)
 static void submit(struct space_bench *bench, unsigned replica)
 {
     bench_send(bench, replica, PRIMARY);
-    decide(bench, PRIMARY);
+    bench_decide(bench, PRIMARY);
 }
 
 static void send_first_operation(struct space_bench *bench, unsigned from, unsigned to)
@@ -153,7 +125,7 @@ TEST_WITH(test_transaction__waits_for_all_its_parts, set_up, tear_down)
 {
     commit(*state, VAN, "AA");
     send_first_operation(*state, VAN, PRIMARY);
-    decide(*state, PRIMARY);
+    bench_decide(*state, PRIMARY);
     assert_row(*state, PRIMARY, "----", "----");
     submit(*state, VAN);
     assert_row(*state, PRIMARY, "AA--", "AA--");
@@ -198,7 +170,7 @@ static void sync_in_random_order(struct space_bench *bench, struct rng *rng)
     commit(bench, VAN, "-A");
     submit(bench, VAN);
     commit(bench, PRIMARY, "B-A-");
-    decide(bench, PRIMARY);
+    bench_decide(bench, PRIMARY);
     bench_pack(bench, PRIMARY, &bench_space(bench, VAN)->known, &parcels);
     for (uint32_t i = 0; i < 2 * parcels.count; i++) {
         bench_deliver(bench, VAN, &parcels.list[rng_below(rng, parcels.count)], SPACE_FROM_SESSION);
@@ -226,7 +198,7 @@ TEST(test_transaction__an_interrupted_sync_changes_no_read)
 TEST_WITH(test_transaction__a_new_log_ends_the_wait_for_lost_decisions, set_up, tear_down)
 {
     commit(*state, OTHER, "AA");
-    decide(*state, OTHER);
+    bench_decide(*state, OTHER);
     send_first_operation(*state, OTHER, VAN);
     assert_true(checkpoint_is_awaited(bench_space(*state, VAN)));
     commit(*state, VAN, "  BB");
@@ -248,7 +220,7 @@ TEST_WITH(test_transaction__reads_fail_while_a_needed_value_is_gone, set_up, tea
     struct space_version booking;
     book_everywhere(*state, "A");
     commit(*state, PRIMARY, "-A");
-    decide(*state, PRIMARY);
+    bench_decide(*state, PRIMARY);
     assert_int_equal(space_read(van, slice_of_text("a"), SPACE_STABLE, copy_version, &booking),
                      ERR_OK);
     send_first_operation(*state, PRIMARY, VAN);
@@ -265,7 +237,7 @@ TEST_WITH(test_transaction__reads_fail_while_a_needed_value_is_gone, set_up, tea
 static void pass_time(struct space_bench *bench, uint64_t ms)
 {
     bench_space(bench, PRIMARY)->utc_ms += ms;
-    decide(bench, PRIMARY);
+    bench_decide(bench, PRIMARY);
 }
 
 TEST_WITH(test_transaction__a_write_after_a_forgotten_one_is_decided, set_up, tear_down)

@@ -1,4 +1,4 @@
-// An offline device sells from one stock key, and uploads the chain of transactions (rule R45).
+// An offline device sells from one stock key, and uploads the chain of transactions (rule R49).
 #include "guest_bench.h"
 
 #include "core/space/outcome.h"
@@ -6,7 +6,13 @@
 #include "sim/gossip/device_oracle.h"
 #include "testing.h"
 
-enum { PERSON = 2, SALES = 280, SALES_PER_RUN = 40, SYNC_SECONDS_MAX = 60, SALE_BYTES_MAX = 1000 };
+enum {
+    PERSON = 2,
+    SALES = 1200,
+    SALES_PER_RUN = 400,
+    SYNC_SECONDS_MAX = 60,
+    SALE_BYTES_MAX = 1000
+};
 
 static void sell(struct guest_machine *device, unsigned receipt)
 {

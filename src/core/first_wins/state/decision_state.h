@@ -41,6 +41,7 @@ struct decision_proposer {
     node_set abstaining; // the members that have reported a forgotten entry in this phase
     uint32_t attempts;   // in this phase
     struct decision_batches batches;
+    uint64_t short_pause_ms;  // between rounds while a device empties its queue, or 0
     bool has_markers;         // the last batch was one of decision_batch_expire
     struct knowledge settled; // the operations that may become stable
 };

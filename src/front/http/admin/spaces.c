@@ -36,10 +36,11 @@ static json_t *operations_json(const struct space *space)
     struct knowledge tentative;
     knowledge_init(&tentative);
     knowledge_missing(&space->known, &space->stable, &tentative);
+    uint64_t queued = knowledge_dots(&space->queue.dots);
     json_t *object = json_object();
-    members_put_number(object, "known", knowledge_dots(&space->known));
+    members_put_number(object, "known", knowledge_dots(&space->known) + queued);
     members_put_number(object, "stable", knowledge_dots(&space->stable));
-    members_put_number(object, "tentative", knowledge_dots(&tentative));
+    members_put_number(object, "tentative", knowledge_dots(&tentative) + queued);
     members_put_number(object, "horizon", knowledge_dots(&space->horizon));
     members_put_number(object, "origins", knowledge_origins(&space->known));
     knowledge_release(&tentative);

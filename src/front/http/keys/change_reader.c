@@ -3,6 +3,7 @@
 #include "core/gossip/replica.h"
 #include "core/space/change_repeats.h"
 #include "core/space/key_list.h"
+#include "core/space/queue_changes.h"
 #include "core/space/space_load.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/lifetime.h"
@@ -48,7 +49,8 @@ bool change_reader_open(struct exchange *exchange, const struct named *named,
 bool change_reader_is_idle(const struct change_reader *reader, const struct space *space)
 {
     return !reader->has_more && reader->revision == space->revision &&
-           !change_repeats_are_due(space, &reader->cursor);
+           !change_repeats_are_due(space, &reader->cursor) &&
+           !queue_changes_are_pending(space, &reader->cursor.queue);
 }
 
 bool change_reader_is_ahead(const struct exchange *exchange, struct change_reader *reader,
@@ -179,6 +181,21 @@ static bool is_record(const struct space *space, struct slice key, struct write_
     return space->setting.is_first_wins && outcome_key_parse(key, &kind, write);
 }
 
+static void add_key(struct step *step, struct slice key)
+{
+    if (key_list_has(buf_slice(&step->keys), key))
+        return;
+    buf_append_counted(&step->keys, key);
+    step->key_count++;
+}
+
+static bool has_room(const struct step *step)
+{
+    return step->operation_count < STEP_OPERATIONS && step->value_bytes < STEP_VALUE_BYTES &&
+           step->key_count < STEP_KEYS &&
+           step->reader->count + step->key_count < step->reader->limit;
+}
+
 static bool gather_key(void *context, const struct operation *operation, enum operation_form form,
                        uint64_t id_head)
 {
@@ -199,15 +216,23 @@ static bool gather_key(void *context, const struct operation *operation, enum op
     if (is_first_wins && !is_internal && !key_list_has(buf_slice(&step->reached), write.key))
         buf_append_counted(&step->reached, write.key);
     step->has_news |= !knowledge_has(&step->reader->cursor.floor, operation->dot);
-    if (!is_internal && slice_begins(write.key, step->reader->prefix) &&
-        !key_list_has(buf_slice(&step->keys), key)) {
-        buf_append_counted(&step->keys, key);
-        step->key_count++;
-    }
+    if (!is_internal && slice_begins(write.key, step->reader->prefix))
+        add_key(step, key);
     step->value_bytes += operation->value_bytes;
-    return ++step->operation_count < STEP_OPERATIONS && step->value_bytes < STEP_VALUE_BYTES &&
-           step->key_count < STEP_KEYS &&
-           step->reader->count + step->key_count < step->reader->limit;
+    step->operation_count++;
+    return has_room(step);
+}
+
+static void gather_queued_keys(struct step *step)
+{
+    const struct queued_part *part;
+    while (has_room(step) &&
+           (part = queue_changes_next(step->space, &step->reader->cursor.queue)) != NULL) {
+        if (slice_begins(part->key->name, step->reader->prefix))
+            add_key(step, part->key->name);
+        step->value_bytes += part->key->latest != NULL ? part->key->latest->value_bytes : 0;
+        step->operation_count++;
+    }
 }
 
 enum err change_reader_step(struct change_reader *reader, struct space *space, struct buf *out)
@@ -219,7 +244,11 @@ enum err change_reader_step(struct change_reader *reader, struct space *space, s
         changes_forget_confirmed(space, &reader->cursor);
     enum err error = change_repeats_start_due(space, &reader->cursor);
     if (error == ERR_OK)
+        error = queue_changes_begin(space, &reader->cursor.queue);
+    if (error == ERR_OK)
         error = changes_walk(space, &space->known, &reader->cursor.seen, gather_key, &step);
+    if (error == ERR_OK)
+        gather_queued_keys(&step);
     struct cursor in = cursor_of(buf_slice(&step.keys));
     while (cursor_left(&in) > 0 && (error == ERR_OK || error == ERR_NOT_FOUND)) {
         struct write_id write;
@@ -233,7 +262,8 @@ enum err change_reader_step(struct change_reader *reader, struct space *space, s
         error = change_repeats_on_step(space, &reader->cursor, &done);
     buf_release(&step.reached);
     buf_release(&step.keys);
-    reader->has_more = changes_finish_exactly(space, &reader->cursor);
+    reader->has_more = changes_finish_exactly(space, &reader->cursor) ||
+                       queue_changes_are_pending(space, &reader->cursor.queue);
     reader->revision = space->revision;
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }

@@ -188,12 +188,10 @@ static void fail_write(struct exchange *exchange, const struct reply *reply)
                       "start with two bytes 0xff",
                       FIRST_WINS_KEY_BYTES_MAX);
     else if (reply->error == ERR_TOO_LARGE && target_is_first_wins(exchange))
-        exchange_fail(
-            exchange, 413, "too_large",
-            "a first-wins keyspace allows %u MiB per value and %u tentative writes per "
-            "key (%u on a device); shorten the value, or synchronize this node with the primary",
-            FIRST_WINS_VALUE_BYTES_MAX >> 20, FIRST_WINS_TENTATIVE_MAX,
-            FIRST_WINS_DEVICE_TENTATIVE_MAX);
+        exchange_fail(exchange, 413, "too_large",
+                      "a first-wins keyspace allows %u MiB per value and %u tentative writes per "
+                      "key; shorten the value, or synchronize this node with the primary",
+                      FIRST_WINS_VALUE_BYTES_MAX >> 20, FIRST_WINS_TENTATIVE_MAX);
     else if (reply->error == ERR_DENIED)
         exchange_fail(exchange, 403, "denied",
                       "writes to this keyspace are signed, so this node can write only keys that "

@@ -78,11 +78,10 @@ static void fail_transaction(struct exchange *exchange, const struct reply *repl
             exchange, 413, "too_large",
             "nothing was done: a first-wins transaction may write or check %u keys, write "
             "%u MiB and return %u MiB, and a node allows %u tentative writes per key "
-            "(a device %u) and %u among linked keys; split it, or synchronize this "
+            "and %u among linked keys; split it, or synchronize this "
             "node with the primary",
             FIRST_WINS_TRANSACTION_KEYS_MAX, FIRST_WINS_VALUE_BYTES_MAX >> 20,
-            CONDITIONAL_REPLY_BYTES_MAX >> 20, FIRST_WINS_TENTATIVE_MAX,
-            FIRST_WINS_DEVICE_TENTATIVE_MAX, FIRST_WINS_LINKED_MAX);
+            CONDITIONAL_REPLY_BYTES_MAX >> 20, FIRST_WINS_TENTATIVE_MAX, FIRST_WINS_LINKED_MAX);
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
                       "the transaction is too large, and nothing was done: the limits are %u MiB "
