@@ -387,8 +387,10 @@ static bool begin_relaying(struct guest_sync *sync, const struct guest_access *s
 static void mark_verified(struct guest_sync *sync, struct guest_local *local,
                           struct replica *replica)
 {
-    if (replica->space.setting.is_first_wins)
+    if (replica->space.setting.is_first_wins) {
         merge_known(sync, local, replica);
+        guest_loss_check_parents(local, &replica->space, &sync->known);
+    }
     space_mark_repaired(&replica->space, local->effects);
     guest_recovery_on_downloaded(local, replica);
 }

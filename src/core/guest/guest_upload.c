@@ -8,8 +8,7 @@
 // How far the logical clock of a device may be ahead of a member's. Each offline write adds one.
 #define CLOCK_LEAD_MAX UINT32_MAX
 
-// Returns whether the primary can decide a write that waits for this one. The key must be loaded.
-static bool is_present(struct space *space, struct slice key, struct stamp version)
+bool guest_upload_is_present(struct space *space, struct slice key, struct stamp version)
 {
     struct write_outcome stored;
     for (uint32_t i = 0; i < space->versions.count; i++)
@@ -43,8 +42,8 @@ static bool is_tentative_allowed(struct space *space, const struct operation *wr
         return false;
     bool has_own_version = origin_person(write->version.id) == origin_person(write->dot.origin) &&
                            write->version.counter <= write->counter;
-    bool is_decidable = is_present(space, write->key, write->parent) &&
-                        is_present(space, write->key, write->previous);
+    bool is_decidable = guest_upload_is_present(space, write->key, write->parent) &&
+                        guest_upload_is_present(space, write->key, write->previous);
     return (has_own_version || !RULE(DEVICE_VERSION)) && (is_decidable || !RULE(DEVICE_PARENT)) &&
            (supersedes_only_itself(&space->versions, write) || !RULE(DEVICE_CONTEXT));
 }
@@ -87,8 +86,8 @@ void guest_upload_unlink(struct space *space, struct operation *operation)
     if (operation->role != OPERATION_TENTATIVE || space_hand_load(space, operation->key) != ERR_OK)
         return;
     // The base stays, so a write that was built on a lost value is rejected.
-    if (!is_present(space, operation->key, operation->parent))
+    if (!guest_upload_is_present(space, operation->key, operation->parent))
         operation->parent = (struct stamp){0};
-    if (!is_present(space, operation->key, operation->previous))
+    if (!guest_upload_is_present(space, operation->key, operation->previous))
         operation->previous = (struct stamp){0};
 }

@@ -13,4 +13,7 @@ bool guest_upload_is_allowed(struct space *space, const struct operation *operat
 // Removes an operation's references to writes that `space` lacks, because a restore has lost them.
 void guest_upload_unlink(struct space *space, struct operation *operation);
 
+// Returns whether the primary can decide a write that waits for this one. The key must be loaded.
+bool guest_upload_is_present(struct space *space, struct slice key, struct stamp version);
+
 #endif

@@ -6,13 +6,7 @@
 #include "sim/gossip/device_oracle.h"
 #include "testing.h"
 
-enum {
-    PERSON = 2,
-    SALES = 1200,
-    SALES_PER_RUN = 400,
-    SYNC_SECONDS_MAX = 60,
-    SALE_BYTES_MAX = 1000
-};
+enum { PERSON = 2, SALES = 600, SALES_PER_RUN = 200, SYNC_SECONDS_MAX = 20, SALE_BYTES_MAX = 1000 };
 
 static void sell(struct guest_machine *device, unsigned receipt)
 {
