@@ -3,6 +3,7 @@
 #include "core/causal/origin_range.h"
 #include "core/space/forecast.h"
 #include "core/space/space_change.h"
+#include "core/space/space_origin.h"
 #include "core/space/space_records.h"
 
 enum {
@@ -151,7 +152,7 @@ enum err queue_admission_advance(struct space *space, struct effects *effects)
         struct queued_write *write = next;
         next = queued_write_next(write);
         if (reveals_clone(space, write))
-            space_abandon_origin(space);
+            space_lose_origin(space, (struct dot){space->origin, space->next});
         error = space_reissue(space, effects) ? examine(space, write, &verdict) : ERR_BUSY;
         if (error == ERR_OK && verdict == VERDICT_ADMIT) {
             parts += write->count;

@@ -6,13 +6,13 @@
 
 #include "base/check.h"
 #include "base/rule.h"
-#include "core/causal/origin_range.h"
 #include "core/space/checkpoint.h"
 #include "core/space/queue_admission.h"
 #include "core/space/queue_forecast.h"
 #include "core/space/space_damage.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_load.h"
+#include "core/space/space_origin.h"
 #include "core/space/space_records.h"
 #include "core/space/space_signers.h"
 
@@ -252,86 +252,6 @@ void space_hand_store_as_is(struct space *space, struct effects *effects, struct
 // Maximum number of stored operations to examine per call of space_reissue.
 #define LOST_VISITS_MAX 4096u
 
-// - origins (writer IDs)
-
-static bool is_named(const struct space *space, uint64_t origin)
-{
-    return knowledge_of(&space->known, origin) != NULL ||
-           knowledge_of(&space->stable, origin) != NULL ||
-           knowledge_of(&space->strays, origin) != NULL ||
-           knowledge_of(&space->queue.dots, origin) != NULL;
-}
-
-static void draw_origin(struct space *space)
-{
-    if (!RULE(FRESH_ORIGIN) && space->last_origin != 0) {
-        space->origin = space->last_origin;
-        space->next = space->last_next;
-        return;
-    }
-    uint32_t person = space->setting.person;
-    do {
-        uint64_t random = rng_u64(&space->rng);
-        space->origin = person != 0 ? origin_of_person(person, random) : random;
-    } while (space->origin == 0 || origin_person(space->origin) != person ||
-             is_named(space, space->origin));
-    space->next = 1;
-}
-
-static bool lose_origin(struct space *space, struct dot named)
-{
-    if (!RULE(FRESH_ORIGIN) || space->origin == 0 || named.origin != space->origin ||
-        named.sequence < space->next)
-        return false;
-    if (space->next > 1) {
-        // If the list of abandoned writer IDs is full, drop the oldest. A full repair covers its
-        // writes.
-        if (space->lost_count == SPACE_LOST_MAX) {
-            space->lost_count--;
-            memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);
-        }
-        space->lost[space->lost_count++] =
-            (struct lost_origin){.origin = space->origin, .next = 1, .last = space->next - 1};
-    }
-    space->origin = 0;
-    space->next = 0;
-    return true;
-}
-
-void space_abandon_origin(struct space *space)
-{
-    lose_origin(space, (struct dot){.origin = space->origin, .sequence = space->next});
-}
-
-static void take_dot(struct space *space, struct operation *operation)
-{
-    if (space->origin == 0 || space->next > KNOWLEDGE_SEQUENCE_MAX)
-        draw_origin(space);
-    operation->space = space->id;
-    operation->dot = (struct dot){.origin = space->origin, .sequence = space->next};
-    operation->counter =
-        space->clock < OPERATION_COUNTER_MAX ? space->clock + 1 : OPERATION_COUNTER_MAX;
-    if (operation->role == OPERATION_TENTATIVE && stamp_is_zero(operation->version))
-        operation->version = forecast_new_version(operation, 1);
-}
-
-static void consume_dot(struct space *space, const struct operation *operation)
-{
-    space->clock = operation->counter;
-    space->next++;
-    space->issued++;
-    space->last_origin = space->origin;
-    space->last_next = space->next;
-}
-
-void space_reserve_dots(struct space *space, struct operation *parts, uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        take_dot(space, &parts[i]);
-        consume_dot(space, &parts[i]);
-    }
-}
-
 // - issuing new operations
 
 // Returns whether the keyspace's validation function accepts the operation's header.
@@ -348,7 +268,7 @@ static bool is_fit(const struct space *space, const struct operation *operation)
 static enum err issue(struct space *space, struct effects *effects, struct operation *operation,
                       const struct signing_secret *author)
 {
-    take_dot(space, operation);
+    space_take_dot(space, operation);
     enum err error = operation_check(operation);
     if (error != ERR_OK)
         return error;
@@ -363,7 +283,7 @@ static enum err issue(struct space *space, struct effects *effects, struct opera
     if (error != ERR_OK)
         return error;
     space_hand_store(space, effects, operation->key, operation);
-    consume_dot(space, operation);
+    space_consume_dot(space, operation);
     space_put_state(space, effects);
     return ERR_OK;
 }
@@ -566,7 +486,7 @@ enum err space_issue_parts(struct space *space, struct effects *effects, struct 
     if (!space_fits_on_disk(space, bytes))
         return ERR_FULL;
     enum err error = ERR_OK;
-    take_dot(space, &parts[0]);
+    space_take_dot(space, &parts[0]);
     struct stamp version = forecast_new_version(parts, count);
     for (uint32_t i = 0; i < count; i++)
         parts[i].version = version;
@@ -865,8 +785,8 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
 static void hear_operation(struct space *space, const struct operation *operation)
 {
     uint64_t covered = context_get(&operation->context, space->origin);
-    if (!lose_origin(space, operation->dot))
-        lose_origin(space, (struct dot){.origin = space->origin, .sequence = covered});
+    if (!space_lose_origin(space, operation->dot))
+        space_lose_origin(space, (struct dot){.origin = space->origin, .sequence = covered});
 }
 
 enum space_outcome space_apply(struct space *space, struct effects *effects,
@@ -897,7 +817,7 @@ void space_hear(struct space *space, struct effects *effects, const struct knowl
     if (space->origin == 0)
         return;
     uint64_t greatest = knowledge_greatest(claimed, space->origin);
-    if (lose_origin(space, (struct dot){.origin = space->origin, .sequence = greatest}))
+    if (space_lose_origin(space, (struct dot){.origin = space->origin, .sequence = greatest}))
         space_reissue(space, effects);
 }
 

@@ -33,12 +33,6 @@ WARN_UNUSED enum err space_write_exact(struct space *space, struct effects *effe
 WARN_UNUSED enum err space_issue_parts(struct space *space, struct effects *effects,
                                        struct operation *parts, uint32_t count, size_t bytes);
 
-// Gives the parts consecutive dots without storing them. The caller then calls space_put_state.
-void space_reserve_dots(struct space *space, struct operation *parts, uint32_t count);
-
-// Stops using this process's origin, and leaves its writes to space_reissue.
-void space_abandon_origin(struct space *space);
-
 // Repeats a batch of this process's writes under a new origin (writer ID). These writes used an
 // origin that was abandoned because a clone also uses it (rule R1). Returns true if no such writes
 // remain.
