@@ -17,8 +17,8 @@ void guest_loss_compare(struct guest_local *local, node_id member, uint64_t spac
                         const struct knowledge *expected, const struct knowledge *known);
 
 // Sets `local->must_start_over` if an unsent write is built on another device's write that has
-// vanished without an outcome. No version vector reveals that loss once the other device has claimed
-// the dot (rule R45). The replica must have everything of the member whose version vector is `known`.
+// vanished without an outcome. No version vector reveals that loss once the other device has
+// claimed the dot (rule R45). The replica must have merged the member's version vector `known`.
 void guest_loss_check_parents(struct guest_local *local, struct space *space,
                               const struct knowledge *known);
 

@@ -77,6 +77,8 @@ enum err space_open(struct space *space, uint64_t id, const struct space_setting
     enum err error = space_records_load(space);
     if (error == ERR_OK)
         error = space_labels_load(space);
+    if (error == ERR_OK)
+        error = write_queue_load(space);
     knowledge_copy(&space->collected, &space->horizon);
     if (error == ERR_OK && space->forgetting)
         space_reset(space);

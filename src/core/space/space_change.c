@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/space/checkpoint.h"
-#include "core/space/queue_admission.h"
 #include "core/space/queue_forecast.h"
+#include "core/space/queue_intake.h"
 #include "core/space/space_damage.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_load.h"
@@ -461,8 +461,8 @@ static enum err write_key(struct space *space, struct effects *effects,
     } else if (!is_tentative) {
         error = replace_versions(space, effects, write, &operation.context, &out->count);
     }
-    if (is_tentative && queue_admission_must_wait(space, &operation, 1))
-        error = queue_admission_enqueue(space, effects, &operation, 1);
+    if (is_tentative && queue_intake_must_wait(space, &operation, 1))
+        error = queue_intake_enqueue(space, effects, &operation, 1);
     else if (error == ERR_OK)
         error = issue(space, effects, &operation, write->author);
     if (error != ERR_OK)
@@ -490,8 +490,8 @@ enum err space_issue_parts(struct space *space, struct effects *effects, struct 
     struct stamp version = forecast_new_version(parts, count);
     for (uint32_t i = 0; i < count; i++)
         parts[i].version = version;
-    if (queue_admission_must_wait(space, parts, count))
-        return queue_admission_enqueue(space, effects, parts, count);
+    if (queue_intake_must_wait(space, parts, count))
+        return queue_intake_enqueue(space, effects, parts, count);
     for (uint32_t i = 0; i < count && error == ERR_OK; i++) {
         error = space_hand_load_tidy(space, parts[i].key);
         if (error == ERR_OK)
@@ -645,7 +645,7 @@ bool space_reissue(struct space *space, struct effects *effects)
             return false;
     }
     lost->next = walk.at;
-    if ((walk.is_ended && !failed) || !queue_admission_leave_origin(space, effects, lost->origin))
+    if ((walk.is_ended && !failed) || !queue_intake_leave_origin(space, effects, lost->origin))
         return false;
     space->lost_count--;
     memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);

@@ -181,8 +181,6 @@ static bool load_record(void *context, struct slice key, struct slice value)
         loading->error = load_origin(&loading->space->visible, origin, value);
     else if (kind == RECORD_STRAYS)
         loading->error = load_origin(&loading->space->strays, origin, value);
-    else if (kind == RECORD_QUEUED)
-        loading->error = write_queue_load(loading->space, origin, value);
     else
         loading->error = load_sets(loading->space, kind, origin, value);
     return loading->error == ERR_OK;

@@ -215,16 +215,38 @@ static void advance_clock(struct space *space, const struct operation *last)
         space->clock = last->counter;
 }
 
-enum err write_queue_load(struct space *space, uint64_t position, struct slice record)
+struct loader {
+    struct space *space;
+    bool is_valid;
+};
+
+static bool load_record(void *context, struct slice name, struct slice record)
 {
+    struct loader *loader = context;
+    struct space *space = loader->space;
     struct queued_operations write = {.count = 0};
-    bool is_valid = decode_record(space, record, &write) == ERR_OK && position <= INT64_MAX &&
-                    position >= space->queue.last_position + write.count &&
-                    add_write(&space->queue, position, write.parts, write.count) == ERR_OK;
-    if (is_valid)
+    enum record_kind kind;
+    uint64_t position;
+    uint16_t slot;
+    loader->is_valid = space_key_read_record(name, &kind, &position, &slot) &&
+                       decode_record(space, record, &write) == ERR_OK &&
+                       position >= space->queue.last_position + write.count &&
+                       add_write(&space->queue, position, write.parts, write.count) == ERR_OK;
+    if (loader->is_valid)
         advance_clock(space, &write.parts[write.count - 1]);
     queued_operations_release(&write);
-    return is_valid ? ERR_OK : ERR_CORRUPT;
+    return loader->is_valid;
+}
+
+enum err write_queue_load(struct space *space)
+{
+    struct loader loader = {.space = space, .is_valid = true};
+    struct space_key first, end;
+    space_key_record(&first, space->id, RECORD_QUEUED, 0, 0);
+    space_key_record(&end, space->id, RECORD_QUEUED, INT64_MAX, 0);
+    enum err error = overlay_scan(space->store, STORE_SPACES, space_key_slice(&first),
+                                  space_key_slice(&end), load_record, &loader);
+    return loader.is_valid ? error : ERR_CORRUPT;
 }
 
 enum err write_queue_append(struct space *space, struct effects *effects,

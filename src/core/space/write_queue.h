@@ -1,9 +1,9 @@
 // The tentative writes that a device has acknowledged, but has not added to its replica (rule R49).
 //
 // The store has one record for each write, with all its parts. Memory has their headers, in the
-// order of the queue and by key, at about 250 bytes per part. Every function costs O(log n).
+// order of the queue and by key, at about 250 bytes per part. A change costs O(log n).
 //
-// queue_admission.h adds and removes writes, and queue_forecast.h shows them to readers.
+// queue_intake.h adds writes, queue_admission.h removes them, and queue_forecast.h reads them.
 #ifndef BRUSIO_CORE_SPACE_WRITE_QUEUE_H
 #define BRUSIO_CORE_SPACE_WRITE_QUEUE_H
 
@@ -90,8 +90,8 @@ struct queued_operations {
 void write_queue_init(struct write_queue *queue);
 void write_queue_release(struct write_queue *queue);
 
-// Adds a stored record while the replica opens. Returns ERR_CORRUPT if it is invalid.
-WARN_UNUSED enum err write_queue_load(struct space *space, uint64_t position, struct slice record);
+// Reads the stored queue while the replica opens, after its state record.
+WARN_UNUSED enum err write_queue_load(struct space *space);
 
 // The parts must have their dots. Changes nothing if it fails.
 WARN_UNUSED enum err write_queue_append(struct space *space, struct effects *effects,
