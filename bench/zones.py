@@ -16,6 +16,8 @@ SYNC_US = 2000
 IOPS = 3000
 WRITES_PER_SECOND = 150
 PACED_CONNECTIONS = 200  # enough for the writes of the longest stall
+PACED_SECONDS = 32  # four cycles of stalls
+SETTLING_SECONDS = 10
 BUSY_CONNECTIONS = 4
 BUSY_SECONDS = 2
 HEALTHY, SLOW, STALLING = signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2  # see emulated_disk.c
@@ -26,11 +28,10 @@ class Case(typing.NamedTuple):
     name: str
     server: int
     fault: signal.Signals
-    seconds: int
 
 
-CASES = [Case("Healthy", FOLLOWER, HEALTHY, 4), Case("A follower stalls", FOLLOWER, STALLING, 8),
-         Case("A follower is slow", FOLLOWER, SLOW, 4), Case("The primary is slow", PRIMARY, SLOW, 4)]
+CASES = [Case("Healthy", FOLLOWER, HEALTHY), Case("A follower stalls", FOLLOWER, STALLING),
+         Case("A follower is slow", FOLLOWER, SLOW), Case("The primary is slow", PRIMARY, SLOW)]
 
 
 def fetch(port: int, path: str, token: str = "", body: bytes | None = None) -> typing.Any:
@@ -113,7 +114,7 @@ SYSTEMS = [System("Brusio, `commit`", lambda zones: zones.start_brusio("commit")
 def measure(zones: Zones, group: servers.Servers, load: str, case: Case) -> str:
     """Returns the figures of one row. The throughput of a few seconds would depend on which stalls they include."""
     os.kill(group.pids[case.server], case.fault)
-    paced = zones.drive(group, servers.Side("", load, connections=PACED_CONNECTIONS), WRITES_PER_SECOND * case.seconds,
+    paced = zones.drive(group, servers.Side("", load, connections=PACED_CONNECTIONS), WRITES_PER_SECOND * PACED_SECONDS,
                         per_second=WRITES_PER_SECOND)
     rate = ""
     if case.fault != STALLING:
@@ -129,7 +130,8 @@ def measure_system(build: str, system: System) -> list[str]:
         zones = Zones(build, directory)
         try:
             group = system.start(zones)
-            zones.drive(with_primary_first(group), servers.Side("", system.load, connections=1), WRITES_PER_SECOND)
+            zones.drive(with_primary_first(group), servers.Side("", system.load, connections=BUSY_CONNECTIONS),
+                        WRITES_PER_SECOND * SETTLING_SECONDS, per_second=WRITES_PER_SECOND)
             return [measure(zones, with_primary_first(group), system.load, case) for case in CASES]
         finally:
             zones.end()
