@@ -37,7 +37,7 @@ static void load_record(void *context, struct slice key, const struct slice *val
     const struct space_sets sets = {&derivation->chain, &derivation->known, &derivation->stable,
                                     &derivation->horizon};
     derivation->has_corrupt_set |= !space_sets_load(&sets, kind, origin, *value);
-    if (kind == RECORD_HIDDEN || kind == RECORD_VISIBLE || kind == RECORD_QUEUED)
+    if (kind == RECORD_HIDDEN || kind == RECORD_VISIBLE)
         derivation->target->put(derivation->target->self, STORE_SPACES, key, *value);
     else if (kind == RECORD_STATE && space_state_decode(*value, &derivation->state) != ERR_OK)
         derivation->state = (struct space_state){0};
