@@ -21,6 +21,16 @@ static bool dot_next(struct cursor *in, struct dot *out)
     return !in->failed;
 }
 
+// Offers the dots in the scratch buffer.
+static void send_offer(struct gossip *gossip, struct effects *effects,
+                       const struct replica *replica, uint64_t peer)
+{
+    struct message message = {
+        .kind = MESSAGE_RUMOR,
+        .rumor = {.space = replica->space.id, .dots = buf_slice(&gossip->scratch)}};
+    pace_send(gossip, effects, peer, &message);
+}
+
 void rumors_tick(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
     struct dot dots[GOSSIP_RUMORS_PER_CONTACT];
@@ -38,10 +48,28 @@ void rumors_tick(struct gossip *gossip, struct effects *effects, struct replica 
     for (size_t i = 0; i < count; i++)
         dot_put(&gossip->scratch, dots[i]);
     peer_try(peer, gossip->now_us);
-    struct message message = {
-        .kind = MESSAGE_RUMOR,
-        .rumor = {.space = replica->space.id, .dots = buf_slice(&gossip->scratch)}};
-    pace_send(gossip, effects, peer->store_id, &message);
+    send_offer(gossip, effects, replica, peer->store_id);
+}
+
+void rumors_offer_to_primary(struct gossip *gossip, struct effects *effects,
+                             const struct replica *replica, struct slice operations)
+{
+    const struct optimistic_keyspace *keyspace = replica->primary.keyspace;
+    const struct map_node *primary =
+        keyspace != NULL ? cluster_map_node(replica->primary.map, keyspace->primary) : NULL;
+    struct cursor in = cursor_of(operations);
+    if (primary == NULL || primary->store_id == gossip->config.self)
+        return;
+    buf_clear(&gossip->scratch);
+    for (uint32_t i = 0; i < GOSSIP_RUMORS_PER_CONTACT && cursor_left(&in) > 0; i++) {
+        struct operation operation;
+        enum operation_form form;
+        operation_decode(&in, replica->space.id, &operation, &form);
+        if (!in.failed && rumor_is_hot(&replica->rumor, operation.dot))
+            dot_put(&gossip->scratch, operation.dot);
+    }
+    if (gossip->scratch.length > 0)
+        send_offer(gossip, effects, replica, primary->store_id);
 }
 
 // Returns whether this operation was requested from any peer in the last ASKED_US. If not, records

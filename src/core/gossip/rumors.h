@@ -9,6 +9,10 @@
 
 void rumors_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);
 
+// Offers those of the encoded operations that this peer is spreading, without waiting for a round.
+void rumors_offer_to_primary(struct gossip *gossip, struct effects *effects,
+                             const struct replica *replica, struct slice operations);
+
 void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, const struct message_rumor *rumor);
 

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/causal/baseline_codec.h"
 #include "core/gossip/presence.h"
+#include "core/gossip/rumors.h"
 #include "core/gossip/sync_table.h"
 #include "core/guest/guest_batch.h"
 #include "core/guest/guest_deletion.h"
@@ -499,6 +500,9 @@ static enum guest_outcome take_push(struct guest_local *local, const struct gues
     guest_intake_record(local, access->replica, request->record);
     enum guest_outcome outcome =
         guest_intake_operations(local, access, operations, GUEST_PUSH_OPERATIONS_MAX);
+    // The device's queue waits for their decision (rule R49).
+    if (access->replica->space.setting.is_first_wins)
+        rumors_offer_to_primary(local->gossip, local->effects, access->replica, operations);
     return outcome == GUEST_ACCEPTED && request->claim.length > 0
                ? guest_intake_claim(local, access, request->claim)
                : outcome;

@@ -6,7 +6,7 @@
 #include "sim/gossip/device_oracle.h"
 #include "testing.h"
 
-enum { PERSON = 2, SALES = 600, SALES_PER_RUN = 200, SYNC_SECONDS_MAX = 20, SALE_BYTES_MAX = 1000 };
+enum { PERSON = 2, SALES = 600, SALES_PER_RUN = 200, SYNC_SECONDS_MAX = 10, SALE_BYTES_MAX = 1000 };
 
 static void sell(struct guest_machine *device, unsigned receipt)
 {
@@ -35,7 +35,7 @@ static bool is_final(struct guest_machine *device, unsigned receipt)
                       SPACE_STABLE, ignore_version, NULL) == ERR_OK;
 }
 
-TEST(test_device_chains__each_sale_is_uploaded_once)
+TEST(test_device_chains__each_sale_is_uploaded_once_and_without_waiting_for_gossip)
 {
     const struct guest_limits limits = guest_limits_default();
     struct guest_world *world = guest_bench_new(&limits);
@@ -55,7 +55,9 @@ TEST(test_device_chains__each_sale_is_uploaded_once)
         guest_bench_run(world, 1);
     }
     uint64_t before = world->links.bytes;
-    guest_world_set_side(world, device, 0);
+    // The device reaches only a member that is not the primary, and the members stay connected.
+    world->machines[GUEST_WORLD_MEMBERS - 1].endpoint.side = 1;
+    guest_links_update(&world->links);
     for (unsigned i = 0; i < SYNC_SECONDS_MAX && !is_final(device, SALES); i++)
         guest_bench_run(world, 1);
     for (unsigned receipt = 1; receipt <= SALES; receipt++)
