@@ -60,7 +60,8 @@ class Queue(cluster.ClusterTest):
         return f"/v1/writes/shop/stock?version={reply['version']}"
 
     def await_outcome(self, write, outcome):
-        cluster.wait_for(f"the sale is {outcome}", lambda: self.till.own().ask("GET", write).json().get("outcome") == outcome)
+        cluster.wait_for(f"the sale is {outcome}",
+                         lambda: self.till.own().ask("GET", write).json().get("outcome") == outcome)
 
     def test_mirrors_follow_the_queue_and_continue_on_a_member(self):
         self.office.stop()
