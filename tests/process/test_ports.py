@@ -11,7 +11,8 @@ import ports
 
 class Ports(unittest.TestCase):
     def setUp(self):
-        """A turn of its own: all ports are gone through here, which others of this time rely on not to be."""
+        """Uses a private counter, because the suites that run meanwhile rely on the shared one not to wrap around."""
+        self.own_port = ports.free(1)[0]  # only the shared counter keeps a port from those suites
         scratch = tempfile.TemporaryDirectory(prefix="brusio-ports-")
         self.addCleanup(scratch.cleanup)
         turn = unittest.mock.patch.object(ports, "TURN", os.path.join(scratch.name, "turn"))
@@ -29,15 +30,10 @@ class Ports(unittest.TestCase):
         self.assertEqual(len(set(given)), len(given))
 
     def test_a_port_that_is_listened_on_is_not_given(self):
-        taken = ports.free(1)[0]
-        with socket.socket() as listener:
-            listener.bind(("127.0.0.1", taken))
-            listener.listen()
-            self.assertFalse(ports.is_free(taken))
-            given = {port for _ in range(ports.MOST - ports.LEAST) for port in ports.free(1)}
-            self.assertNotIn(taken, given)
-            self.assertGreater(len(given), (ports.MOST - ports.LEAST) // 2)
-        self.assertTrue(ports.is_free(taken))
+        with unittest.mock.patch.multiple(ports, LEAST=self.own_port, MOST=self.own_port):
+            with socket.create_server(("127.0.0.1", self.own_port)):
+                self.assertRaisesRegex(AssertionError, "no 1 ports", ports.free, 1)
+            self.assertEqual(ports.free(1), [self.own_port])
 
 
 if __name__ == "__main__":
