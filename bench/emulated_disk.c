@@ -98,15 +98,17 @@ static void sync_file(struct dirty_file *file)
         sleep_until(now_ns() + MILLISECOND_NS);
 }
 
-// LMDB writes a run of several pages with lseek and writev.
+// LMDB writes a run of several pages with lseek and writev. A growing WAL is filled with zeros by
+// one pwritev for each page, and adjacent pages form one run.
 static void note_write(struct dirty_file *file, const struct seccomp_data *call)
 {
     if (call->nr == SYS_lseek && call->args[2] != SEEK_SET)
         return;
-    bool has_length = call->nr == SYS_pwrite64;
+    bool has_offset = call->nr != SYS_lseek;
+    uint64_t length = call->nr == SYS_pwrite64 ? call->args[2] : PAGE_BYTES;
     pthread_mutex_lock(&disk.mutex);
-    file->runs += !has_length || call->args[3] != file->end;
-    file->end = has_length ? call->args[3] + call->args[2] : 0;
+    file->runs += !has_offset || call->args[3] != file->end;
+    file->end = has_offset ? call->args[3] + length : 0;
     pthread_mutex_unlock(&disk.mutex);
 }
 
