@@ -412,9 +412,12 @@ static bool has_exact_index(const struct strong *strong)
 
 static bool has_pending_writes(const struct cluster_sim *cluster)
 {
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        if (host_strong(cluster->nodes[i].host)->storage.tail.entries.count > 0)
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct storage *storage = &host_strong(cluster->nodes[i].host)->storage;
+        // A node that has just joined may still be syncing the note that its index is complete.
+        if (storage->tail.entries.count > 0 || key_index_state(storage, 0) == KEY_INDEX_STARTING)
             return true;
+    }
     return false;
 }
 
