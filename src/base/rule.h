@@ -64,6 +64,8 @@
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
     X(READ_SNAPSHOT, "read-snapshot")   /* a suspended read continues on a snapshot */             \
     X(YIELD_BALLOT, "yield-ballot")     /* a voter lets another proposer finish its ballot */      \
+    X(SYNC_FIRST_MAP, "sync-first-map") /* a new cluster serves once its first map is durable */   \
+    X(COUNT_LOSSES, "count-losses")     /* other shards do not hide a batch that never arrives */  \
     X(BLAME_REPORTER, "blame-reporter") /* a primary that reaches no majority is replaced */       \
     X(AUTO_MINIMUM, "auto-minimum")     /* three members acknowledge no write on one copy */       \
     X(READY_IN_SYNC, "ready-in-sync")   /* a member that leaves an in-sync set is not ready */     \

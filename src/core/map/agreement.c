@@ -45,9 +45,16 @@ void agreement_release(struct agreement *agreement)
     buf_release(&agreement->value);
 }
 
+// Every later map is durable on a quorum of the voters before it is decided.
+static bool awaits_first_map(const struct agreement *agreement)
+{
+    return agreement->kept_epoch == 0 && agreement->map.epoch == 1 && RULE(SYNC_FIRST_MAP);
+}
+
 bool agreement_serves(const struct agreement *agreement)
 {
-    return !agreement->releasing && (!RULE(LEASE) || lease_is_held(&agreement->lease));
+    return !agreement->releasing && !awaits_first_map(agreement) &&
+           (!RULE(LEASE) || lease_is_held(&agreement->lease));
 }
 
 void agreement_ask_leases(struct agreement *agreement, struct effects *effects)

@@ -44,6 +44,7 @@ struct follower {
     uint64_t acknowledged; // the last batch that the replica has reported as durable
     uint64_t committed;    // the last batch that the replica knows to be committed
     uint64_t round;    // counts retransmissions, so that repeated reports of a gap cause only one
+    uint64_t losses;   // the retransmissions since `applied` last rose
     uint64_t sequence; // sequence number of the last BATCH message, which may be in transit
     uint64_t moved_us; // when a large batch was last seen in transit
     uint64_t timed;    // the batch whose acknowledgment is being timed (ack_time.h), or 0
