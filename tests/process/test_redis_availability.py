@@ -105,6 +105,7 @@ class AvailabilityTest(cluster.ClusterTest):
             while self.refuses(number):  # without a pause, because the node returns within milliseconds
                 self.assertLess(time.monotonic(), deadline)
             self.assertEqual(self.run_command(self.connect(number), "GET rounds"), b"%d" % number)
+            self.nodes.settle()  # the next round's write needs this node as its second copy
 
     def test_clients_of_an_optimistic_keyspace_stay(self):
         self.expect(self.nodes.client(1).post("/v1/keyspaces", {"name": "loose", "mode": "optimistic"}), 201)
