@@ -162,4 +162,12 @@ void choices_draw(struct choices *choices, uint64_t seed)
         choices->of[CHOICE_MERGES] = 0;
     if (choices->of[CHOICE_WORKERS] == 0)
         choices->of[CHOICE_REDELIVERY] = 0;
+#ifdef BRUSIO_MUTANTS
+    // This limit admits about one write per commit. With slow commits, the script's clients would
+    // overload even a healthy cluster.
+    enum { SHARD_BYTES = CHOICE_FIRST_LIMIT + LIMIT_SHARD_BYTES, SLOW_COMMIT_US = 20 * 1000 };
+    if (choices->of[CHOICE_MINORITY] != 0 && !choices->is_pinned[SHARD_BYTES] &&
+        choices->of[CHOICE_ROUND_TRIP_US] + choices->of[CHOICE_FSYNC_US] >= SLOW_COMMIT_US)
+        choices->of[SHARD_BYTES] = 0;
+#endif
 }
