@@ -48,7 +48,7 @@ void agreement_release(struct agreement *agreement)
 // Every later map is durable on a quorum of the voters before it is decided.
 static bool awaits_first_map(const struct agreement *agreement)
 {
-    return agreement->kept_epoch == 0 && agreement->map.epoch == 1 && RULE(SYNC_FIRST_MAP);
+    return agreement->kept_token != 0 && agreement->map.epoch == 1 && RULE(SYNC_FIRST_MAP);
 }
 
 bool agreement_serves(const struct agreement *agreement)
