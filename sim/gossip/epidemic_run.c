@@ -36,13 +36,14 @@ static uint64_t deciding_us(const struct epidemic_world *world)
 }
 
 // On a slow line, each value may have to cross it several times, because a lost message ends a
-// session.
+// session. A long delay also limits the throughput, because only a window of pieces is in flight.
 static uint64_t crossing_us(const struct run *run)
 {
-    enum { CROSSINGS = 8 };
+    enum { CROSSINGS = 8, BYTES_PER_DELAY = 64 << 10 };
     uint64_t bytes_per_s = run->scene.world.net.bytes_per_s;
     uint64_t bytes = run->scene.value_bytes_max * run->scene.actions;
-    return bytes_per_s == 0 ? 0 : CROSSINGS * bytes * SECOND_US / bytes_per_s;
+    return bytes_per_s == 0 ? bytes / BYTES_PER_DELAY * run->scene.world.net.delay.us_max
+                            : CROSSINGS * bytes * SECOND_US / bytes_per_s;
 }
 
 // The quiet time: everybody is there, and has so many sessions.
