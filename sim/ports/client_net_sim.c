@@ -303,7 +303,7 @@ struct client_net client_net_sim_port(struct client_net_sim *net)
                                               .address = find_address,
                                               .descriptor = descriptor,
                                               .close = close_socket};
-    return (struct client_net){.ops = &ops, .self = net};
+    return (struct client_net){.ops = &ops, .self = net, .is_in_memory = true};
 }
 
 bool client_net_sim_has_events(const struct client_net_sim *net)

@@ -86,6 +86,7 @@ struct client_net {
     const struct client_net_ops *ops;
     void *self;
     bool is_encrypted;
+    bool is_in_memory;   // the sockets need no file descriptors
     size_t socket_bytes; // the typical memory of an idle socket in this process
 };
 

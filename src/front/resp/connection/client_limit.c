@@ -24,6 +24,8 @@ static unsigned reserved_descriptors(const struct resp *resp)
 
 unsigned client_limit_ceiling(const struct resp *resp)
 {
+    if (resp->net.is_in_memory)
+        return RESP_CLIENTS_MAX;
     return listener_clients_max(CLIENTS_LEAST, RESP_CLIENTS_MAX, reserved_descriptors(resp));
 }
 
