@@ -35,6 +35,12 @@ class Ports(unittest.TestCase):
                 self.assertRaisesRegex(AssertionError, "no 1 ports", ports.free, 1)
             self.assertEqual(ports.free(1), [self.own_port])
 
+    def test_the_allocator_skips_a_busy_port_and_uses_most_of_its_range(self):
+        with unittest.mock.patch.object(ports, "is_free", lambda port: port != self.own_port):
+            given = {port for _ in range(ports.MOST - ports.LEAST) for port in ports.free(1)}
+        self.assertNotIn(self.own_port, given)
+        self.assertGreater(len(given), (ports.MOST - ports.LEAST) // 2)
+
 
 if __name__ == "__main__":
     unittest.main()
