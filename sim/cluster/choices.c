@@ -162,6 +162,11 @@ void choices_draw(struct choices *choices, uint64_t seed)
         choices->of[CHOICE_MERGES] = 0;
     if (choices->of[CHOICE_WORKERS] == 0)
         choices->of[CHOICE_REDELIVERY] = 0;
+    // Each keyspace adds to the cost of an idle hour, and dozens would exceed a run's time limit.
+    enum { IDLE_KEYSPACES_MAX = 4 };
+    if (choices->of[CHOICE_IDLE_HOURS] != 0 && !choices->is_pinned[CHOICE_KEYSPACE_COUNT] &&
+        choices->of[CHOICE_KEYSPACE_COUNT] > IDLE_KEYSPACES_MAX)
+        choices->of[CHOICE_KEYSPACE_COUNT] = IDLE_KEYSPACES_MAX;
 #ifdef BRUSIO_MUTANTS
     // This limit admits about one write per commit. With slow commits, the script's clients would
     // overload even a healthy cluster.
