@@ -18,6 +18,7 @@ class Case(cluster.ClusterTest):
 
     def begin(self, nodes):
         self.nodes = nodes
+        self.own_clusters = [nodes]
         self.addCleanup(nodes.end)
 
     def ask(self, node, method, path, body=None, **headers):
@@ -199,7 +200,7 @@ class FirstWins(Case):
             process.wait()
         shutil.rmtree(home)
         os.rename(snapshot, home)
-        before = self.nodes.log(3)
+        before = self.nodes.log(2)
         self.nodes.spawn(2)
         self.nodes.spawn(3)
         cluster.wait_for("both nodes answer", lambda: self.has_replica(2) and self.has_replica(3))
@@ -208,7 +209,7 @@ class FirstWins(Case):
         # Node 2 may have to abstain from the cluster map too.
         def has_settled() -> bool:
             return bool(self.report(2)["stalled"] or self.report(3)["stalled"] or self.value(3, "seat") or
-                        "run `brusio" in self.nodes.log(3).partition(before)[2])
+                        "waiting to compare its data" in self.nodes.log(2).partition(before)[2])
         cluster.wait_for("a stall or a decision", has_settled)
         self.nodes.restart(1)
         self.assertEqual((self.outcome(3, second)["outcome"], self.value(3, "seat")), ("rejected", "Anna"))
