@@ -219,7 +219,7 @@ static enum shrink *choose_shrinks(const struct slots_step *step,
         shrinks[keyspace->set_of_slot[slot]] = SHRINK_EARLIER;
     for (unsigned i = 0; i < keyspace->set_count; i++) {
         node_set in_sync = keyspace->sets[i].in_sync;
-        bool keeps_copies = node_set_count(in_sync & step->holders) > 1;
+        bool keeps_copies = node_set_count(in_sync & live & step->holders) > 1;
         // A down replica may have the only copy of a request for several parts (rule 72).
         if (requests_span_slots && keeps_copies && (in_sync & ~live) != 0 &&
             is_split(keyspace, i, slots))

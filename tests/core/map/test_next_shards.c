@@ -134,6 +134,28 @@ TEST_WITH(test_next_shards__a_split_keeps_a_down_replica_if_pipelines_are_ordere
     assert_int_equal(slots_kept_in_a_split(*state, PIPELINE_ORDER_SLOT), SLOTS);
 }
 
+TEST_WITH(test_next_shards__a_split_does_not_count_a_node_that_restarts_during_a_drill,
+          map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
+                            .sets_options = SETS_PREFERRED_NODE,
+                            .options.preferred_node = 1};
+    struct map_keyspace *keyspace = begin(walk, STRATEGY_FULL, PRIMARIES_SPREAD);
+    assert_true(map_walk_change(walk, &change));
+    keyspace->sets[0].in_sync = node_bit(1) | node_bit(VICTIM);
+    assert_true(map_walk_change(walk, &(struct change){.kind = CHANGE_FAIL, .node = VICTIM}));
+
+    struct want_admit restart = map_walk_admit(FIXTURE_STORE_ID(VICTIM), 2);
+    change.options.preferred_node = NODE_NONE;
+    wants_clear(&walk->wants);
+    wants_add_change(&walk->wants, &change);
+    wants_add_admit(&walk->wants, &restart);
+    assert_true(map_walk_step(walk));
+    assert_true(keyspace->set_count > 1);
+    assert_int_equal(shares_of(walk).in_sync[VICTIM], SLOTS);
+}
+
 static void replace(struct map_walk *walk, node_set nodes)
 {
     decide(walk, (struct wants_fate){.down = nodes});
