@@ -358,11 +358,19 @@ static void settle_pace(struct epidemic_world_setting *world)
     }
 }
 
+// With thousands of peers, the first scene is too slow, and the second needs tens of gigabytes.
+static bool needs_few_peers(enum epidemic_scene_kind kind)
+{
+    return kind == EPIDEMIC_SCENE_ORIGINS || kind == EPIDEMIC_SCENE_LARGE;
+}
+
 void epidemic_scene_draw(struct epidemic_scene *scene, uint64_t seed, uint32_t peers)
 {
     struct rng rng;
     rng_init(&rng, seed);
     *scene = (struct epidemic_scene){.kind = draw_kind(&rng)};
+    while (peers > PEERS_MANY && needs_few_peers(scene->kind))
+        scene->kind = draw_kind(&rng);
     draw_common(scene, &rng, peers);
     draws[scene->kind](scene, &rng);
     if (peers > 0)

@@ -30,6 +30,16 @@ TEST(test_epidemic_scene__draws_every_scene_and_every_fault_within_bounds)
         assert_true(faults[i] > 0);
 }
 
+TEST(test_epidemic_scene__gives_thousands_of_peers_a_load_that_one_machine_can_simulate)
+{
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct epidemic_scene scene;
+        epidemic_scene_draw(&scene, seed, 5000);
+        assert_in_range(scene.actions, 1, 300);
+        assert_in_range(scene.value_bytes_max, 1, 1000);
+    }
+}
+
 TEST(test_epidemic_scene__is_repeatable_and_takes_the_peers_it_is_told)
 {
     struct epidemic_scene first;
