@@ -2,7 +2,7 @@
 
 #include "broken_rule.h"
 #include "core/map/shard_epochs.h"
-#include "shard_bench.h"
+#include "damage_bench.h"
 #include "testing.h"
 
 // Creates a map that leaves the shard as it is, and tells nobody.
@@ -101,4 +101,23 @@ TEST_WITH(test_continuation__a_changed_shard_ignores_older_messages, NULL, broke
 {
     assert_false(commits_on_an_old_acknowledgment());
     broken_rule_goes_wrong(RULE_SHARD_EPOCH, commits_on_an_old_acknowledgment);
+}
+
+TEST(test_continuation__a_comparison_does_not_start_over)
+{
+    struct strong_bench *bench = damage_bench_new();
+    damage_settle(bench);
+    bench->cut[P] = node_bit(Q);
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+
+    make_unrelated_map(bench);
+    for (node_id id = 1; id <= bench->node_count; id++)
+        bench_tell(bench, id);
+    bench->cut[P] = 0;
+    bench_run(bench);
+    bench_pass(bench, 1);
+    assert_int_equal(bench_count(bench, P, B, MESSAGE_COMPARE), 0);
+    assert_int_equal(bench_count(bench, P, Q, MESSAGE_COMPARE), 1);
+    bench_free(bench);
 }

@@ -4,6 +4,8 @@
 #include "core/strong/replication/replica.h"
 #include "core/strong/storage/damage.h"
 
+#include <string.h>
+
 enum { SEARCH_INTERVAL_US = 1000 * 1000 };
 
 void comparison_init(struct comparison *comparison, struct catch_up *catch_up)
@@ -117,6 +119,7 @@ static void next_follower(struct comparison *comparison)
     comparison->is_running = comparison->to_ask != 0;
     if (!comparison->is_running) {
         slot_set_subtract(&digests_of(comparison)->to_compare, &comparison->slots);
+        comparison->compared = 0;
         return;
     }
     comparison->peer.id = node_set_first(comparison->to_ask);
@@ -124,17 +127,24 @@ static void next_follower(struct comparison *comparison)
     begin_round(comparison, COMPARE_GROUPS, &comparison->slots);
 }
 
+// During a rebalancing, maps can arrive faster than a primary can ask all its followers. A
+// comparison that a map has interrupted therefore skips the followers that it has finished.
 static void begin_shard(struct comparison *comparison, struct digests *digests)
 {
-    comparison->peer.keyspace = digests->keyspace;
+    struct slot_set slots;
     while (!comparison->is_running) {
-        const struct shard *shard =
-            shard_take_slots(comparison->catch_up->replication, digests->keyspace,
-                             &digests->to_compare, &comparison->slots);
+        const struct shard *shard = shard_take_slots(
+            comparison->catch_up->replication, digests->keyspace, &digests->to_compare, &slots);
         if (shard == NULL)
             return;
-        slot_set_unite(&digests->to_compare, &comparison->slots);
-        comparison->to_ask = shard->is_primary ? shard->set->in_sync & shard->followers : 0;
+        if (comparison->peer.keyspace != digests->keyspace ||
+            memcmp(&comparison->slots, &slots, sizeof slots) != 0)
+            comparison->compared = 0;
+        comparison->peer.keyspace = digests->keyspace;
+        comparison->slots = slots;
+        slot_set_unite(&digests->to_compare, &slots);
+        comparison->to_ask =
+            shard->is_primary ? shard->set->in_sync & shard->followers & ~comparison->compared : 0;
         next_follower(comparison);
     }
 }
@@ -185,9 +195,10 @@ void comparison_continue(struct comparison *comparison, struct effects *effects)
         if (!comparison->is_running && !slot_set_is_empty(&digests->to_compare))
             begin_shard(comparison, digests);
     }
-    if (comparison->is_running &&
-        !damage_is_unsettled(storage, digests_of(comparison), &comparison->peer.slots) &&
-        (!comparison->is_sent || sync_peer_is_overdue(&comparison->peer, effects)))
+    if (!comparison->is_running)
+        comparison->compared = 0;
+    else if (!damage_is_unsettled(storage, digests_of(comparison), &comparison->peer.slots) &&
+             (!comparison->is_sent || sync_peer_is_overdue(&comparison->peer, effects)))
         send_round(comparison, effects);
 }
 
@@ -203,10 +214,12 @@ static void on_compared(struct comparison *comparison, struct slice bytes)
         return;
     conclude(comparison->catch_up->storage, digests_of(comparison), comparison->round,
              &comparison->peer.slots, &differing);
-    if (slot_set_is_empty(&differing) || comparison->round == COMPARE_AGAIN)
+    if (slot_set_is_empty(&differing) || comparison->round == COMPARE_AGAIN) {
+        comparison->compared |= node_bit(comparison->peer.id);
         next_follower(comparison);
-    else
+    } else {
         begin_round(comparison, comparison->round + 1, &differing);
+    }
 }
 
 static void on_want(const struct storage *storage, const struct message_compare_want *want)

@@ -22,6 +22,7 @@ struct comparison {
     bool is_sent;
     struct slot_set slots;
     node_set to_ask;
+    node_set compared;  // the followers that have finished all rounds for `slots`
     uint64_t search_us; // when to look for unconfirmed digests again
 };
 
