@@ -168,12 +168,14 @@ void replica_checks(struct cluster_sim *cluster)
     cluster_sim_violation(cluster, "the replica on node %u is invalid: %s", index + 1, violation);
 }
 
+// A node that does not serve counts too, because none may serve during a change of the map.
 static const struct sim_node *find_scrubbing(const struct cluster_sim *cluster)
 {
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct host *host = cluster->nodes[i].host;
+        const struct strong *strong = host != NULL ? host_strong(host) : NULL;
         const struct integrity *integrity =
-            host != NULL && host_is_serving(host) ? host_integrity(host) : NULL;
+            strong != NULL && strong->local.live ? host_integrity(host) : NULL;
         if (integrity != NULL && (integrity->scrubs_finished < integrity->scrubs_started ||
                                   integrity->damaged_slots > 0))
             return &cluster->nodes[i];
@@ -195,7 +197,11 @@ static size_t count_ranges(const struct cluster_sim *cluster)
 void replica_checks_scrub(struct cluster_sim *cluster)
 {
     const struct sim_node *node = NULL;
-    size_t attempts_max = count_ranges(cluster) + (size_t)3 * ATTEMPTS_MAX;
+    // A primary compares one follower of one keyspace at a time, and a new map repeats a round.
+    uint64_t comparing_us =
+        (uint64_t)2 * cluster->keyspace_count * cluster->node_count * cluster->round_trip_us;
+    size_t attempts_max =
+        count_ranges(cluster) + comparing_us / PAUSE_US + (size_t)3 * ATTEMPTS_MAX;
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
