@@ -112,8 +112,9 @@ TEST(test_continuation__a_comparison_does_not_start_over)
     damage_settle(bench);
 
     make_unrelated_map(bench);
-    for (node_id id = 1; id <= bench->node_count; id++)
-        bench_tell(bench, id);
+    bench_tell(bench, P);
+    bench_tell(bench, B);
+    bench_tell(bench, Q);
     bench->cut[P] = 0;
     bench_run(bench);
     bench_pass(bench, 1);
