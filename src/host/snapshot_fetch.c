@@ -8,8 +8,10 @@ enum {
     RANGE_PAGES = 2048,
     SIBLINGS_MAX = 256,
     REFERENCES_BYTES_MAX = 64 << 10,
-    // If the page cache loses pages faster than they are fetched, the event loop reads them.
-    ATTEMPTS_MAX = 32
+    // At either limit, the event loop reads the chunk's pages. Attempts stall if the page cache
+    // loses pages faster than they are fetched.
+    ATTEMPTS_MAX = 32,
+    STALLED_ATTEMPTS_MAX = 3
 };
 
 void snapshot_fetch_init(struct snapshot_fetch *fetch)
@@ -32,13 +34,30 @@ void snapshot_fetch_begin_collection(struct snapshot_fetch *fetch, uint8_t type,
 
 void snapshot_fetch_end_attempt(struct snapshot_fetch *fetch, enum err error)
 {
-    fetch->attempts = error == ERR_BUSY ? fetch->attempts + 1 : 0;
+    struct chunk_attempts *attempts = &fetch->attempts;
+    attempts->count++;
+    if (fetch->page_reads > attempts->most_page_reads)
+        attempts->most_page_reads = fetch->page_reads;
+    else
+        attempts->stalled++;
+    if (error != ERR_BUSY)
+        *attempts = (struct chunk_attempts){0};
+    fetch->page_reads = 0;
     buf_clear(&fetch->references);
 }
 
 static bool is_large_tree(const struct snapshot_fetch *fetch)
 {
     return fetch->is_tree && fetch->extent.end > RANGE_PAGES;
+}
+
+// A small tree is fetched from its first page on, and the store fetches a long range only in part.
+// Its attempts can therefore stall although the cache has lost nothing.
+static bool may_repeat_chunk(const struct snapshot_fetch *fetch)
+{
+    bool is_small_tree = fetch->is_tree && !is_large_tree(fetch);
+    return fetch->attempts.count < ATTEMPTS_MAX &&
+           (is_small_tree || fetch->attempts.stalled < STALLED_ATTEMPTS_MAX);
 }
 
 // Returns the range that a miss of the page `name` fetches. It borrows from `name` and `end`.
@@ -104,7 +123,9 @@ enum err snapshot_fetch_get(struct snapshot_fetch *fetch, struct snapshot_view *
 {
     bool is_page = store_key_kind(name) == RECORD_PAGE;
     struct slice value;
-    store_avoid_disk(background->store, is_page && fetch->attempts < ATTEMPTS_MAX);
+    if (is_page)
+        fetch->page_reads++;
+    store_avoid_disk(background->store, is_page && may_repeat_chunk(fetch));
     enum err error = snapshot_view_get(view, background->store, name, &value);
     store_avoid_disk(background->store, false);
     if (error == ERR_BUSY)

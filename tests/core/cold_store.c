@@ -99,6 +99,11 @@ static void fetch(void *self, const struct store_span *span, uint64_t tag)
               ERR_OK);
 }
 
+void cold_store_evict_all(void)
+{
+    memset(cache, 0, sizeof cache);
+}
+
 void cold_store_attach(struct store *store)
 {
     attached = store;
@@ -110,7 +115,7 @@ void cold_store_attach(struct store *store)
     ops.fetch = fetch;
     ops.visit_damaged = NULL;
     store->ops = &ops;
-    memset(cache, 0, sizeof cache);
+    cold_store_evict_all();
     fetch_count = 0;
     cold_counts = (struct cold_counts){0};
 }

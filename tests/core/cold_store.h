@@ -16,6 +16,7 @@ extern struct cold_counts cold_counts;
 // Replaces the operations of `store`, with nothing cached.
 void cold_store_attach(struct store *store);
 void cold_store_detach(void);
+void cold_store_evict_all(void);
 
 // Reports the fetches that have been started so far. Returns false if there were none.
 bool cold_store_finish_fetches(store_fetched *report, void *context);

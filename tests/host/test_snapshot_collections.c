@@ -119,6 +119,7 @@ static void push(struct slice key, unsigned first, unsigned end, unsigned popped
 struct tally {
     uint64_t pages;
     unsigned keys;
+    unsigned chunks;
     unsigned elements;
     size_t key_bytes;
 };
@@ -145,6 +146,7 @@ static bool read_page(struct tally *tally)
             tally->elements++;
         }
         assert_false(chunk.failed);
+        tally->chunks++;
         tally->keys += header.is_last;
         tally->key_bytes += header.is_last ? entry.key.length : 0;
     }
@@ -211,6 +213,21 @@ SNAPSHOT_TEST(test_snapshot_collections__small_collections_share_their_fetches)
         push(slice_of(&i, sizeof i), 0, LENGTH, 0);
     assert_int_equal(read_uncached().elements, LISTS * LENGTH);
     assert_in_range(cold_counts.round_trips, 1, LISTS / 20);
+}
+
+SNAPSHOT_TEST(test_snapshot_collections__a_chunk_soon_stops_fetching_pages_that_the_cache_loses)
+{
+    enum { FETCHES_FOR_KEY = 3, FETCHES_PER_CHUNK = 4 };
+    struct tally tally = {0};
+    push(slice_of_text("queue"), 0, ELEMENTS, 0);
+    begin_snapshot(SIZE_MAX);
+    cold_store_attach(&store);
+    while (read_page(&tally)) {
+        (void)cold_store_finish_fetches(on_fetched, NULL);
+        cold_store_evict_all();
+    }
+    assert_int_equal(tally.elements, ELEMENTS);
+    assert_in_range(cold_counts.round_trips, 1, FETCHES_FOR_KEY + FETCHES_PER_CHUNK * tally.chunks);
 }
 
 // The reader reports its progress after every eight records.
