@@ -61,7 +61,10 @@ static uint64_t measure_entry(struct backup *backup, const struct snapshot_entry
 
 static void take_entry(void *context, const struct snapshot_entry *entry)
 {
-    struct backup *backup = context;
+    struct workload *workload = context;
+    struct backups *backups = workload->state;
+    struct backup *backup = &backups->current;
+    workload->progress_us = workload_now_us(workload);
     uint64_t value = measure_entry(backup, entry);
     if (slice_begins(entry->key, slice_of_text("{b}")))
         backup->values[entry->key.bytes[3] - '0'] += value;
@@ -85,7 +88,7 @@ static void continue_backup(struct workload *workload, unsigned item)
 {
     struct backups *backups = workload->state;
     struct backup *backup = &backups->current;
-    enum err error = snapshot_client_read(&backup->snapshot, take_entry, backup);
+    enum err error = snapshot_client_read(&backup->snapshot, take_entry, workload);
     if (error == ERR_BUSY)
         workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, item);
     if (error == ERR_OK) {
@@ -132,6 +135,8 @@ static void check(struct workload *workload)
         begin_backup(workload);
         workload_wait(workload, POLL_US);
     }
+    while (workload_is_advancing(workload) && workload->cluster->violation == NULL)
+        workload_wait(workload, POLL_US);
     if (backups->completed == 0 && !may_fail)
         cluster_sim_violation(workload->cluster, "no backup of the healed cluster succeeds");
     (void)workload_ask(workload, "del {b}0 {b}1 {b}2");

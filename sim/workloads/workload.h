@@ -21,6 +21,7 @@ struct workload {
     unsigned pending; // acts that are scheduled, and pipelines without a reply
     unsigned acts;
     uint64_t operations;
+    uint64_t progress_us; // when an operation of unbounded length last advanced; 0: never
     struct list timers;
     struct buf reply; // of workload_ask
     char key[32];     // of workload_key
@@ -83,6 +84,14 @@ static inline unsigned workload_draw(struct workload *workload, uint64_t limit)
 static inline uint64_t workload_now_us(const struct workload *workload)
 {
     return timeline_now_us(workload->cluster->timeline);
+}
+
+// Returns whether a long operation still advances, so that a deadline must not end it.
+static inline bool workload_is_advancing(const struct workload *workload)
+{
+    enum { SILENCE_US_MAX = 20 * 1000 * 1000 };
+    return workload->pending > 0 && workload->progress_us != 0 &&
+           workload_now_us(workload) < workload->progress_us + SILENCE_US_MAX;
 }
 
 // Formats the name of a key, which is valid until the next call.

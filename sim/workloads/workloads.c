@@ -113,6 +113,14 @@ bool workloads_are_idle(const struct workloads *workloads)
     return true;
 }
 
+bool workloads_are_advancing(const struct workloads *workloads)
+{
+    for (unsigned i = 0; i < workloads->count; i++)
+        if (workload_is_advancing(&workloads->all[i]))
+            return true;
+    return false;
+}
+
 void workloads_review(struct workloads *workloads)
 {
     for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)

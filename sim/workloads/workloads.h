@@ -25,6 +25,7 @@ void workloads_start(struct workloads *workloads, const struct fault_plan *plan,
 void workloads_schedule(struct workloads *workloads, unsigned steps, uint64_t span_ms);
 
 bool workloads_are_idle(const struct workloads *workloads);
+bool workloads_are_advancing(const struct workloads *workloads);
 void workloads_review(struct workloads *workloads);
 void workloads_check(struct workloads *workloads);
 // Runs the checks that destroy the keys of other workloads.
