@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import http.server
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -137,17 +138,21 @@ class Https(unittest.TestCase):
         self.assertLess(len(connections), len(keys), "the probes share the connections too")
 
     def test_a_new_certificate_counts_after_a_reload(self) -> None:
+        settings = pathlib.Path(self.nodes.path("brusiod.conf"))
+        settings.touch()
+        self.nodes.options += ("--config", str(settings))
         self.start()
         self.make("rsa:2048")
         self.reload()
         self.assertTrue(self.answers())
         with open(self.key, "w", encoding="utf-8") as stream:
             stream.write("damaged")
-        with open(self.nodes.path("token"), "w", encoding="utf-8") as stream:
-            stream.write("not-applied-because-the-reload-fails")
+        settings.write_text("log-format = json\n", encoding="utf-8")
+        warning = re.compile("warning cannot reload the settings.*no PEM private key")
         self.nodes.send(1, signal.SIGHUP)
-        cluster.wait_for("it says what is wrong",
-                         lambda: re.search("cannot reload the settings.*no PEM private key", self.nodes.log(1)))
+        cluster.wait_for("it says what is wrong", lambda: warning.search(self.nodes.log(1)))
+        self.nodes.send(1, signal.SIGHUP)
+        cluster.wait_for("it warns in the previous format", lambda: len(warning.findall(self.nodes.log(1))) == 2)
         self.assertTrue(self.answers())
         self.assertEqual(self.run_brusio("nodes", authorities=self.certificate).status, 0)
 
