@@ -6,6 +6,8 @@
 
 // A string of up to this many pages is cheaper to rewrite than to read page by page.
 enum { WHOLE_PAGES_MAX = 4 };
+// A read announces this many pages at a time, so that a miss fetches them together.
+enum { EXPECTED_PAGES_MAX = 256 };
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -125,6 +127,23 @@ static enum err read_page(void *context, struct slice name, struct record *out)
     return reader->txn->error != ERR_OK ? reader->txn->error : ERR_NOT_FOUND;
 }
 
+// Tells the source which pages hold these bytes. During a relocation, it learns only of those that
+// are in the same slot as the first.
+static void expect_pages(const struct txn *txn, const struct paged_string *string, size_t offset,
+                         size_t length)
+{
+    const struct txn_setting *setting = &txn->setting;
+    size_t count = (offset % string->page_bytes + length - 1) / string->page_bytes + 1;
+    if (count == 1 || setting->ops->expect_range == NULL || txn->error != ERR_OK)
+        return;
+    struct store_key name;
+    struct store_key end;
+    struct slice first = page_name(&name, setting->keyspace, string, offset);
+    extent_page_name_in(&end, setting->keyspace, &string->extent, store_key_slot(first),
+                        extent_page_number(first) + count);
+    setting->ops->expect_range(setting->source, first, store_key_slice(&end), (uint32_t)count);
+}
+
 struct slice paged_string_read(struct txn *txn, const struct paged_string *string, size_t offset,
                                size_t length)
 {
@@ -133,8 +152,15 @@ struct slice paged_string_read(struct txn *txn, const struct paged_string *strin
     uint8_t *bytes = txn_allocate(txn, length);
     struct reader reader = {txn, txn_mark(txn)};
     const struct page_source source = {read_page, &reader, txn->setting.keyspace};
-    if (bytes == NULL || paged_string_copy(string, &source, offset, length, bytes) != ERR_OK)
+    if (bytes == NULL)
         return slice_of(NULL, 0);
+    for (size_t done = 0, step; done < length; done += step) {
+        size_t start = (offset + done) % string->page_bytes;
+        step = smaller(EXPECTED_PAGES_MAX * string->page_bytes - start, length - done);
+        expect_pages(txn, string, offset + done, step);
+        if (paged_string_copy(string, &source, offset + done, step, bytes + done) != ERR_OK)
+            return slice_of(NULL, 0);
+    }
     return slice_of(bytes, length);
 }
 

@@ -3,6 +3,7 @@
 #include "adapter/os/fiber_os.h"
 #include "broken_rule.h"
 #include "core/strong/execution/reads.h"
+#include "core/txn/key_part.h"
 #include "core/txn/keys.h"
 #include "scenario.h"
 #include "testing.h"
@@ -336,6 +337,37 @@ TEST(test_suspended_reads__requests_stop_waiting_for_fetches_that_have_stalled)
     bench_live(bench, 1, PROBE_US);
     assert_true(bench_gave(bench, both, "11"));
     assert_int_equal(bench_error(bench, put), ERR_OK);
+    bench_free(bench);
+}
+
+// Stores the request's value in pages of 4 bytes.
+static void put_in_pages(void *context, struct txn *txn, const struct request *request,
+                         struct reply *reply)
+{
+    struct key key;
+    (void)context;
+    txn->page_entries_max = 4;
+    (void)key_open(txn, request->key, &key);
+    key_write_part(txn, &key, 0, request->value);
+    *reply = (struct reply){.error = txn_commit(txn)};
+}
+
+TEST(test_suspended_reads__the_pages_of_a_long_string_are_fetched_in_ranges)
+{
+    char text[4 * 600 + 1] = {0};
+    for (size_t i = 0; i < sizeof text - 1; i++)
+        text[i] = (char)('a' + i % 23);
+    struct strong_bench *bench = new_bench();
+    bench->nodes[P]->strong.execution.executor.run = put_in_pages;
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, ONE, text)), ERR_OK);
+    bench_run(bench);
+    evict(bench, B, NULL);
+    uint64_t handle = bench_read(bench, B, ONE);
+    unsigned fetches = 0;
+    for (; disk.fetch_count > 0; finish_fetches(bench, B))
+        fetches += disk.fetch_count;
+    assert_int_equal(fetches, 4); // the key, and three ranges
+    assert_true(bench_gave(bench, handle, text));
     bench_free(bench);
 }
 

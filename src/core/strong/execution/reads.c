@@ -94,13 +94,21 @@ static void report_progress(struct progress_hook *progress)
         progress->work_us += UINT64_C(1000) * UINT32_MAX;
 }
 
+static bool is_known_cached(const struct read *read, struct slice name)
+{
+    return read->cached_end.length != 0 &&
+           slice_compare(name, store_key_slice(&read->cached_first)) >= 0 &&
+           slice_compare(name, store_key_slice(&read->cached_end)) < 0;
+}
+
 static enum err read_record(void *source, struct slice name, bool is_whole, struct record *out)
 {
     struct read *read = read_of_source(source);
     read->has_lent = false;
     if (++read->gets % GETS_PER_REPORT == 0)
         progress_report(&read->progress);
-    if (is_valid(read) && prefetch_record(&read->prefetch, name, NULL))
+    if (is_valid(read) && !is_known_cached(read, name) &&
+        prefetch_record(&read->prefetch, name, NULL))
         suspend(read);
     const struct saved_version *version = read_snapshot_find(&read->snapshot, name);
     if (!is_valid(read))
@@ -181,6 +189,17 @@ static void expect(void *source, const struct slice *keys, size_t count)
         read->view_ops->expect(source, keys, count);
 }
 
+static void expect_range(void *source, struct slice first, struct slice end, uint32_t count)
+{
+    struct read *read = read_of_source(source);
+    const struct store_span span = {
+        .table = STORE_RECORDS, .first = first, .end = end, .count = count};
+    if (is_valid(read) && prefetch_span(&read->prefetch, &span))
+        suspend(read);
+    store_key_copy(&read->cached_first, first);
+    store_key_copy(&read->cached_end, end);
+}
+
 static struct stamp flushed(void *source)
 {
     struct read *read = read_of_source(source);
@@ -237,6 +256,7 @@ void read_start(struct read *read, struct shard *shard, uint16_t slot, bool has_
                                               .lend = lend,
                                               .scan = scan,
                                               .expect = expect,
+                                              .expect_range = expect_range,
                                               .flushed = flushed,
                                               .watermark = watermark,
                                               .is_quiet = is_quiet};
@@ -317,6 +337,7 @@ struct read *reads_take(struct execution *execution, uint64_t handle, const stru
     read->request =
         request_copy(request, buf_extend(&read->request_bytes, request_copy_bytes(request) + 1));
     read->prefetch = (struct prefetch){.tail = &execution->storage->tail, .handle = handle};
+    read->cached_end.length = 0;
     read->snapshot = (struct read_snapshot){0};
     read->progress = (struct progress_hook){.report = report_progress};
     read->restarts = restarts;

@@ -26,6 +26,9 @@ struct read {
     struct shard_view view;
     const struct txn_source_ops *view_ops; // these read the newest records
     struct prefetch prefetch;              // has the request's handle
+    // The range that was last found in the cache or fetched. Its records are not checked again.
+    struct store_key cached_first;
+    struct store_key cached_end;
     struct progress_hook progress;
     struct read_snapshot snapshot;
     struct stamp flushed; // the shard's last FLUSHDB at the time of the snapshot
