@@ -35,7 +35,7 @@ class Cluster:
     def __init__(self, build: str, directory: str) -> None:
         self.build = build
         self.directory = directory
-        self.redis_port = servers.free_ports(1)[0]
+        self.redis_port = servers.free_ports(len(NODES))[0]
 
     def run(self, *words: str) -> None:
         cold_reads.cluster(self.build, self.directory, *words)

@@ -15,10 +15,15 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import tempfile
 import time
 import typing
 import urllib.request
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tests", "process"))
+
+from ports import free as free_ports  # noqa: E402
 
 KEYS = 100000
 ETCD_KEYS = 10000  # etcd would need a minute to load more
@@ -97,15 +102,6 @@ class Side:
 
     def keys(self) -> int:
         return ETCD_KEYS if self.servers == "etcd" else KEYS
-
-
-def free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for each in sockets:
-            each.bind(("127.0.0.1", 0))
-        ports = [each.getsockname()[1] for each in sockets]
-    return ports
 
 
 def redis_program() -> str:
@@ -197,7 +193,7 @@ class Bench:
         directory = tempfile.mkdtemp(prefix="brusio-", dir=self.directory)
         subprocess.run(on_processors(self.serving, [
             os.path.join(self.build, "brusio"), "cluster", "start", "--nodes", str(nodes), "--dir", directory,
-            "--http-port", "0", "--redis-port", str(free_ports(1)[0]), "--durability", durability]),
+            "--http-port", "0", "--redis-port", str(free_ports(nodes)[0]), "--durability", durability]),
             check=True, stdout=subprocess.DEVNULL, env=self.environment)
         self.clusters.append(directory)
         # All nodes share one saturated CPU, which must not cause a failover.
