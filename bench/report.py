@@ -6,9 +6,10 @@ usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growt
                        [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE]
                        [--bench build/release]
 
---out (default build/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
-replaces the marked tables in that page, and the chart next to it. --growth keeps the filled
-stores for later runs. --cases limits the comparison to the workloads whose names contain one of the words.
+--out (default build/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into replaces
+the marked tables in that page, and the chart next to it. If a part fails, the parts before it are still written.
+--growth keeps the filled stores for later runs. --cases limits the comparison to the workloads whose names contain
+one of the words.
 
 Redis and etcd come from the Debian packages redis-tools and etcd-server. Set REDIS_SERVER or ETCD to use other
 binaries, such as Valkey.
@@ -145,12 +146,7 @@ def read_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def main() -> None:
-    arguments = read_arguments()
-    if missing := missing_programs(arguments):
-        raise SystemExit(f"cannot find {' and '.join(missing)}: run `tools/install-deps bench`, or skip "
-                         "the comparison with --only nodes sizes rate growth")
-    report = Report(arguments)
+def measure(arguments: argparse.Namespace, report: Report) -> None:
     with open_bench(arguments) as bench:
         if "compare" in arguments.only:
             report.compare(bench)
@@ -168,9 +164,20 @@ def main() -> None:
         report.add("zones", zones.table(os.path.abspath(arguments.bench)))
     if "pauses" in arguments.only:
         report.add("pauses", pauses.table(os.path.abspath(arguments.bench), arguments.rounds))
-    report.write()
-    if arguments.into:
-        report.write_into(arguments.into)
+
+
+def main() -> None:
+    arguments = read_arguments()
+    if missing := missing_programs(arguments):
+        raise SystemExit(f"cannot find {' and '.join(missing)}: run `tools/install-deps bench`, or skip "
+                         "the comparison with --only nodes sizes rate growth")
+    report = Report(arguments)
+    try:
+        measure(arguments, report)
+    finally:
+        report.write()
+        if arguments.into:
+            report.write_into(arguments.into)
 
 
 if __name__ == "__main__":
