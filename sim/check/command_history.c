@@ -6,11 +6,11 @@
 
 enum { REPLIES_BYTES_MAX = 1 << 16 };
 
-enum outcome { UNKNOWN, REFUSED, COMMITTED };
+enum command_history_outcome { UNKNOWN, REFUSED, COMMITTED };
 
-struct entry {
+struct command_history_entry {
     struct command_transaction transaction;
-    enum outcome outcome;
+    enum command_history_outcome outcome;
     // The greatest length of the journal (the log of committed writes) that any reply had reported
     // when this transaction was sent.
     uint32_t position_at_start;
@@ -20,7 +20,7 @@ struct entry {
 };
 
 struct command_history {
-    struct entry *entries;
+    struct command_history_entry *entries;
     uint32_t count;
     uint32_t capacity;
     uint32_t position; // the greatest journal length that any reply has reported
@@ -47,8 +47,9 @@ uint32_t command_history_begin(struct command_history *history,
         history->entries =
             memory_resize(history->entries, history->capacity * sizeof *history->entries);
     }
-    struct entry *entry = &history->entries[history->count];
-    *entry = (struct entry){.transaction = *transaction, .position_at_start = history->position};
+    struct command_history_entry *entry = &history->entries[history->count];
+    *entry = (struct command_history_entry){.transaction = *transaction,
+                                            .position_at_start = history->position};
     buf_init(&entry->replies, REPLIES_BYTES_MAX);
     return history->count++;
 }
@@ -61,7 +62,7 @@ void command_history_refuse(struct command_history *history, uint32_t number)
 void command_history_commit(struct command_history *history, uint32_t number, uint32_t position,
                             struct slice replies)
 {
-    struct entry *entry = &history->entries[number];
+    struct command_history_entry *entry = &history->entries[number];
     entry->outcome = COMMITTED;
     entry->position = position;
     buf_append_slice(&entry->replies, replies);
@@ -82,7 +83,8 @@ struct replay {
 
 // Runs a transaction on the naive model of Redis, and leaves its predicted replies in
 // `replay->expected`.
-static void predict(struct replay *replay, const struct entry *entry, struct command_model *model)
+static void predict(struct replay *replay, const struct command_history_entry *entry,
+                    struct command_model *model)
 {
     buf_clear(&replay->expected);
     for (unsigned i = 0; i < entry->transaction.step_count; i++)
@@ -94,7 +96,7 @@ static enum err replay_entry(struct replay *replay, uint32_t position, uint32_t 
     if (number >= replay->history->count)
         return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u took effect but was never sent",
                           number);
-    const struct entry *entry = &replay->history->entries[number];
+    const struct command_history_entry *entry = &replay->history->entries[number];
     if (replay->positions[number] != 0)
         return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u took effect twice", number);
     if (entry->outcome == REFUSED)
@@ -111,7 +113,7 @@ static enum err replay_entry(struct replay *replay, uint32_t position, uint32_t 
 
 static enum err check_reply(struct replay *replay, uint32_t number)
 {
-    const struct entry *entry = &replay->history->entries[number];
+    const struct command_history_entry *entry = &replay->history->entries[number];
     bool writes = entry->transaction.writes;
     if (writes && replay->positions[number] == 0)
         return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u was acknowledged but is lost",

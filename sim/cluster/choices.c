@@ -30,7 +30,7 @@ static const struct {
     unsigned percent;
     unsigned least;
     unsigned most;
-} rows[CHOICE_COUNT] = {
+} choice_rows[CHOICE_COUNT] = {
 #define X(id, name, percent, least, most) {name, percent, least, most},
     CHOICE_TABLE(X)
 #undef X
@@ -79,17 +79,17 @@ static const struct {
 
 const char *choice_name(enum choice choice)
 {
-    return rows[choice].name;
+    return choice_rows[choice].name;
 }
 
 bool choice_has_values(enum choice choice)
 {
-    return rows[choice].most > 1;
+    return choice_rows[choice].most > 1;
 }
 
 uint64_t choice_seed(enum choice choice, uint64_t seed)
 {
-    return hash64(slice_of_text(rows[choice].name), seed);
+    return hash64(slice_of_text(choice_rows[choice].name), seed);
 }
 
 bool choices_parse(struct choices *choices, const char *text, bool is_on)
@@ -100,10 +100,11 @@ bool choices_parse(struct choices *choices, const char *text, bool is_on)
         uint64_t value = is_on ? CHOICE_ANY : 0;
         if (is_rest && !choices->is_pinned[choice] && choice != CHOICE_RANDOM_FAULTS)
             choices_pin(choices, choice, 0);
-        if (!slice_equal(slice_of(text, length), slice_of_text(rows[choice].name)))
+        if (!slice_equal(slice_of(text, length), slice_of_text(choice_rows[choice].name)))
             continue;
-        if (text[length] == '=' && (!is_on || !number_parse(text + length + 1, rows[choice].least,
-                                                            rows[choice].most, &value)))
+        if (text[length] == '=' &&
+            (!is_on || !number_parse(text + length + 1, choice_rows[choice].least,
+                                     choice_rows[choice].most, &value)))
             return false;
         choices_pin(choices, choice, (unsigned)value);
         return true;
@@ -132,8 +133,8 @@ bool choices_find_conflict(const struct choices *choices, enum choice pair[2])
 
 static unsigned draw_value(enum choice choice, uint64_t hash)
 {
-    unsigned least = rows[choice].least;
-    unsigned most = rows[choice].most;
+    unsigned least = choice_rows[choice].least;
+    unsigned most = choice_rows[choice].most;
     if (choice < CHOICE_FIRST_LIMIT && (ENVIRONMENT >> choice & 1) != 0) {
         // Each doubling of the value is equally likely.
         unsigned doublings = (unsigned)(32 - __builtin_clz((most - 1) / least));
@@ -151,9 +152,10 @@ void choices_draw(struct choices *choices, uint64_t seed)
     for (enum choice choice = CHOICE_INTERVAL; choice < CHOICE_COUNT; choice++) {
         uint64_t hash = choice_seed(choice, seed);
         if (!choices->is_pinned[choice] || choices->of[choice] == CHOICE_ANY)
-            choices->of[choice] = choices->is_pinned[choice] || hash % 100 < rows[choice].percent
-                                      ? draw_value(choice, hash / 100)
-                                      : 0;
+            choices->of[choice] =
+                choices->is_pinned[choice] || hash % 100 < choice_rows[choice].percent
+                    ? draw_value(choice, hash / 100)
+                    : 0;
     }
     while (find_conflict(choices, 1, pair) || find_conflict(choices, 0, pair))
         choices->of[pair[choices->is_pinned[pair[1]] ? 0 : 1]] = 0;

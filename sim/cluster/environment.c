@@ -7,7 +7,7 @@ enum {
     SCALE_UNIT_US = 100 * 1000,
     CREATIONS_AT_ONCE = 16,
     CREATION_US_MAX = 60 * 1000 * 1000,
-    POLL_US = 20 * 1000
+    ENVIRONMENT_POLL_US = 20 * 1000
 };
 
 void environment_apply(struct cluster_sim *cluster, const struct choices *choices)
@@ -63,7 +63,8 @@ void environment_create_keyspaces(struct cluster_sim *cluster)
     while (cluster->newest.keyspace_count < cluster->keyspace_count && cluster->violation == NULL) {
         if (cluster->creations_waiting == 0)
             request_missing(cluster);
-        timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + POLL_US);
+        timeline_run_until(cluster->timeline,
+                           timeline_now_us(cluster->timeline) + ENVIRONMENT_POLL_US);
         if (timeline_now_us(cluster->timeline) > end_us)
             cluster_sim_violation(cluster, "the keyspaces cannot be created");
     }

@@ -3,7 +3,7 @@
 #include "sim/faults/fault_parts.h"
 
 enum {
-    MILLISECOND_US = 1000,
+    FAULT_DISK_LOOP_MILLISECOND_US = 1000,
     LOSSES_MAX = 10,
     POLL_US = 200,
     DECISION_US = 4000,
@@ -82,7 +82,7 @@ bool fault_lose_disks(struct faults *faults, const struct fault *fault, struct r
     *loop = (struct disk_loop){
         .faults = faults, .node = node->index, .left = 1 + rng_below(rng, LOSSES_MAX)};
     rng_init(&loop->rng, rng_u64(rng));
-    loop->gap_us_max = gaps_ms[rng_below(&loop->rng, 4)] * MILLISECOND_US;
+    loop->gap_us_max = gaps_ms[rng_below(&loop->rng, 4)] * FAULT_DISK_LOOP_MILLISECOND_US;
     faults->must_serve = true;
     lose_next(loop, rng_below(&loop->rng, loop->gap_us_max));
     return true;

@@ -4,7 +4,7 @@
 #include "core/guest/guest_dots.h"
 #include "core/guest/lost_replay.h"
 
-enum { STEP_US = 20 * 1000 };
+enum { DEVICE_RESUME_STEP_US = 20 * 1000 };
 
 static enum outcome outcome_on(struct space *seats, const struct device_write *write)
 {
@@ -56,7 +56,7 @@ bool device_resume_replay(struct device_oracle *oracle, struct guest_machine *me
 {
     struct lost_replay replay = open_replay(member);
     for (; steps > 0 && (replay.status == ERR_RETRY || replay.status == ERR_BUSY); steps--) {
-        guest_world_run(oracle->world, STEP_US);
+        guest_world_run(oracle->world, DEVICE_RESUME_STEP_US);
         device_oracle_check_views(oracle);
         guest_machine_call(member, lost_replay_step, &replay);
     }

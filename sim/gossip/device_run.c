@@ -14,21 +14,21 @@
 enum { FIRST_WRITER = 2, READER = 5, STOLEN, BYSTANDER };
 
 enum {
-    ACTIONS = 150,
+    DEVICE_ACTIONS = 150,
     ACTIONS_AFTER_BACKUP = 30,
     BURST_MAX = 40,
     LARGE_VALUE_ONE_IN = 100,
     LARGE_VALUE_BYTES = 150 << 10,
-    SIDES = 3,
+    DEVICE_SIDES = 3,
     KEYSPACES = 2,
-    STEP_US = 50 * 1000,
-    SETTLING_S = 900,
+    DEVICE_STEP_US = 50 * 1000,
+    DEVICE_SETTLING_S = 900,
     SWEEPING_S = 3900,
     SWEEPING_SEEDS = 15,   // one seed in this many waits that long
     SYNC_US = 1500 * 1000, // by then, a store with `interval` durability has synced a write
     TTL_MS_SHORT = 20 * 1000,
     CLOCK_ERROR_MS = 48 * 3600 * 1000,
-    RESTORED_EPOCH = 1 << 16
+    DEVICE_RESTORED_EPOCH = 1 << 16
 };
 
 static const char *const keyspaces[KEYSPACES] = {DEVICE_SEATS, DEVICE_CARTS};
@@ -102,8 +102,8 @@ static void make_baselines_often(struct run *run)
 static void pass_time(struct run *run, uint64_t duration_us)
 {
     make_baselines_often(run);
-    for (uint64_t done_us = 0; done_us < duration_us; done_us += STEP_US) {
-        guest_world_run(&run->world, duration_us < STEP_US ? duration_us : STEP_US);
+    for (uint64_t done_us = 0; done_us < duration_us; done_us += DEVICE_STEP_US) {
+        guest_world_run(&run->world, duration_us < DEVICE_STEP_US ? duration_us : DEVICE_STEP_US);
         device_oracle_check_views(&run->oracle);
         for (uint32_t person = FIRST_WRITER; person <= READER; person++)
             check_download(run, device_of(run, person));
@@ -136,7 +136,7 @@ static uint64_t draw_expiry(struct run *run, const struct guest_machine *machine
            draw(run, draw(run, 3) == 0 ? CLOCK_ERROR_MS / 4 : TTL_MS_SHORT);
 }
 
-static void write_key(struct run *run, struct guest_machine *machine)
+static void write_device_key(struct run *run, struct guest_machine *machine)
 {
     struct device_write write = {.is_seat = draw(run, 3) != 0,
                                  .key = (uint8_t)draw(run, DEVICE_KEYS)};
@@ -160,10 +160,10 @@ static void write_key(struct run *run, struct guest_machine *machine)
 static void write_on_devices(struct run *run)
 {
     for (uint32_t person = FIRST_WRITER; person < READER; person++)
-        write_key(run, device_of(run, person));
+        write_device_key(run, device_of(run, person));
 }
 
-static void forge(struct run *run, struct guest_machine *machine)
+static void device_forge(struct run *run, struct guest_machine *machine)
 {
     uint32_t person = draw(run, 4) == 0 ? READER + (uint32_t)draw(run, 3) : STOLEN;
     if (draw(run, 2) == 0)
@@ -173,9 +173,9 @@ static void forge(struct run *run, struct guest_machine *machine)
                       machine);
 }
 
-static void partition(struct run *run, struct guest_machine *machine)
+static void device_partition(struct run *run, struct guest_machine *machine)
 {
-    guest_world_set_side(&run->world, machine, (uint32_t)draw(run, SIDES));
+    guest_world_set_side(&run->world, machine, (uint32_t)draw(run, DEVICE_SIDES));
 }
 
 static void set_losses(struct run *run, uint64_t one_in)
@@ -203,7 +203,7 @@ static void heal_machines(struct run *run, uint32_t count)
     }
 }
 
-static void heal(struct run *run, struct guest_machine *machine)
+static void device_heal(struct run *run, struct guest_machine *machine)
 {
     (void)machine;
     heal_machines(run, run->world.machine_count);
@@ -313,7 +313,7 @@ static bool await_redundancy(struct run *run)
     if (run->world.member_count == 1)
         return false;
     heal_machines(run, run->world.member_count);
-    for (unsigned i = 0; i < SETTLING_S; i++) {
+    for (unsigned i = 0; i < DEVICE_SETTLING_S; i++) {
         pass_time(run, SYNC_US);
         if (members_are_equal(&run->world))
             return true;
@@ -360,38 +360,38 @@ static void change_role(struct run *run, struct guest_machine *machine)
                                 (enum channel_role)draw(run, CHANNEL_ROLE_WRITE + 1));
 }
 
-static void pause_for_long(struct run *run, struct guest_machine *machine)
+static void device_pause_for_long(struct run *run, struct guest_machine *machine)
 {
     (void)machine;
     pass_time(run, draw(run, 20 * GUEST_WORLD_SECOND_US));
 }
 
-static const struct action {
+static const struct device_action {
     const char *name;
     unsigned weight;
     void (*run)(struct run *run, struct guest_machine *machine);
-} actions[] = {{"write", 42, write_key},
-               {"forge", 12, forge},
-               {"lose power", 2, lose_power},
-               {"damage a member", 1, damage_member},
-               {"replace a member", 1, replace_member},
-               {"damage a disk", 1, damage_disk},
-               {"partition", 8, partition},
-               {"lose messages", 2, lose_messages},
-               {"heal", 7, heal},
-               {"crash", 9, crash},
-               {"fill the disk", 2, fill_disk},
-               {"set the clock", 2, set_clock},
-               {"copy or roll back", 5, copy_or_roll_back},
-               {"change the role", 2, change_role},
-               {"pause", 4, pause_for_long}};
+} device_actions[] = {{"write", 42, write_device_key},
+                      {"forge", 12, device_forge},
+                      {"lose power", 2, lose_power},
+                      {"damage a member", 1, damage_member},
+                      {"replace a member", 1, replace_member},
+                      {"damage a disk", 1, damage_disk},
+                      {"partition", 8, device_partition},
+                      {"lose messages", 2, lose_messages},
+                      {"heal", 7, device_heal},
+                      {"crash", 9, crash},
+                      {"fill the disk", 2, fill_disk},
+                      {"set the clock", 2, set_clock},
+                      {"copy or roll back", 5, copy_or_roll_back},
+                      {"change the role", 2, change_role},
+                      {"pause", 4, device_pause_for_long}};
 
-static void act(struct run *run, unsigned count)
+static void device_act(struct run *run, unsigned count)
 {
     struct guest_world *world = &run->world;
     for (unsigned i = 0; i < count && world->violation[0] == '\0'; i++) {
         struct guest_machine *machine = &world->machines[draw(run, world->machine_count)];
-        const struct action *action = actions;
+        const struct device_action *action = device_actions;
         for (uint64_t left = draw(run, 100); left >= action->weight; action++)
             left -= action->weight;
         if (run->trace)
@@ -451,11 +451,11 @@ static bool settle(struct run *run)
     struct guest_world *world = &run->world;
     const struct guest_machine *end = device_of(run, run->is_revoked ? STOLEN : BYSTANDER);
     const char *pending = "";
-    heal(run, NULL);
+    device_heal(run, NULL);
     pass_time(run, 3 * GUEST_WORLD_SECOND_US);
     grant_access(run);
-    for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0';
-         i++) {
+    for (unsigned i = 0;
+         i < DEVICE_SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0'; i++) {
         pass_time(run, 5 * GUEST_WORLD_SECOND_US);
         pending = device_oracle_pending(&run->oracle, (uint32_t)(end - world->machines));
     }
@@ -493,8 +493,9 @@ static bool revoke_stolen_device(struct run *run)
     guest_machine_crash(stolen);
     if (!settle(run))
         return false;
-    for (unsigned i = 0;
-         i < SETTLING_S && guest_host_hub(stolen->guests)->outbound.state != GUEST_LINK_DENIED; i++)
+    for (unsigned i = 0; i < DEVICE_SETTLING_S &&
+                         guest_host_hub(stolen->guests)->outbound.state != GUEST_LINK_DENIED;
+         i++)
         pass_time(run, GUEST_WORLD_SECOND_US);
     if (device_oracle_read(device_oracle_space(stolen, DEVICE_SEATS), unsent.key, SPACE_LATEST) !=
         number)
@@ -506,7 +507,7 @@ static bool revoke_stolen_device(struct run *run)
     return run->world.violation[0] == '\0';
 }
 
-static void back_up(struct run *run)
+static void device_back_up(struct run *run)
 {
     struct guest_machine *member = run->world.machines;
     const struct overlay *store = &host_gossip(member->host)->overlay;
@@ -527,7 +528,8 @@ static void restore_backup(struct run *run)
     struct guest_world *world = &run->world;
     struct lineage lineage = {.root = host_map(world->machines->host)->cluster, .restored_ms = 1};
     guest_world_replace_members(world, &lineage);
-    guest_world_change(world, &(struct change){.kind = CHANGE_COUNTERS, .epoch = RESTORED_EPOCH});
+    guest_world_change(world,
+                       &(struct change){.kind = CHANGE_COUNTERS, .epoch = DEVICE_RESTORED_EPOCH});
     create_keyspaces(run);
     for (unsigned i = 0; i < KEYSPACES; i++) {
         struct request request = {.kind = REQUEST_IMPORT,
@@ -537,7 +539,7 @@ static void restore_backup(struct run *run)
         CHECK(guest_machine_ask(world->machines, &request, NULL, NULL) == ERR_OK);
     }
     guest_world_run(world, 10 * GUEST_WORLD_SECOND_US);
-    lineage.epoch = RESTORED_EPOCH;
+    lineage.epoch = DEVICE_RESTORED_EPOCH;
     guest_world_change(world, &(struct change){.kind = CHANGE_LINEAGE, .lineage = lineage});
 }
 
@@ -550,7 +552,8 @@ static void resume_seats(struct run *run)
     grant_access(run);
     for (uint32_t lists = 1; lists <= READER - FIRST_WRITER; lists++) {
         guest_world_set_side(world, device_of(run, FIRST_WRITER + lists - 1), 0);
-        for (unsigned i = 0; i < SETTLING_S && device_resume_count_lists(member) < lists; i++)
+        for (unsigned i = 0; i < DEVICE_SETTLING_S && device_resume_count_lists(member) < lists;
+             i++)
             pass_time(run, GUEST_WORLD_SECOND_US);
         if (device_resume_count_lists(member) != lists)
             guest_world_violation(world, "a device has not uploaded exactly one list");
@@ -572,27 +575,27 @@ static void disconnect_writers(struct run *run)
     uint32_t first = (uint32_t)draw(run, READER - FIRST_WRITER);
     for (uint32_t i = 0; i < READER - FIRST_WRITER; i++) {
         for (unsigned j = 0; j < DEVICE_KEYS; j++)
-            write_key(run, run->world.machines);
-        pass_time(run, draw(run, 3 * GUEST_WORLD_SECOND_US) + STEP_US);
+            write_device_key(run, run->world.machines);
+        pass_time(run, draw(run, 3 * GUEST_WORLD_SECOND_US) + DEVICE_STEP_US);
         guest_world_set_side(
             &run->world, device_of(run, FIRST_WRITER + (first + i) % (READER - FIRST_WRITER)), 1);
     }
 }
 
 // Only the writes that no member has received are certain to survive a restore.
-static void lose_and_restore(struct run *run)
+static void device_lose_and_restore(struct run *run)
 {
-    back_up(run);
-    act(run, ACTIONS_AFTER_BACKUP);
-    heal(run, NULL);
-    pass_time(run, draw(run, GUEST_WORLD_SECOND_US) + STEP_US);
+    device_back_up(run);
+    device_act(run, ACTIONS_AFTER_BACKUP);
+    device_heal(run, NULL);
+    pass_time(run, draw(run, GUEST_WORLD_SECOND_US) + DEVICE_STEP_US);
     if (run->world.member_count > 1)
         disconnect_writers(run);
     run->oracle.forgotten = run->oracle.last;
     for (uint32_t person = FIRST_WRITER; person < READER; person++) {
         guest_world_set_side(&run->world, device_of(run, person), 1);
         for (unsigned i = 0; i < DEVICE_KEYS; i++)
-            write_key(run, device_of(run, person));
+            write_device_key(run, device_of(run, person));
     }
     run->is_restored = true;
     if (run->world.member_count == 1) {
@@ -622,11 +625,11 @@ void device_run(uint64_t seed, bool trace, struct guest_run_result *out)
     for (uint32_t person = FIRST_WRITER; person <= BYSTANDER; person++)
         guest_world_add_guest(world, person)->endpoint.line = draw_line(run);
     if (settle(run))
-        act(run, ACTIONS);
+        device_act(run, DEVICE_ACTIONS);
     if (seed % SWEEPING_SEEDS == 0 && settle(run))
         outlast_ttls(run);
     if (settle(run) && revoke_stolen_device(run))
-        lose_and_restore(run);
+        device_lose_and_restore(run);
     *out = (struct guest_run_result){.writes = run->oracle.last,
                                      .forgeries = run->forgeries,
                                      .events = timeline_steps(world->timeline)};

@@ -7,10 +7,10 @@
 
 enum {
     DEVICES_PER_PERSON = 4,
-    WRITERS = 10,
+    GUEST_CROWD_WRITERS = 10,
     DELAY_US_MAX = 50 * 1000,
     STEP_MS = 100,
-    SETTLING_S = 10,
+    GUEST_CROWD_SETTLING_S = 10,
     IDLE_S = 120,
     DAY_S = 24 * 3600,
     // The bytes on the wire in addition to the messages themselves.
@@ -28,7 +28,7 @@ static void invite(struct guest_world *world, uint32_t guests)
             CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, person, CHANNEL_ROLE_WRITE));
         CHECK(guest_world_set_device(world, GUEST_WORLD_CHANNEL, guest, true));
     }
-    guest_world_run(world, SETTLING_S * GUEST_WORLD_SECOND_US);
+    guest_world_run(world, GUEST_CROWD_SETTLING_S * GUEST_WORLD_SECOND_US);
 }
 
 // The guests start with a copy of the first one's data. Most of the run would otherwise be spent on
@@ -38,7 +38,7 @@ static void start_guests(struct guest_world *world)
     struct guest_machine *first = &world->machines[world->member_count];
     struct pairs data[STORE_TABLE_COUNT];
     guest_machine_start(first);
-    guest_world_run(world, SETTLING_S * GUEST_WORLD_SECOND_US);
+    guest_world_run(world, GUEST_CROWD_SETTLING_S * GUEST_WORLD_SECOND_US);
     store_sim_copy(first->data, data);
     for (uint32_t i = world->member_count + 1; i < world->machine_count; i++) {
         store_sim_put_back(world->machines[i].data, data);
@@ -63,7 +63,7 @@ static uint64_t measure_spread_ms(struct guest_world *world)
 {
     uint32_t guests = world->machine_count - world->member_count;
     uint64_t spread_ms = 0;
-    for (unsigned i = 0; i < WRITERS; i++) {
+    for (unsigned i = 0; i < GUEST_CROWD_WRITERS; i++) {
         struct guest_machine *guest =
             &world->machines[world->member_count + rng_below(&world->rng, guests)];
         CHECK(guest_world_write(world, guest, GUEST_WORLD_CHANNEL, guest->guest_config.person,
@@ -94,9 +94,9 @@ static void measure_idle(struct guest_world *world, struct guest_crowd_phase *ou
 
 static bool run_phase(struct guest_world *world, struct guest_crowd_phase *out)
 {
-    guest_world_run(world, SETTLING_S * GUEST_WORLD_SECOND_US);
+    guest_world_run(world, GUEST_CROWD_SETTLING_S * GUEST_WORLD_SECOND_US);
     *out = (struct guest_crowd_phase){.spread_ms = measure_spread_ms(world)};
-    guest_world_run(world, SETTLING_S * GUEST_WORLD_SECOND_US);
+    guest_world_run(world, GUEST_CROWD_SETTLING_S * GUEST_WORLD_SECOND_US);
     measure_idle(world, out);
     return out->spread_ms <= GUEST_CROWD_SPREAD_MS_MAX &&
            out->idle_bytes_mean <= GUEST_CROWD_IDLE_BYTES_MAX;

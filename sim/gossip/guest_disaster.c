@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { STEP_US = 100 * 1000, RESTORED_EPOCH = 1 << 16 };
+enum { DISASTER_STEP_US = 100 * 1000, RESTORED_EPOCH = 1 << 16 };
 
 // --- the backup
 
@@ -160,7 +160,7 @@ static void record_proofs(struct guest_disaster *disaster, const struct guest_ma
 
 // --- the restore
 
-static void roll_back(struct guest_disaster *disaster, struct guest_machine *member)
+static void disaster_roll_back(struct guest_disaster *disaster, struct guest_machine *member)
 {
     disk_copy_restore(&disaster->snapshot, member->data, member->voter);
     buf_clear(&disaster->oracle->world->hoard);
@@ -194,7 +194,7 @@ static void restore_replicas(struct guest_disaster *disaster)
         while (guest_world_space(&world->machines[i]) == NULL ||
                !knowledge_equal(&guest_world_space(&world->machines[i])->known,
                                 &guest_world_space(world->machines)->known))
-            guest_world_run(world, STEP_US);
+            guest_world_run(world, DISASTER_STEP_US);
     lineage.epoch = RESTORED_EPOCH;
     guest_world_change(world, &(struct change){.kind = CHANGE_LINEAGE, .lineage = lineage});
 }
@@ -206,11 +206,11 @@ void guest_disaster_strike(struct guest_disaster *disaster)
     guest_world_run(world, rng_below(&world->rng, GUEST_WORLD_SECOND_US));
     for (uint32_t i = 0; i < world->machine_count; i++)
         (i < world->member_count ? guest_machine_crash : guest_machine_start)(&world->machines[i]);
-    guest_world_run(world, STEP_US);
+    guest_world_run(world, DISASTER_STEP_US);
     for (uint32_t i = world->member_count; i < world->machine_count; i++)
         record_holdings(disaster, &world->machines[i]);
     if (disaster->kind == GUEST_DISASTER_SNAPSHOT)
-        roll_back(disaster, world->machines);
+        disaster_roll_back(disaster, world->machines);
     else if (disaster->kind == GUEST_DISASTER_REPLICAS)
         restore_replicas(disaster);
     else
@@ -252,8 +252,8 @@ bool guest_disaster_restore_next(struct guest_disaster *disaster)
 void guest_disaster_run(struct guest_disaster *disaster, uint64_t duration_us)
 {
     struct guest_world *world = disaster->oracle->world;
-    for (uint64_t done_us = 0; done_us < duration_us; done_us += STEP_US) {
-        guest_world_run(world, STEP_US);
+    for (uint64_t done_us = 0; done_us < duration_us; done_us += DISASTER_STEP_US) {
+        guest_world_run(world, DISASTER_STEP_US);
         for (uint32_t i = world->member_count; i < world->machine_count; i++) {
             struct guest_machine *guest = &world->machines[i];
             if (guest->host == NULL || !guest_host_hub(guest->guests)->local.must_start_over ||

@@ -11,15 +11,15 @@ enum { TURN_US = 100, CLOCK_START_US = 1000 * 1000 * 1000 };
 
 // --- turns of the event loop
 
-static void end_turn(void *context, void *argument);
+static void end_machine_turn(void *context, void *argument);
 static void on_data_done(void *context, uint64_t batch, enum err error);
 
 static void after_event(struct guest_machine *machine)
 {
     if (machine->turn == TIMELINE_NO_EVENT)
         machine->turn =
-            timeline_add(machine->timeline, timeline_now_us(machine->timeline) + TURN_US, end_turn,
-                         machine, NULL);
+            timeline_add(machine->timeline, timeline_now_us(machine->timeline) + TURN_US,
+                         end_machine_turn, machine, NULL);
 }
 
 static void on_guest_wake(void *context, void *argument)
@@ -51,7 +51,7 @@ static bool list_lost_decisions(struct guest_machine *machine)
     return has_list;
 }
 
-static void end_turn(void *context, void *argument)
+static void end_machine_turn(void *context, void *argument)
 {
     struct guest_machine *machine = context;
     struct clock clock = clock_sim_port(machine->clock);
@@ -96,23 +96,23 @@ static void on_voter_done(void *context, uint64_t batch, enum err error)
     after_event(machine);
 }
 
-static void on_wake(void *context)
+static void on_machine_wake(void *context)
 {
     struct guest_machine *machine = context;
     host_on_wake(machine->host);
     after_event(machine);
 }
 
-static void on_opened(void *context, uint64_t connection, const struct guest_identity *identity,
-                      const char *host)
+static void on_machine_opened(void *context, uint64_t connection,
+                              const struct guest_identity *identity, const char *host)
 {
     struct guest_machine *machine = context;
     machine->guest_events.opened(machine->guests, connection, identity, host);
     after_event(machine);
 }
 
-static void on_message(void *context, uint64_t connection, const struct guest_identity *identity,
-                       struct slice message)
+static void on_machine_message(void *context, uint64_t connection,
+                               const struct guest_identity *identity, struct slice message)
 {
     struct guest_machine *machine = context;
     machine->guest_events.message(machine->guests, connection, identity, message);
@@ -126,7 +126,7 @@ static void on_active(void *context, uint64_t connection)
     after_event(machine);
 }
 
-static void on_closed(void *context, uint64_t connection, const char *reason)
+static void on_machine_closed(void *context, uint64_t connection, const char *reason)
 {
     struct guest_machine *machine = context;
     machine->guest_events.closed(machine->guests, connection, reason);
@@ -158,7 +158,7 @@ void guest_machine_init(struct guest_machine *machine, const char *name, struct 
                                       .wall_start_ms = UTC_START_MS,
                                       .late_us_max = TURN_US,
                                       .seed = rng_u64(&machine->rng)};
-    machine->clock = clock_sim_new(machine->timeline, &clock, on_wake, machine);
+    machine->clock = clock_sim_new(machine->timeline, &clock, on_machine_wake, machine);
 }
 
 void guest_machine_release(struct guest_machine *machine)
@@ -197,10 +197,10 @@ void guest_machine_start(struct guest_machine *machine)
     machine->guests = guest_host_new(machine->host, &machine->guest_config);
     machine->guest_events = guest_host_events(machine->guests);
     machine->endpoint.identity = machine->guest_config.self;
-    machine->endpoint.events = (struct guest_net_events){.opened = on_opened,
-                                                         .message = on_message,
+    machine->endpoint.events = (struct guest_net_events){.opened = on_machine_opened,
+                                                         .message = on_machine_message,
                                                          .active = on_active,
-                                                         .closed = on_closed,
+                                                         .closed = on_machine_closed,
                                                          .context = machine};
     struct guest_net port = guest_links_port(&machine->endpoint);
     guest_host_connect(machine->guests, &port);

@@ -16,8 +16,8 @@ static void on_opened(void *context, uint64_t connection, const struct guest_ide
     probe->is_waiting = false;
 }
 
-static void on_message(void *context, uint64_t connection, const struct guest_identity *identity,
-                       struct slice message)
+static void on_probe_message(void *context, uint64_t connection,
+                             const struct guest_identity *identity, struct slice message)
 {
     struct guest_probe *probe = context;
     (void)identity;
@@ -52,7 +52,7 @@ void guest_probe_open(struct guest_probe *probe, struct guest_world *world,
     world->probe.identity = *identity;
     world->probe.side = server->endpoint.side;
     world->probe.events = (struct guest_net_events){
-        .opened = on_opened, .message = on_message, .closed = on_closed, .context = probe};
+        .opened = on_opened, .message = on_probe_message, .closed = on_closed, .context = probe};
     net.ops->connect(net.self, connection_id, server->endpoint.host,
                      server->endpoint.identity.role);
     await(probe);

@@ -14,14 +14,14 @@ enum {
     RETURNS = 12, // after the restore, before all partitions end
     NOTES = 4,
     WRITERS = 3, // persons 1 to 3 write notes; person 1 has two guest devices
-    READER = 4,
+    GUEST_READER = 4,
     FAULTY = 5,
     SIDES = 3,
     QUOTA_OPERATIONS = 60,
-    SETTLING_S = 900
+    GUEST_SETTLING_S = 900
 };
 
-struct run {
+struct guest_run_run {
     struct guest_world world;
     struct guest_oracle oracle;
     struct guest_disaster disaster;
@@ -32,7 +32,7 @@ struct run {
     uint64_t forgeries;
 };
 
-static uint64_t draw(struct run *run, uint64_t bound)
+static uint64_t guest_draw(struct guest_run_run *run, uint64_t bound)
 {
     return rng_below(&run->world.rng, bound);
 }
@@ -44,36 +44,36 @@ static bool is_guest(const struct guest_machine *machine)
 
 // --- actions
 
-static void write_note(struct run *run, struct guest_machine *machine)
+static void write_note(struct guest_run_run *run, struct guest_machine *machine)
 {
     uint32_t person =
-        is_guest(machine) ? machine->guest_config.person : 1 + (uint32_t)draw(run, WRITERS);
-    if (!is_guest(machine) && draw(run, WRITERS + 1) == 0)
+        is_guest(machine) ? machine->guest_config.person : 1 + (uint32_t)guest_draw(run, WRITERS);
+    if (!is_guest(machine) && guest_draw(run, WRITERS + 1) == 0)
         person = GUEST_WORLD_BROWSER_PERSON;
-    for (uint64_t count = 1 + draw(run, 3); count > 0; count--)
-        guest_oracle_write(&run->oracle, machine, person, (uint8_t)draw(run, NOTES),
-                           draw(run, 4) != 0);
+    for (uint64_t count = 1 + guest_draw(run, 3); count > 0; count--)
+        guest_oracle_write(&run->oracle, machine, person, (uint8_t)guest_draw(run, NOTES),
+                           guest_draw(run, 4) != 0);
 }
 
-static void forge(struct run *run, struct guest_machine *machine)
+static void guest_forge(struct guest_run_run *run, struct guest_machine *machine)
 {
     run->forgeries++;
     guest_forger_act(&run->world, run->forger, machine);
 }
 
-static void partition(struct run *run, struct guest_machine *machine)
+static void partition(struct guest_run_run *run, struct guest_machine *machine)
 {
-    guest_world_set_side(&run->world, machine, (uint32_t)draw(run, SIDES));
+    guest_world_set_side(&run->world, machine, (uint32_t)guest_draw(run, SIDES));
 }
 
-static void cut_off_guests(struct run *run, struct guest_machine *machine)
+static void cut_off_guests(struct guest_run_run *run, struct guest_machine *machine)
 {
     (void)machine;
     for (uint32_t i = 0; i < run->world.machine_count; i++)
         guest_world_set_side(&run->world, &run->world.machines[i], i >= run->world.member_count);
 }
 
-static void heal(struct run *run, struct guest_machine *machine)
+static void heal(struct guest_run_run *run, struct guest_machine *machine)
 {
     (void)machine;
     for (uint32_t i = 0; i < run->world.machine_count; i++) {
@@ -82,18 +82,18 @@ static void heal(struct run *run, struct guest_machine *machine)
     }
 }
 
-static void crash(struct run *run, struct guest_machine *machine)
+static void guest_crash(struct guest_run_run *run, struct guest_machine *machine)
 {
     guest_machine_crash(machine);
     guest_oracle_on_crash(&run->oracle, machine);
-    if (draw(run, 2) == 0)
+    if (guest_draw(run, 2) == 0)
         guest_machine_start(machine);
     guest_world_set_side(&run->world, machine, machine->endpoint.side);
 }
 
 // Saves a copy of a guest's disk if no copy exists. Otherwise rolls that guest back to the copy,
 // but only after all members have its writes, so that the rollback loses none of them.
-static void copy_or_restore(struct run *run, struct guest_machine *machine)
+static void copy_or_restore(struct guest_run_run *run, struct guest_machine *machine)
 {
     struct guest_machine *copied = run->copied;
     if (copied == NULL && guest_machine_family(machine, KEYSPACE_CONTROL) != 0 &&
@@ -109,51 +109,51 @@ static void copy_or_restore(struct run *run, struct guest_machine *machine)
     }
 }
 
-static void toggle_ban(struct run *run, struct guest_machine *machine)
+static void toggle_ban(struct guest_run_run *run, struct guest_machine *machine)
 {
     uint32_t person = is_guest(machine) ? machine->guest_config.person : FAULTY;
-    (void)guest_world_set_ban(&run->world, GUEST_WORLD_CHANNEL, person, draw(run, 3) == 0);
+    (void)guest_world_set_ban(&run->world, GUEST_WORLD_CHANNEL, person, guest_draw(run, 3) == 0);
 }
 
-static void back_up(struct run *run, struct guest_machine *machine)
+static void back_up(struct guest_run_run *run, struct guest_machine *machine)
 {
     guest_disaster_back_up(&run->disaster, machine);
 }
 
-static void pause_for_long(struct run *run, struct guest_machine *machine)
+static void pause_for_long(struct guest_run_run *run, struct guest_machine *machine)
 {
     (void)machine;
-    guest_world_run(&run->world, draw(run, 20 * GUEST_WORLD_SECOND_US));
+    guest_world_run(&run->world, guest_draw(run, 20 * GUEST_WORLD_SECOND_US));
 }
 
 static const struct action {
     const char *name;
     unsigned weight;
-    void (*run)(struct run *run, struct guest_machine *machine);
-} actions[] = {{"write", 30, write_note},
-               {"forge", 31, forge},
-               {"back up", 3, back_up},
-               {"partition", 9, partition},
-               {"cut off the guests", 3, cut_off_guests},
-               {"heal", 6, heal},
-               {"crash", 6, crash},
-               {"copy or restore", 4, copy_or_restore},
-               {"ban or unban", 4, toggle_ban},
-               {"pause", 4, pause_for_long}};
+    void (*run)(struct guest_run_run *run, struct guest_machine *machine);
+} guest_actions[] = {{"write", 30, write_note},
+                     {"forge", 31, guest_forge},
+                     {"back up", 3, back_up},
+                     {"partition", 9, partition},
+                     {"cut off the guests", 3, cut_off_guests},
+                     {"heal", 6, heal},
+                     {"crash", 6, guest_crash},
+                     {"copy or restore", 4, copy_or_restore},
+                     {"ban or unban", 4, toggle_ban},
+                     {"pause", 4, pause_for_long}};
 
-static void act(struct run *run)
+static void guest_act(struct guest_run_run *run)
 {
     struct guest_world *world = &run->world;
-    struct guest_machine *machine = &world->machines[draw(run, world->machine_count)];
-    const struct action *action = actions;
-    for (uint64_t left = draw(run, 100); left >= action->weight; action++)
+    struct guest_machine *machine = &world->machines[guest_draw(run, world->machine_count)];
+    const struct action *action = guest_actions;
+    for (uint64_t left = guest_draw(run, 100); left >= action->weight; action++)
         left -= action->weight;
     if (run->trace)
         printf("%12" PRIu64 " %s: %s\n", timeline_now_us(world->timeline), machine->endpoint.host,
                action->name);
     action->run(run, machine);
     // Some pauses are short, so that the next action overlaps a transfer that this one started.
-    guest_world_run(world, draw(run, draw(run, 3) == 0 ? 30000 : 600000));
+    guest_world_run(world, guest_draw(run, guest_draw(run, 3) == 0 ? 30000 : 600000));
     guest_oracle_check(&run->oracle);
 }
 
@@ -161,7 +161,7 @@ static void act(struct run *run)
 
 // Publishes the access records. Those that deny access come first, so that no machine ever sees
 // the grant of the faulty guest's friends without them.
-static void grant_access(struct run *run)
+static void guest_grant_access(struct guest_run_run *run)
 {
     struct guest_world *world = &run->world;
     CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, GUEST_FORGER_BANNED, true));
@@ -169,7 +169,7 @@ static void grant_access(struct run *run)
     guest_world_run(world, 5 * GUEST_WORLD_SECOND_US);
     for (uint32_t person = 1; person <= GUEST_WORLD_PERSONS; person++)
         CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, person,
-                                person == READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE));
+                                person == GUEST_READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE));
     for (uint32_t i = run->world.member_count; i < world->machine_count; i++) {
         const struct guest_machine *guest = &world->machines[i];
         CHECK(guest_world_set_device(world, GUEST_WORLD_CHANNEL, guest, true));
@@ -185,7 +185,7 @@ static const struct scenario {
                  {1, GUEST_DISASTER_SNAPSHOT}, {GUEST_WORLD_MEMBERS, GUEST_DISASTER_OLD_BACKUP},
                  {1, GUEST_DISASTER_BACKUP},   {GUEST_WORLD_MEMBERS, GUEST_DISASTER_REPLICAS}};
 
-static void set_up(struct run *run, uint64_t seed)
+static void set_up(struct guest_run_run *run, uint64_t seed)
 {
     struct guest_world *world = &run->world;
     struct guest_limits limits = guest_limits_default();
@@ -193,14 +193,14 @@ static void set_up(struct run *run, uint64_t seed)
     const struct scenario *scenario = &scenarios[seed % (sizeof scenarios / sizeof *scenarios)];
     guest_world_init(world, seed, scenario->members, &limits);
     run->disaster.kind = scenario->disaster;
-    world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
+    world->links.delay_us_max = guest_draw(run, 2) == 0 ? 2000 : 100000;
     run->oracle.world = world;
     run->oracle.faulty = FAULTY;
     run->disaster.oracle = &run->oracle;
     for (uint32_t person = 1; person <= FAULTY; person++)
         run->forger = guest_world_add_guest(world, person);
     (void)guest_world_add_guest(world, 1);
-    grant_access(run);
+    guest_grant_access(run);
     heal(run, NULL);
     guest_world_run(world, 3 * GUEST_WORLD_SECOND_US);
     while (guest_world_space(world->machines) == NULL)
@@ -209,7 +209,7 @@ static void set_up(struct run *run, uint64_t seed)
 }
 
 // Gives the faulty guest and its accomplice a role, and lifts the other persons' bans.
-static void set_faulty_role(struct run *run, enum channel_role role)
+static void set_faulty_role(struct guest_run_run *run, enum channel_role role)
 {
     struct guest_world *world = &run->world;
     CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, FAULTY, role));
@@ -218,17 +218,17 @@ static void set_faulty_role(struct run *run, enum channel_role role)
         CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, person, false));
 }
 
-static void settle(struct run *run)
+static void guest_settle(struct guest_run_run *run)
 {
     struct guest_world *world = &run->world;
     const char *pending = "";
     heal(run, NULL);
     guest_world_run(world, GUEST_WORLD_SECOND_US);
     set_faulty_role(run, CHANNEL_ROLE_NONE);
-    for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0';
+    for (unsigned i = 0; i < GUEST_SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0';
          i++) {
         if (i < NOTES)
-            forge(run, &world->machines[draw(run, world->machine_count)]);
+            guest_forge(run, &world->machines[guest_draw(run, world->machine_count)]);
         guest_world_run(world, 5 * GUEST_WORLD_SECOND_US);
         guest_oracle_check(&run->oracle);
         pending = guest_oracle_pending(&run->oracle);
@@ -237,34 +237,34 @@ static void settle(struct run *run)
         guest_world_violation(world, "the machines did not converge: %s", pending);
 }
 
-static void let_one_return(struct run *run)
+static void let_one_return(struct guest_run_run *run)
 {
     struct guest_world *world = &run->world;
-    guest_world_set_side(world, &world->machines[draw(run, world->machine_count)], 0);
-    guest_disaster_run(&run->disaster, draw(run, 3 * GUEST_WORLD_SECOND_US));
-    forge(run, &world->machines[draw(run, world->machine_count)]);
-    forge(run, &world->machines[draw(run, world->member_count)]);
+    guest_world_set_side(world, &world->machines[guest_draw(run, world->machine_count)], 0);
+    guest_disaster_run(&run->disaster, guest_draw(run, 3 * GUEST_WORLD_SECOND_US));
+    guest_forge(run, &world->machines[guest_draw(run, world->machine_count)]);
+    guest_forge(run, &world->machines[guest_draw(run, world->member_count)]);
 }
 
 // Loses the cluster in the middle of further faults, and restores the last backup while the guests
 // return one by one.
-static void lose_and_restore(struct run *run)
+static void lose_and_restore(struct guest_run_run *run)
 {
     struct guest_world *world = &run->world;
     const char *pending = "";
     set_faulty_role(run, CHANNEL_ROLE_WRITE);
     for (unsigned i = 0; i < ACTIONS_BEFORE_RESTORE && world->violation[0] == '\0'; i++)
-        act(run);
+        guest_act(run);
     guest_disaster_strike(&run->disaster);
-    grant_access(run);
+    guest_grant_access(run);
     while (guest_disaster_restore_next(&run->disaster))
-        if (run->disaster.kind == GUEST_DISASTER_OLD_BACKUP || draw(run, 4) == 0)
+        if (run->disaster.kind == GUEST_DISASTER_OLD_BACKUP || guest_draw(run, 4) == 0)
             let_one_return(run);
     for (unsigned i = 0; i < RETURNS; i++)
         let_one_return(run);
     heal(run, NULL);
     set_faulty_role(run, CHANNEL_ROLE_NONE);
-    for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL; i++) {
+    for (unsigned i = 0; i < GUEST_SETTLING_S / 5 && pending != NULL; i++) {
         guest_disaster_run(&run->disaster, 5 * GUEST_WORLD_SECOND_US);
         pending = guest_disaster_pending(&run->disaster);
     }
@@ -274,12 +274,12 @@ static void lose_and_restore(struct run *run)
 
 void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
 {
-    struct run *run = memory_zeroed(1, sizeof *run);
+    struct guest_run_run *run = memory_zeroed(1, sizeof *run);
     run->trace = trace;
     set_up(run, seed);
     for (unsigned i = 0; i < ACTIONS && run->world.violation[0] == '\0'; i++)
-        act(run);
-    settle(run);
+        guest_act(run);
+    guest_settle(run);
     if (run->world.violation[0] == '\0')
         lose_and_restore(run);
     *out = (struct guest_run_result){.writes = run->oracle.count,

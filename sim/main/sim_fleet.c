@@ -9,23 +9,23 @@
 enum {
     OPTION_VANS,
     OPTION_DAYS,
-    OPTION_SEED,
+    FLEET_OPTION_SEED,
     OPTION_FIRST_WINS,
     OPTION_NO_BASELINES,
-    OPTION_COUNT
+    FLEET_OPTION_COUNT
 };
 
-static const struct option_spec options[OPTION_COUNT] = {
+static const struct option_spec fleet_options[FLEET_OPTION_COUNT] = {
     [OPTION_VANS] = SPEC_NUMBER("vans", "N", FLEET_VANS_MIN, FLEET_VANS_MAX,
                                 "number of roaming peers (default 50)"),
     [OPTION_DAYS] =
         SPEC_NUMBER("days", "N", FLEET_WEEK_DAYS + 2, 10000, "number of days (default 1095)"),
-    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 0, UINT64_MAX, "random seed (default 1)"),
+    [FLEET_OPTION_SEED] = SPEC_NUMBER("seed", "S", 0, UINT64_MAX, "random seed (default 1)"),
     [OPTION_FIRST_WINS] = SPEC_FLAG("first-wins", "use a first-wins keyspace"),
     [OPTION_NO_BASELINES] = SPEC_FLAG("no-baselines", "always send whole version vectors"),
 };
 
-static const struct sim_command command = {
+static const struct sim_command fleet_command = {
     .name = "epidemic fleet",
     .usage = "Usage: brusio-sim epidemic fleet [OPTION]...\n"
              "\n"
@@ -33,8 +33,8 @@ static const struct sim_command command = {
              "sync, a write and a cursor on the last day with those of the first week.\n",
     .notes = "Exit status: 0 success; 1 a cost has more than doubled, or a check has failed;\n"
              "2 usage error.\n",
-    .options = options,
-    .option_count = OPTION_COUNT,
+    .options = fleet_options,
+    .option_count = FLEET_OPTION_COUNT,
 };
 
 // Returns whether the cost is within its limit.
@@ -48,11 +48,11 @@ static bool print_cost(const char *name, uint64_t first, uint64_t last)
 
 int sim_fleet(int count, char **arguments)
 {
-    uint64_t numbers[OPTION_COUNT] = {50, 1095, 1};
-    enum sim_reading reading = sim_command_read(&command, count, arguments, numbers, NULL);
+    uint64_t numbers[FLEET_OPTION_COUNT] = {50, 1095, 1};
+    enum sim_reading reading = sim_command_read(&fleet_command, count, arguments, numbers, NULL);
     if (reading != SIM_READ)
         return sim_command_status(reading);
-    const struct fleet_setting setting = {.seed = numbers[OPTION_SEED],
+    const struct fleet_setting setting = {.seed = numbers[FLEET_OPTION_SEED],
                                           .vans = (uint32_t)numbers[OPTION_VANS],
                                           .days = (uint32_t)numbers[OPTION_DAYS],
                                           .is_first_wins = numbers[OPTION_FIRST_WINS] != 0,

@@ -25,10 +25,10 @@ enum {
     OPTION_BREAK,
     OPTION_CROWD,
     OPTION_DEVICES,
-    OPTION_COUNT
+    GUESTS_OPTION_COUNT
 };
 
-static const struct option_spec specs[OPTION_COUNT] = {
+static const struct option_spec specs[GUESTS_OPTION_COUNT] = {
     [OPTION_SEEDS] = SPEC_TEXT("seeds", "A..B", "inclusive range of seeds, or a single seed"),
     [OPTION_JOBS] = SPEC_NUMBER("jobs", "J", 1, JOBS_MAX, "seeds to run in parallel (default 1)"),
     [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print one line per seed"),
@@ -52,7 +52,7 @@ static bool take_text(void *context, unsigned option, const char *text)
                : sim_break_rule(text);
 }
 
-static const struct sim_command command = {
+static const struct sim_command guests_command = {
     .name = "guests",
     .usage =
         "Usage: brusio-sim guests --seeds A..B [--jobs J] [--verbose] [--trace] [--crowd N]\n"
@@ -66,7 +66,7 @@ static const struct sim_command command = {
         "cluster is restored from a backup or a snapshot, and the guests must recover its notes.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = specs,
-    .option_count = OPTION_COUNT,
+    .option_count = GUESTS_OPTION_COUNT,
     .take = take_text,
 };
 
@@ -130,12 +130,12 @@ static bool await_seed(uint64_t seed, const uint64_t *numbers, pid_t pid)
 int sim_guests(int count, char **arguments)
 {
     struct seeds seeds = {.first = 1};
-    uint64_t numbers[OPTION_COUNT] = {[OPTION_JOBS] = 1};
+    uint64_t numbers[GUESTS_OPTION_COUNT] = {[OPTION_JOBS] = 1};
     pid_t pids[JOBS_MAX] = {0};
     uint64_t failed = 0;
-    enum sim_reading reading = sim_command_read(&command, count, arguments, numbers, &seeds);
+    enum sim_reading reading = sim_command_read(&guests_command, count, arguments, numbers, &seeds);
     if (reading == SIM_READ && seeds.last < seeds.first)
-        reading = sim_command_refuse(&command, "--seeds is missing");
+        reading = sim_command_refuse(&guests_command, "--seeds is missing");
     if (reading != SIM_READ)
         return sim_command_status(reading);
     uint64_t jobs = numbers[OPTION_JOBS];

@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { OPTION_NODES, OPTION_SEED, OPTION_COUNT };
+enum { OPTION_NODES, SHARDS_OPTION_SEED, SHARDS_OPTION_COUNT };
 
-static const struct option_spec options[OPTION_COUNT] = {
+static const struct option_spec shards_options[SHARDS_OPTION_COUNT] = {
     [OPTION_NODES] = SPEC_NUMBER("nodes", "N", 3, NODES_MAX, "size of the cluster (default 64)"),
-    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 1, UINT32_MAX, "random seed (default 1)"),
+    [SHARDS_OPTION_SEED] = SPEC_NUMBER("seed", "S", 1, UINT32_MAX, "random seed (default 1)"),
 };
 
-static const struct sim_command command = {
+static const struct sim_command shards_command = {
     .name = "shards",
     .usage = "Usage: brusio-sim shards [--nodes N] [--seed S]\n"
              "\n"
@@ -22,18 +22,18 @@ static const struct sim_command command = {
              "then one node crashes. Prints one line of JSON: the packets and fsyncs per write,\n"
              "the cluster maps that the crash causes, and the shards that it pauses.\n",
     .notes = "Exit status: 0 all writes succeeded; 1 the run failed; 2 usage error.\n",
-    .options = options,
-    .option_count = OPTION_COUNT,
+    .options = shards_options,
+    .option_count = SHARDS_OPTION_COUNT,
 };
 
 int sim_shards(int count, char **arguments)
 {
-    uint64_t numbers[OPTION_COUNT] = {[OPTION_NODES] = NODES_MAX, [OPTION_SEED] = 1};
-    enum sim_reading reading = sim_command_read(&command, count, arguments, numbers, NULL);
+    uint64_t numbers[SHARDS_OPTION_COUNT] = {[OPTION_NODES] = NODES_MAX, [SHARDS_OPTION_SEED] = 1};
+    enum sim_reading reading = sim_command_read(&shards_command, count, arguments, numbers, NULL);
     if (reading != SIM_READ)
         return sim_command_status(reading);
     struct shard_result result;
-    shard_run(numbers[OPTION_SEED], (unsigned)numbers[OPTION_NODES], &result);
+    shard_run(numbers[SHARDS_OPTION_SEED], (unsigned)numbers[OPTION_NODES], &result);
     if (result.violation[0] != '\0') {
         fprintf(stderr, "brusio-sim: %s\n", result.violation);
         return EXIT_FAILURE;

@@ -10,21 +10,21 @@
 #include <stdlib.h>
 
 enum {
-    BURST_CLIENTS_MAX = 5,
-    BURST_SPREAD_US_MAX = 20 * 1000,
-    CLIENT_REQUESTS_MAX = 6,
-    THINK_US_MAX = 300,
+    COMMAND_BURST_CLIENTS_MAX = 5,
+    COMMAND_BURST_SPREAD_US_MAX = 20 * 1000,
+    COMMAND_CLIENT_REQUESTS_MAX = 6,
+    COMMAND_THINK_US_MAX = 300,
     VALUE_MAX = 99,
     SHORT_WAIT_MS_MAX = 20,
     LONG_WAIT_MS_MAX = 900,
     // Only one in this many randomly chosen FLUSHDBs is sent, so that collections have time to
     // grow.
     FLUSH_ONE_IN = 8,
-    FINAL_ATTEMPTS_MAX = 20,
-    FINAL_PAUSE_US = 100 * 1000
+    COMMAND_FINAL_ATTEMPTS_MAX = 20,
+    COMMAND_FINAL_PAUSE_US = 100 * 1000
 };
 
-struct client {
+struct command_client {
     struct list link;
     struct command_load *load;
     struct command_call call;
@@ -53,12 +53,12 @@ struct command_load *command_load_new(struct cluster_sim *cluster, uint64_t seed
 void command_load_free(struct command_load *load)
 {
     for (struct list *link; (link = list_take_first(&load->clients)) != NULL;)
-        free(LIST_ITEM(link, struct client, link));
+        free(LIST_ITEM(link, struct command_client, link));
     command_history_free(load->history);
     free(load);
 }
 
-static uint64_t now_us(const struct command_load *load)
+static uint64_t command_now_us(const struct command_load *load)
 {
     return timeline_now_us(load->cluster->timeline);
 }
@@ -131,7 +131,7 @@ static struct command_transaction draw_single(struct command_load *load, enum mo
         .steps = {draw_step(load, model_operation_find(family, access), MODEL_TAGGED_KEYS)}};
 }
 
-static void plan_request(struct command_load *load, struct command_call *call)
+static void plan_command_request(struct command_load *load, struct command_call *call)
 {
     bool may_write = !rng_one_in(&load->rng, 3);
     call->transaction_count =
@@ -147,62 +147,63 @@ static void plan_request(struct command_load *load, struct command_call *call)
 
 // --- clients
 
-static void send_request(void *context, void *argument)
+static void send_command_request(void *context, void *argument)
 {
-    struct client *client = context;
+    struct command_client *client = context;
     struct command_load *load = client->load;
     struct cluster_sim *cluster = load->cluster;
     (void)argument;
     client->event = TIMELINE_NO_EVENT;
     client->requests_left--;
-    plan_request(load, &client->call);
+    plan_command_request(load, &client->call);
     load->transaction_count += client->call.transaction_count;
     command_call_send(&client->call, &cluster->nodes[draw_below(load, cluster->node_count)]);
 }
 
-static void schedule_request(struct client *client, uint64_t at_us)
+static void schedule_command_request(struct command_client *client, uint64_t at_us)
 {
     client->event =
-        timeline_add(client->load->cluster->timeline, at_us, send_request, client, NULL);
+        timeline_add(client->load->cluster->timeline, at_us, send_command_request, client, NULL);
 }
 
-static void remove_client(struct client *client)
+static void remove_command_client(struct command_client *client)
 {
     list_remove(&client->link);
     free(client);
 }
 
-static void on_client_reply(void *context, unsigned committed)
+static void on_command_client_reply(void *context, unsigned committed)
 {
-    struct client *client = context;
+    struct command_client *client = context;
     (void)committed;
     if (client->requests_left == 0)
-        remove_client(client);
+        remove_command_client(client);
     else
-        schedule_request(client, now_us(client->load) + draw_below(client->load, THINK_US_MAX));
+        schedule_command_request(client, command_now_us(client->load) +
+                                             draw_below(client->load, COMMAND_THINK_US_MAX));
 }
 
-static void add_client(struct command_load *load, uint64_t at_us)
+static void add_command_client(struct command_load *load, uint64_t at_us)
 {
-    struct client *client = memory_zeroed(1, sizeof *client);
+    struct command_client *client = memory_zeroed(1, sizeof *client);
     client->load = load;
     client->call = (struct command_call){.cluster = load->cluster,
                                          .history = load->history,
-                                         .on_end = on_client_reply,
+                                         .on_end = on_command_client_reply,
                                          .context = client};
-    client->requests_left = 1 + draw_below(load, CLIENT_REQUESTS_MAX);
+    client->requests_left = 1 + draw_below(load, COMMAND_CLIENT_REQUESTS_MAX);
     list_append(&load->clients, &client->link);
-    schedule_request(client, at_us);
+    schedule_command_request(client, at_us);
 }
 
 void command_load_start(struct command_load *load, const struct fault_plan *plan, unsigned round,
                         unsigned burst_count)
 {
     for (unsigned i = 0; i < burst_count; i++) {
-        uint64_t at_us = now_us(load) + bursts_draw_start_us(&load->rng, plan, round);
-        unsigned spread_us = 1 + draw_below(load, BURST_SPREAD_US_MAX);
-        for (unsigned left = 2 + draw_below(load, BURST_CLIENTS_MAX - 1); left > 0; left--)
-            add_client(load, at_us + draw_below(load, spread_us));
+        uint64_t at_us = command_now_us(load) + bursts_draw_start_us(&load->rng, plan, round);
+        unsigned spread_us = 1 + draw_below(load, COMMAND_BURST_SPREAD_US_MAX);
+        for (unsigned left = 2 + draw_below(load, COMMAND_BURST_CLIENTS_MAX - 1); left > 0; left--)
+            add_command_client(load, at_us + draw_below(load, spread_us));
     }
 }
 
@@ -210,12 +211,12 @@ void command_load_stop(struct command_load *load)
 {
     struct list *next;
     for (struct list *link = load->clients.next; link != &load->clients; link = next) {
-        struct client *client = LIST_ITEM(link, struct client, link);
+        struct command_client *client = LIST_ITEM(link, struct command_client, link);
         next = link->next;
         client->requests_left = 0;
         if (client->event != TIMELINE_NO_EVENT) {
             timeline_cancel(load->cluster->timeline, client->event);
-            remove_client(client);
+            remove_command_client(client);
         }
     }
 }
@@ -259,7 +260,7 @@ static bool await_success(struct command_load *load, const struct final_reply *r
     while (!reply->has_arrived)
         CHECK(timeline_step(load->cluster->timeline));
     if (!reply->has_succeeded)
-        timeline_run_until(load->cluster->timeline, now_us(load) + FINAL_PAUSE_US);
+        timeline_run_until(load->cluster->timeline, command_now_us(load) + COMMAND_FINAL_PAUSE_US);
     return reply->has_succeeded;
 }
 
@@ -278,7 +279,7 @@ static bool uses_excused_key(struct command_load *load,
 static void commit_at(struct command_load *load, struct sim_node *node,
                       const struct command_transaction *transaction)
 {
-    for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && load->cluster->violation == NULL; i++) {
+    for (unsigned i = 0; i < COMMAND_FINAL_ATTEMPTS_MAX && load->cluster->violation == NULL; i++) {
         struct final_reply reply = {0};
         struct command_call call = {.cluster = load->cluster,
                                     .history = load->history,
@@ -299,7 +300,7 @@ static bool request_key(struct command_load *load, enum request_kind kind, const
                         struct buf *value)
 {
     const struct request request = {.kind = kind, .key = slice_of_text(key)};
-    for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && load->cluster->violation == NULL; i++) {
+    for (unsigned i = 0; i < COMMAND_FINAL_ATTEMPTS_MAX && load->cluster->violation == NULL; i++) {
         struct final_reply reply = {.value = value};
         cluster_sim_request(&load->cluster->nodes[0], &request, on_final_request, &reply);
         if (await_success(load, &reply))
@@ -312,7 +313,7 @@ static bool request_key(struct command_load *load, enum request_kind kind, const
 
 // Reads the workload's keys through `node`. Every transaction also reads the journal key, so keys
 // in other hash slots are read only if the keyspace has a single primary.
-static void read_everything(struct command_load *load, struct sim_node *node)
+static void command_read_everything(struct command_load *load, struct sim_node *node)
 {
     _Static_assert((int)MODEL_KEYS <= (int)COMMAND_STEPS_MAX, "one transaction reads a family");
     for (enum model_family family = 0; family < FAMILY_COUNT; family++) {
@@ -349,8 +350,8 @@ static void flush_scripts(struct command_load *load)
 {
     if (!load->cluster->has_redis)
         return;
-    timeline_run_until(load->cluster->timeline, now_us(load) + RELAY_AGE_MAX_US);
-    for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX; i++) {
+    timeline_run_until(load->cluster->timeline, command_now_us(load) + RELAY_AGE_MAX_US);
+    for (unsigned i = 0; i < COMMAND_FINAL_ATTEMPTS_MAX; i++) {
         struct final_reply reply = {0};
         struct redis_client *client =
             redis_client_temporary(&load->cluster->nodes[0], on_scripts_flushed, &reply);
@@ -380,7 +381,7 @@ void command_load_check(struct command_load *load)
     struct command_transaction write = draw_single(load, FAMILY_HASH, MODEL_WRITES);
     commit_at(load, &cluster->nodes[0], &write);
     for (unsigned i = 0; i < cluster->node_count; i++)
-        read_everything(load, &cluster->nodes[i]);
+        command_read_everything(load, &cluster->nodes[i]);
     check_history(load);
     if (cluster->violation == NULL)
         replica_checks(cluster);

@@ -5,11 +5,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { THINK_US_MAX = 40 * 1000 };
+enum { COUNTER_THINK_US_MAX = 40 * 1000 };
 
-static void send_request(void *context, void *argument);
+static void send_counter_request(void *context, void *argument);
 
-static void on_reply(void *context, const struct reply *reply)
+static void on_counter_reply(void *context, const struct reply *reply)
 {
     struct counter_client *client = context;
     struct counter_load *load = client->load;
@@ -30,11 +30,11 @@ static void on_reply(void *context, const struct reply *reply)
                               client->node->index + 1, err_name(error));
     }
     uint64_t at_us =
-        scripted_run_now_us(load->script) + 1 + rng_below(&load->script->rng, THINK_US_MAX);
-    timeline_add(cluster->timeline, at_us, send_request, client, NULL);
+        scripted_run_now_us(load->script) + 1 + rng_below(&load->script->rng, COUNTER_THINK_US_MAX);
+    timeline_add(cluster->timeline, at_us, send_counter_request, client, NULL);
 }
 
-static void send_request(void *context, void *argument)
+static void send_counter_request(void *context, void *argument)
 {
     struct counter_client *client = context;
     struct counter_load *load = client->load;
@@ -45,7 +45,7 @@ static void send_request(void *context, void *argument)
     const struct request request = {.kind = REQUEST_RUN,
                                     .slot = slot_of_key(slice_of_text("n")),
                                     .run.for_primary = client->is_write};
-    redis_call_send(client->node, &request, on_reply, client, "%s n",
+    redis_call_send(client->node, &request, on_counter_reply, client, "%s n",
                     client->is_write ? "incr" : "get");
 }
 
@@ -62,6 +62,6 @@ void counter_load_start(struct counter_load *load, struct scripted_run *script)
     for (unsigned i = 0; i < script->cluster->node_count; i++) {
         load->clients[i] =
             (struct counter_client){.load = load, .node = &script->cluster->nodes[i]};
-        send_request(&load->clients[i], NULL);
+        send_counter_request(&load->clients[i], NULL);
     }
 }

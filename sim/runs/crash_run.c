@@ -9,36 +9,36 @@
 
 enum { PROMPT_FAILOVER_MS_MAX = 100, FAILOVER_MS_MAX = 1600, RESTARTS = 4 };
 
-struct run {
+struct crash_run {
     struct scripted_run script;
     struct counter_load load;
     bool has_written;
 };
 
-static const struct replica_set *replicas(const struct run *run)
+static const struct replica_set *replicas(const struct crash_run *run)
 {
     return &cluster_sim_map(run->script.cluster)->keyspaces[0].sets[0];
 }
 
-static struct sim_node *node_after(struct run *run, const struct sim_node *node)
+static struct sim_node *node_after(struct crash_run *run, const struct sim_node *node)
 {
     struct cluster_sim *cluster = run->script.cluster;
     return &cluster->nodes[(node->index + 1) % cluster->node_count];
 }
 
-static void on_written(void *context, const struct reply *reply)
+static void on_crash_written(void *context, const struct reply *reply)
 {
-    struct run *run = context;
+    struct crash_run *run = context;
     struct result result;
     run->has_written = redis_call_result(reply, &result) == ERR_OK;
 }
 
-static void expect_write(struct run *run, struct sim_node *gateway, unsigned wait_ms_max)
+static void expect_write(struct crash_run *run, struct sim_node *gateway, unsigned wait_ms_max)
 {
     const struct request request = {
         .kind = REQUEST_RUN, .slot = slot_of_key(slice_of_text("k")), .run.for_primary = true};
     run->has_written = false;
-    redis_call_send(gateway, &request, on_written, run, "incr k");
+    redis_call_send(gateway, &request, on_crash_written, run, "incr k");
     for (unsigned ms = 0; ms < wait_ms_max && !run->has_written; ms++)
         scripted_run_wait(&run->script, 1, 1);
     if (!run->has_written)
@@ -52,7 +52,7 @@ static void crash_with_notice(struct sim_node *node)
     notifier_sim_send(node);
 }
 
-static const char *run_prompt(struct run *run, struct sim_node *node)
+static const char *run_prompt(struct crash_run *run, struct sim_node *node)
 {
     crash_with_notice(node);
     run->load.allows_errors = false;
@@ -61,7 +61,7 @@ static const char *run_prompt(struct run *run, struct sim_node *node)
     return "a prompt notice";
 }
 
-static const char *run_lost(struct run *run, struct sim_node *node)
+static const char *run_lost(struct crash_run *run, struct sim_node *node)
 {
     notifier_sim_crash(node);
     node->notice.voter_count = rng_below(&run->script.rng, node->notice.voter_count);
@@ -71,7 +71,7 @@ static const char *run_lost(struct run *run, struct sim_node *node)
 }
 
 // The new process is cut off, so only its lease keeps it from serving stale reads.
-static const char *run_late(struct run *run, struct sim_node *node)
+static const char *run_late(struct crash_run *run, struct sim_node *node)
 {
     struct cluster_sim *cluster = run->script.cluster;
     run->load.clients[node->index].only_reads = true;
@@ -101,7 +101,7 @@ static void check_is_not_down(void *context, struct sim_node *node, bool is_even
                               node->index + 1);
 }
 
-static const char *run_restarts(struct run *run, struct sim_node *node)
+static const char *run_restarts(struct crash_run *run, struct sim_node *node)
 {
     void (*former_watch)(void *, struct sim_node *, bool) = run->script.cluster->watch;
     run->script.cluster->watch = check_is_not_down;
@@ -117,7 +117,7 @@ static const char *run_restarts(struct run *run, struct sim_node *node)
 }
 
 // Without writes, every replica must stay in sync, so that any of them can serve (rule 17).
-static const char *run_all(struct run *run, struct sim_node *node)
+static const char *run_all(struct crash_run *run, struct sim_node *node)
 {
     struct cluster_sim *cluster = run->script.cluster;
     for (unsigned i = 0; i < cluster->node_count; i++)
@@ -134,12 +134,12 @@ static const char *run_all(struct run *run, struct sim_node *node)
     return "crashes of all nodes";
 }
 
-static void play(void *state)
+static void crash_play(void *state)
 {
-    static const char *(*const rounds[])(struct run *, struct sim_node *) = {
+    static const char *(*const rounds[])(struct crash_run *, struct sim_node *) = {
         run_prompt, run_lost, run_late, run_restarts};
     const size_t round_count = sizeof rounds / sizeof *rounds;
-    struct run *run = state;
+    struct crash_run *run = state;
     struct scripted_run *script = &run->script;
     counter_load_start(&run->load, script);
     // This round comes first, because the workloads' keys cause writes in the background.
@@ -156,5 +156,5 @@ static void play(void *state)
     scripted_run_delete(script, "k");
 }
 
-const struct script crash_script = {CHOICE_CRASHES, sizeof(struct run),
-                                    scripted_run_use_one_primary, play};
+const struct script crash_script = {CHOICE_CRASHES, sizeof(struct crash_run),
+                                    scripted_run_use_one_primary, crash_play};

@@ -14,25 +14,25 @@
 
 #include <stdlib.h>
 
-enum { ROUNDS = 3, WRITES = 12, POLLS_MAX = 30000 };
+enum { DAMAGE_ROUNDS = 3, WRITES = 12, DAMAGE_POLLS_MAX = 30000 };
 
 enum harm { CORRUPT, DROP, REVERT, HARM_COUNT };
 
-struct run {
+struct damage_run {
     struct scripted_run script;
     struct damage_load load;
     struct pairs former; // the records before this round's writes
     unsigned next_key;   // no key is damaged twice in a round, unless the round intends that
 };
 
-static unsigned draw(struct run *run, uint64_t count)
+static unsigned damage_draw(struct damage_run *run, uint64_t count)
 {
     return (unsigned)rng_below(&run->script.rng, count);
 }
 
 // --- damage
 
-static void harm_pair(struct run *run, struct sim_node *node, enum store_table table,
+static void harm_pair(struct damage_run *run, struct sim_node *node, enum store_table table,
                       struct slice name, enum harm harm)
 {
     const struct pair *former = harm == REVERT ? pairs_find(&run->former, name) : NULL;
@@ -42,7 +42,7 @@ static void harm_pair(struct run *run, struct sim_node *node, enum store_table t
         store_sim_alter(node->data, table, name, former != NULL ? &former->value : NULL);
 }
 
-static void harm_key(struct run *run, struct sim_node *node, unsigned key, enum harm harm)
+static void harm_key(struct damage_run *run, struct sim_node *node, unsigned key, enum harm harm)
 {
     static const char *const verbs[] = {"corrupts", "drops", "reverts"};
     struct store_key name;
@@ -53,7 +53,7 @@ static void harm_key(struct run *run, struct sim_node *node, unsigned key, enum 
 }
 
 // Damages a random pair whose key starts with `prefix`.
-static void harm_any(struct run *run, struct sim_node *node, enum store_table table,
+static void harm_any(struct damage_run *run, struct sim_node *node, enum store_table table,
                      struct slice prefix)
 {
     const struct pairs *pairs = store_sim_durable(node->data, table);
@@ -62,13 +62,13 @@ static void harm_any(struct run *run, struct sim_node *node, enum store_table ta
     struct store_key name;
     while (end < pairs->count && slice_begins(pairs->items[end]->key, prefix))
         end++;
-    if (end == first || draw(run, 2) == 0)
+    if (end == first || damage_draw(run, 2) == 0)
         return;
-    store_key_copy(&name, pairs->items[first + draw(run, end - first)]->key);
-    harm_pair(run, node, table, store_key_slice(&name), draw(run, 2) == 0 ? CORRUPT : DROP);
+    store_key_copy(&name, pairs->items[first + damage_draw(run, end - first)]->key);
+    harm_pair(run, node, table, store_key_slice(&name), damage_draw(run, 2) == 0 ? CORRUPT : DROP);
 }
 
-static unsigned take_key(struct run *run, bool must_exist)
+static unsigned take_key(struct damage_run *run, bool must_exist)
 {
     do
         run->next_key = (run->next_key + 1) % DAMAGE_KEYS;
@@ -78,18 +78,19 @@ static unsigned take_key(struct run *run, bool must_exist)
 
 // --- restarts
 
-static void stop(struct run *run, struct sim_node *node)
+static void stop(struct damage_run *run, struct sim_node *node)
 {
     cluster_sim_trace(node->cluster, "node %u stops", node->index + 1);
-    if (draw(run, 2) == 0)
+    if (damage_draw(run, 2) == 0)
         sim_node_crash(node);
     else
         scripted_run_shut_down(&run->script, node);
 }
 
-static void restart_some(struct run *run)
+static void restart_some(struct damage_run *run)
 {
-    for (unsigned left = draw(run, 3); left > 0 && run->script.cluster->violation == NULL; left--) {
+    for (unsigned left = damage_draw(run, 3); left > 0 && run->script.cluster->violation == NULL;
+         left--) {
         scripted_run_wait(&run->script, 0, 30);
         stop(run, scripted_run_any_node(&run->script));
         scripted_run_wait(&run->script, 0, 1500);
@@ -98,7 +99,7 @@ static void restart_some(struct run *run)
 }
 
 // Restarts the running nodes, which empties their journals.
-static void restart_running(struct run *run)
+static void restart_running(struct damage_run *run)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
         struct sim_node *node = &run->script.cluster->nodes[i];
@@ -120,12 +121,12 @@ static bool is_marked(const struct sim_node *node, unsigned key)
 }
 
 // Only this round reverts deletes, because undoing that needs an intact copy of the whole slot.
-static void damage_one_node(struct run *run)
+static void damage_one_node(struct damage_run *run)
 {
     struct sim_node *node = scripted_run_any_node(&run->script);
     struct store_key name;
-    for (unsigned left = draw(run, 10); left > 0; left--)
-        harm_key(run, node, take_key(run, false), draw(run, HARM_COUNT));
+    for (unsigned left = damage_draw(run, 10); left > 0; left--)
+        harm_key(run, node, take_key(run, false), damage_draw(run, HARM_COUNT));
     store_key_of(&name, 0, RECORD_PAGE, slot_of_key(slice_of_text("0")), slice_of(NULL, 0));
     harm_any(run, node, STORE_RECORDS, store_key_slice(&name));
     harm_any(run, node, STORE_KEY_INDEX, slice_of(NULL, 0));
@@ -135,45 +136,45 @@ static void damage_one_node(struct run *run)
     restart_some(run);
 }
 
-static void read_during_repair(struct run *run)
+static void read_during_repair(struct damage_run *run)
 {
     struct sim_node *node = scripted_run_any_node(&run->script);
     unsigned key = take_key(run, true);
-    enum harm harm = draw(run, 2) == 0 ? CORRUPT : DROP;
+    enum harm harm = damage_draw(run, 2) == 0 ? CORRUPT : DROP;
     struct store_key counter;
     harm_key(run, node, key, harm);
     CHECK(harm == CORRUPT || host_scrub(node->host) == ERR_OK);
-    for (unsigned i = 0; harm == DROP && i < POLLS_MAX && !is_marked(node, key); i++)
+    for (unsigned i = 0; harm == DROP && i < DAMAGE_POLLS_MAX && !is_marked(node, key); i++)
         scripted_run_wait(&run->script, 0, 1);
     if (!damage_load_read(&run->load, node, key))
         cluster_sim_violation(node->cluster, "a read of key %u fails during its repair", key);
     for (unsigned left = 10; left > 0; left--) {
-        damage_load_counter_name(draw(run, DAMAGE_TAGS), &counter);
+        damage_load_counter_name(damage_draw(run, DAMAGE_TAGS), &counter);
         harm_pair(run, node, STORE_RECORDS, store_key_slice(&counter), CORRUPT);
         scripted_run_wait(&run->script, 0, 100);
     }
 }
 
-static void damage_all_nodes(struct run *run)
+static void damage_all_nodes(struct damage_run *run)
 {
     for (unsigned i = 0; i < 4 * run->script.cluster->node_count; i++)
         harm_key(run, &run->script.cluster->nodes[i / 4], take_key(run, true),
-                 draw(run, HARM_COUNT));
+                 damage_draw(run, HARM_COUNT));
     restart_some(run);
 }
 
 // Such a write subtracts the wrong version from the digests.
-static void overwrite_damage(struct run *run)
+static void overwrite_damage(struct damage_run *run)
 {
     for (unsigned left = 4; left > 0; left--) {
         unsigned key = take_key(run, true);
-        harm_key(run, scripted_run_any_node(&run->script), key, draw(run, HARM_COUNT));
+        harm_key(run, scripted_run_any_node(&run->script), key, damage_draw(run, HARM_COUNT));
         damage_load_write(&run->load, key, false);
     }
     restart_some(run);
 }
 
-static void harm_all_but(struct run *run, const struct sim_node *spared, unsigned key,
+static void harm_all_but(struct damage_run *run, const struct sim_node *spared, unsigned key,
                          enum harm harm)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++)
@@ -181,22 +182,23 @@ static void harm_all_but(struct run *run, const struct sim_node *spared, unsigne
             harm_key(run, &run->script.cluster->nodes[i], key, harm);
 }
 
-static void spare_an_absent_node(struct run *run)
+static void spare_an_absent_node(struct damage_run *run)
 {
     struct sim_node *absent = scripted_run_any_node(&run->script);
-    enum harm harm = draw(run, HARM_COUNT);
+    enum harm harm = damage_draw(run, HARM_COUNT);
     unsigned key = take_key(run, true);
     stop(run, absent);
     for (unsigned left = WRITES; left > 0; left--)
-        damage_load_write(&run->load, take_key(run, false), harm == CORRUPT && draw(run, 6) == 0);
+        damage_load_write(&run->load, take_key(run, false),
+                          harm == CORRUPT && damage_draw(run, 6) == 0);
     harm_all_but(run, absent, key, harm);
-    if (draw(run, 2) == 0)
+    if (damage_draw(run, 2) == 0)
         restart_running(run);
     scripted_run_wait(&run->script, 0, 3000);
     scripted_run_repair(&run->script);
 }
 
-static struct sim_node *primary_of(struct run *run, unsigned key)
+static struct sim_node *primary_of(struct damage_run *run, unsigned key)
 {
     struct sim_node *node = run->script.cluster->nodes;
     struct store_key name;
@@ -207,7 +209,7 @@ static struct sim_node *primary_of(struct run *run, unsigned key)
 }
 
 // A paused follower delays the commit, so the journals list a write that the primary has stored.
-static void spare_a_crashed_primary(struct run *run)
+static void spare_a_crashed_primary(struct damage_run *run)
 {
     unsigned key = take_key(run, false);
     struct sim_node *primary = primary_of(run, key);
@@ -223,20 +225,21 @@ static void spare_a_crashed_primary(struct run *run)
     scripted_run_repair(&run->script);
 }
 
-static void damage_what_was_missed(struct run *run)
+static void damage_what_was_missed(struct damage_run *run)
 {
     struct sim_node *absent = scripted_run_any_node(&run->script);
     stop(run, absent);
     for (unsigned left = WRITES; left > 0; left--)
-        damage_load_write(&run->load, take_key(run, false), draw(run, 6) == 0);
+        damage_load_write(&run->load, take_key(run, false), damage_draw(run, 6) == 0);
     struct sim_node *node = cluster_sim_other(run->script.cluster, absent->index);
     scripted_run_wait(&run->script, 1000, 1000);
     for (unsigned i = 0; i < WRITES / 2; i++)
-        harm_key(run, node, (run->next_key + DAMAGE_KEYS - i) % DAMAGE_KEYS, draw(run, HARM_COUNT));
+        harm_key(run, node, (run->next_key + DAMAGE_KEYS - i) % DAMAGE_KEYS,
+                 damage_draw(run, HARM_COUNT));
     scripted_run_repair(&run->script);
 }
 
-static void lose_a_key(struct run *run)
+static void lose_a_key(struct damage_run *run)
 {
     unsigned key = take_key(run, true);
     harm_all_but(run, NULL, key, CORRUPT);
@@ -245,12 +248,12 @@ static void lose_a_key(struct run *run)
         if (damage_load_read(&run->load, &run->script.cluster->nodes[i], key) ||
             !damage_load_read(&run->load, &run->script.cluster->nodes[i], (key + 4) % DAMAGE_KEYS))
             cluster_sim_violation(run->script.cluster, "not exactly the lost key %u fails", key);
-    damage_load_write(&run->load, key, draw(run, 2) == 0);
+    damage_load_write(&run->load, key, damage_draw(run, 2) == 0);
 }
 
 static const struct round_kind {
     const char *name;
-    void (*inject)(struct run *run);
+    void (*inject)(struct damage_run *run);
 } round_kinds[] = {{"damage on one node", damage_one_node},
                    {"a read during a repair", read_during_repair},
                    {"damage on all nodes", damage_all_nodes},
@@ -262,7 +265,7 @@ static const struct round_kind {
 
 // --- the run
 
-static void check_node(struct run *run, struct sim_node *node)
+static void check_node(struct damage_run *run, struct sim_node *node)
 {
     const struct integrity *integrity = host_integrity(node->host);
     uint64_t keys = DAMAGE_TAGS + 1;
@@ -280,16 +283,16 @@ static void check_node(struct run *run, struct sim_node *node)
         cluster_sim_violation(node->cluster, "node %u miscounts or misses keys", node->index + 1);
 }
 
-static const char *run_round(struct run *run)
+static const char *run_damage_round(struct damage_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     const struct round_kind *kind =
-        &round_kinds[draw(run, sizeof round_kinds / sizeof *round_kinds)];
+        &round_kinds[damage_draw(run, sizeof round_kinds / sizeof *round_kinds)];
     pairs_copy(&run->former, store_sim_durable(cluster->nodes[0].data, STORE_RECORDS));
     for (unsigned key = 0; key < DAMAGE_KEYS; key++)
-        damage_load_write(&run->load, key, key % 3 == 0 && draw(run, 2) == 0);
+        damage_load_write(&run->load, key, key % 3 == 0 && damage_draw(run, 2) == 0);
     scripted_run_wait(&run->script, 300, 300);
-    run->next_key = draw(run, DAMAGE_KEYS);
+    run->next_key = damage_draw(run, DAMAGE_KEYS);
     cluster_sim_trace(cluster, "%s", kind->name);
     kind->inject(run);
     replica_checks_scrub(cluster);
@@ -298,7 +301,7 @@ static const char *run_round(struct run *run)
     return kind->name;
 }
 
-static void prepare(struct scripted_run *script)
+static void damage_prepare(struct scripted_run *script)
 {
     script->cluster->has_bit_rot = true;
     script->cluster->page_entries_max = 4;
@@ -306,18 +309,19 @@ static void prepare(struct scripted_run *script)
     script->ends_run = true;
 }
 
-static void play(void *state)
+static void damage_play(void *state)
 {
-    struct run *run = state;
+    struct damage_run *run = state;
     struct cluster_sim *cluster = run->script.cluster;
     pairs_init(&run->former);
     damage_load_start(&run->load, &run->script);
-    for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++)
-        run->script.fault = run_round(run);
+    for (unsigned i = 0; i < DAMAGE_ROUNDS && cluster->violation == NULL; i++)
+        run->script.fault = run_damage_round(run);
     run->load.has_ended = true;
     if (cluster->violation == NULL)
         replica_checks(cluster);
     pairs_release(&run->former);
 }
 
-const struct script damage_script = {CHOICE_DAMAGE, sizeof(struct run), prepare, play};
+const struct script damage_script = {CHOICE_DAMAGE, sizeof(struct damage_run), damage_prepare,
+                                     damage_play};

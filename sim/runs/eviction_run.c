@@ -20,14 +20,14 @@
 #define TTL "100000"
 
 enum {
-    ROUNDS = 3,
+    EVICTION_ROUNDS = 3,
     LIMIT_BYTES = 64 << 10,
     WRITERS = 4,
     KEYS_PER_WRITER = 300,
     PERSISTENT_KEYS = 15, // the first keys of each writer have no TTL
     HOT_KEYS = 12,
     LIST_ELEMENTS = 300,
-    THINK_US_MAX = 8000,
+    EVICTION_THINK_US_MAX = 8000,
     WAIT_MS_MAX = 120 * 1000
 };
 
@@ -40,7 +40,7 @@ enum action { ACTION_GET, ACTION_SET, ACTION_DELETE, ACTION_PUSH };
 
 // A client that owns some keys, and sends one command at a time to any node.
 struct writer_client {
-    struct run *run;
+    struct eviction_run *run;
     unsigned number;
     bool is_running;
     enum action action;
@@ -49,7 +49,7 @@ struct writer_client {
     struct cached_key keys[KEYS_PER_WRITER];
 };
 
-struct run {
+struct eviction_run {
     struct scripted_run script;
     struct held_kinds held;
     enum eviction_policy policy;
@@ -60,7 +60,7 @@ struct run {
     uint64_t answer;  // the number in its last reply
 };
 
-static unsigned draw(struct run *run, unsigned bound)
+static unsigned eviction_draw(struct eviction_run *run, unsigned bound)
 {
     return (unsigned)rng_below(&run->script.rng, bound);
 }
@@ -71,7 +71,7 @@ static void send_next(void *context, void *argument);
 
 static void check_value(struct writer_client *writer, unsigned found)
 {
-    struct run *run = writer->run;
+    struct eviction_run *run = writer->run;
     struct cached_key *key = &writer->keys[writer->key];
     bool may_be_evicted = eviction_takes_any_key(run->policy) ||
                           (run->policy != EVICT_NOTHING && writer->key >= PERSISTENT_KEYS);
@@ -83,10 +83,10 @@ static void check_value(struct writer_client *writer, unsigned found)
                                                   : 0;
 }
 
-static void on_reply(void *context, struct cursor replies)
+static void on_eviction_reply(void *context, struct cursor replies)
 {
     struct writer_client *writer = context;
-    struct run *run = writer->run;
+    struct eviction_run *run = writer->run;
     struct slice reply = redis_reply_next(&replies);
     enum err error = redis_reply_error(reply);
     if (error == ERR_INVALID ||
@@ -100,11 +100,12 @@ static void on_reply(void *context, struct cursor replies)
     writer->is_running = run->is_loading;
     if (writer->is_running)
         timeline_add(run->script.cluster->timeline,
-                     scripted_run_now_us(&run->script) + 1 + draw(run, THINK_US_MAX), send_next,
-                     writer, NULL);
+                     scripted_run_now_us(&run->script) + 1 +
+                         eviction_draw(run, EVICTION_THINK_US_MAX),
+                     send_next, writer, NULL);
 }
 
-static struct sim_node *running_node(struct run *run)
+static struct sim_node *running_node(struct eviction_run *run)
 {
     struct sim_node *node = scripted_run_any_node(&run->script);
     while (node->state != SIM_NODE_RUNS)
@@ -115,10 +116,11 @@ static struct sim_node *running_node(struct run *run)
 static void send_next(void *context, void *argument)
 {
     struct writer_client *writer = context;
-    struct run *run = writer->run;
-    struct redis_client *client = redis_client_temporary(running_node(run), on_reply, writer);
-    unsigned choice = draw(run, 32);
-    unsigned key = writer->key = draw(run, KEYS_PER_WRITER);
+    struct eviction_run *run = writer->run;
+    struct redis_client *client =
+        redis_client_temporary(running_node(run), on_eviction_reply, writer);
+    unsigned choice = eviction_draw(run, 32);
+    unsigned key = writer->key = eviction_draw(run, KEYS_PER_WRITER);
     (void)argument;
     if (choice == 0) {
         writer->action = ACTION_PUSH;
@@ -139,7 +141,7 @@ static void send_next(void *context, void *argument)
     redis_client_send(client);
 }
 
-static void start_load(struct run *run)
+static void start_load(struct eviction_run *run)
 {
     run->is_loading = true;
     run->writes = 0;
@@ -152,7 +154,7 @@ static void start_load(struct run *run)
     }
 }
 
-static void await_flag(struct run *run, const bool *flag, bool value)
+static void await_flag(struct eviction_run *run, const bool *flag, bool value)
 {
     for (unsigned ms = 0; ms < WAIT_MS_MAX && *flag != value; ms++)
         scripted_run_wait(&run->script, 1, 1);
@@ -160,7 +162,7 @@ static void await_flag(struct run *run, const bool *flag, bool value)
         cluster_sim_violation(run->script.cluster, "a command gets no reply");
 }
 
-static void stop_load(struct run *run)
+static void stop_load(struct eviction_run *run)
 {
     run->is_loading = false;
     for (unsigned i = 0; i < WRITERS; i++)
@@ -169,9 +171,9 @@ static void stop_load(struct run *run)
 
 // --- the script's own commands, which run while all nodes are up
 
-static void on_answer(void *context, struct cursor replies)
+static void on_eviction_answer(void *context, struct cursor replies)
 {
-    struct run *run = context;
+    struct eviction_run *run = context;
     run->is_answered = true;
     do {
         struct slice reply = redis_reply_next(&replies);
@@ -183,12 +185,12 @@ static void on_answer(void *context, struct cursor replies)
     } while (cursor_left(&replies) > 0);
 }
 
-static struct redis_client *connect_to(struct run *run, struct sim_node *node)
+static struct redis_client *connect_to(struct eviction_run *run, struct sim_node *node)
 {
-    return redis_client_temporary(node, on_answer, run);
+    return redis_client_temporary(node, on_eviction_answer, run);
 }
 
-static uint64_t ask(struct run *run, struct redis_client *client)
+static uint64_t ask(struct eviction_run *run, struct redis_client *client)
 {
     run->is_answered = false;
     redis_client_send(client);
@@ -196,7 +198,7 @@ static uint64_t ask(struct run *run, struct redis_client *client)
     return run->answer;
 }
 
-static void set_limit(struct run *run, unsigned bytes)
+static void set_limit(struct eviction_run *run, unsigned bytes)
 {
     struct redis_client *client = connect_to(run, running_node(run));
     redis_client_add(client, "config set maxmemory %u maxmemory-policy %s", bytes,
@@ -208,7 +210,7 @@ static void set_limit(struct run *run, unsigned bytes)
 // --- checks
 
 // Without eviction, the last write of each client may exceed the limit.
-static void check_size(struct run *run, uint64_t limit)
+static void check_size(struct eviction_run *run, uint64_t limit)
 {
     struct cluster_sim *cluster = run->script.cluster;
     uint64_t most = run->policy == EVICT_NOTHING ? limit + limit / 8 : limit;
@@ -221,7 +223,7 @@ static void check_size(struct run *run, uint64_t limit)
 }
 
 // The two lists do not fit together.
-static void replace_collection(struct run *run)
+static void replace_collection(struct eviction_run *run)
 {
     struct redis_client *client = connect_to(run, running_node(run));
     redis_client_add(client, "set {a}small 1 ex " TTL);
@@ -240,7 +242,7 @@ static void replace_collection(struct run *run)
 }
 
 // Each hot key is read at only one node. The LRU policies must keep it.
-static void read_hot_keys(struct run *run)
+static void read_hot_keys(struct eviction_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     struct redis_client *client = connect_to(run, running_node(run));
@@ -263,17 +265,17 @@ static void read_hot_keys(struct run *run)
 
 // Returns the name of the fault. In half of the rounds, the primaries' size reports are lost from
 // the fault until all nodes are in sync again.
-static const char *run_round(struct run *run)
+static const char *run_eviction_round(struct eviction_run *run)
 {
     static const char *const names[] = {"a crash", "a planned stop", "a pause"};
     enum { CRASH, SHUT_DOWN, PAUSE, FAULT_COUNT };
     struct scripted_run *script = &run->script;
     struct sim_node *victim = scripted_run_any_node(script);
-    unsigned fault = draw(run, FAULT_COUNT);
+    unsigned fault = eviction_draw(run, FAULT_COUNT);
     start_load(run);
     scripted_run_wait(script, 100, 500);
     cluster_sim_trace(script->cluster, "%s of node %u", names[fault], victim->index + 1);
-    if (draw(run, 2) == 0)
+    if (eviction_draw(run, 2) == 0)
         held_kinds_begin(&run->held, script->cluster->net, kind_bit(MESSAGE_KEYSPACE_SIZE), 0, 4,
                          0);
     if (fault == CRASH)
@@ -292,7 +294,7 @@ static const char *run_round(struct run *run)
     return names[fault];
 }
 
-static void prepare(struct scripted_run *script)
+static void eviction_prepare(struct scripted_run *script)
 {
     script->cluster->has_redis = true;
     script->cluster->page_entries_max = 4;
@@ -300,16 +302,16 @@ static void prepare(struct scripted_run *script)
     script->ends_run = true;
 }
 
-static void play(void *state)
+static void eviction_play(void *state)
 {
-    struct run *run = state;
+    struct eviction_run *run = state;
     struct cluster_sim *cluster = run->script.cluster;
     run->policy = (enum eviction_policy)run->script.variant;
     set_limit(run, LIMIT_BYTES);
     replace_collection(run);
     read_hot_keys(run);
-    for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++)
-        run->script.fault = run_round(run);
+    for (unsigned i = 0; i < EVICTION_ROUNDS && cluster->violation == NULL; i++)
+        run->script.fault = run_eviction_round(run);
     if (cluster->violation == NULL && run->policy != EVICT_NOTHING) {
         set_limit(run, LIMIT_BYTES / 2);
         check_size(run, LIMIT_BYTES / 2);
@@ -318,4 +320,5 @@ static void play(void *state)
         replica_checks(cluster);
 }
 
-const struct script eviction_script = {CHOICE_EVICTION, sizeof(struct run), prepare, play};
+const struct script eviction_script = {CHOICE_EVICTION, sizeof(struct eviction_run),
+                                       eviction_prepare, eviction_play};

@@ -4,7 +4,13 @@
 
 #include <stdio.h>
 
-enum { KEYS = 24, WRITES_AT_ONCE = 8, DELETES_IN = 5, LOOK_US = 20000, LOOKS_MAX = 1500 };
+enum {
+    CHURN_KEYS = 24,
+    WRITES_AT_ONCE = 8,
+    DELETES_IN = 5,
+    CHURN_LOOK_US = 20000,
+    LOOKS_MAX = 1500
+};
 
 enum { LOOKS_PER_ATTEMPT = 100 };
 
@@ -34,15 +40,15 @@ static struct change draw_creation(struct keyspace_churn *load)
     return change;
 }
 
-static void on_written(void *context, const struct reply *reply)
+static void on_churn_written(void *context, const struct reply *reply)
 {
     struct keyspace_churn *load = context;
     (void)reply;
     load->waiting--;
 }
 
-static void ask(struct keyspace_churn *load, struct sim_node *node, enum request_kind kind,
-                uint32_t keyspace, unsigned key, host_reply *reply)
+static void churn_ask(struct keyspace_churn *load, struct sim_node *node, enum request_kind kind,
+                      uint32_t keyspace, unsigned key, host_reply *reply)
 {
     char name[16];
     snprintf(name, sizeof name, "p%u", key);
@@ -66,8 +72,9 @@ void keyspace_churn_act(struct keyspace_churn *load)
                       &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = keyspace->id});
     } else {
         for (unsigned i = 0; i < WRITES_AT_ONCE; i++)
-            ask(load, &cluster->nodes[rng_below(&load->rng, cluster->node_count)], REQUEST_PUT,
-                keyspace->id, (unsigned)rng_below(&load->rng, KEYS), on_written);
+            churn_ask(load, &cluster->nodes[rng_below(&load->rng, cluster->node_count)],
+                      REQUEST_PUT, keyspace->id, (unsigned)rng_below(&load->rng, CHURN_KEYS),
+                      on_churn_written);
     }
 }
 
@@ -103,7 +110,7 @@ void keyspace_churn_delete_if_lost(struct keyspace_churn *load)
 static void run_briefly(const struct keyspace_churn *load)
 {
     struct timeline *timeline = load->faults->cluster->timeline;
-    timeline_run_until(timeline, timeline_now_us(timeline) + LOOK_US);
+    timeline_run_until(timeline, timeline_now_us(timeline) + CHURN_LOOK_US);
 }
 
 // Requests `change`, and waits until the latest cluster map contains this workload's keyspace
@@ -131,7 +138,7 @@ static void delete_keyspace(struct keyspace_churn *load)
               false);
 }
 
-static void on_read(void *context, const struct reply *reply)
+static void on_churn_read(void *context, const struct reply *reply)
 {
     struct keyspace_churn *load = context;
     load->waiting--;
@@ -145,8 +152,8 @@ void keyspace_churn_check(struct keyspace_churn *load)
     struct change change = draw_creation(load);
     const struct keyspace *made = cluster->violation == NULL ? await(load, &change, true) : NULL;
     for (unsigned i = 0; made != NULL && i < cluster->node_count; i++)
-        for (unsigned key = 0; key < KEYS; key++)
-            ask(load, &cluster->nodes[i], REQUEST_READ, made->id, key, on_read);
+        for (unsigned key = 0; key < CHURN_KEYS; key++)
+            churn_ask(load, &cluster->nodes[i], REQUEST_READ, made->id, key, on_churn_read);
     for (unsigned looks = 0; looks < LOOKS_MAX && load->waiting > 0; looks++)
         run_briefly(load);
     if (load->found)

@@ -17,19 +17,19 @@
 
 enum {
     SECOND_US = 1000 * 1000,
-    STEP_US = 100 * 1000,
+    LIVENESS_STEP_US = 100 * 1000,
     FAULT_US = 30 * SECOND_US,
     WRITE_US_MAX = 300 * 1000,
     // Shorter than the fault, so that the cluster re-replicates the affected node's data.
-    REPAIR_DELAY_MS = 20 * 1000,
+    LIVENESS_REPAIR_DELAY_MS = 20 * 1000,
     SLOW_SYNC_US = 500 * 1000,
     SLOW_LINK_US = 200 * 1000, // in each direction
     ZONES = 3,
-    KEYS = 8,
-    OPERATIONS = 100
+    LIVENESS_KEYS = 8,
+    LIVENESS_OPERATIONS = 100
 };
 
-enum lasting_fault {
+enum liveness_lasting_fault {
     ONE_LINK,
     SEVERAL_LINKS,
     SLOW_DISK,
@@ -41,47 +41,48 @@ enum lasting_fault {
 static const struct {
     const char *name;
     uint64_t pause_us_max;
-} FAULTS[LASTING_FAULT_COUNT] = {[ONE_LINK] = {"one broken link", 5 * SECOND_US},
-                                 [SEVERAL_LINKS] = {"several broken links", 15 * SECOND_US},
-                                 [SLOW_DISK] = {"one slow disk", 5 * SECOND_US},
-                                 [ZONE_LOSS] = {"the loss of a zone", 5 * SECOND_US},
-                                 [SLOW_LINKS] = {"slow links to one node", 18 * SECOND_US}};
+} LIVENESS_FAULTS[LASTING_FAULT_COUNT] = {
+    [ONE_LINK] = {"one broken link", 5 * SECOND_US},
+    [SEVERAL_LINKS] = {"several broken links", 15 * SECOND_US},
+    [SLOW_DISK] = {"one slow disk", 5 * SECOND_US},
+    [ZONE_LOSS] = {"the loss of a zone", 5 * SECOND_US},
+    [SLOW_LINKS] = {"slow links to one node", 18 * SECOND_US}};
 
-struct run;
+struct liveness_run;
 
 // A client that writes through one node, one request at a time.
 struct probe {
-    struct run *run;
+    struct liveness_run *run;
     struct sim_node *node;
     bool is_waiting;
     uint64_t sent_us;
 };
 
-struct run {
+struct liveness_run {
     struct scripted_run script;
     struct probe writers[CLUSTER_SIM_NODES_MAX];
-    enum lasting_fault fault;
+    enum liveness_lasting_fault fault;
     const struct sim_node *slow_node; // whose links are slow, or NULL
     uint64_t fault_us;                // when the fault began
     uint64_t disturbed_us;            // the end of the last write that was slow or failed
     uint64_t succeeded_us;            // the end of the last write that succeeded
 };
 
-static uint64_t now_us(const struct run *run)
+static uint64_t liveness_now_us(const struct liveness_run *run)
 {
     return timeline_now_us(run->script.cluster->timeline);
 }
 
-static void step(struct run *run)
+static void liveness_step(struct liveness_run *run)
 {
-    timeline_run_until(run->script.cluster->timeline, now_us(run) + STEP_US);
+    timeline_run_until(run->script.cluster->timeline, liveness_now_us(run) + LIVENESS_STEP_US);
 }
 
-static void prepare(struct scripted_run *script)
+static void liveness_prepare(struct scripted_run *script)
 {
     struct cluster_sim *cluster = script->cluster;
-    script->fault = FAULTS[script->variant].name;
-    cluster->repair_delay_ms = REPAIR_DELAY_MS;
+    script->fault = LIVENESS_FAULTS[script->variant].name;
+    cluster->repair_delay_ms = LIVENESS_REPAIR_DELAY_MS;
     cluster->replication_factor = REPLICATION_FACTOR_DEFAULT;
     // Several broken links could make all replicas of a key unreachable, so with that fault every
     // node stores every key.
@@ -96,7 +97,7 @@ static void prepare(struct scripted_run *script)
 
 // --- the fault
 
-static void break_link(struct run *run, unsigned from, unsigned to)
+static void break_link(struct liveness_run *run, unsigned from, unsigned to)
 {
     struct cluster_sim *cluster = run->script.cluster;
     bool is_two_way = !rng_one_in(&run->script.rng, 3);
@@ -110,7 +111,7 @@ static void break_link(struct run *run, unsigned from, unsigned to)
 
 // Breaks random links, but keeps the first voter at or after the node index `hub` connected to a
 // quorum, because only a voter can propose a cluster map.
-static void break_several_links(struct run *run, unsigned hub)
+static void break_several_links(struct liveness_run *run, unsigned hub)
 {
     struct cluster_sim *cluster = run->script.cluster;
     node_set voters = cluster_sim_map(cluster)->voters;
@@ -137,14 +138,14 @@ static void set_sync(struct sim_node *node, const struct delay *sync)
     store_sim_set_sync(node->voter, sync);
 }
 
-static void begin_fault(struct run *run)
+static void begin_liveness_fault(struct liveness_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     unsigned count = cluster->node_count;
     unsigned victim = (unsigned)rng_below(&run->script.rng, count);
     cluster_sim_trace(cluster, "the fault begins at node %u: %s", victim + 1,
-                      FAULTS[run->fault].name);
-    run->fault_us = run->disturbed_us = now_us(run);
+                      LIVENESS_FAULTS[run->fault].name);
+    run->fault_us = run->disturbed_us = liveness_now_us(run);
     if (run->fault == ONE_LINK) {
         break_link(run, victim,
                    (victim + 1 + (unsigned)rng_below(&run->script.rng, count - 1)) % count);
@@ -162,7 +163,7 @@ static void begin_fault(struct run *run)
     }
 }
 
-static void end_fault(struct run *run)
+static void end_fault(struct liveness_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     cluster_sim_trace(cluster, "the fault ends");
@@ -180,90 +181,92 @@ static void end_fault(struct run *run)
 
 // --- the writers
 
-static void on_reply(void *context, const struct reply *reply)
+static void on_liveness_reply(void *context, const struct reply *reply)
 {
     struct probe *writer = context;
-    struct run *run = writer->run;
+    struct liveness_run *run = writer->run;
     writer->is_waiting = false;
     if (writer->node->state != SIM_NODE_RUNS || writer->node->host == NULL)
         return;
     if (reply->error == ERR_OK)
-        run->succeeded_us = now_us(run);
+        run->succeeded_us = liveness_now_us(run);
     bool is_refusal = reply->error == ERR_CUT_OFF && !sim_node_status(writer->node).serving;
-    if ((reply->error == ERR_OK || is_refusal) && now_us(run) <= writer->sent_us + WRITE_US_MAX)
+    if ((reply->error == ERR_OK || is_refusal) &&
+        liveness_now_us(run) <= writer->sent_us + WRITE_US_MAX)
         return;
     cluster_sim_trace(run->script.cluster, "a write at node %u took %" PRIu64 " ms: %s",
-                      writer->node->index + 1, (now_us(run) - writer->sent_us) / 1000,
+                      writer->node->index + 1, (liveness_now_us(run) - writer->sent_us) / 1000,
                       err_name(reply->error));
     // For a failed write, count the disruption only until the write was sent. A write to an
     // unreachable primary fails only after a timeout, but it does not delay the node's other
     // writes.
-    uint64_t us = reply->error == ERR_OK ? now_us(run) : writer->sent_us;
+    uint64_t us = reply->error == ERR_OK ? liveness_now_us(run) : writer->sent_us;
     run->disturbed_us = us > run->disturbed_us ? us : run->disturbed_us;
 }
 
-static void send_write(struct probe *writer, enum request_kind kind, uint64_t number)
+static void send_liveness_write(struct probe *writer, enum request_kind kind, uint64_t number)
 {
     char key[32];
     snprintf(key, sizeof key, "probe-%" PRIu64, number);
     struct request request = {.kind = kind, .key = slice_of_text(key)};
     writer->is_waiting = true;
-    writer->sent_us = now_us(writer->run);
-    cluster_sim_request(writer->node, &request, on_reply, writer);
+    writer->sent_us = liveness_now_us(writer->run);
+    cluster_sim_request(writer->node, &request, on_liveness_reply, writer);
 }
 
 // A write through a node with slow links is slow whatever the cluster does.
-static void write_everywhere(struct run *run)
+static void liveness_write_everywhere(struct liveness_run *run)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
         struct probe *writer = &run->writers[i];
         if (!writer->is_waiting && writer->node != run->slow_node &&
             writer->node->state == SIM_NODE_RUNS)
-            send_write(writer, REQUEST_PUT, rng_below(&run->script.rng, KEYS));
+            send_liveness_write(writer, REQUEST_PUT, rng_below(&run->script.rng, LIVENESS_KEYS));
     }
 }
 
 // Deletes the keys that this file's clients wrote, because the final checks expect the stores to
 // contain only the keys of the main workload.
-static void delete_written_keys(struct run *run)
+static void delete_written_keys(struct liveness_run *run)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++)
         while (run->writers[i].is_waiting)
-            step(run);
-    for (unsigned number = 0; number < KEYS; number++) {
-        send_write(&run->writers[0], REQUEST_DELETE, number);
+            liveness_step(run);
+    for (unsigned number = 0; number < LIVENESS_KEYS; number++) {
+        send_liveness_write(&run->writers[0], REQUEST_DELETE, number);
         while (run->writers[0].is_waiting)
-            step(run);
+            liveness_step(run);
     }
 }
 
-static void write_during_fault(struct run *run)
+static void write_during_fault(struct liveness_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
-    uint64_t settled_us = run->fault_us + FAULTS[run->fault].pause_us_max;
+    uint64_t settled_us = run->fault_us + LIVENESS_FAULTS[run->fault].pause_us_max;
     node_set live = 0;
-    while (now_us(run) < run->fault_us + FAULT_US && cluster->violation == NULL) {
-        write_everywhere(run);
-        step(run);
-        if (now_us(run) <= settled_us)
+    while (liveness_now_us(run) < run->fault_us + FAULT_US && cluster->violation == NULL) {
+        liveness_write_everywhere(run);
+        liveness_step(run);
+        if (liveness_now_us(run) <= settled_us)
             live = cluster_map_live(cluster_sim_map(cluster));
         else if (live != cluster_map_live(cluster_sim_map(cluster)))
             cluster_sim_violation(cluster, "the set of live nodes keeps changing");
-        else if (run->disturbed_us > settled_us || now_us(run) > run->succeeded_us + SECOND_US)
+        else if (run->disturbed_us > settled_us ||
+                 liveness_now_us(run) > run->succeeded_us + SECOND_US)
             cluster_sim_violation(cluster, "writes are still slow or fail after %" PRIu64 " ms",
-                                  (now_us(run) - run->fault_us) / 1000);
+                                  (liveness_now_us(run) - run->fault_us) / 1000);
     }
 }
 
-static void play(void *state)
+static void liveness_play(void *state)
 {
-    struct run *run = state;
+    struct liveness_run *run = state;
     struct scripted_run *script = &run->script;
-    run->fault = (enum lasting_fault)script->variant;
+    run->fault = (enum liveness_lasting_fault)script->variant;
     for (unsigned i = 0; i < script->node_count; i++)
         run->writers[i] = (struct probe){.run = run, .node = &script->cluster->nodes[i]};
-    workloads_schedule(script->workloads, OPERATIONS, FAULT_US / 1000);
-    begin_fault(run);
+    workloads_schedule(script->workloads, LIVENESS_OPERATIONS, FAULT_US / 1000);
+    begin_liveness_fault(run);
     write_during_fault(run);
     snprintf(script->outcome, sizeof script->outcome, "with %s, writes paused for %" PRIu64 " ms",
              script->fault, (run->disturbed_us - run->fault_us) / 1000);
@@ -272,4 +275,5 @@ static void play(void *state)
     delete_written_keys(run);
 }
 
-const struct script liveness_script = {CHOICE_LIVENESS, sizeof(struct run), prepare, play};
+const struct script liveness_script = {CHOICE_LIVENESS, sizeof(struct liveness_run),
+                                       liveness_prepare, liveness_play};

@@ -19,27 +19,27 @@ enum {
     // The bound, besides the leases of each fault (docs/start/guarantees.md).
     ROUND_TRIPS_MAX = 40,
     FSYNCS_MAX = 50,
-    STEP_US = 250 * 1000,
+    MINORITY_STEP_US = 250 * 1000,
     HUNG_US = 3600u * 1000 * 1000 / 2,
     SLOTS_WRITTEN = 3,
-    WRITES_MAX = 4000,
-    VALUE_BYTES = 2000,
+    MINORITY_WRITES_MAX = 4000,
+    MINORITY_VALUE_BYTES = 2000,
     UNREADY_STEPS = 4,
     OPERATIONS = 100
 };
 
-struct run;
+struct minority_run;
 
 struct write {
-    struct run *run;
+    struct minority_run *run;
     bool is_acknowledged;
     bool is_found;
 };
 
-struct run {
+struct minority_run {
     struct scripted_run script;
     uint32_t faulty; // one bit for each node index
-    struct write writes[WRITES_MAX];
+    struct write writes[MINORITY_WRITES_MAX];
     unsigned write_count;
     unsigned waiting;
     uint64_t written_us[SLOTS_WRITTEN]; // when a write to the slot last succeeded
@@ -60,7 +60,7 @@ static void block(struct sim_node *node, bool is_mute, bool is_deaf)
     }
 }
 
-static void cut_off(struct sim_node *node)
+static void minority_cut_off(struct sim_node *node)
 {
     block(node, true, true);
 }
@@ -102,15 +102,15 @@ static const struct lasting_fault {
     const char *name;
     void (*inject)(struct sim_node *node);
     unsigned leases_max;
-} FAULTS[] = {{"a crash", notifier_sim_crash_at_random, 5},
-              {"a power loss", switch_off, 5},
-              {"a pause", sim_node_stop, 5},
-              {"a partition", cut_off, 5},
-              {"a mute node", mute, 5},
-              {"a deaf node", deafen, 15},
-              {"a hung disk", hang_disk, 15},
-              {"a link for small messages only", drop_large_messages, 15},
-              {"a full disk", fill_disk, 15}};
+} MINORITY_FAULTS[] = {{"a crash", notifier_sim_crash_at_random, 5},
+                       {"a power loss", switch_off, 5},
+                       {"a pause", sim_node_stop, 5},
+                       {"a partition", minority_cut_off, 5},
+                       {"a mute node", mute, 5},
+                       {"a deaf node", deafen, 15},
+                       {"a hung disk", hang_disk, 15},
+                       {"a link for small messages only", drop_large_messages, 15},
+                       {"a full disk", fill_disk, 15}};
 
 static void mend(struct sim_node *node)
 {
@@ -120,12 +120,12 @@ static void mend(struct sim_node *node)
     faults_limit_messages(node, false);
 }
 
-static bool is_faulty(const struct run *run, const struct sim_node *node)
+static bool is_faulty(const struct minority_run *run, const struct sim_node *node)
 {
     return (run->faulty >> node->index & 1) != 0;
 }
 
-static void for_minority(struct run *run, void (*act)(struct sim_node *node))
+static void for_minority(struct minority_run *run, void (*act)(struct sim_node *node))
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++)
         if (is_faulty(run, &run->script.cluster->nodes[i]))
@@ -133,14 +133,14 @@ static void for_minority(struct run *run, void (*act)(struct sim_node *node))
 }
 
 // The minority is one of the voters too, who may be fewer than the nodes.
-static void choose_minority(struct run *run)
+static void choose_minority(struct minority_run *run)
 {
     unsigned tolerated = (node_set_count(cluster_sim_map(run->script.cluster)->voters) - 1) / 2;
     for (uint64_t left = 1 + rng_below(&run->script.rng, tolerated); left > 0; left--)
         run->faulty |= UINT32_C(1) << scripted_run_choose_victim(&run->script)->index;
 }
 
-static struct sim_node *any_healthy_node(struct run *run)
+static struct sim_node *any_healthy_node(struct minority_run *run)
 {
     struct sim_node *node = scripted_run_any_node(&run->script);
     while (is_faulty(run, node) || node->state != SIM_NODE_RUNS)
@@ -150,30 +150,31 @@ static struct sim_node *any_healthy_node(struct run *run)
 
 // --- clients
 
-static void send(struct run *run, enum request_kind kind, unsigned number, host_reply *on_reply)
+static void minority_send(struct minority_run *run, enum request_kind kind, unsigned number,
+                          host_reply *on_reply)
 {
-    static const uint8_t value[VALUE_BYTES];
+    static const uint8_t value[MINORITY_VALUE_BYTES];
     char key[32];
     snprintf(key, sizeof key, "{minority-%u}%u", number % SLOTS_WRITTEN, number);
-    const struct request request = {.kind = kind,
-                                    .key = slice_of_text(key),
-                                    .value =
-                                        slice_of(value, kind == REQUEST_PUT ? VALUE_BYTES : 0)};
+    const struct request request = {
+        .kind = kind,
+        .key = slice_of_text(key),
+        .value = slice_of(value, kind == REQUEST_PUT ? MINORITY_VALUE_BYTES : 0)};
     run->waiting++;
     cluster_sim_request(any_healthy_node(run), &request, on_reply, &run->writes[number]);
 }
 
-static void on_written(void *context, const struct reply *reply)
+static void on_minority_written(void *context, const struct reply *reply)
 {
     struct write *write = context;
-    struct run *run = write->run;
+    struct minority_run *run = write->run;
     run->waiting--;
     write->is_acknowledged = reply->error == ERR_OK;
     if (write->is_acknowledged)
         run->written_us[(write - run->writes) % SLOTS_WRITTEN] = scripted_run_now_us(&run->script);
 }
 
-static void on_read(void *context, const struct reply *reply)
+static void on_minority_read(void *context, const struct reply *reply)
 {
     struct write *write = context;
     write->run->waiting--;
@@ -183,16 +184,16 @@ static void on_read(void *context, const struct reply *reply)
                          write - write->run->writes);
 }
 
-static void on_deleted(void *context, const struct reply *reply)
+static void on_minority_deleted(void *context, const struct reply *reply)
 {
     struct write *write = context;
     write->run->waiting--;
     write->is_found = reply->error != ERR_OK && reply->error != ERR_NOT_FOUND;
 }
 
-static void step(struct run *run)
+static void step(struct minority_run *run)
 {
-    scripted_run_wait(&run->script, STEP_US / 1000, STEP_US / 1000);
+    scripted_run_wait(&run->script, MINORITY_STEP_US / 1000, MINORITY_STEP_US / 1000);
 }
 
 // --- checks
@@ -206,7 +207,7 @@ static bool has_slots(const struct sim_node *node)
     return false;
 }
 
-static void check_readiness(struct run *run)
+static void check_readiness(struct minority_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     for (unsigned i = 0; i < cluster->node_count; i++) {
@@ -219,7 +220,7 @@ static void check_readiness(struct run *run)
     }
 }
 
-static uint64_t bound_us(const struct run *run, unsigned leases)
+static uint64_t bound_us(const struct minority_run *run, unsigned leases)
 {
     const struct cluster_sim *cluster = run->script.cluster;
     return leases * UINT64_C(1000) * cluster->newest.lease_ms +
@@ -227,7 +228,8 @@ static uint64_t bound_us(const struct run *run, unsigned leases)
 }
 
 // Writes for `duration_us`, and then until a write to each slot has succeeded.
-static void write_for(struct run *run, uint64_t pause_us_max, uint64_t duration_us)
+static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
+                               uint64_t duration_us)
 {
     struct cluster_sim *cluster = run->script.cluster;
     uint64_t now_us = scripted_run_now_us(&run->script);
@@ -237,9 +239,9 @@ static void write_for(struct run *run, uint64_t pause_us_max, uint64_t duration_
         run->written_us[i] = now_us;
     while (oldest_us < end_us && cluster->violation == NULL) {
         for (unsigned i = 0; i < SLOTS_WRITTEN; i++) {
-            CHECK(run->write_count < WRITES_MAX);
+            CHECK(run->write_count < MINORITY_WRITES_MAX);
             run->writes[run->write_count].run = run;
-            send(run, REQUEST_PUT, run->write_count++, on_written);
+            minority_send(run, REQUEST_PUT, run->write_count++, on_minority_written);
         }
         step(run);
         check_readiness(run);
@@ -255,7 +257,7 @@ static void write_for(struct run *run, uint64_t pause_us_max, uint64_t duration_
 }
 
 // Reads every acknowledged key, or deletes every key that was found. It repeats failed requests.
-static void settle_keys(struct run *run, enum request_kind kind, host_reply *on_reply)
+static void settle_keys(struct minority_run *run, enum request_kind kind, host_reply *on_reply)
 {
     enum { ATTEMPTS = 20, AT_ONCE = 100 };
     for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -266,7 +268,7 @@ static void settle_keys(struct run *run, enum request_kind kind, host_reply *on_
                                      : !write->is_found)
                 continue;
             is_settled = false;
-            send(run, kind, i, on_reply);
+            minority_send(run, kind, i, on_reply);
             while (run->waiting >= AT_ONCE)
                 step(run);
         }
@@ -280,7 +282,7 @@ static void settle_keys(struct run *run, enum request_kind kind, host_reply *on_
 
 // --- the course of the script
 
-static void begin_fault(struct run *run, const struct lasting_fault *fault)
+static void begin_fault(struct minority_run *run, const struct lasting_fault *fault)
 {
     struct scripted_run *script = &run->script;
     struct sim_node *restarting = rng_one_in(&script->rng, 3) ? any_healthy_node(run) : NULL;
@@ -294,35 +296,36 @@ static void begin_fault(struct run *run, const struct lasting_fault *fault)
         scripted_run_start(restarting);
 }
 
-static void play(void *state)
+static void minority_play(void *state)
 {
-    struct run *run = state;
+    struct minority_run *run = state;
     struct scripted_run *script = &run->script;
-    const struct lasting_fault *fault = &FAULTS[script->variant];
+    const struct lasting_fault *fault = &MINORITY_FAULTS[script->variant];
     uint64_t pause_us_max = bound_us(run, fault->leases_max);
     choose_minority(run);
-    write_for(run, pause_us_max, STEP_US);
+    minority_write_for(run, pause_us_max, MINORITY_STEP_US);
     workloads_schedule(script->workloads, OPERATIONS, (unsigned)(pause_us_max / 1000));
     begin_fault(run, fault);
-    write_for(run, pause_us_max, pause_us_max / 2);
+    minority_write_for(run, pause_us_max, pause_us_max / 2);
     snprintf(script->outcome, sizeof script->outcome, "with %s, writes paused for %" PRIu64 " ms",
              script->fault, run->longest_pause_us / 1000);
     cluster_sim_trace(script->cluster, "the minority is switched off");
     for_minority(run, switch_off);
-    write_for(run, bound_us(run, FAULTS[0].leases_max), STEP_US);
-    settle_keys(run, REQUEST_READ, on_read);
+    minority_write_for(run, bound_us(run, MINORITY_FAULTS[0].leases_max), MINORITY_STEP_US);
+    settle_keys(run, REQUEST_READ, on_minority_read);
     for_minority(run, mend);
     net_sim_unblock_all(script->cluster->net);
     scripted_run_repair(script);
     // A write whose outcome was unknown may have left its key too.
     for (unsigned i = 0; i < run->write_count; i++)
         run->writes[i].is_found = true;
-    settle_keys(run, REQUEST_DELETE, on_deleted);
+    settle_keys(run, REQUEST_DELETE, on_minority_deleted);
 }
 
-static void prepare(struct scripted_run *script)
+static void minority_prepare(struct scripted_run *script)
 {
-    script->fault = FAULTS[script->variant].name;
+    script->fault = MINORITY_FAULTS[script->variant].name;
 }
 
-const struct script minority_script = {CHOICE_MINORITY, sizeof(struct run), prepare, play};
+const struct script minority_script = {CHOICE_MINORITY, sizeof(struct minority_run),
+                                       minority_prepare, minority_play};

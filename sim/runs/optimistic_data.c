@@ -5,10 +5,16 @@
 
 #include <stdio.h>
 
-enum { LISTS, TEAMS, SEATS, KINDS };
-enum { STEP_MS = 100, STEPS_MAX = 600, KEY_BYTES = 16, VALUE_BYTES = 20000, FIRST_KEYS_MIN = 15 };
+enum { LISTS, TEAMS, SEATS, DATA_KINDS };
+enum {
+    DATA_STEP_MS = 100,
+    DATA_STEPS_MAX = 600,
+    DATA_KEY_BYTES = 16,
+    DATA_VALUE_BYTES = 20000,
+    FIRST_KEYS_MIN = 15
+};
 
-static const char *const NAMES[KINDS] = {"lists", "teams", "seats"};
+static const char *const NAMES[DATA_KINDS] = {"lists", "teams", "seats"};
 
 static void note_error(void *context, const struct reply *reply)
 {
@@ -25,7 +31,7 @@ static const struct optimistic_keyspace *keyspace_of(const struct cluster_sim *c
 static void send(struct sim_node *node, unsigned kind, unsigned number, struct request request,
                  enum err *out)
 {
-    char key[KEY_BYTES];
+    char key[DATA_KEY_BYTES];
     snprintf(key, sizeof key, "key-%u", number);
     request.keyspace = keyspace_of(node->cluster, kind)->id;
     request.channel = slice_of_text(kind == TEAMS ? "red" : "");
@@ -35,8 +41,8 @@ static void send(struct sim_node *node, unsigned kind, unsigned number, struct r
 
 static void put_all_kinds(struct sim_node *node, unsigned number, size_t bytes)
 {
-    static const uint8_t value[VALUE_BYTES];
-    for (unsigned kind = 0; kind < KINDS; kind++)
+    static const uint8_t value[DATA_VALUE_BYTES];
+    for (unsigned kind = 0; kind < DATA_KINDS; kind++)
         send(node, kind, number,
              (struct request){.kind = REQUEST_PUT, .value = slice_of(value, bytes)}, NULL);
 }
@@ -46,14 +52,14 @@ static void put_all_kinds(struct sim_node *node, unsigned number, size_t bytes)
 static const char *find_missing(const struct optimistic_data *data, struct sim_node *node,
                                 bool only_stable)
 {
-    for (unsigned i = data->count * KINDS; i-- > 0;) {
+    for (unsigned i = data->count * DATA_KINDS; i-- > 0;) {
         enum err error = ERR_COUNT;
         const struct request read = {.kind = REQUEST_READ,
-                                     .only_stable = only_stable || i % KINDS == SEATS};
-        send(node, i % KINDS, i / KINDS, read, &error);
+                                     .only_stable = only_stable || i % DATA_KINDS == SEATS};
+        send(node, i % DATA_KINDS, i / DATA_KINDS, read, &error);
         CHECK(error != ERR_COUNT);
         if (error != ERR_OK)
-            return NAMES[i % KINDS];
+            return NAMES[i % DATA_KINDS];
     }
     return NULL;
 }
@@ -61,8 +67,8 @@ static const char *find_missing(const struct optimistic_data *data, struct sim_n
 void optimistic_data_await(const struct optimistic_data *data, struct sim_node *node)
 {
     const char *missing = find_missing(data, node, true);
-    for (unsigned i = 0; i < STEPS_MAX && missing != NULL; i++) {
-        scripted_run_wait(data->script, STEP_MS, STEP_MS);
+    for (unsigned i = 0; i < DATA_STEPS_MAX && missing != NULL; i++) {
+        scripted_run_wait(data->script, DATA_STEP_MS, DATA_STEP_MS);
         missing = find_missing(data, node, true);
     }
     if (missing != NULL)
@@ -79,7 +85,7 @@ static void request_change(struct sim_node *node, const struct change *change)
 void optimistic_data_create(struct optimistic_data *data, struct scripted_run *script)
 {
     *data = (struct optimistic_data){.script = script};
-    for (unsigned kind = 0; kind < KINDS; kind++) {
+    for (unsigned kind = 0; kind < DATA_KINDS; kind++) {
         struct change change = {.kind = CHANGE_OPTIMISTIC_CREATE,
                                 .optimistic = optimistic_keyspace_default()};
         snprintf(change.optimistic.name, sizeof change.optimistic.name, "%s", NAMES[kind]);
@@ -92,8 +98,8 @@ void optimistic_data_create(struct optimistic_data *data, struct scripted_run *s
     }
     for (uint64_t left = FIRST_KEYS_MIN + rng_below(&script->rng, FIRST_KEYS_MIN); left > 0;
          left--) {
-        put_all_kinds(scripted_run_any_node(script), data->count++, VALUE_BYTES);
-        scripted_run_wait(script, STEP_MS, STEP_MS);
+        put_all_kinds(scripted_run_any_node(script), data->count++, DATA_VALUE_BYTES);
+        scripted_run_wait(script, DATA_STEP_MS, DATA_STEP_MS);
     }
     for (unsigned i = 0; i < script->cluster->node_count; i++)
         optimistic_data_await(data, &script->cluster->nodes[i]);
@@ -102,7 +108,7 @@ void optimistic_data_create(struct optimistic_data *data, struct scripted_run *s
 
 void optimistic_data_add(struct optimistic_data *data, struct sim_node *node)
 {
-    put_all_kinds(node, data->count++, VALUE_BYTES);
+    put_all_kinds(node, data->count++, DATA_VALUE_BYTES);
     optimistic_data_await(data, node);
 }
 

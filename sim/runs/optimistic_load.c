@@ -12,7 +12,7 @@
 
 enum {
     KEYS_MOST = 8,
-    VALUE_BYTES = 24,
+    OPTIMISTIC_VALUE_BYTES = 24,
     VALUE_BYTES_LARGE = 700 << 10, // exceeds the congestion window
     LARGE_ONE_IN = 4,
     RESUBSCRIBE_ONE_IN = 8,
@@ -144,8 +144,8 @@ static void watch(void *context, struct sim_node *node, bool even)
     store_sim_fail_reads(node->data, reads_fail);
 }
 
-static void on_written(void *context, uint32_t peer, const struct space *space,
-                       const struct oracle_operation *operation)
+static void on_optimistic_written(void *context, uint32_t peer, const struct space *space,
+                                  const struct oracle_operation *operation)
 {
     struct optimistic_load *load = context;
     load->space_id = space->id;
@@ -220,7 +220,7 @@ void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *clus
                                           .witness_of = witness_of,
                                           .sight = &load->sight,
                                           .rng = &load->look_rng,
-                                          .on_written = on_written,
+                                          .on_written = on_optimistic_written,
                                           .on_wrong = on_wrong,
                                           .is_over = is_over,
                                           .context = load};
@@ -323,7 +323,7 @@ static struct oracle_operation *find_stamped(const struct optimistic_load *load,
     return NULL;
 }
 
-static enum coverage_kind outcome_of(enum err error)
+static enum coverage_kind optimistic_outcome_of(enum err error)
 {
     return error == ERR_OK                                   ? COVERAGE_OUTCOME_DONE
            : error == ERR_UNKNOWN                            ? COVERAGE_OUTCOME_UNKNOWN
@@ -331,12 +331,12 @@ static enum coverage_kind outcome_of(enum err error)
                                                              : COVERAGE_OUTCOME_REFUSED;
 }
 
-static void on_answer(void *context, const struct reply *reply)
+static void on_optimistic_answer(void *context, const struct reply *reply)
 {
     struct waiting_write *waiting = context;
     struct optimistic_load *load = waiting->load;
     load->waiting--;
-    coverage_met(&load->cluster->coverage, outcome_of(reply->error));
+    coverage_met(&load->cluster->coverage, optimistic_outcome_of(reply->error));
     if (reply->error != ERR_OK) {
         if (waiting->must_succeed)
             cluster_sim_violation(load->cluster, "node %" PRIu32 " rejected a write: %s",
@@ -367,7 +367,7 @@ static void write_key(struct optimistic_load *load, uint32_t node, uint32_t key,
 {
     char name[EPIDEMIC_KEY_BYTES];
     bool large = load->has_large && rng_one_in(&load->rng, LARGE_ONE_IN);
-    size_t length = 1 + rng_below(&load->rng, large ? VALUE_BYTES_LARGE : VALUE_BYTES);
+    size_t length = 1 + rng_below(&load->rng, large ? VALUE_BYTES_LARGE : OPTIMISTIC_VALUE_BYTES);
     uint8_t *value = memory_zeroed(1, length + sizeof load->next_value);
     memcpy(value, &load->next_value, sizeof load->next_value);
     load->next_value++;
@@ -381,7 +381,7 @@ static void write_key(struct optimistic_load *load, uint32_t node, uint32_t key,
     *waiting = (struct waiting_write){
         .load = load, .node = node, .key = key, .must_succeed = must_succeed};
     load->waiting++;
-    cluster_sim_request(&load->cluster->nodes[node], &request, on_answer, waiting);
+    cluster_sim_request(&load->cluster->nodes[node], &request, on_optimistic_answer, waiting);
     free(value);
 }
 

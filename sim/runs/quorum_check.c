@@ -7,7 +7,13 @@
 #include "sim/cluster/lag_check.h"
 #include "sim/faults/fault_parts.h"
 
-enum { STEP_US = 250 * 1000, STEPS_MAX = 240, QUIET_STEPS = 12, KEYS = 16, TTL_MS = 1000 };
+enum {
+    QUORUM_STEP_US = 250 * 1000,
+    STEPS_MAX = 240,
+    QUIET_STEPS = 12,
+    QUORUM_KEYS = 16,
+    TTL_MS = 1000
+};
 
 static bool is_healed(const struct quorum_check *check, const struct sim_node *node)
 {
@@ -123,7 +129,7 @@ static void make_faulty(struct quorum_check *check, struct sim_node *node)
     }
 }
 
-static void on_written(void *context, const struct reply *reply)
+static void on_quorum_written(void *context, const struct reply *reply)
 {
     struct quorum_check *check = context;
     check->waiting--;
@@ -140,13 +146,13 @@ static void write_everywhere(struct quorum_check *check)
          node++) {
         const struct map_node *member = cluster_map_node_of_store(&cluster->newest, node->store_id);
         char key[16];
-        snprintf(key, sizeof key, "quorum%u", (unsigned)rng_below(&check->rng, KEYS));
+        snprintf(key, sizeof key, "quorum%u", (unsigned)rng_below(&check->rng, QUORUM_KEYS));
         const struct request request = {
             .kind = REQUEST_PUT, .key = slice_of_text(key), .item.ttl_ms = TTL_MS};
         if (member == NULL || !node_set_has(members, member->id))
             continue;
         check->waiting++;
-        cluster_sim_request(node, &request, on_written, check);
+        cluster_sim_request(node, &request, on_quorum_written, check);
     }
 }
 
@@ -162,7 +168,7 @@ static void await_progress(struct quorum_check *check)
         if (check->waiting == 0)
             write_everywhere(check);
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) +
-                                                  environment_scaled_us(cluster, STEP_US));
+                                                  environment_scaled_us(cluster, QUORUM_STEP_US));
         quiet_steps += check->waiting == 0;
         if (check->error != ERR_OK || epoch != cluster->newest.epoch)
             quiet_steps = 0;
@@ -189,7 +195,7 @@ static void restart_all(struct faults *faults)
         fault_start(faults, &cluster->nodes[i]);
     // A process loads its map after its first sync.
     timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) +
-                                              environment_scaled_us(cluster, STEP_US));
+                                              environment_scaled_us(cluster, QUORUM_STEP_US));
 }
 
 void quorum_check_run(struct quorum_check *check, struct faults *faults, uint64_t seed)

@@ -27,7 +27,7 @@
 
 enum {
     SECOND_MS = 1000,
-    STEP_MS = 20,
+    RECOVERY_STEP_MS = 20,
     SETTLING_MS = 10 * SECOND_MS,
     RECOVERY_MS_MAX = 90 * SECOND_MS,
     // A node saves its watermarks once per second. The fault `old copy` covers shorter rollbacks.
@@ -37,17 +37,17 @@ enum {
 };
 
 // The only write of one key.
-struct write {
-    struct run *run;
+struct recovery_write {
+    struct recovery_run *run;
     uint64_t sent_us;
     uint64_t acknowledged_us; // 0 if it was not acknowledged
     bool is_present;          // at the end of the run
 };
 
-struct run {
+struct recovery_run {
     struct scripted_run script;
     struct held_kinds held;
-    struct write writes[WRITES_MAX];
+    struct recovery_write writes[WRITES_MAX];
     unsigned write_count;
     // The writes that were acknowledged in this interval may be lost.
     uint64_t lost_from_us;
@@ -63,7 +63,7 @@ static void crash(struct sim_node *node)
         sim_node_crash(node);
 }
 
-static void shuffle_nodes(struct run *run, struct sim_node **out)
+static void shuffle_nodes(struct recovery_run *run, struct sim_node **out)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
         uint64_t at = rng_below(&run->script.rng, i + 1);
@@ -82,45 +82,45 @@ static struct slice key_of(unsigned number, char text[KEY_BYTES])
     return slice_of_text(text);
 }
 
-static void on_written(void *context, const struct reply *reply)
+static void on_recovery_written(void *context, const struct reply *reply)
 {
-    struct write *write = context;
+    struct recovery_write *write = context;
     if (reply->error == ERR_OK)
         write->acknowledged_us = scripted_run_now_us(&write->run->script);
 }
 
-static void send_write(struct run *run, struct sim_node *node)
+static void send_recovery_write(struct recovery_run *run, struct sim_node *node)
 {
     char text[KEY_BYTES];
     struct slice key = key_of(run->write_count, text);
     struct request request = {.kind = REQUEST_PUT, .key = key};
     CHECK(run->write_count < WRITES_MAX);
-    struct write *write = &run->writes[run->write_count++];
-    *write = (struct write){.run = run, .sent_us = scripted_run_now_us(&run->script)};
-    cluster_sim_request(node, &request, on_written, write);
+    struct recovery_write *write = &run->writes[run->write_count++];
+    *write = (struct recovery_write){.run = run, .sent_us = scripted_run_now_us(&run->script)};
+    cluster_sim_request(node, &request, on_recovery_written, write);
 }
 
-static void write_for(struct run *run, uint64_t least_ms, uint64_t most_ms)
+static void write_for(struct recovery_run *run, uint64_t least_ms, uint64_t most_ms)
 {
     uint64_t duration_ms = least_ms + rng_below(&run->script.rng, most_ms - least_ms + 1);
-    for (uint64_t done_ms = 0; done_ms < duration_ms; done_ms += STEP_MS) {
-        send_write(run, scripted_run_any_node(&run->script));
-        scripted_run_wait(&run->script, STEP_MS, STEP_MS);
+    for (uint64_t done_ms = 0; done_ms < duration_ms; done_ms += RECOVERY_STEP_MS) {
+        send_recovery_write(run, scripted_run_any_node(&run->script));
+        scripted_run_wait(&run->script, RECOVERY_STEP_MS, RECOVERY_STEP_MS);
     }
 }
 
 // Leaves writes in flight.
-static void crash_during_writes(struct run *run, struct sim_node *node)
+static void crash_during_writes(struct recovery_run *run, struct sim_node *node)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++)
-        send_write(run, &run->script.cluster->nodes[i]);
+        send_recovery_write(run, &run->script.cluster->nodes[i]);
     scripted_run_wait(&run->script, 0, 3);
     crash(node);
 }
 
 // --- the checks
 
-static bool is_settled(const struct run *run)
+static bool is_settled(const struct recovery_run *run)
 {
     const struct cluster_sim *cluster = run->script.cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
@@ -139,20 +139,21 @@ static bool is_settled(const struct run *run)
     return true;
 }
 
-static void await_settled(struct run *run, const char *violation)
+static void await_settled(struct recovery_run *run, const char *violation)
 {
-    for (uint64_t done_ms = 0; done_ms < RECOVERY_MS_MAX && !is_settled(run); done_ms += STEP_MS)
-        scripted_run_wait(&run->script, STEP_MS, STEP_MS);
+    for (uint64_t done_ms = 0; done_ms < RECOVERY_MS_MAX && !is_settled(run);
+         done_ms += RECOVERY_STEP_MS)
+        scripted_run_wait(&run->script, RECOVERY_STEP_MS, RECOVERY_STEP_MS);
     if (!is_settled(run))
         cluster_sim_violation(run->script.cluster, "%s", violation);
 }
 
-static void on_read(void *context, const struct reply *reply)
+static void on_recovery_read(void *context, const struct reply *reply)
 {
     *(enum err *)context = reply->error;
 }
 
-static void read_everywhere(struct run *run, unsigned number)
+static void recovery_read_everywhere(struct recovery_run *run, unsigned number)
 {
     char text[KEY_BYTES];
     struct request request = {
@@ -163,7 +164,7 @@ static void read_everywhere(struct run *run, unsigned number)
         if (run->script.cluster->nodes[i].state == SIM_NODE_DEAD)
             continue;
         store_sim_end_misses(run->script.cluster->nodes[i].data);
-        cluster_sim_request(&run->script.cluster->nodes[i], &request, on_read, &error);
+        cluster_sim_request(&run->script.cluster->nodes[i], &request, on_recovery_read, &error);
         CHECK(error != ERR_COUNT);
         if (first != ERR_COUNT && error != first)
             cluster_sim_violation(run->script.cluster, "the replicas of %s differ", text);
@@ -172,13 +173,13 @@ static void read_everywhere(struct run *run, unsigned number)
     run->writes[number].is_present = first == ERR_OK;
 }
 
-static void check_writes(struct run *run)
+static void check_writes(struct recovery_run *run)
 {
     uint64_t first_lost_us = UINT64_MAX;
     for (unsigned i = 0; i < run->write_count; i++) {
-        const struct write *write = &run->writes[i];
+        const struct recovery_write *write = &run->writes[i];
         uint64_t us = write->acknowledged_us;
-        read_everywhere(run, i);
+        recovery_read_everywhere(run, i);
         if (write->is_present && write->sent_us > first_lost_us && run->keeps_prefix)
             cluster_sim_violation(run->script.cluster, "key-%u remains, but an earlier key is lost",
                                   i);
@@ -195,7 +196,8 @@ static void check_writes(struct run *run)
 
 // The first node falls behind, and may not finish catching up. Then the second crashes, and later
 // the third. Returns in `until_us` until when the first two had every acknowledged write.
-static void fail_one_by_one(struct run *run, struct sim_node *nodes[3], uint64_t until_us[2])
+static void fail_one_by_one(struct recovery_run *run, struct sim_node *nodes[3],
+                            uint64_t until_us[2])
 {
     until_us[0] = scripted_run_now_us(&run->script);
     if (rng_one_in(&run->script.rng, 2))
@@ -217,7 +219,7 @@ static void fail_one_by_one(struct run *run, struct sim_node *nodes[3], uint64_t
     held_kinds_end(&run->held, run->script.cluster->net);
 }
 
-static void lose_last_replica(struct run *run)
+static void lose_last_replica(struct recovery_run *run)
 {
     struct sim_node *nodes[3];
     uint64_t until_us[2];
@@ -258,7 +260,8 @@ static void write_map(struct sim_node *node, const struct cluster_map *map)
 }
 
 // Runs `recover-voters` on the first `count` nodes, of which the last has the newer complete copy.
-static void recover(struct run *run, struct sim_node *nodes[3], unsigned count, uint64_t until_us)
+static void recover(struct recovery_run *run, struct sim_node *nodes[3], unsigned count,
+                    uint64_t until_us)
 {
     struct recovery_survivor *survivors = memory_zeroed(count, sizeof *survivors);
     struct recovery *recovery = memory_new(sizeof *recovery);
@@ -295,7 +298,7 @@ static void recover(struct run *run, struct sim_node *nodes[3], unsigned count, 
     free(survivors);
 }
 
-static void recover_voters(struct run *run)
+static void recover_voters(struct recovery_run *run)
 {
     struct sim_node *nodes[3];
     uint64_t until_us[2];
@@ -317,7 +320,7 @@ static void recover_voters(struct run *run)
 
 // --- rollbacks
 
-static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cut_off)
+static void set_cut_off(struct recovery_run *run, const struct sim_node *node, bool is_cut_off)
 {
     for (unsigned i = 0; i < run->script.cluster->node_count; i++) {
         uint64_t other = run->script.cluster->nodes[i].store_id;
@@ -328,7 +331,7 @@ static void set_cut_off(struct run *run, const struct sim_node *node, bool is_cu
 
 // Rolls back the first `count` nodes. The last node stays in sync until then. It may keep running
 // without a network, and all other nodes crash.
-static void roll_back(struct run *run, struct sim_node **nodes, unsigned count)
+static void roll_back(struct recovery_run *run, struct sim_node **nodes, unsigned count)
 {
     unsigned total = run->script.cluster->node_count;
     struct disk_copy copies[CLUSTER_SIM_NODES_MAX] = {0};
@@ -364,7 +367,7 @@ static void choose(void *context, const struct node_parts *parts)
 }
 
 // Follows one of the two recommendations of a halted node.
-static void resolve(struct run *run, uint64_t rollback_us)
+static void resolve(struct recovery_run *run, uint64_t rollback_us)
 {
     struct sim_node *node = scripted_run_any_node(&run->script);
     struct node_status status = sim_node_status(node);
@@ -378,7 +381,7 @@ static void resolve(struct run *run, uint64_t rollback_us)
     write_for(run, 0, 2 * SECOND_MS);
 }
 
-static void boot_after_rollback(struct run *run)
+static void boot_after_rollback(struct recovery_run *run)
 {
     struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
     unsigned total = run->script.cluster->node_count;
@@ -406,26 +409,26 @@ static void boot_after_rollback(struct run *run)
 
 // --- optimistic data
 
-static void await_ready(struct run *run, struct sim_node *node)
+static void await_ready(struct recovery_run *run, struct sim_node *node)
 {
     enum { STEPS_PER_WRITE = 10 };
-    for (unsigned step = 0; step < RECOVERY_MS_MAX / STEP_MS; step++) {
+    for (unsigned step = 0; step < RECOVERY_MS_MAX / RECOVERY_STEP_MS; step++) {
         struct node_status status = sim_node_status(node);
         if (status.serving && !status.is_catching_up) {
             optimistic_data_check(&run->optimistic, node);
             return;
         }
         if (step % STEPS_PER_WRITE == 0) {
-            send_write(run, scripted_run_any_node(&run->script));
+            send_recovery_write(run, scripted_run_any_node(&run->script));
             optimistic_data_disturb(&run->optimistic, scripted_run_any_node(&run->script));
         }
-        scripted_run_wait(&run->script, STEP_MS, STEP_MS);
+        scripted_run_wait(&run->script, RECOVERY_STEP_MS, RECOVERY_STEP_MS);
     }
     cluster_sim_violation(run->script.cluster, "node %u does not become ready", node->index + 1);
 }
 
 // The node keeps running, so it remembers its synchronizations from before the partition.
-static void miss_optimistic_writes(struct run *run, struct sim_node *absent,
+static void miss_optimistic_writes(struct recovery_run *run, struct sim_node *absent,
                                    struct sim_node *writer)
 {
     enum { MISSED_WRITES = 8 };
@@ -438,7 +441,7 @@ static void miss_optimistic_writes(struct run *run, struct sim_node *absent,
     await_ready(run, absent);
 }
 
-static void replace_disks(struct run *run)
+static void replace_disks(struct recovery_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
@@ -459,7 +462,7 @@ static void replace_disks(struct run *run)
     run->outcome = "with new disks";
 }
 
-static void recover_optimistic(struct run *run)
+static void recover_optimistic(struct recovery_run *run)
 {
     struct sim_node *nodes[3] = {0};
     unsigned count = 1 + (unsigned)rng_below(&run->script.rng, 2);
@@ -481,7 +484,7 @@ static void recover_optimistic(struct run *run)
 
 // --- full disks
 
-static void fill_disks(struct run *run)
+static void fill_disks(struct recovery_run *run)
 {
     enum { RESERVE_BYTES = 4 << 20 };
     struct cluster_sim *cluster = run->script.cluster;
@@ -515,31 +518,31 @@ static void fill_disks(struct run *run)
 
 static const struct {
     const char *name;
-    void (*inject)(struct run *run);
+    void (*inject)(struct recovery_run *run);
     uint8_t min_in_sync;
     unsigned nodes_most;
-} FAULTS[] = {{"the loss of the last replica", lose_last_replica, 2, 3},
-              {"recover-voters", recover_voters, 1, 3},
-              {"a rollback", boot_after_rollback, 1, 5},
-              {"a rolling replacement", replace_disks, 2, 5},
-              {"recover-voters with optimistic data", recover_optimistic, 1, 3},
-              {"full disks", fill_disks, 2, 5}};
+} RECOVERY_FAULTS[] = {{"the loss of the last replica", lose_last_replica, 2, 3},
+                       {"recover-voters", recover_voters, 1, 3},
+                       {"a rollback", boot_after_rollback, 1, 5},
+                       {"a rolling replacement", replace_disks, 2, 5},
+                       {"recover-voters with optimistic data", recover_optimistic, 1, 3},
+                       {"full disks", fill_disks, 2, 5}};
 
-static void prepare(struct scripted_run *script)
+static void recovery_prepare(struct scripted_run *script)
 {
-    script->cluster->min_in_sync = FAULTS[script->variant].min_in_sync;
+    script->cluster->min_in_sync = RECOVERY_FAULTS[script->variant].min_in_sync;
     script->node_count =
-        3 + (unsigned)rng_below(&script->rng, FAULTS[script->variant].nodes_most - 2);
-    script->fault = FAULTS[script->variant].name;
+        3 + (unsigned)rng_below(&script->rng, RECOVERY_FAULTS[script->variant].nodes_most - 2);
+    script->fault = RECOVERY_FAULTS[script->variant].name;
     script->ends_run = true;
 }
 
-static void play(void *state)
+static void recovery_play(void *state)
 {
-    struct run *run = state;
+    struct recovery_run *run = state;
     struct scripted_run *script = &run->script;
     write_for(run, SECOND_MS, 2 * SECOND_MS);
-    FAULTS[script->variant].inject(run);
+    RECOVERY_FAULTS[script->variant].inject(run);
     scripted_run_wait(script, SETTLING_MS, SETTLING_MS);
     await_settled(run, "the cluster did not recover");
     if (script->cluster->violation != NULL)
@@ -549,4 +552,5 @@ static void play(void *state)
              script->fault, run->outcome);
 }
 
-const struct script recovery_script = {CHOICE_RECOVERY, sizeof(struct run), prepare, play};
+const struct script recovery_script = {CHOICE_RECOVERY, sizeof(struct recovery_run),
+                                       recovery_prepare, recovery_play};

@@ -3,11 +3,11 @@
 #include "base/check.h"
 #include "sim/cluster/environment.h"
 
-enum { STEP_MS = 20, WAIT_US_MAX = 60 * 1000 * 1000 };
+enum { SCRIPTED_STEP_MS = 20, WAIT_US_MAX = 60 * 1000 * 1000 };
 
 static uint64_t steps_max(const struct scripted_run *run)
 {
-    return environment_scaled_us(run->cluster, WAIT_US_MAX) / 1000 / STEP_MS;
+    return environment_scaled_us(run->cluster, WAIT_US_MAX) / 1000 / SCRIPTED_STEP_MS;
 }
 
 uint64_t scripted_run_now_us(const struct scripted_run *run)
@@ -53,7 +53,7 @@ void scripted_run_shut_down(struct scripted_run *run, struct sim_node *node)
 void scripted_run_await_exit(struct scripted_run *run, const struct sim_node *node)
 {
     for (unsigned i = 0; i < steps_max(run) && node->state != SIM_NODE_DEAD; i++)
-        scripted_run_wait(run, STEP_MS, STEP_MS);
+        scripted_run_wait(run, SCRIPTED_STEP_MS, SCRIPTED_STEP_MS);
     if (node->state != SIM_NODE_DEAD)
         cluster_sim_violation(run->cluster, "node %u does not stop", node->index + 1);
 }
@@ -80,7 +80,7 @@ void scripted_run_repair(struct scripted_run *run)
         scripted_run_start(&cluster->nodes[i]);
     scripted_run_wait(run, 1000, 2000);
     for (unsigned i = 0; i < steps_max(run) && !is_in_sync(run); i++)
-        scripted_run_wait(run, STEP_MS, STEP_MS);
+        scripted_run_wait(run, SCRIPTED_STEP_MS, SCRIPTED_STEP_MS);
     if (!is_in_sync(run))
         cluster_sim_violation(cluster, "a client still waits, or the nodes do not get in sync");
 }

@@ -8,59 +8,59 @@
 
 enum {
     CLIENTS_PER_NODE = 32,
-    STEP_MS = 100,
+    SHARD_STEP_MS = 100,
     FORMING_STEPS_MAX = 600,
     SETTLE_MS = 2500, // enough to detect a failure and to choose voters
     MEASURED_MS = 200
 };
 
 // A client that writes one key, one request at a time.
-struct client {
-    struct run *run;
+struct shard_client {
+    struct shard_run_run *run;
     struct sim_node *node;
     char key[24];
     bool is_waiting;
 };
 
-struct run {
+struct shard_run_run {
     struct cluster_sim cluster;
-    struct client clients[NODES_MAX][CLIENTS_PER_NODE];
+    struct shard_client clients[NODES_MAX][CLIENTS_PER_NODE];
     bool repeats; // a client sends its next write as soon as it has a reply
     uint64_t writes;
 };
 
-static void send_write(void *context, void *argument);
+static void send_shard_write(void *context, void *argument);
 
-static void on_reply(void *context, const struct reply *reply)
+static void on_shard_reply(void *context, const struct reply *reply)
 {
-    struct client *client = context;
-    struct run *run = client->run;
+    struct shard_client *client = context;
+    struct shard_run_run *run = client->run;
     client->is_waiting = false;
     run->writes++;
     if (reply->error != ERR_OK)
         cluster_sim_violation(&run->cluster, "a write failed: %s", err_name(reply->error));
     else if (run->repeats)
-        timeline_add(run->cluster.timeline, timeline_now_us(run->cluster.timeline), send_write,
-                     client, NULL);
+        timeline_add(run->cluster.timeline, timeline_now_us(run->cluster.timeline),
+                     send_shard_write, client, NULL);
 }
 
-static void send_write(void *context, void *argument)
+static void send_shard_write(void *context, void *argument)
 {
-    struct client *client = context;
+    struct shard_client *client = context;
     const struct request request = {
         .kind = REQUEST_PUT, .key = slice_of_text(client->key), .value = slice_of_text("value")};
     (void)argument;
     client->is_waiting = true;
-    cluster_sim_request(client->node, &request, on_reply, client);
+    cluster_sim_request(client->node, &request, on_shard_reply, client);
 }
 
-static void pass_time(struct run *run, uint64_t time_ms)
+static void pass_time(struct shard_run_run *run, uint64_t time_ms)
 {
     struct timeline *timeline = run->cluster.timeline;
     timeline_run_until(timeline, timeline_now_us(timeline) + time_ms * 1000);
 }
 
-static bool form(struct run *run, unsigned nodes)
+static bool form(struct shard_run_run *run, unsigned nodes)
 {
     struct cluster_sim *cluster = &run->cluster;
     cluster->strategy = STRATEGY_CONSISTENT;
@@ -71,22 +71,22 @@ static bool form(struct run *run, unsigned nodes)
     for (unsigned i = 0; i < FORMING_STEPS_MAX; i++) {
         if (end_checks_is_whole(cluster_sim_map(cluster), nodes) && end_checks_at_rest(cluster))
             return true;
-        pass_time(run, STEP_MS);
+        pass_time(run, SHARD_STEP_MS);
     }
     cluster_sim_violation(cluster, "the cluster did not form");
     return false;
 }
 
-static void start_clients(struct run *run, struct sim_node *node)
+static void start_clients(struct shard_run_run *run, struct sim_node *node)
 {
     const struct map_keyspace *keyspace = &cluster_sim_map(node->cluster)->keyspaces[0];
     node_id id = sim_node_status(node).self;
     for (unsigned number = 0, count = 0; count < CLIENTS_PER_NODE; number++) {
-        struct client *client = &run->clients[node->index][count];
-        *client = (struct client){.run = run, .node = node};
+        struct shard_client *client = &run->clients[node->index][count];
+        *client = (struct shard_client){.run = run, .node = node};
         snprintf(client->key, sizeof client->key, "key-%u", number);
         if (map_keyspace_slot(keyspace, slot_of_key(slice_of_text(client->key)))->primary == id) {
-            send_write(client, NULL);
+            send_shard_write(client, NULL);
             count++;
         }
     }
@@ -100,7 +100,7 @@ static uint64_t count_syncs(const struct cluster_sim *cluster)
     return syncs;
 }
 
-static void measure_writes(struct run *run, struct shard_result *out)
+static void measure_writes(struct shard_run_run *run, struct shard_result *out)
 {
     struct cluster_sim *cluster = &run->cluster;
     uint64_t packets = net_sim_packets_sent(cluster->net);
@@ -114,11 +114,11 @@ static void measure_writes(struct run *run, struct shard_result *out)
     out->packets = net_sim_packets_sent(cluster->net) - packets;
     out->syncs = count_syncs(cluster) - syncs;
     run->repeats = false;
-    pass_time(run, STEP_MS);
+    pass_time(run, SHARD_STEP_MS);
 }
 
 // The shards are written one after another, so that no two share a map for their shrinks.
-static void measure_failure(struct run *run, struct shard_result *out)
+static void measure_failure(struct shard_run_run *run, struct shard_result *out)
 {
     struct cluster_sim *cluster = &run->cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
@@ -127,7 +127,7 @@ static void measure_failure(struct run *run, struct shard_result *out)
     run->clients[0][0].node = &cluster->nodes[1];
     pass_time(run, SETTLE_MS);
     for (unsigned i = 0; i < cluster->node_count; i++) {
-        send_write(&run->clients[i][0], NULL);
+        send_shard_write(&run->clients[i][0], NULL);
         while (run->clients[i][0].is_waiting)
             pass_time(run, 1);
     }
@@ -140,7 +140,7 @@ static void measure_failure(struct run *run, struct shard_result *out)
 
 void shard_run(uint64_t seed, unsigned nodes, struct shard_result *out)
 {
-    struct run *run = memory_zeroed(1, sizeof *run);
+    struct shard_run_run *run = memory_zeroed(1, sizeof *run);
     static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
     *out = (struct shard_result){.shards = 0};
     cluster_sim_init(&run->cluster, seed, &network);

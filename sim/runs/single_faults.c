@@ -7,20 +7,20 @@
 #include "sim/runs/replica_checks.h"
 #include "sim/runs/scripted_run.h"
 
-enum { ROUNDS = 4, HANDOVERS = 8, RETURN_US_MAX = 30 * 1000 * 1000 };
+enum { SINGLE_ROUNDS = 4, HANDOVERS = 8, RETURN_US_MAX = 30 * 1000 * 1000 };
 
 // Each variant draws from its own faults. With SHARDS, the shards split just before each fault.
 // With CLOCKS, the victim's wall clock is set wrong.
 enum variant { PROCESSES, CONNECTIONS, SHARDS, CLOCKS };
 
-struct run {
+struct single_run {
     struct scripted_run script;
     struct held_kinds held;
     struct sim_node *victim;
     int64_t clock_step_ms;
 };
 
-static unsigned draw(struct run *run, size_t limit)
+static unsigned single_draw(struct single_run *run, size_t limit)
 {
     return (unsigned)rng_below(&run->script.rng, limit);
 }
@@ -32,38 +32,38 @@ static void on_changed(void *context, const struct reply *reply)
         cluster_sim_violation(cluster, "a change failed: %s", err_name(reply->error));
 }
 
-static void change_map(struct run *run, const struct change *change)
+static void change_map(struct single_run *run, const struct change *change)
 {
     cluster_sim_request(scripted_run_any_node(&run->script),
                         &(struct request){.kind = REQUEST_CHANGE, .change = change}, on_changed,
                         run->script.cluster);
 }
 
-static node_id any_member(struct run *run)
+static node_id any_member(struct single_run *run)
 {
     return sim_node_status(scripted_run_any_node(&run->script)).self;
 }
 
 // --- faults
 
-static void crash(struct run *run)
+static void single_crash(struct single_run *run)
 {
     notifier_sim_crash_at_random(run->victim);
     scripted_run_wait(&run->script, 0, 2500);
 }
 
-static void shut_down(struct run *run)
+static void shut_down(struct single_run *run)
 {
     scripted_run_shut_down(&run->script, run->victim);
 }
 
-static void pause_node(struct run *run)
+static void pause_node(struct single_run *run)
 {
     struct sim_node *victim = run->victim;
     uint64_t pauses = host_pauses(victim->host);
     uint64_t began_us = scripted_run_now_us(&run->script);
     sim_node_stop(victim);
-    scripted_run_wait(&run->script, 100, draw(run, 4) == 0 ? 12000 : 3000);
+    scripted_run_wait(&run->script, 100, single_draw(run, 4) == 0 ? 12000 : 3000);
     sim_node_continue(victim);
     if (host_pauses(victim->host) == pauses)
         return;
@@ -71,20 +71,20 @@ static void pause_node(struct run *run)
     victim->lapsed_until_us = scripted_run_now_us(&run->script);
 }
 
-static void shut_down_beside_long_step(struct run *run)
+static void shut_down_beside_long_step(struct single_run *run)
 {
     enum { LEAST_US = 1500 * 1000, SPREAD_US = 6 * 1000 * 1000 };
     struct sim_node *busy = run->victim;
     while (busy == run->victim)
         busy = scripted_run_choose_victim(&run->script);
-    long_step_begin(busy, LEAST_US + draw(run, SPREAD_US));
+    long_step_begin(busy, LEAST_US + single_draw(run, SPREAD_US));
     scripted_run_wait(&run->script, 200, 400);
     shut_down(run);
     while (long_step_is_running(busy))
         scripted_run_wait(&run->script, 100, 100);
 }
 
-static void run_until_accepting(struct run *run, uint64_t duration_us)
+static void run_until_accepting(struct single_run *run, uint64_t duration_us)
 {
     uint64_t end_us = scripted_run_now_us(&run->script) + duration_us;
     while (!client_net_sim_accepts(run->victim->client_net) &&
@@ -92,7 +92,7 @@ static void run_until_accepting(struct run *run, uint64_t duration_us)
         CHECK(timeline_step(run->script.cluster->timeline));
 }
 
-static void cut_off(struct run *run)
+static void cut_off(struct single_run *run)
 {
     struct cluster_sim *cluster = run->script.cluster;
     struct sim_node *victim = run->victim;
@@ -108,7 +108,7 @@ static void cut_off(struct run *run)
         return;
     // A link that has just healed may deliver the health reports well before the cluster map.
     held_kinds_begin(&run->held, cluster->net, kind_bit(MESSAGE_MAP), 0, 4, 0);
-    run_until_accepting(run, draw(run, 1000000));
+    run_until_accepting(run, single_draw(run, 1000000));
     held_kinds_end(&run->held, cluster->net);
     run_until_accepting(run, RETURN_US_MAX);
     if (!host_is_serving(victim->host))
@@ -117,7 +117,7 @@ static void cut_off(struct run *run)
 }
 
 // Some of the handovers are concurrent.
-static void hand_over(struct run *run)
+static void hand_over(struct single_run *run)
 {
     for (unsigned i = 0; i < HANDOVERS; i++) {
         change_map(run, &(struct change){.kind = CHANGE_HANDOVER, .node = any_member(run)});
@@ -125,7 +125,7 @@ static void hand_over(struct run *run)
     }
 }
 
-static void lose_replies(struct run *run)
+static void lose_replies(struct single_run *run)
 {
     struct net_sim *net = run->script.cluster->net;
     held_kinds_begin(&run->held, net, kind_bit(MESSAGE_ANSWER), 0, 2, rng_u64(&run->script.rng));
@@ -133,7 +133,7 @@ static void lose_replies(struct run *run)
     held_kinds_end(&run->held, net);
 }
 
-static void crash_another(struct run *run)
+static void crash_another(struct single_run *run)
 {
     struct sim_node *absent = scripted_run_any_node(&run->script);
     if (absent != run->victim)
@@ -141,7 +141,7 @@ static void crash_another(struct run *run)
 }
 
 // New TTLs may then count from the wrong clock, so it is ahead by less than the final checks wait.
-static void crash_all(struct run *run)
+static void crash_all(struct single_run *run)
 {
     enum { STEP_MS_MAX = 20 * 1000 };
     struct cluster_sim *cluster = run->script.cluster;
@@ -157,11 +157,11 @@ static void crash_all(struct run *run)
 
 static const struct single_fault {
     const char *name;
-    void (*inject)(struct run *run);
+    void (*inject)(struct single_run *run);
     enum disturbance disturbance;
     unsigned weights[CLOCKS + 1]; // by variant, out of 6
 } faults[] = {
-    {"a crash", crash, DISTURBANCE_CRASH, {2, 1, 1, 2}},
+    {"a crash", single_crash, DISTURBANCE_CRASH, {2, 1, 1, 2}},
     {"a planned stop", shut_down, DISTURBANCE_STOP, {1, 1, 1, 1}},
     {"a pause", pause_node, DISTURBANCE_PAUSE, {1, 1, 1, 0}},
     {"a planned stop during a long step",
@@ -177,26 +177,26 @@ static const struct single_fault {
 // --- rounds
 
 // A preference merges the shards that the node stores, and its removal splits them again.
-static void prefer(struct run *run, node_id node)
+static void prefer(struct single_run *run, node_id node)
 {
     change_map(run, &(struct change){.kind = CHANGE_KEYSPACE_OPTIONS,
                                      .sets_options = SETS_PREFERRED_NODE,
                                      .options.preferred_node = node});
 }
 
-static void split_shards(struct run *run)
+static void split_shards(struct single_run *run)
 {
-    const struct change placement = {.kind = CHANGE_STRATEGY,
-                                     .strategy = STRATEGY_CONSISTENT,
-                                     .replication_factor =
-                                         (uint8_t)(2 + draw(run, run->script.node_count - 1))};
+    const struct change placement = {
+        .kind = CHANGE_STRATEGY,
+        .strategy = STRATEGY_CONSISTENT,
+        .replication_factor = (uint8_t)(2 + single_draw(run, run->script.node_count - 1))};
     prefer(run, NODE_NONE);
-    if (draw(run, 2) == 0)
+    if (single_draw(run, 2) == 0)
         change_map(run, &placement);
     scripted_run_wait(&run->script, 0, 10);
 }
 
-static void run_with_wrong_clock(struct run *run)
+static void run_with_wrong_clock(struct single_run *run)
 {
     clock_sim_set_wall(run->victim->clock, run->clock_step_ms);
     scripted_run_start(run->victim);
@@ -207,7 +207,7 @@ static void run_with_wrong_clock(struct run *run)
     scripted_run_wait(&run->script, 2000, 2000);
 }
 
-static void run_round(struct run *run, const struct single_fault *fault)
+static void run_single_round(struct single_run *run, const struct single_fault *fault)
 {
     static const int clock_steps_s[] = {20, 7200, 7200, -20, -7200};
     struct scripted_run *script = &run->script;
@@ -216,7 +216,7 @@ static void run_round(struct run *run, const struct single_fault *fault)
         scripted_run_repair(script);
     }
     run->victim = scripted_run_choose_victim(script);
-    run->clock_step_ms = clock_steps_s[draw(run, 5)] * INT64_C(1000);
+    run->clock_step_ms = clock_steps_s[single_draw(run, 5)] * INT64_C(1000);
     script->fault = fault->name;
     script->cluster->disturbance = fault->disturbance;
     workloads_schedule(script->workloads, 20, 300);
@@ -236,29 +236,31 @@ static void run_round(struct run *run, const struct single_fault *fault)
     script->cluster->disturbance = DISTURBANCE_ANY;
 }
 
-static void prepare(struct scripted_run *script)
+static void single_prepare(struct scripted_run *script)
 {
     script->cluster->has_redis = true;
     if (script->variant == CONNECTIONS || script->variant == SHARDS)
         script->cluster->primaries = script->variant == SHARDS ? PRIMARIES_SPREAD : PRIMARIES_ONE;
 }
 
-static void play(void *state)
+static void single_play(void *state)
 {
-    struct run *run = state;
-    if (run->script.variant == SHARDS && draw(run, 2) == 0)
+    struct single_run *run = state;
+    if (run->script.variant == SHARDS && single_draw(run, 2) == 0)
         change_map(run, &(struct change){.kind = CHANGE_KEYSPACE_OPTIONS,
                                          .sets_options = SETS_PIPELINE_ORDER,
                                          .options.pipeline_order = PIPELINE_ORDER_SLOT});
-    for (unsigned i = 0; i < ROUNDS && run->script.cluster->violation == NULL; i++) {
+    for (unsigned i = 0; i < SINGLE_ROUNDS && run->script.cluster->violation == NULL; i++) {
         const struct single_fault *fault = faults;
-        for (unsigned left = draw(run, 6); left >= fault->weights[run->script.variant]; fault++)
+        for (unsigned left = single_draw(run, 6); left >= fault->weights[run->script.variant];
+             fault++)
             left -= fault->weights[run->script.variant];
-        run_round(run, fault);
+        run_single_round(run, fault);
     }
     // Keys with a TTL still exist, so this also checks their index entries.
     if (run->script.cluster->violation == NULL)
         replica_checks_scrub(run->script.cluster);
 }
 
-const struct script single_fault_script = {CHOICE_SINGLE_FAULTS, sizeof(struct run), prepare, play};
+const struct script single_fault_script = {CHOICE_SINGLE_FAULTS, sizeof(struct single_run),
+                                           single_prepare, single_play};

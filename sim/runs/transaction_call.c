@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-static uint64_t now_us(const struct transaction_call *call)
+static uint64_t txn_call_now_us(const struct transaction_call *call)
 {
     return timeline_now_us(call->cluster->timeline);
 }
@@ -18,7 +18,7 @@ static bool is_guarded(const struct transaction_call *call)
 
 // --- the reply
 
-static enum serial_outcome outcome_of(const struct transaction_call *call, enum err error)
+static enum serial_outcome txn_call_outcome_of(const struct transaction_call *call, enum err error)
 {
     switch (error) {
     case ERR_OK:
@@ -75,7 +75,7 @@ static bool record_step(struct transaction_call *call, const struct transaction_
     return true;
 }
 
-static void record_commit(struct transaction_call *call, const struct reply *reply)
+static void txn_call_record_commit(struct transaction_call *call, const struct reply *reply)
 {
     struct cursor replies = cursor_of(reply->value);
     for (unsigned i = 0; is_guarded(call) && i < call->watch_count; i++)
@@ -114,17 +114,17 @@ static void count_coverage(const struct transaction_call *call, enum err error)
                      call->watches[0].exists ? COVERAGE_WATCH_PRESENT : COVERAGE_WATCH_ABSENT);
 }
 
-static void on_reply(void *context, const struct reply *reply)
+static void on_txn_call_reply(void *context, const struct reply *reply)
 {
     struct transaction_call *call = context;
-    enum serial_outcome outcome = outcome_of(call, reply->error);
+    enum serial_outcome outcome = txn_call_outcome_of(call, reply->error);
     cluster_sim_trace(call->cluster, "T%" PRIu32 " ends: %s stamp %" PRIx64, call->transaction,
                       err_name(reply->error), reply->stamp.counter);
     if (outcome == SERIAL_COMMITTED)
-        record_commit(call, reply);
+        txn_call_record_commit(call, reply);
     else
         record_writes(call);
-    serial_end(call->history, call->transaction, outcome, now_us(call));
+    serial_end(call->history, call->transaction, outcome, txn_call_now_us(call));
     if (call->kind == TRANSACTION_CALL_MULTI) {
         count_coverage(call, reply->error);
         call->watch_count = 0;
@@ -140,7 +140,7 @@ static void on_result(void *context, const struct reply *reply)
     plain.value = result.body;
     if (plain.error == ERR_OK && call->kind != TRANSACTION_CALL_MULTI)
         plain = redis_call_reply(result.body);
-    on_reply(call, &plain);
+    on_txn_call_reply(call, &plain);
 }
 
 // --- the request
@@ -209,7 +209,7 @@ static void send_read(struct transaction_call *call, struct sim_node *node)
     const struct request request = {.kind = REQUEST_READ,
                                     .key = slice_of_text(call->steps[0].key->name),
                                     .item.condition = watches ? CONDITION_ABSENT : CONDITION_NONE};
-    cluster_sim_request(node, &request, on_reply, call);
+    cluster_sim_request(node, &request, on_txn_call_reply, call);
 }
 
 static void trace_call(const struct transaction_call *call, const struct sim_node *node)
@@ -243,7 +243,7 @@ void transaction_call_send(struct transaction_call *call, struct sim_node *node)
 {
     bool is_multi = call->kind == TRANSACTION_CALL_MULTI;
     CHECK(call->step_count >= 1 && call->step_count <= (is_multi ? TRANSACTION_STEPS_MAX : 1));
-    call->transaction = serial_begin(call->history, now_us(call));
+    call->transaction = serial_begin(call->history, txn_call_now_us(call));
     trace_call(call, node);
     if (is_multi || call->steps[0].is_write)
         send_commands(call, node);

@@ -15,7 +15,7 @@ enum {
     CLIENT_REQUESTS_MAX = 8,
     CHASER_REQUESTS = 4,
     CHASE_US_MAX = 3000,
-    THINK_US_MAX = 300,
+    TXN_THINK_US_MAX = 300,
     SHORT_TTL_MS_MAX = 4,
     LONG_TTL_MS_MAX = 3000,
     FINAL_ATTEMPTS_MAX = 20,
@@ -30,7 +30,7 @@ struct owned_key {
     struct transaction_key key;
 };
 
-struct client {
+struct txn_client {
     struct list link;
     struct transaction_load *load;
     struct transaction_call call;
@@ -79,14 +79,14 @@ struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint6
 void transaction_load_free(struct transaction_load *load)
 {
     for (struct list *link; (link = list_take_first(&load->clients)) != NULL;)
-        free(LIST_ITEM(link, struct client, link));
+        free(LIST_ITEM(link, struct txn_client, link));
     for (struct list *link; (link = list_take_first(&load->keys)) != NULL;)
         free(LIST_ITEM(link, struct owned_key, link));
     serial_free(load->history);
     free(load);
 }
 
-static uint64_t now_us(const struct transaction_load *load)
+static uint64_t txn_now_us(const struct transaction_load *load)
 {
     return timeline_now_us(load->cluster->timeline);
 }
@@ -187,7 +187,7 @@ static void plan_temporary_write(struct transaction_load *load, struct transacti
     add_write(load, call, key, kind);
 }
 
-static void plan_request(struct client *client)
+static void plan_request(struct txn_client *client)
 {
     struct transaction_load *load = client->load;
     struct transaction_call *call = &client->call;
@@ -226,9 +226,9 @@ static void plan_request(struct client *client)
 
 static void chase(struct transaction_load *load, const struct transaction_call *call);
 
-static void send_request(void *context, void *argument)
+static void send_txn_request(void *context, void *argument)
 {
-    struct client *client = context;
+    struct txn_client *client = context;
     struct transaction_load *load = client->load;
     struct cluster_sim *cluster = load->cluster;
     struct sim_node *node = &cluster->nodes[rng_below(&load->rng, cluster->node_count)];
@@ -247,13 +247,13 @@ static void send_request(void *context, void *argument)
     transaction_call_send(&client->call, node);
 }
 
-static void schedule_request(struct client *client, uint64_t at_us)
+static void schedule_request(struct txn_client *client, uint64_t at_us)
 {
     client->event =
-        timeline_add(client->load->cluster->timeline, at_us, send_request, client, NULL);
+        timeline_add(client->load->cluster->timeline, at_us, send_txn_request, client, NULL);
 }
 
-static void remove_client(struct client *client)
+static void remove_client(struct txn_client *client)
 {
     list_remove(&client->link);
     free(client);
@@ -261,7 +261,7 @@ static void remove_client(struct client *client)
 
 static void on_client_reply(void *context, enum serial_outcome outcome)
 {
-    struct client *client = context;
+    struct txn_client *client = context;
     struct transaction_load *load = client->load;
     const struct transaction_step *last = &client->call.steps[client->call.step_count - 1];
     if (client->requests_left == 0) {
@@ -271,12 +271,13 @@ static void on_client_reply(void *context, enum serial_outcome outcome)
     if (outcome == SERIAL_COMMITTED && last->is_write && last->write.kind == TRANSACTION_CREATE &&
         !rng_one_in(&load->rng, 8))
         client->created = last->key;
-    schedule_request(client, now_us(load) + rng_below(&load->rng, THINK_US_MAX));
+    schedule_request(client, txn_now_us(load) + rng_below(&load->rng, TXN_THINK_US_MAX));
 }
 
-static struct client *add_client(struct transaction_load *load, unsigned requests, uint64_t at_us)
+static struct txn_client *add_client(struct transaction_load *load, unsigned requests,
+                                     uint64_t at_us)
 {
-    struct client *client = memory_zeroed(1, sizeof *client);
+    struct txn_client *client = memory_zeroed(1, sizeof *client);
     client->load = load;
     client->call = (struct transaction_call){.cluster = load->cluster,
                                              .history = load->history,
@@ -301,8 +302,8 @@ static void chase(struct transaction_load *load, const struct transaction_call *
         *(call->steps[i].is_write ? &output : &input) = call->steps[i].key;
     if (input == NULL || output == NULL || input == output || input->is_temporary)
         return;
-    struct client *chaser =
-        add_client(load, CHASER_REQUESTS, now_us(load) + rng_below(&load->rng, CHASE_US_MAX));
+    struct txn_client *chaser =
+        add_client(load, CHASER_REQUESTS, txn_now_us(load) + rng_below(&load->rng, CHASE_US_MAX));
     chaser->chased_input = input;
     chaser->chased_output = output;
 }
@@ -320,14 +321,14 @@ void transaction_load_start(struct transaction_load *load, const struct fault_pl
                             unsigned round, unsigned burst_count)
 {
     for (unsigned i = 0; i < burst_count; i++)
-        schedule_burst(load, now_us(load) + bursts_draw_start_us(&load->rng, plan, round));
+        schedule_burst(load, txn_now_us(load) + bursts_draw_start_us(&load->rng, plan, round));
 }
 
 void transaction_load_stop(struct transaction_load *load)
 {
     struct list *next;
     for (struct list *link = load->clients.next; link != &load->clients; link = next) {
-        struct client *client = LIST_ITEM(link, struct client, link);
+        struct txn_client *client = LIST_ITEM(link, struct txn_client, link);
         next = link->next;
         client->requests_left = 0;
         if (client->event != TIMELINE_NO_EVENT) {
@@ -351,7 +352,7 @@ uint64_t transaction_load_requests(const struct transaction_load *load)
 
 enum final_state { FINAL_WAITING, FINAL_SUCCEEDED, FINAL_FAILED };
 
-static void on_final_call(void *context, enum serial_outcome outcome)
+static void on_txn_final_call(void *context, enum serial_outcome outcome)
 {
     *(enum final_state *)context = outcome == SERIAL_COMMITTED ? FINAL_SUCCEEDED : FINAL_FAILED;
 }
@@ -364,12 +365,12 @@ static void on_final_delete(void *context, const struct reply *reply)
 
 // Runs the cluster until the request is answered or times out, and returns whether it succeeded.
 // Pauses after a failure, because the caller will retry.
-static bool await_success(struct transaction_load *load, const enum final_state *state)
+static bool await_txn_success(struct transaction_load *load, const enum final_state *state)
 {
     while (*state == FINAL_WAITING)
         CHECK(timeline_step(load->cluster->timeline));
     if (*state == FINAL_FAILED)
-        timeline_run_until(load->cluster->timeline, now_us(load) + FINAL_PAUSE_US);
+        timeline_run_until(load->cluster->timeline, txn_now_us(load) + FINAL_PAUSE_US);
     return *state == FINAL_SUCCEEDED;
 }
 
@@ -379,10 +380,10 @@ static bool call_succeeds(struct transaction_load *load, struct transaction_call
     enum final_state state = FINAL_WAITING;
     call.cluster = load->cluster;
     call.history = load->history;
-    call.on_end = on_final_call;
+    call.on_end = on_txn_final_call;
     call.context = &state;
     transaction_call_send(&call, node);
-    return await_success(load, &state);
+    return await_txn_success(load, &state);
 }
 
 static void check_transaction_commits(struct transaction_load *load)
@@ -421,7 +422,7 @@ static void delete_key(struct transaction_load *load, struct transaction_key *ke
     for (unsigned attempt = 0; attempt < FINAL_ATTEMPTS_MAX; attempt++) {
         enum final_state state = FINAL_WAITING;
         cluster_sim_request(&load->cluster->nodes[0], &request, on_final_delete, &state);
-        if (await_success(load, &state))
+        if (await_txn_success(load, &state))
             return;
     }
     cluster_sim_violation(load->cluster, "%s cannot be deleted", key->name);

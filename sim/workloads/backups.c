@@ -29,7 +29,7 @@ struct backups {
     struct backup current;
 };
 
-static void on_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_backups_written(const struct pipeline *pipeline, struct cursor replies)
 {
     struct backups *backups = pipeline->workload->state;
     for (unsigned i = 0; i <= PART_COUNT; i++)
@@ -59,7 +59,7 @@ static uint64_t measure_entry(struct backup *backup, const struct snapshot_entry
     return value;
 }
 
-static void take_entry(void *context, const struct snapshot_entry *entry)
+static void take_backups_entry(void *context, const struct snapshot_entry *entry)
 {
     struct workload *workload = context;
     struct backups *backups = workload->state;
@@ -88,7 +88,7 @@ static void continue_backup(struct workload *workload, unsigned item)
 {
     struct backups *backups = workload->state;
     struct backup *backup = &backups->current;
-    enum err error = snapshot_client_read(&backup->snapshot, take_entry, workload);
+    enum err error = snapshot_client_read(&backup->snapshot, take_backups_entry, workload);
     if (error == ERR_BUSY)
         workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, item);
     if (error == ERR_OK) {
@@ -112,18 +112,18 @@ static void begin_backup(struct workload *workload)
     workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, 0);
 }
 
-static void act(struct workload *workload)
+static void backups_act(struct workload *workload)
 {
     struct backups *backups = workload->state;
     if (workload_draw(workload, 8) == 0)
         begin_backup(workload);
-    struct redis_client *client = workload_open_pipeline(workload, on_written)->client;
+    struct redis_client *client = workload_open_pipeline(workload, on_backups_written)->client;
     backups->attempts++;
     redis_client_add(client, "multi;incr {b}0;rpush {b}1 x;incr {b}2;exec");
     redis_client_send(client);
 }
 
-static void check(struct workload *workload)
+static void backups_check(struct workload *workload)
 {
     enum { POLLS_MAX = 1000, POLL_US = 100 * 1000 };
     struct backups *backups = workload->state;
@@ -150,7 +150,7 @@ static void flush_and_refill(struct workload *workload, unsigned number)
     redis_client_send(client);
 }
 
-static void conclude(struct workload *workload)
+static void backups_conclude(struct workload *workload)
 {
     enum { FLUSHES = 12, RACE_US = 10 * 1000, POLLS_MAX = 3000 };
     struct backups *backups = workload->state;
@@ -166,6 +166,6 @@ static void conclude(struct workload *workload)
 
 const struct workload_kind backup_workload = {.choice = CHOICE_BACKUPS,
                                               .state_bytes = sizeof(struct backups),
-                                              .act = act,
-                                              .check = check,
-                                              .conclude = conclude};
+                                              .act = backups_act,
+                                              .check = backups_check,
+                                              .conclude = backups_conclude};

@@ -1,6 +1,6 @@
 #include "sim/workloads/bursts.h"
 
-enum { LEAD_US_MAX = 10 * 1000 };
+enum { BURST_LEAD_US_MAX = 10 * 1000 };
 
 // Returns a random fault from this round of the fault plan, or NULL. Prefers faults that matter
 // only while transactions are being sent. Skipped faults (`left_out`) are candidates too, so that
@@ -23,7 +23,7 @@ static const struct fault *draw_fault(struct rng *rng, const struct fault_plan *
 uint64_t bursts_draw_start_us(struct rng *rng, const struct fault_plan *plan, unsigned round)
 {
     const struct fault *fault = rng_one_in(rng, 4) ? NULL : draw_fault(rng, plan, round);
-    uint64_t lead_us = rng_below(rng, LEAD_US_MAX);
+    uint64_t lead_us = rng_below(rng, BURST_LEAD_US_MAX);
     if (fault == NULL)
         return rng_below(rng, plan->round_us[round] + 1);
     return fault->at_us > lead_us ? fault->at_us - lead_us : 0;

@@ -39,7 +39,7 @@ static void prepare(struct workload *workload)
     bystander->zeros = memory_zeroed(LARGE_FACTOR, bystander->value_bytes);
 }
 
-static void release(struct workload *workload)
+static void bystander_release(struct workload *workload)
 {
     struct bystander *bystander = workload->state;
     free(bystander->zeros);
@@ -94,7 +94,7 @@ static void disconnect_slow(struct workload *workload)
     }
 }
 
-static void act(struct workload *workload)
+static void bystander_act(struct workload *workload)
 {
     struct bystander *bystander = workload->state;
     unsigned index = workload_draw(workload, UPLOADERS);
@@ -112,7 +112,7 @@ static void tick(struct workload *workload)
 
 // --- the bystander
 
-static void on_replies(void *context, struct cursor replies)
+static void on_bystander_replies(void *context, struct cursor replies)
 {
     struct bystander *bystander = context;
     enum err large = redis_reply_error(redis_reply_next(&replies));
@@ -165,7 +165,7 @@ static void conclude(struct workload *workload)
     struct sim_node *crowded = find_serving_node(workload);
     bystander->client = (struct redis_client){
         .node = workload_draw(workload, 2) == 0 ? crowded : find_serving_node(workload),
-        .on_replies = on_replies,
+        .on_replies = on_bystander_replies,
         .context = bystander};
     unsigned baseline = expect_served(workload, BASELINE_TICKS_MAX, "on an idle cluster");
     for (unsigned i = 0; i < CLIENTS; i++)
@@ -180,7 +180,7 @@ static void conclude(struct workload *workload)
 const struct workload_kind bystander_workload = {.choice = CHOICE_BYSTANDER_KB,
                                                  .state_bytes = sizeof(struct bystander),
                                                  .prepare = prepare,
-                                                 .act = act,
+                                                 .act = bystander_act,
                                                  .check = disconnect_slow,
                                                  .conclude = conclude,
-                                                 .release = release};
+                                                 .release = bystander_release};

@@ -8,10 +8,10 @@
 #include <string.h>
 
 // A counter's name has a letter and a hash tag, so that some share a slot.
-#define NAME "c%c{%u}"
-#define NAME_OF(key) (char)('a' + (key)), (key) % TAGS
+#define COUNTERS_NAME "c%c{%u}"
+#define COUNTERS_NAME_OF(key) (char)('a' + (key)), (key) % COUNTERS_TAGS
 
-enum { KEYS = 24, TAGS = 16, CACHES = 6 };
+enum { COUNTERS_KEYS = 24, COUNTERS_TAGS = 16, CACHES = 6 };
 
 struct increment {
     unsigned key;
@@ -28,12 +28,12 @@ struct cache {
     bool is_reading;
     unsigned key; // of the read in progress
     uint64_t sent_us;
-    bool has[KEYS];
-    uint64_t values[KEYS];
+    bool has[COUNTERS_KEYS];
+    uint64_t values[COUNTERS_KEYS];
 };
 
 struct counters {
-    uint64_t attempts[KEYS]; // that may have taken effect
+    uint64_t attempts[COUNTERS_KEYS]; // that may have taken effect
     struct increment acknowledged[WORKLOAD_ACTS_MAX * PIPELINE_ITEMS_MAX];
     unsigned acknowledged_count;
     struct cache caches[CACHES];
@@ -45,18 +45,19 @@ static void check_value(struct workload *workload, unsigned key, uint64_t value,
     const struct counters *counters = workload->state;
     if (value > counters->attempts[key])
         cluster_sim_loss(workload->cluster,
-                         "the counter " NAME " is %" PRIu64 " after %" PRIu64 " increments",
-                         NAME_OF(key), value, counters->attempts[key]);
+                         "the counter " COUNTERS_NAME " is %" PRIu64 " after %" PRIu64
+                         " increments",
+                         COUNTERS_NAME_OF(key), value, counters->attempts[key]);
     for (unsigned i = 0; i < counters->acknowledged_count; i++) {
         const struct increment *known = &counters->acknowledged[i];
         if (known->key == key && known->acknowledged_us < sent_us && value < known->value &&
             !ledger_excuses_write(&workload->cluster->ledger,
-                                  workload_key(workload, NAME, NAME_OF(key)), known->sent_us,
-                                  known->acknowledged_us))
+                                  workload_key(workload, COUNTERS_NAME, COUNTERS_NAME_OF(key)),
+                                  known->sent_us, known->acknowledged_us))
             cluster_sim_loss(workload->cluster,
-                             "an acknowledged increment is lost: " NAME " fell from %" PRIu64
-                             " to %" PRIu64,
-                             NAME_OF(key), known->value, value);
+                             "an acknowledged increment is lost: " COUNTERS_NAME
+                             " fell from %" PRIu64 " to %" PRIu64,
+                             COUNTERS_NAME_OF(key), known->value, value);
     }
 }
 
@@ -68,7 +69,7 @@ static void on_increments(const struct pipeline *pipeline, struct cursor replies
         struct slice reply = redis_reply_next(&replies);
         enum err error = redis_reply_error(reply);
         unsigned key = pipeline->items[i];
-        cluster_sim_trace(workload->cluster, "incr " NAME ": %.*s", NAME_OF(key),
+        cluster_sim_trace(workload->cluster, "incr " COUNTERS_NAME ": %.*s", COUNTERS_NAME_OF(key),
                           REDIS_REPLY_TEXT(reply));
         counters->attempts[key] -= error != ERR_OK && error != ERR_UNKNOWN;
         if (error != ERR_OK)
@@ -85,10 +86,10 @@ static void increment(struct workload *workload)
     struct counters *counters = workload->state;
     struct pipeline *pipeline = workload_open_pipeline(workload, on_increments);
     for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++) {
-        unsigned key = workload_draw(workload, 1 + workload_draw(workload, KEYS));
+        unsigned key = workload_draw(workload, 1 + workload_draw(workload, COUNTERS_KEYS));
         pipeline->items[i] = key;
         counters->attempts[key]++;
-        redis_client_add(pipeline->client, "incr " NAME, NAME_OF(key));
+        redis_client_add(pipeline->client, "incr " COUNTERS_NAME, COUNTERS_NAME_OF(key));
     }
     redis_client_send(pipeline->client);
 }
@@ -104,8 +105,8 @@ static void on_cached(void *context, struct cursor replies)
     if (cache->is_tracking && cache->is_reading) {
         cache->has[cache->key] = true;
         cache->values[cache->key] = redis_reply_number(reply);
-        cluster_sim_trace(cache->workload->cluster, "node %u caches " NAME ": %" PRIu64,
-                          cache->client.node->index + 1, NAME_OF(cache->key),
+        cluster_sim_trace(cache->workload->cluster, "node %u caches " COUNTERS_NAME ": %" PRIu64,
+                          cache->client.node->index + 1, COUNTERS_NAME_OF(cache->key),
                           cache->values[cache->key]);
         check_value(cache->workload, cache->key, cache->values[cache->key], cache->sent_us);
     }
@@ -123,7 +124,7 @@ static void on_invalidation(void *context, struct slice message)
         memset(cache->has, 0, sizeof cache->has);
     while (cursor_left(&names) > 0) {
         unsigned key = redis_reply_elements(redis_reply_next(&names)).next[1] - (unsigned)'a';
-        CHECK(key < KEYS);
+        CHECK(key < COUNTERS_KEYS);
         cache->has[key] = false;
     }
 }
@@ -136,7 +137,7 @@ static void use_cache(struct workload *workload)
                                         "eval_ro return(redis.call('get',ARGV[1])) 0"};
     struct counters *counters = workload->state;
     struct cache *cache = &counters->caches[workload_draw(workload, CACHES)];
-    unsigned key = workload_draw(workload, KEYS);
+    unsigned key = workload_draw(workload, COUNTERS_KEYS);
     if (cache->is_waiting || (cache->has[key] && workload_draw(workload, 4) != 0))
         return;
     if (cache->workload == NULL)
@@ -153,16 +154,16 @@ static void use_cache(struct workload *workload)
     cache->has[key] = false;
     counters->attempts[key] += !cache->is_reading;
     if (cache->is_tracking)
-        redis_client_add(&cache->client, "%s " NAME,
+        redis_client_add(&cache->client, "%s " COUNTERS_NAME,
                          cache->is_reading ? reads[workload_draw(workload, 3)] : "incr",
-                         NAME_OF(key));
+                         COUNTERS_NAME_OF(key));
     else
         redis_client_add(&cache->client, "client tracking on%s",
                          options[workload_draw(workload, 4)]);
     redis_client_send(&cache->client);
 }
 
-static void act(struct workload *workload)
+static void counters_act(struct workload *workload)
 {
     if (workload_draw(workload, 2) == 0)
         increment(workload);
@@ -170,11 +171,11 @@ static void act(struct workload *workload)
     use_cache(workload);
 }
 
-static void review(struct workload *workload)
+static void counters_review(struct workload *workload)
 {
     const struct counters *counters = workload->state;
-    for (unsigned key = 0; key < KEYS; key++) {
-        struct slice reply = workload_ask(workload, "get " NAME, NAME_OF(key));
+    for (unsigned key = 0; key < COUNTERS_KEYS; key++) {
+        struct slice reply = workload_ask(workload, "get " COUNTERS_NAME, COUNTERS_NAME_OF(key));
         if (reply.length == 0)
             continue;
         uint64_t value = redis_reply_number(reply);
@@ -183,21 +184,21 @@ static void review(struct workload *workload)
              cache++)
             if (cache->has[key] && cache->values[key] != value)
                 cluster_sim_loss(workload->cluster,
-                                 "a cache at node %u missed an invalidation of " NAME,
-                                 cache->client.node->index + 1, NAME_OF(key));
+                                 "a cache at node %u missed an invalidation of " COUNTERS_NAME,
+                                 cache->client.node->index + 1, COUNTERS_NAME_OF(key));
     }
 }
 
-static void check(struct workload *workload)
+static void counters_check(struct workload *workload)
 {
-    for (unsigned key = 0; key < KEYS; key++)
-        (void)workload_ask(workload, "del " NAME, NAME_OF(key));
+    for (unsigned key = 0; key < COUNTERS_KEYS; key++)
+        (void)workload_ask(workload, "del " COUNTERS_NAME, COUNTERS_NAME_OF(key));
     for (unsigned i = 0; i < CACHES; i++)
         redis_client_disconnect(&((struct counters *)workload->state)->caches[i].client);
 }
 
 const struct workload_kind counter_workload = {.choice = CHOICE_COUNTERS,
                                                .state_bytes = sizeof(struct counters),
-                                               .act = act,
-                                               .check = check,
-                                               .review = review};
+                                               .act = counters_act,
+                                               .check = counters_check,
+                                               .review = counters_review};

@@ -4,9 +4,9 @@
 #include "sim/workloads/workload.h"
 #include <string.h>
 
-enum { KEYS = 3, CLIENTS_MAX = 10, BYTES_MAX = 80 << 10 };
+enum { CROWDS_KEYS = 3, CROWDS_CLIENTS_MAX = 10, BYTES_MAX = 80 << 10 };
 
-static void on_read(const struct pipeline *pipeline, struct cursor replies)
+static void on_crowds_read(const struct pipeline *pipeline, struct cursor replies)
 {
     struct slice reply = redis_reply_next(&replies);
     struct cursor value = redis_reply_elements(reply);
@@ -18,8 +18,9 @@ static void on_read(const struct pipeline *pipeline, struct cursor replies)
 static void send_command(struct workload *workload, struct sim_node *node)
 {
     bool writes = workload_draw(workload, 3) != 0;
-    struct redis_client *client = workload_open_pipeline(workload, writes ? NULL : on_read)->client;
-    const char key[] = {'w', (char)('0' + workload_draw(workload, KEYS))};
+    struct redis_client *client =
+        workload_open_pipeline(workload, writes ? NULL : on_crowds_read)->client;
+    const char key[] = {'w', (char)('0' + workload_draw(workload, CROWDS_KEYS))};
     size_t length = 1 + workload_draw(workload, BYTES_MAX);
     memset(workload->state, 'a' + (int)workload_draw(workload, 26), length);
     const struct slice words[] = {slice_of_text(writes ? "set" : "get"), slice_of(key, sizeof key),
@@ -34,19 +35,19 @@ static void send_command(struct workload *workload, struct sim_node *node)
     redis_client_send(client);
 }
 
-static void act(struct workload *workload)
+static void crowds_act(struct workload *workload)
 {
     struct sim_node *node = workload_any_node(workload);
     if (workload_draw(workload, 24) != 0)
         return;
-    for (unsigned left = 1 + workload_draw(workload, CLIENTS_MAX); left > 0; left--)
+    for (unsigned left = 1 + workload_draw(workload, CROWDS_CLIENTS_MAX); left > 0; left--)
         send_command(workload, node);
 }
 
-static void check(struct workload *workload)
+static void crowds_check(struct workload *workload)
 {
     (void)workload_ask(workload, "del w0 w1 w2");
 }
 
 const struct workload_kind crowd_workload = {
-    .choice = CHOICE_CROWDS, .state_bytes = BYTES_MAX, .act = act, .check = check};
+    .choice = CHOICE_CROWDS, .state_bytes = BYTES_MAX, .act = crowds_act, .check = crowds_check};

@@ -2,14 +2,14 @@
 // Everything expires, so the run's final check for empty stores is the oracle.
 #include "sim/workloads/workload.h"
 
-enum { KEYS = 12, FIELDS = 9, SHORT_MS = 300, LONG_MS = 8000 };
+enum { EXPIRY_KEYS = 12, EXPIRY_FIELDS = 9, SHORT_MS = 300, LONG_MS = 8000 };
 
-static void act(struct workload *workload)
+static void expiry_act(struct workload *workload)
 {
     struct redis_client *client = workload_open_pipeline(workload, NULL)->client;
-    unsigned key = workload_draw(workload, KEYS);
-    unsigned other = workload_draw(workload, KEYS);
-    unsigned field = workload_draw(workload, FIELDS);
+    unsigned key = workload_draw(workload, EXPIRY_KEYS);
+    unsigned other = workload_draw(workload, EXPIRY_KEYS);
+    unsigned field = workload_draw(workload, EXPIRY_FIELDS);
     unsigned ttl_ms =
         1 + workload_draw(workload, workload_draw(workload, 2) == 0 ? SHORT_MS : LONG_MS);
     switch (workload_draw(workload, 8)) {
@@ -40,4 +40,4 @@ static void act(struct workload *workload)
     redis_client_send(client);
 }
 
-const struct workload_kind expiry_workload = {.choice = CHOICE_EXPIRY, .act = act};
+const struct workload_kind expiry_workload = {.choice = CHOICE_EXPIRY, .act = expiry_act};

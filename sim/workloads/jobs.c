@@ -8,7 +8,7 @@ struct jobs {
     unsigned count;
 };
 
-static void on_pushed(const struct pipeline *pipeline, struct cursor replies)
+static void on_jobs_pushed(const struct pipeline *pipeline, struct cursor replies)
 {
     struct jobs *jobs = pipeline->workload->state;
     struct slice reply = redis_reply_next(&replies);
@@ -17,11 +17,11 @@ static void on_pushed(const struct pipeline *pipeline, struct cursor replies)
     jobs->outcomes[pipeline->items[0]] = redis_reply_error(reply);
 }
 
-static void act(struct workload *workload)
+static void jobs_act(struct workload *workload)
 {
     struct jobs *jobs = workload->state;
     bool pushes = workload_draw(workload, 2) == 0;
-    struct pipeline *pipeline = workload_open_pipeline(workload, pushes ? on_pushed : NULL);
+    struct pipeline *pipeline = workload_open_pipeline(workload, pushes ? on_jobs_pushed : NULL);
     pipeline->items[0] = jobs->count;
     if (pushes)
         redis_client_add(pipeline->client, "lpush {j}new %u", jobs->count++);
@@ -41,7 +41,7 @@ static bool count_jobs(struct workload *workload, const char *list, unsigned *fo
     return reply.length > 0;
 }
 
-static void check(struct workload *workload)
+static void jobs_check(struct workload *workload)
 {
     const struct jobs *jobs = workload->state;
     unsigned found[WORKLOAD_ACTS_MAX] = {0};
@@ -56,5 +56,7 @@ static void check(struct workload *workload)
     (void)workload_ask(workload, "del {j}new {j}done");
 }
 
-const struct workload_kind job_workload = {
-    .choice = CHOICE_JOBS, .state_bytes = sizeof(struct jobs), .act = act, .check = check};
+const struct workload_kind job_workload = {.choice = CHOICE_JOBS,
+                                           .state_bytes = sizeof(struct jobs),
+                                           .act = jobs_act,
+                                           .check = jobs_check};

@@ -61,7 +61,7 @@ static struct pipeline *open_pipeline(struct workload *workload, unsigned number
     return pipeline;
 }
 
-static const char *key_of(struct workload *workload, unsigned n)
+static const char *lifetimes_key_of(struct workload *workload, unsigned n)
 {
     return is_key(n) ? workload_key(workload, "tk%u", n)
                      : workload_key(workload, "th%u", n / ITEMS_PER_HASH);
@@ -90,16 +90,16 @@ static void check_presence(const struct pipeline *pipeline, struct slice reply)
     // KEYS lists a lost key until it is deleted, because its TTL is lost with it (rule 61).
     bool is_listed = is_present && is_key(pipeline->items[NUMBER]) && reply.bytes[0] == '*';
     if (problem != NULL && is_listed &&
-        ledger_excuses_key(workload->cluster, key_of(workload, pipeline->items[NUMBER])))
+        ledger_excuses_key(workload->cluster, lifetimes_key_of(workload, pipeline->items[NUMBER])))
         return;
     if (problem != NULL)
-        cluster_sim_key_loss(workload->cluster, key_of(workload, pipeline->items[NUMBER]),
+        cluster_sim_key_loss(workload->cluster, lifetimes_key_of(workload, pipeline->items[NUMBER]),
                              "item %u %s", pipeline->items[NUMBER], problem);
     // A listing hides a key by its own node's clock, and does not delete it.
     item->is_gone |= !is_present && first.length > 0;
 }
 
-static void on_read(const struct pipeline *pipeline, struct cursor replies)
+static void on_lifetimes_read(const struct pipeline *pipeline, struct cursor replies)
 {
     struct slice reply = redis_reply_next(&replies);
     if (redis_reply_error(reply) == ERR_OK)
@@ -110,7 +110,7 @@ static void read_item(struct workload *workload, unsigned n)
 {
     if (!item_of(workload, n)->is_created)
         return;
-    struct redis_client *client = open_pipeline(workload, n, on_read)->client;
+    struct redis_client *client = open_pipeline(workload, n, on_lifetimes_read)->client;
     if (is_key(n))
         redis_client_add(client, "%s tk%u", workload_draw(workload, 16) == 0 ? "keys" : "get", n);
     else
@@ -118,7 +118,7 @@ static void read_item(struct workload *workload, unsigned n)
     redis_client_send(client);
 }
 
-static void on_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_lifetimes_written(const struct pipeline *pipeline, struct cursor replies)
 {
     struct item *item = item_of(pipeline->workload, pipeline->items[NUMBER]);
     for (unsigned i = 0; i < pipeline->items[SKIPPED_REPLIES]; i++)
@@ -142,7 +142,7 @@ static void write_item(struct workload *workload, unsigned n, unsigned ttl_ms)
     struct item *item = item_of(workload, n);
     if (item->is_changing)
         return;
-    struct pipeline *pipeline = open_pipeline(workload, n, on_written);
+    struct pipeline *pipeline = open_pipeline(workload, n, on_lifetimes_written);
     struct redis_client *client = pipeline->client;
     cluster_sim_trace(workload->cluster, "item %u gets a TTL of %u ms", n, ttl_ms);
     pipeline->items[TTL_MS] = ttl_ms;
@@ -197,7 +197,7 @@ static void add_entry_and_unread_hash(struct workload *workload)
     redis_client_send(client);
 }
 
-static void act(struct workload *workload)
+static void lifetimes_act(struct workload *workload)
 {
     enum { LEAD_US_MAX = 3000 };
     struct lifetimes *lifetimes = workload->state;
@@ -219,12 +219,12 @@ static void act(struct workload *workload)
     }
 }
 
-static void check(struct workload *workload)
+static void lifetimes_check(struct workload *workload)
 {
     (void)workload_ask(workload, "del ts");
 }
 
 const struct workload_kind lifetime_workload = {.choice = CHOICE_LIFETIMES,
                                                 .state_bytes = sizeof(struct lifetimes),
-                                                .act = act,
-                                                .check = check};
+                                                .act = lifetimes_act,
+                                                .check = lifetimes_check};

@@ -1,6 +1,7 @@
-// Keys are created once, rewritten, and deleted once, while a client lists them with KEYS, or with
-// SCAN or in sorted order through a different node for each page. A key that exists throughout a
-// listing appears in it exactly once, and a key that was deleted before it does not appear.
+// Keys are created once, rewritten, and deleted once, while a client lists them with LISTINGS_KEYS,
+// or with SCAN or in sorted order through a different node for each page. A key that exists
+// throughout a listing appears in it exactly once, and a key that was deleted before it does not
+// appear.
 
 #include "base/check.h"
 #include "core/strong/listing/range_merge.h"
@@ -8,17 +9,17 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define NAME "l%u{%u}"
-#define NAME_OF(key) (key), (key) % TAGS
+#define LISTINGS_NAME "l%u{%u}"
+#define LISTINGS_NAME_OF(key) (key), (key) % TAGS
 
-enum { KEYS = 40, TAGS = 24, PAGES_MAX = 2 * SLOTS };
+enum { LISTINGS_KEYS = 40, TAGS = 24, PAGES_MAX = 2 * SLOTS };
 
 enum key_state { KEY_UNUSED, KEY_CREATING, KEY_PRESENT, KEY_DELETING, KEY_DELETED };
 
-struct listings {
-    enum key_state states[KEYS];
-    enum key_state states_before[KEYS]; // when the current listing began
-    unsigned seen[KEYS];
+struct listings_listings {
+    enum key_state states[LISTINGS_KEYS];
+    enum key_state states_before[LISTINGS_KEYS]; // when the current listing began
+    unsigned seen[LISTINGS_KEYS];
     bool is_listing;
     uint64_t cursor;
     unsigned pages;
@@ -26,9 +27,9 @@ struct listings {
     struct key_position previous; // of the last key of a sorted listing
 };
 
-static void on_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_listings_written(const struct pipeline *pipeline, struct cursor replies)
 {
-    struct listings *listings = pipeline->workload->state;
+    struct listings_listings *listings = pipeline->workload->state;
     enum key_state *state = &listings->states[pipeline->items[0]];
     if (redis_reply_error(redis_reply_next(&replies)) == ERR_OK)
         *state = *state == KEY_CREATING ? KEY_PRESENT : KEY_DELETED;
@@ -36,49 +37,50 @@ static void on_written(const struct pipeline *pipeline, struct cursor replies)
 
 static void write_key(struct workload *workload, unsigned key)
 {
-    enum key_state *state = &((struct listings *)workload->state)->states[key];
+    enum key_state *state = &((struct listings_listings *)workload->state)->states[key];
     bool creates = *state == KEY_UNUSED;
     bool deletes = *state == KEY_PRESENT && workload_draw(workload, 8) == 0;
     struct pipeline *pipeline =
-        workload_open_pipeline(workload, creates || deletes ? on_written : NULL);
+        workload_open_pipeline(workload, creates || deletes ? on_listings_written : NULL);
     pipeline->items[0] = key;
     *state = creates ? KEY_CREATING : deletes ? KEY_DELETING : *state;
     redis_client_add(pipeline->client,
-                     creates   ? "set " NAME " 1"
-                     : deletes ? "del " NAME
-                               : "set " NAME " 2 xx",
-                     NAME_OF(key));
+                     creates   ? "set " LISTINGS_NAME " 1"
+                     : deletes ? "del " LISTINGS_NAME
+                               : "set " LISTINGS_NAME " 2 xx",
+                     LISTINGS_NAME_OF(key));
     redis_client_send(pipeline->client);
 }
 
 static void finish_listing(struct workload *workload)
 {
-    const struct listings *listings = workload->state;
-    for (unsigned key = 0; key < KEYS; key++) {
+    const struct listings_listings *listings = workload->state;
+    for (unsigned key = 0; key < LISTINGS_KEYS; key++) {
         enum key_state before = listings->states_before[key];
         bool has_existed = before == KEY_PRESENT && listings->states[key] == KEY_PRESENT;
         if (listings->seen[key] < has_existed || listings->seen[key] > (before != KEY_DELETED))
-            cluster_sim_key_loss(workload->cluster, workload_key(workload, NAME, NAME_OF(key)),
-                                 "a listing has " NAME " %u times", NAME_OF(key),
+            cluster_sim_key_loss(workload->cluster,
+                                 workload_key(workload, LISTINGS_NAME, LISTINGS_NAME_OF(key)),
+                                 "a listing has " LISTINGS_NAME " %u times", LISTINGS_NAME_OF(key),
                                  listings->seen[key]);
     }
 }
 
-static void count_key(struct listings *listings, const uint8_t *name)
+static void count_key(struct listings_listings *listings, const uint8_t *name)
 {
     unsigned long key = strtoul((const char *)name + 1, NULL, 10);
-    CHECK(key < KEYS);
+    CHECK(key < LISTINGS_KEYS);
     listings->seen[key]++;
 }
 
-// --- SCAN and KEYS
+// --- SCAN and LISTINGS_KEYS
 
 static void ask_page(struct workload *workload, unsigned scans);
 
-static void on_page(const struct pipeline *pipeline, struct cursor replies)
+static void on_listings_page(const struct pipeline *pipeline, struct cursor replies)
 {
     struct workload *workload = pipeline->workload;
-    struct listings *listings = workload->state;
+    struct listings_listings *listings = workload->state;
     struct slice reply = redis_reply_next(&replies);
     struct cursor names = redis_reply_elements(reply);
     listings->is_listing = false;
@@ -103,8 +105,8 @@ static void on_page(const struct pipeline *pipeline, struct cursor replies)
 
 static void ask_page(struct workload *workload, unsigned scans)
 {
-    const struct listings *listings = workload->state;
-    struct pipeline *pipeline = workload_open_pipeline(workload, on_page);
+    const struct listings_listings *listings = workload->state;
+    struct pipeline *pipeline = workload_open_pipeline(workload, on_listings_page);
     pipeline->items[0] = scans;
     if (scans != 0)
         redis_client_add(pipeline->client, "scan %" PRIu64 " match l[0-9]* count %u",
@@ -120,7 +122,7 @@ static void ask_page(struct workload *workload, unsigned scans)
 
 static void release(struct workload *workload)
 {
-    range_merge_release(&((struct listings *)workload->state)->merge);
+    range_merge_release(&((struct listings_listings *)workload->state)->merge);
 }
 
 static void ask_replica(struct workload *workload, unsigned item);
@@ -130,15 +132,15 @@ static void begin_sorted_page(struct workload *workload, struct key_position fro
     const struct range_query query = {.start = slice_of_text("l0"),
                                       .end = slice_of_text("l:"),
                                       .from = key_position_slice(&from),
-                                      .limit = 1 + workload_draw(workload, KEYS)};
+                                      .limit = 1 + workload_draw(workload, LISTINGS_KEYS)};
     release(workload);
-    range_merge_init(&((struct listings *)workload->state)->merge, &query);
+    range_merge_init(&((struct listings_listings *)workload->state)->merge, &query);
     workload_after(workload, 0, ask_replica, 0);
 }
 
 static void finish_sorted_page(struct workload *workload)
 {
-    struct listings *listings = workload->state;
+    struct listings_listings *listings = workload->state;
     struct cursor in = cursor_of(buf_slice(&listings->merge.entries));
     for (struct range_entry entry; range_entry_next(&in, &entry);) {
         if (slice_compare(entry.position, key_position_slice(&listings->previous)) <= 0)
@@ -156,7 +158,7 @@ static void finish_sorted_page(struct workload *workload)
 static void on_replica_page(void *context, const struct reply *reply)
 {
     struct workload *workload = context;
-    struct listings *listings = workload->state;
+    struct listings_listings *listings = workload->state;
     workload->pending--;
     cluster_sim_trace(workload->cluster, "a sorted listing receives a page: %s",
                       err_name(reply->error));
@@ -177,7 +179,7 @@ static void ask_replica(struct workload *workload, unsigned item)
     (void)item;
     buf_init(&value, RANGE_QUERY_BYTES_MAX);
     struct request request =
-        range_merge_request(&((struct listings *)workload->state)->merge, &value);
+        range_merge_request(&((struct listings_listings *)workload->state)->merge, &value);
     workload->pending++;
     workload->operations++;
     cluster_sim_request(workload_any_node(workload), &request, on_replica_page, workload);
@@ -186,14 +188,14 @@ static void ask_replica(struct workload *workload, unsigned item)
 
 // --- the workload
 
-static void act(struct workload *workload)
+static void listings_act(struct workload *workload)
 {
-    struct listings *listings = workload->state;
+    struct listings_listings *listings = workload->state;
     if (listings->is_listing || workload_draw(workload, 6) != 0) {
-        write_key(workload, workload_draw(workload, KEYS));
+        write_key(workload, workload_draw(workload, LISTINGS_KEYS));
         return;
     }
-    for (unsigned key = 0; key < KEYS; key++) {
+    for (unsigned key = 0; key < LISTINGS_KEYS; key++) {
         listings->states_before[key] = listings->states[key];
         listings->seen[key] = 0;
     }
@@ -206,14 +208,14 @@ static void act(struct workload *workload)
         ask_page(workload, workload_draw(workload, 3));
 }
 
-static void check(struct workload *workload)
+static void listings_check(struct workload *workload)
 {
-    for (unsigned key = 0; key < KEYS; key++)
-        (void)workload_ask(workload, "del " NAME, NAME_OF(key));
+    for (unsigned key = 0; key < LISTINGS_KEYS; key++)
+        (void)workload_ask(workload, "del " LISTINGS_NAME, LISTINGS_NAME_OF(key));
 }
 
 const struct workload_kind listing_workload = {.choice = CHOICE_LISTINGS,
-                                               .state_bytes = sizeof(struct listings),
-                                               .act = act,
-                                               .check = check,
+                                               .state_bytes = sizeof(struct listings_listings),
+                                               .act = listings_act,
+                                               .check = listings_check,
                                                .release = release};

@@ -6,12 +6,12 @@
 enum {
     CLIENTS_MAX = 12,
     RIVALS_MAX = 4,
-    ATTEMPTS_MAX = 3,
+    MERGE_ATTEMPTS_MAX = 3,
     SIBLINGS_MAX = 1024, // a node accepts no more
-    THINK_US_MAX = 2 * 1000 * 1000,
+    MERGES_THINK_US_MAX = 2 * 1000 * 1000,
     THINK_HALVINGS_MAX = 12,
-    POLL_US = 1000,
-    POLLS_MAX = 10 * 1000
+    MERGES_POLL_US = 1000,
+    MERGES_POLLS_MAX = 10 * 1000
 };
 
 enum client_role {
@@ -29,7 +29,7 @@ struct view {
     uint32_t versions_hash;
 };
 
-struct client {
+struct merges_client {
     struct merges *merges; // NULL while the client is idle
     enum client_role role;
     struct sim_node *node;
@@ -54,7 +54,7 @@ struct merges {
     struct element elements[LEDGER_TAGS_MAX]; // by tag, from 1 on
     unsigned last_tag;
     bool is_resolved;
-    struct client clients[CLIENTS_MAX];
+    struct merges_client clients[CLIENTS_MAX];
 };
 
 struct merges *merges_new(struct cluster_sim *cluster, uint64_t seed, struct slice channel,
@@ -73,7 +73,8 @@ static struct sim_node *draw_node(struct merges *merges)
     return &merges->cluster->nodes[rng_below(&merges->rng, merges->cluster->node_count)];
 }
 
-static void send_request(struct client *client, struct request request, host_reply *on_reply)
+static void send_merges_request(struct merges_client *client, struct request request,
+                                host_reply *on_reply)
 {
     const struct merges *merges = client->merges;
     char name[EPIDEMIC_KEY_BYTES];
@@ -83,7 +84,8 @@ static void send_request(struct client *client, struct request request, host_rep
     cluster_sim_request(client->node, &request, on_reply, client);
 }
 
-static void continue_after(struct client *client, uint64_t delay_us, void (*step)(void *, void *))
+static void continue_after(struct merges_client *client, uint64_t delay_us,
+                           void (*step)(void *, void *))
 {
     struct timeline *timeline = client->merges->cluster->timeline;
     (void)timeline_add(timeline, timeline_now_us(timeline) + delay_us, step, client, NULL);
@@ -91,18 +93,18 @@ static void continue_after(struct client *client, uint64_t delay_us, void (*step
 
 static uint64_t draw_think_us(struct merges *merges)
 {
-    uint64_t most_us = (uint64_t)THINK_US_MAX >> rng_below(&merges->rng, THINK_HALVINGS_MAX);
+    uint64_t most_us = (uint64_t)MERGES_THINK_US_MAX >> rng_below(&merges->rng, THINK_HALVINGS_MAX);
     return rng_below(&merges->rng, most_us);
 }
 
 static void begin_read(void *context, void *argument);
 
-static void fail(struct client *client, enum err error)
+static void fail(struct merges_client *client, enum err error)
 {
     if (client->role == ROLE_RESOLVER || client->role == ROLE_INSPECTOR)
         cluster_sim_violation(client->merges->cluster, "node %u cannot read and merge set %u: %s",
                               client->node->index + 1, client->key, err_name(error));
-    if (error == ERR_MISMATCH && ++client->attempts < ATTEMPTS_MAX)
+    if (error == ERR_MISMATCH && ++client->attempts < MERGE_ATTEMPTS_MAX)
         continue_after(client, 0, begin_read);
     else
         client->merges = NULL;
@@ -120,7 +122,7 @@ static bool was_read(const struct view *view, struct stamp stamp)
 
 static void on_read_back(void *context, const struct reply *reply)
 {
-    struct client *client = context;
+    struct merges_client *client = context;
     struct cursor in = cursor_of(reply->versions);
     bool remains = was_read(&client->view, reply->stamp);
     for (struct version_entry version; version_entry_next(&in, &version);)
@@ -135,12 +137,12 @@ static void on_read_back(void *context, const struct reply *reply)
 static void read_back(void *context, void *argument)
 {
     (void)argument;
-    send_request(context, (struct request){.kind = REQUEST_READ}, on_read_back);
+    send_merges_request(context, (struct request){.kind = REQUEST_READ}, on_read_back);
 }
 
-static void on_written(void *context, const struct reply *reply)
+static void on_merges_written(void *context, const struct reply *reply)
 {
-    struct client *client = context;
+    struct merges_client *client = context;
     struct merges *merges = client->merges;
     struct element *element = &merges->elements[client->tag];
     cluster_sim_trace(merges->cluster, "node %u: element %u replaces %u versions of set %u: %s",
@@ -158,7 +160,7 @@ static void on_written(void *context, const struct reply *reply)
 
 static void write_union(void *context, void *argument)
 {
-    struct client *client = context;
+    struct merges_client *client = context;
     struct merges *merges = client->merges;
     const struct view *view = &client->view;
     struct buf value;
@@ -181,15 +183,15 @@ static void write_union(void *context, void *argument)
         .expected = view->stamps[0],
         .keeps_conflicts = client->role == ROLE_APPENDER,
         .versions_hash = client->role == ROLE_APPENDER ? 0 : view->versions_hash};
-    send_request(client,
-                 (struct request){.kind = REQUEST_PUT, .value = buf_slice(&value), .item = item},
-                 on_written);
+    send_merges_request(
+        client, (struct request){.kind = REQUEST_PUT, .value = buf_slice(&value), .item = item},
+        on_merges_written);
     buf_release(&value);
 }
 
 // --- reading
 
-static void take_version(struct client *client, struct stamp stamp, struct slice value)
+static void take_version(struct merges_client *client, struct stamp stamp, struct slice value)
 {
     struct merges *merges = client->merges;
     struct cursor in = cursor_of(value);
@@ -206,7 +208,7 @@ static void take_version(struct client *client, struct stamp stamp, struct slice
     }
 }
 
-static void inspect(const struct client *client)
+static void inspect(const struct merges_client *client)
 {
     const struct merges *merges = client->merges;
     struct cluster_sim *cluster = merges->cluster;
@@ -220,7 +222,7 @@ static void inspect(const struct client *client)
                               client->key, client->view.count, client->node->index + 1);
 }
 
-static void end_read(struct client *client)
+static void end_read(struct merges_client *client)
 {
     if (client->role == ROLE_INSPECTOR) {
         inspect(client);
@@ -234,7 +236,7 @@ static void read_page(void *context, void *argument);
 
 static void on_page(void *context, const struct reply *reply)
 {
-    struct client *client = context;
+    struct merges_client *client = context;
     struct view *view = &client->view;
     struct cursor in = cursor_of(reply->versions);
     if (reply->error == ERR_NOT_FOUND && view->count == 0) {
@@ -265,17 +267,17 @@ static void on_page(void *context, const struct reply *reply)
 
 static void read_page(void *context, void *argument)
 {
-    struct client *client = context;
+    struct merges_client *client = context;
     struct request request = {.kind = REQUEST_READ};
     (void)argument;
     if (client->view.count > 0)
         request.item.expected = client->view.stamps[client->view.count - 1];
-    send_request(client, request, on_page);
+    send_merges_request(client, request, on_page);
 }
 
 static void begin_read(void *context, void *argument)
 {
-    struct client *client = context;
+    struct merges_client *client = context;
     client->view = (struct view){.count = 0};
     read_page(client, argument);
 }
@@ -286,11 +288,11 @@ static void begin_read(void *context, void *argument)
 static void start_client(struct merges *merges, enum client_role role, unsigned key,
                          struct sim_node *node)
 {
-    for (struct client *client = merges->clients; client < merges->clients + CLIENTS_MAX;
+    for (struct merges_client *client = merges->clients; client < merges->clients + CLIENTS_MAX;
          client++) {
         if (client->merges != NULL)
             continue;
-        *client = (struct client){.merges = merges, .role = role, .key = key, .node = node};
+        *client = (struct merges_client){.merges = merges, .role = role, .key = key, .node = node};
         continue_after(client, 0, begin_read);
         return;
     }
@@ -326,8 +328,9 @@ void merges_check(struct merges *merges)
     for (unsigned i = 0; i < cluster->node_count && cluster->violation == NULL; i++) {
         for (unsigned key = 0; key < MERGES_KEYS; key++)
             start_client(merges, ROLE_INSPECTOR, key, &cluster->nodes[i]);
-        for (unsigned polls = 0; polls < POLLS_MAX && !merges_are_idle(merges); polls++)
-            timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + POLL_US);
+        for (unsigned polls = 0; polls < MERGES_POLLS_MAX && !merges_are_idle(merges); polls++)
+            timeline_run_until(cluster->timeline,
+                               timeline_now_us(cluster->timeline) + MERGES_POLL_US);
         if (!merges_are_idle(merges))
             cluster_sim_violation(cluster, "node %u does not answer the read of a set", i + 1);
     }

@@ -13,16 +13,16 @@
 enum {
     SENDERS = 6,
     SERIES_MAX = 512,
-    KEYS = 4,
+    PIPELINES_KEYS = 4,
     STEPS_MAX = 14,
     THINK_US_MAX = 3000,
     FAILOVER_US_MAX = 3 * 1000 * 1000,
-    TRANSIT_US = 10 * 1000
+    PIPELINES_TRANSIT_US = 10 * 1000
 };
 
 // Each step increments or reads one of the pipeline's counters. A transaction has the counter's
 // value first.
-static const struct step_kind {
+static const struct pipelines_step_kind {
     const char *before_key;
     const char *after_key;
     unsigned skipped_replies;
@@ -43,14 +43,14 @@ static const struct step_kind {
 };
 
 struct step {
-    const struct step_kind *kind;
+    const struct pipelines_step_kind *kind;
     unsigned key;
     enum err outcome;     // of redis_reply_error
     bool is_out_of_space; // as in Redis, OOM refuses one command, and the pipeline continues
 };
 
 struct series {
-    unsigned keys[KEYS];
+    unsigned keys[PIPELINES_KEYS];
     struct step steps[STEPS_MAX];
     unsigned step_count;
     uint64_t sent_us;
@@ -58,7 +58,7 @@ struct series {
     bool is_one_segment;
     // While the outcome was open, the two keys' shard split in the absence of an in-sync replica.
     // The parts can then recover different halves of a request.
-    bool are_split[KEYS][KEYS];
+    bool are_split[PIPELINES_KEYS][PIPELINES_KEYS];
 };
 
 struct sender {
@@ -81,7 +81,7 @@ static void choose_keys(struct workload *workload, struct series *series)
     struct pipelines *pipelines = workload->state;
     const struct map_keyspace *keyspace = &cluster_sim_map(workload->cluster)->keyspaces[0];
     const struct replica_set *previous = NULL;
-    for (unsigned i = 0; i < KEYS; i++) {
+    for (unsigned i = 0; i < PIPELINES_KEYS; i++) {
         const struct replica_set *set;
         unsigned attempts = i == 0 || workload_draw(workload, 4) == 0 ? 1 : ATTEMPTS_MAX;
         do {
@@ -102,16 +102,16 @@ static uint64_t counter_of(struct slice reply)
 
 static void send_series(struct workload *workload, unsigned index);
 
-static void on_replies(void *context, struct cursor replies)
+static void on_pipeline_replies(void *context, struct cursor replies)
 {
     struct sender *sender = context;
     struct workload *workload = sender->workload;
     struct cluster_sim *cluster = workload->cluster;
     const struct sim_node *node = sender->client.node;
     bool is_stale = sender->series->sent_us > node->lapsed_from_us &&
-                    sender->series->sent_us + TRANSIT_US < node->lapsed_until_us;
-    uint64_t least[KEYS] = {0};
-    uint64_t most[KEYS] = {0};
+                    sender->series->sent_us + PIPELINES_TRANSIT_US < node->lapsed_until_us;
+    uint64_t least[PIPELINES_KEYS] = {0};
+    uint64_t most[PIPELINES_KEYS] = {0};
     for (unsigned i = 0; i < sender->series->step_count; i++) {
         struct step *step = &sender->series->steps[i];
         unsigned name = sender->series->keys[step->key];
@@ -150,8 +150,9 @@ static void send_series(struct workload *workload, unsigned index)
     if (sender->series != NULL || pipelines->count == SERIES_MAX)
         return;
     if (sender->client.connection == NULL)
-        sender->client = (struct redis_client){
-            .node = workload_any_node(workload), .on_replies = on_replies, .context = sender};
+        sender->client = (struct redis_client){.node = workload_any_node(workload),
+                                               .on_replies = on_pipeline_replies,
+                                               .context = sender};
     struct series *series = sender->series = &pipelines->all[pipelines->count++];
     sender->workload = workload;
     *series = (struct series){.sent_us = workload_now_us(workload)};
@@ -162,7 +163,7 @@ static void send_series(struct workload *workload, unsigned index)
         unsigned kinds = 1 + workload_draw(workload, sizeof step_kinds / sizeof *step_kinds);
         step->kind = &step_kinds[workload_draw(workload, kinds)];
         step->outcome = ERR_UNKNOWN;
-        step->key = workload_draw(workload, KEYS);
+        step->key = workload_draw(workload, PIPELINES_KEYS);
         redis_client_add(&sender->client, "%s p%u%s", step->kind->before_key,
                          series->keys[step->key], step->kind->after_key);
     }
@@ -180,15 +181,15 @@ static const char *key_of(struct workload *workload, const struct series *series
 static void note_splits(struct workload *workload, struct series *series,
                         const struct cluster_map *next)
 {
-    const struct replica_set *before[KEYS];
-    const struct replica_set *after[KEYS];
-    for (unsigned i = 0; i < KEYS; i++) {
+    const struct replica_set *before[PIPELINES_KEYS];
+    const struct replica_set *after[PIPELINES_KEYS];
+    for (unsigned i = 0; i < PIPELINES_KEYS; i++) {
         uint16_t slot = slot_of_key(slice_of_text(key_of(workload, series, i)));
         before[i] = map_keyspace_slot(&workload->cluster->newest.keyspaces[0], slot);
         after[i] = map_keyspace_slot(&next->keyspaces[0], slot);
     }
-    for (unsigned i = 0; i < KEYS; i++)
-        for (unsigned j = 0; j < KEYS; j++)
+    for (unsigned i = 0; i < PIPELINES_KEYS; i++)
+        for (unsigned j = 0; j < PIPELINES_KEYS; j++)
             series->are_split[i][j] |= before[i] == before[j] && after[i] != after[j] &&
                                        (before[i]->in_sync & ~cluster_map_live(next)) != 0;
 }
@@ -201,7 +202,7 @@ static bool is_open(const struct series *series)
     return false;
 }
 
-static void on_map(struct workload *workload, const struct cluster_map *next)
+static void on_pipelines_map(struct workload *workload, const struct cluster_map *next)
 {
     struct pipelines *pipelines = workload->state;
     for (unsigned i = 0; i < pipelines->count; i++)
@@ -209,18 +210,18 @@ static void on_map(struct workload *workload, const struct cluster_map *next)
             note_splits(workload, &pipelines->all[i], next);
 }
 
-static void act(struct workload *workload)
+static void pipelines_act(struct workload *workload)
 {
     send_series(workload, workload_draw(workload, SENDERS));
 }
 
 // Returns why the final counters contradict the replies, or NULL. Consumes `counters`.
 static const char *find_violation(struct workload *workload, const struct series *series,
-                                  uint64_t counters[KEYS])
+                                  uint64_t counters[PIPELINES_KEYS])
 {
     struct cluster_sim *cluster = workload->cluster;
     const struct step *end = series->steps + series->step_count;
-    bool has_gap[KEYS] = {false};
+    bool has_gap[PIPELINES_KEYS] = {false};
     bool has_refusal = false;
     for (const struct step *step = series->steps; step < end; step++)
         if (step->kind->writes && step->outcome == ERR_OK && counters[step->key]-- == 0)
@@ -231,7 +232,7 @@ static const char *find_violation(struct workload *workload, const struct series
         bool is_late = step->outcome == ERR_UNKNOWN && counters[step->key] > 0;
         bool is_applied = is_late || step->outcome == ERR_OK;
         bool is_behind = has_gap[step->key];
-        for (unsigned i = 0; i < KEYS && !cluster->has_slot_order; i++)
+        for (unsigned i = 0; i < PIPELINES_KEYS && !cluster->has_slot_order; i++)
             is_behind |=
                 has_gap[i] && !(is_late && !has_refusal && series->are_split[i][step->key]);
         if (is_applied && is_behind && series->is_one_segment)
@@ -243,7 +244,7 @@ static const char *find_violation(struct workload *workload, const struct series
                             !ledger_excuses_key(cluster, key_of(workload, series, step->key)));
         has_refusal |= !is_applied && step->outcome != ERR_UNKNOWN;
     }
-    for (unsigned i = 0; i < KEYS; i++)
+    for (unsigned i = 0; i < PIPELINES_KEYS; i++)
         if (counters[i] > 0)
             return "applied a write twice, or one that it refused";
     return NULL;
@@ -274,21 +275,21 @@ static struct slice ask_keys(struct workload *workload, const char *command, con
 
 static bool is_reverted(struct workload *workload, const struct series *series)
 {
-    for (unsigned i = 0; i < KEYS; i++)
+    for (unsigned i = 0; i < PIPELINES_KEYS; i++)
         if (ledger_excuses_reversion(&workload->cluster->ledger, key_of(workload, series, i)))
             return true;
     return false;
 }
 
-static void review(struct workload *workload)
+static void pipelines_review(struct workload *workload)
 {
     struct pipelines *pipelines = workload->state;
     while (pipelines->count > 0) {
         const struct series *series = &pipelines->all[--pipelines->count];
         struct cursor values = redis_reply_elements(ask_keys(workload, "mget", series->keys));
-        uint64_t counters[KEYS] = {0};
+        uint64_t counters[PIPELINES_KEYS] = {0};
         bool is_readable = cursor_left(&values) > 0;
-        for (unsigned key = 0; key < KEYS && is_readable; key++)
+        for (unsigned key = 0; key < PIPELINES_KEYS && is_readable; key++)
             counters[key] = redis_reply_number(redis_reply_next(&values));
         cluster_sim_trace(workload->cluster,
                           "p%u and the other counters of its pipeline are %" PRIu64 ", %" PRIu64
@@ -307,7 +308,7 @@ static void review(struct workload *workload)
     }
 }
 
-static void check(struct workload *workload)
+static void pipelines_check(struct workload *workload)
 {
     struct pipelines *pipelines = workload->state;
     for (unsigned i = 0; i < SENDERS; i++)
@@ -316,7 +317,7 @@ static void check(struct workload *workload)
 
 const struct workload_kind pipeline_workload = {.choice = CHOICE_PIPELINES,
                                                 .state_bytes = sizeof(struct pipelines),
-                                                .act = act,
-                                                .check = check,
-                                                .review = review,
-                                                .on_map = on_map};
+                                                .act = pipelines_act,
+                                                .check = pipelines_check,
+                                                .review = pipelines_review,
+                                                .on_map = on_pipelines_map};

@@ -20,7 +20,7 @@ enum {
     DELIVERY_US = 1000 * 1000
 };
 
-struct subscriber {
+struct pubsub_subscriber {
     struct workload *workload;
     struct redis_client client;
     bool is_subscribed;
@@ -41,13 +41,13 @@ struct reception {
 struct pubsub {
     unsigned count; // the numbers start at 1
     uint8_t channels[MESSAGES_MAX + 1];
-    struct subscriber subscribers[SUBSCRIBERS];
+    struct pubsub_subscriber subscribers[SUBSCRIBERS];
     // A takeover can repeat a number for a new connection.
     struct reception receptions[4 * SUBSCRIBERS * MESSAGES_MAX];
     size_t reception_count;
 };
 
-static void on_message(struct subscriber *subscriber, uint64_t number)
+static void on_message(struct pubsub_subscriber *subscriber, uint64_t number)
 {
     struct pubsub *pubsub = subscriber->workload->state;
     CHECK(number <= pubsub->count);
@@ -83,7 +83,7 @@ static struct slice text_of(struct slice reply)
     return slice_of(start, reply.length - (size_t)(start - reply.bytes) - 2);
 }
 
-static void on_event(struct subscriber *subscriber, struct slice name, struct slice event)
+static void on_event(struct pubsub_subscriber *subscriber, struct slice name, struct slice event)
 {
     const char *key = memmem(name.bytes, name.length, "feed", strlen("feed"));
     unsigned channel = (unsigned)(key[strlen("feed")] - '0');
@@ -117,7 +117,7 @@ static void on_event(struct subscriber *subscriber, struct slice name, struct sl
         subscriber->events[channel] = 0;
 }
 
-static bool wants_events(const struct subscriber *subscriber)
+static bool wants_events(const struct pubsub_subscriber *subscriber)
 {
     const struct pubsub *pubsub = subscriber->workload->state;
     return subscriber >= pubsub->subscribers + FEED_SUBSCRIBERS;
@@ -125,7 +125,7 @@ static bool wants_events(const struct subscriber *subscriber)
 
 static void on_push(void *context, struct slice push)
 {
-    struct subscriber *subscriber = context;
+    struct pubsub_subscriber *subscriber = context;
     const struct pubsub *pubsub = subscriber->workload->state;
     struct cursor in = redis_reply_elements(push);
     if (push.length == 0) {
@@ -149,13 +149,13 @@ static void on_push(void *context, struct slice push)
 
 static void on_pong(void *context, struct cursor replies)
 {
-    const struct subscriber *subscriber = context;
+    const struct pubsub_subscriber *subscriber = context;
     struct slice reply = redis_reply_next(&replies);
     if (redis_reply_error(reply) == ERR_OK && memchr(reply.bytes, '>', reply.length) != NULL)
         cluster_sim_violation(subscriber->workload->cluster, "a message is inside a reply");
 }
 
-static void ping(struct subscriber *subscriber)
+static void ping(struct pubsub_subscriber *subscriber)
 {
     static const uint8_t zeros[PING_BYTES];
     const struct slice words[] = {slice_of_text("ping"), slice_of(zeros, sizeof zeros)};
@@ -165,7 +165,7 @@ static void ping(struct subscriber *subscriber)
     redis_client_send(&subscriber->client);
 }
 
-static void subscribe(struct workload *workload, struct subscriber *subscriber)
+static void subscribe(struct workload *workload, struct pubsub_subscriber *subscriber)
 {
     subscriber->workload = workload;
     subscriber->client = (struct redis_client){.node = workload_any_node(workload),
@@ -195,7 +195,7 @@ static void add_multi(struct redis_client *client, unsigned channel, unsigned nu
     redis_client_add(client, "exec");
 }
 
-static void act(struct workload *workload)
+static void pubsub_act(struct workload *workload)
 {
     struct pubsub *pubsub = workload->state;
     for (unsigned i = 0; i < SUBSCRIBERS; i++)
@@ -234,7 +234,7 @@ static void read_positions(struct workload *workload, unsigned *positions, bool 
     }
 }
 
-static void check_subscriber(const struct subscriber *subscriber, const unsigned *positions)
+static void check_subscriber(const struct pubsub_subscriber *subscriber, const unsigned *positions)
 {
     for (unsigned i = subscriber->first_due; subscriber->is_subscribed && i <= MESSAGES_MAX; i++)
         if (positions[i] != 0 && !subscriber->has_received[i])
@@ -244,7 +244,7 @@ static void check_subscriber(const struct subscriber *subscriber, const unsigned
                              wants_events(subscriber) ? "the events of" : "message", i);
 }
 
-static void review(struct workload *workload)
+static void pubsub_review(struct workload *workload)
 {
     struct pubsub *pubsub = workload->state;
     unsigned positions[MESSAGES_MAX + 1] = {0};
@@ -267,7 +267,7 @@ static void review(struct workload *workload)
         check_subscriber(&pubsub->subscribers[i], positions);
 }
 
-static void check(struct workload *workload)
+static void pubsub_check(struct workload *workload)
 {
     struct pubsub *pubsub = workload->state;
     for (unsigned i = 0; i < SUBSCRIBERS; i++)
@@ -278,6 +278,6 @@ static void check(struct workload *workload)
 
 const struct workload_kind pubsub_workload = {.choice = CHOICE_PUBSUB,
                                               .state_bytes = sizeof(struct pubsub),
-                                              .act = act,
-                                              .check = check,
-                                              .review = review};
+                                              .act = pubsub_act,
+                                              .check = pubsub_check,
+                                              .review = pubsub_review};

@@ -41,7 +41,7 @@ static void on_renamed(const struct pipeline *pipeline, struct cursor replies)
         (void)check_fields(pipeline->workload, pipeline->items[0], fields);
 }
 
-static void act(struct workload *workload)
+static void renames_act(struct workload *workload)
 {
     unsigned index = workload_draw(workload, HASHES);
     unsigned from = workload_draw(workload, 2);
@@ -77,7 +77,7 @@ static void check_hash(struct workload *workload, unsigned index)
         cluster_sim_loss(workload->cluster, "hash %u has %u names", index, names);
 }
 
-static void check(struct workload *workload)
+static void renames_check(struct workload *workload)
 {
     for (unsigned index = 0; index < HASHES; index++)
         check_hash(workload, index);
@@ -85,5 +85,5 @@ static void check(struct workload *workload)
 
 const struct workload_kind rename_workload = {.choice = CHOICE_RENAMES,
                                               .state_bytes = HASHES * sizeof(struct hash),
-                                              .act = act,
-                                              .check = check};
+                                              .act = renames_act,
+                                              .check = renames_check};

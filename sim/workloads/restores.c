@@ -59,7 +59,7 @@ static const struct source {
     {"hsetex @ px 2#00 fields 4 a# 1 b# 1 c# 1 d# 1", {NULL}, true},
 };
 
-enum { KEYS = sizeof sources / sizeof *sources };
+enum { RESTORES_KEYS = sizeof sources / sizeof *sources };
 
 // What a key holds, however it is divided into chunks. All zeros stand for a missing key.
 struct contents {
@@ -80,7 +80,7 @@ struct target {
 
 struct restores {
     struct snapshot_client snapshot;
-    struct target targets[KEYS];
+    struct target targets[RESTORES_KEYS];
     bool is_running;
     bool is_final; // no key is abandoned on purpose
     bool is_complete;
@@ -328,14 +328,14 @@ static void load_next(struct workload *workload, unsigned item)
     struct restores *restores = workload->state;
     bool abandons = !restores->is_final && workload_draw(workload, 16) == 0;
     (void)item;
-    while (restores->key < KEYS &&
+    while (restores->key < RESTORES_KEYS &&
            (abandons || restores->offset == restores->targets[restores->key].length)) {
         restores->key++;
         restores->offset = restores->end = 0;
         abandons = false;
     }
-    if (restores->key == KEYS || restores->failures == FAILURES_MAX) {
-        restores->is_complete = restores->key == KEYS;
+    if (restores->key == RESTORES_KEYS || restores->failures == FAILURES_MAX) {
+        restores->is_complete = restores->key == RESTORES_KEYS;
         restores->is_running = false;
         return;
     }
@@ -400,7 +400,7 @@ static void begin_restore(struct workload *workload)
     if (restores->is_running || member == NULL || !node_set_has(replicas, member->id) ||
         !snapshot_client_begin(&restores->snapshot, node))
         return;
-    for (unsigned key = 0; key < KEYS; key++) {
+    for (unsigned key = 0; key < RESTORES_KEYS; key++) {
         restores->targets[key].length = 0;
         restores->targets[key].snapshot = (struct contents){0};
     }
@@ -412,9 +412,9 @@ static void begin_restore(struct workload *workload)
     continue_with(workload, read_snapshot);
 }
 
-static void act(struct workload *workload)
+static void restores_act(struct workload *workload)
 {
-    write_source(workload, workload_draw(workload, KEYS));
+    write_source(workload, workload_draw(workload, RESTORES_KEYS));
     if (workload_draw(workload, 4) == 0)
         begin_restore(workload);
 }
@@ -497,7 +497,7 @@ static void check_leaks(struct workload *workload)
         cluster_sim_violation(cluster, "restores have leaked records on node %u", node->index + 1);
 }
 
-static void check(struct workload *workload)
+static void restores_check(struct workload *workload)
 {
     struct restores *restores = workload->state;
     struct cluster_sim *cluster = workload->cluster;
@@ -505,7 +505,7 @@ static void check(struct workload *workload)
     char target[NAME_BYTES];
     if (cluster->violation != NULL)
         return;
-    for (unsigned key = 0; key < KEYS; key++)
+    for (unsigned key = 0; key < RESTORES_KEYS; key++)
         write_source(workload, key);
     await_idle(workload);
     restores->is_final = true;
@@ -516,7 +516,7 @@ static void check(struct workload *workload)
     }
     if (!restores->is_complete && !snapshot_client_may_fail(cluster))
         cluster_sim_violation(cluster, "no restore into the healed cluster succeeds");
-    for (unsigned key = 0; key < KEYS; key++) {
+    for (unsigned key = 0; key < RESTORES_KEYS; key++) {
         if (sources[key].queries[0] == NULL)
             continue;
         if (restores->is_complete)
@@ -527,5 +527,7 @@ static void check(struct workload *workload)
     check_leaks(workload);
 }
 
-const struct workload_kind restore_workload = {
-    .choice = CHOICE_RESTORES, .state_bytes = sizeof(struct restores), .act = act, .check = check};
+const struct workload_kind restore_workload = {.choice = CHOICE_RESTORES,
+                                               .state_bytes = sizeof(struct restores),
+                                               .act = restores_act,
+                                               .check = restores_check};

@@ -9,8 +9,8 @@
 #include <stdio.h>
 
 // A record and a slot remember only so many writes, so the clients move on to new keys and slots.
-#define NAME "{i%u}%u"
-#define NAME_OF(number) (number) / IDEMPOTENCY_PLACES, (number) / RECORD_DONE_MAX
+#define RETRIES_NAME "{i%u}%u"
+#define RETRIES_NAME_OF(number) (number) / IDEMPOTENCY_PLACES, (number) / RECORD_DONE_MAX
 
 enum { ATTEMPTS = 3, SOON_US = 5000, LATE_US = 2 * 1000 * 1000 };
 
@@ -57,7 +57,7 @@ static void on_reply(void *context, const struct reply *reply)
     const struct attempt *attempt = context;
     struct workload *workload = attempt->workload;
     struct write *write = write_of(attempt);
-    const char *key = workload_key(workload, NAME, NAME_OF(attempt->number));
+    const char *key = workload_key(workload, RETRIES_NAME, RETRIES_NAME_OF(attempt->number));
     workload->pending--;
     workload->operations++;
     cluster_sim_trace(workload->cluster, "write %u of kind %d to %s: %s", attempt->number,
@@ -103,7 +103,7 @@ static void send_attempt(struct workload *workload, unsigned number)
     const struct write *write = &retries->writes[number];
     struct attempt *attempt = &retries->attempts[retries->attempt_count++];
     char key[sizeof workload->key];
-    snprintf(key, sizeof key, NAME, NAME_OF(number));
+    snprintf(key, sizeof key, RETRIES_NAME, RETRIES_NAME_OF(number));
     const struct request request = {
         .kind = write->kind == WRITE_DELETE ? REQUEST_DELETE : REQUEST_PUT,
         .key = slice_of_text(key),
@@ -118,7 +118,7 @@ static void send_attempt(struct workload *workload, unsigned number)
         cluster_sim_request(workload_any_node(workload), &request, on_reply, attempt);
 }
 
-static void act(struct workload *workload)
+static void retries_act(struct workload *workload)
 {
     struct retries *retries = workload->state;
     if (workload_draw(workload, 2) == 0)
@@ -132,12 +132,14 @@ static void act(struct workload *workload)
     workload_after(workload, workload_draw(workload, LATE_US), send_attempt, number);
 }
 
-static void check(struct workload *workload)
+static void retries_check(struct workload *workload)
 {
     const struct retries *retries = workload->state;
     for (unsigned number = 0; number < retries->write_count; number += RECORD_DONE_MAX)
-        (void)workload_ask(workload, "del " NAME, NAME_OF(number));
+        (void)workload_ask(workload, "del " RETRIES_NAME, RETRIES_NAME_OF(number));
 }
 
-const struct workload_kind retry_workload = {
-    .choice = CHOICE_RETRIES, .state_bytes = sizeof(struct retries), .act = act, .check = check};
+const struct workload_kind retry_workload = {.choice = CHOICE_RETRIES,
+                                             .state_bytes = sizeof(struct retries),
+                                             .act = retries_act,
+                                             .check = retries_check};

@@ -20,8 +20,8 @@ enum {
     DEPARTED_MAX = 256,
     RACE_US = 300 * 1000,
     READ_US = 2 * 1000 * 1000,
-    POLL_US = 500 * 1000,
-    POLLS_MAX = 400,
+    SEATS_POLL_US = 500 * 1000,
+    SEATS_POLLS_MAX = 400,
     TAG_BYTES_MAX = 16
 };
 
@@ -76,16 +76,16 @@ static void change_keyspaces(struct workload *workload, const struct change *cha
 {
     struct cluster_sim *cluster = workload->cluster;
     const struct request request = {.kind = REQUEST_CHANGE, .change = change};
-    for (unsigned polls = 0; polls < POLLS_MAX && cluster->violation == NULL; polls++) {
+    for (unsigned polls = 0; polls < SEATS_POLLS_MAX && cluster->violation == NULL; polls++) {
         cluster_sim_request(workload_any_node(workload), &request, on_changed, cluster);
-        workload_wait(workload, POLL_US);
+        workload_wait(workload, SEATS_POLL_US);
         if (cluster->newest.optimistic_count == count)
             return;
     }
     cluster_sim_violation(cluster, "the first-wins keyspace cannot be created or deleted");
 }
 
-static void prepare(struct workload *workload)
+static void seats_prepare(struct workload *workload)
 {
     struct seats *seats = workload->state;
     struct change change = {.kind = CHANGE_OPTIMISTIC_CREATE,
@@ -112,7 +112,7 @@ static void note_winner(struct seat *seat, unsigned tag)
     seat->winner = tag;
 }
 
-static void on_read(void *context, const struct reply *reply)
+static void on_seats_read(void *context, const struct reply *reply)
 {
     struct seat *seat = context;
     struct cursor value = cursor_of(reply->value);
@@ -172,12 +172,12 @@ static void read_seat(struct workload *workload, unsigned number)
                                     .only_stable = true};
     struct sim_node *node = workload_any_node(workload);
     workload->pending++;
-    cluster_sim_request(node, &request, on_read, seat);
+    cluster_sim_request(node, &request, on_seats_read, seat);
     if (seat->rival_name[0] != '\0') {
         struct request second = request;
         second.key = slice_of_text(seat->rival_name);
         workload->pending++;
-        cluster_sim_request(node, &second, on_read, seat);
+        cluster_sim_request(node, &second, on_seats_read, seat);
     }
     if (seat->ticket[0] != '\0') {
         read_pair(seat, node, true);
@@ -241,7 +241,7 @@ static void book_seat(struct workload *workload, unsigned number)
     buf_release(&value);
 }
 
-static void act(struct workload *workload)
+static void seats_act(struct workload *workload)
 {
     struct seats *seats = workload->state;
     if (seats->keyspace == 0 || workload_draw(workload, 4) != 0)
@@ -416,14 +416,14 @@ static void resume(struct workload *workload)
 static unsigned await_outcomes(struct workload *workload)
 {
     unsigned undecided = 0;
-    for (unsigned polls = 0; polls < POLLS_MAX && workload->cluster->violation == NULL &&
+    for (unsigned polls = 0; polls < SEATS_POLLS_MAX && workload->cluster->violation == NULL &&
                              (undecided = find_undecided(workload)) != 0;
          polls++)
-        workload_wait(workload, POLL_US);
+        workload_wait(workload, SEATS_POLL_US);
     return undecided;
 }
 
-static void check(struct workload *workload)
+static void seats_check(struct workload *workload)
 {
     struct cluster_sim *cluster = workload->cluster;
     const struct seats *seats = workload->state;
@@ -431,9 +431,9 @@ static void check(struct workload *workload)
     unsigned undecided = await_outcomes(workload);
     // The answers must be right during a stall, and complete after it.
     if (undecided == 0 && awaits_resume(workload)) {
-        for (unsigned polls = 0; polls < POLLS_MAX && awaits_resume(workload); polls++) {
+        for (unsigned polls = 0; polls < SEATS_POLLS_MAX && awaits_resume(workload); polls++) {
             resume(workload);
-            workload_wait(workload, POLL_US);
+            workload_wait(workload, SEATS_POLL_US);
         }
         undecided = await_outcomes(workload);
     }
@@ -447,7 +447,7 @@ static void check(struct workload *workload)
 
 const struct workload_kind seat_workload = {.choice = CHOICE_FIRST_WINS,
                                             .state_bytes = sizeof(struct seats),
-                                            .prepare = prepare,
-                                            .act = act,
-                                            .check = check,
+                                            .prepare = seats_prepare,
+                                            .act = seats_act,
+                                            .check = seats_check,
                                             .on_step = watch_log};

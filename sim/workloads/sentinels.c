@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { POLL_US = 500 * 1000, POLLS_MAX = 20 };
+enum { SENTINELS_POLL_US = 500 * 1000, SENTINELS_POLLS_MAX = 20 };
 
 struct sentinels {
     uint32_t named; // one bit for each node index
     unsigned writes;
 };
 
-static void on_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_sentinels_written(const struct pipeline *pipeline, struct cursor replies)
 {
     struct sentinels *sentinels = pipeline->workload->state;
     sentinels->writes += redis_reply_error(redis_reply_next(&replies)) == ERR_OK;
@@ -22,7 +22,7 @@ static void on_written(const struct pipeline *pipeline, struct cursor replies)
 
 static void write_at(struct workload *workload, unsigned index)
 {
-    struct redis_client *client = workload_open_pipeline(workload, on_written)->client;
+    struct redis_client *client = workload_open_pipeline(workload, on_sentinels_written)->client;
     client->node = &workload->cluster->nodes[index];
     redis_client_add(client, "set sentinel 1 px 100");
     redis_client_send(client);
@@ -50,20 +50,20 @@ static void discover_at(struct workload *workload, struct sim_node *node)
     redis_client_send(client);
 }
 
-static void act(struct workload *workload)
+static void sentinels_act(struct workload *workload)
 {
     discover_at(workload, workload_any_node(workload));
 }
 
-static void check(struct workload *workload)
+static void sentinels_check(struct workload *workload)
 {
     struct cluster_sim *cluster = workload->cluster;
     struct sentinels *sentinels = workload->state;
-    for (unsigned poll = 0; poll < POLLS_MAX; poll++) {
+    for (unsigned poll = 0; poll < SENTINELS_POLLS_MAX; poll++) {
         *sentinels = (struct sentinels){0};
         for (unsigned i = 0; i < cluster->node_count; i++)
             discover_at(workload, &cluster->nodes[i]);
-        workload_wait(workload, POLL_US);
+        workload_wait(workload, SENTINELS_POLL_US);
         if (sentinels->writes == cluster->node_count && __builtin_popcount(sentinels->named) == 1)
             return;
     }
@@ -74,5 +74,5 @@ static void check(struct workload *workload)
 
 const struct workload_kind sentinel_workload = {.choice = CHOICE_SENTINELS,
                                                 .state_bytes = sizeof(struct sentinels),
-                                                .act = act,
-                                                .check = check};
+                                                .act = sentinels_act,
+                                                .check = sentinels_check};

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { REPLY_BYTES_MAX = 1 << 20, ROUND_ACTS_MAX = 120 };
+enum { WORKLOADS_REPLY_BYTES_MAX = 1 << 20, ROUND_ACTS_MAX = 120 };
 
 static const struct workload_kind *const kinds[] = {&counter_workload,
                                                     &job_workload,
@@ -55,7 +55,7 @@ void workloads_open(struct workloads *workloads, struct cluster_sim *cluster,
             workload->state = memory_zeroed(1, kinds[i]->state_bytes);
         rng_init(&workload->rng, choice_seed(kinds[i]->choice, seed));
         list_init(&workload->timers);
-        buf_init(&workload->reply, REPLY_BYTES_MAX);
+        buf_init(&workload->reply, WORKLOADS_REPLY_BYTES_MAX);
     }
 }
 
@@ -77,7 +77,7 @@ void workloads_prepare(struct workloads *workloads)
             each->kind->prepare(each);
 }
 
-static void act(struct workload *workload, unsigned item)
+static void workloads_act(struct workload *workload, unsigned item)
 {
     (void)item;
     CHECK(workload->acts++ < WORKLOAD_ACTS_MAX);
@@ -88,7 +88,7 @@ void workloads_schedule(struct workloads *workloads, unsigned steps, uint64_t sp
 {
     for (struct workload *each = workloads->all; each < workloads->all + workloads->count; each++)
         for (unsigned step = 0; step < steps; step++)
-            workload_after(each, workload_draw(each, span_ms * 1000), act, 0);
+            workload_after(each, workload_draw(each, span_ms * 1000), workloads_act, 0);
 }
 
 // Half of the operations are spread over the round, and most others begin just before a fault.
@@ -100,7 +100,7 @@ void workloads_start(struct workloads *workloads, const struct fault_plan *plan,
         for (unsigned step = 0; step < steps && step < ROUND_ACTS_MAX; step++) {
             uint64_t after_us = step % 2 == 0 ? rng_below(&workload->rng, plan->round_us[round] + 1)
                                               : bursts_draw_start_us(&workload->rng, plan, round);
-            workload_after(workload, after_us, act, 0);
+            workload_after(workload, after_us, workloads_act, 0);
         }
     }
 }

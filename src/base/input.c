@@ -26,7 +26,7 @@ void input_release(struct input *input)
 }
 
 // Moves all complete characters from `undecoded` to `buffer`.
-static void decode(struct input *input)
+static void decode_input(struct input *input)
 {
     size_t used = 0;
     bool valid =
@@ -56,7 +56,7 @@ static void read_chunk(struct input *input)
     if (length < CHUNK_BYTES || input->error != ERR_OK)
         input->stream = NULL;
     if (input->charset != CHARSET_UTF8)
-        decode(input);
+        decode_input(input);
 }
 
 struct slice input_peek(struct input *input, size_t length)
@@ -86,6 +86,6 @@ void input_decode_text(struct input *input)
         return;
     buf_append_slice(&input->undecoded, input->window);
     buf_clear(&input->buffer);
-    decode(input);
+    decode_input(input);
     input->window = buf_slice(&input->buffer);
 }

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SIGN_BIT (UINT64_C(1) << 63)
+#define SCORE_SIGN_BIT (UINT64_C(1) << 63)
 #define PLAIN_INTEGER_MAX 0x1p62 // Redis prints integers up to this one with all their digits
 #define LOG_2 0.3010299956639812 // the logarithms are decimal
 #define LOG_4_THIRDS 0.12493873660829993
@@ -38,7 +38,7 @@ static bool encode(double value, uint64_t *out)
     memcpy(&bits, &value, sizeof bits);
     if (isnan(value) || fpclassify(value) == FP_ZERO)
         bits = 0;
-    *out = bits & SIGN_BIT ? ~bits : bits | SIGN_BIT;
+    *out = bits & SCORE_SIGN_BIT ? ~bits : bits | SCORE_SIGN_BIT;
     return !isnan(value);
 }
 
@@ -51,7 +51,7 @@ uint64_t score_of_double(double value)
 
 double score_to_double(uint64_t score)
 {
-    uint64_t bits = score & SIGN_BIT ? score & ~SIGN_BIT : ~score;
+    uint64_t bits = score & SCORE_SIGN_BIT ? score & ~SCORE_SIGN_BIT : ~score;
     double value;
     memcpy(&value, &bits, sizeof value);
     return value;

@@ -245,7 +245,7 @@ static bool load(struct settings *settings)
     return error == ERR_OK;
 }
 
-static bool starts_with(const char *text, const char *start)
+static bool settings_starts_with(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;
 }
@@ -255,7 +255,7 @@ static bool starts_with(const char *text, const char *start)
 static size_t blank_length(const char *text)
 {
     static const char no_break_space[] = "\u00a0";
-    if (starts_with(text, no_break_space))
+    if (settings_starts_with(text, no_break_space))
         return strlen(no_break_space);
     return text[0] == ' ' || text[0] == '\t';
 }
@@ -281,7 +281,7 @@ static char *trim(char *text)
 // with two slashes.
 static bool is_comment(const char *text)
 {
-    return text[0] == '#' || text[0] == ';' || starts_with(text, "// ");
+    return text[0] == '#' || text[0] == ';' || settings_starts_with(text, "// ");
 }
 
 // Returns the end of unquoted text: the first character that is in `stops`, starts a comment or
@@ -307,7 +307,7 @@ static const struct quotes {
 static const struct quotes *opening_quote(const char *text)
 {
     for (size_t i = 0; i < sizeof quote_pairs / sizeof quote_pairs[0]; i++)
-        if (starts_with(text, quote_pairs[i].open))
+        if (settings_starts_with(text, quote_pairs[i].open))
             return &quote_pairs[i];
     return NULL;
 }
@@ -417,7 +417,7 @@ static char *cut_line(char *text)
     char *end = strpbrk(text, "\r\n");
     if (end == NULL)
         return NULL;
-    char *next = end + (starts_with(end, "\r\n") ? 2 : 1);
+    char *next = end + (settings_starts_with(end, "\r\n") ? 2 : 1);
     *end = '\0';
     return next;
 }

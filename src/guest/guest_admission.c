@@ -68,8 +68,8 @@ static void on_redeemed(void *context, enum err error, const struct errmsg *deta
     free(application);
 }
 
-static enum err submit(struct guest_admissions *admissions, uint64_t connection,
-                       const struct guest_application *request)
+static enum err guest_admission_submit(struct guest_admissions *admissions, uint64_t connection,
+                                       const struct guest_application *request)
 {
     struct application *application = memory_zeroed(1, sizeof *application);
     struct redemption *redemption = &application->redemption;
@@ -98,7 +98,7 @@ void guest_admissions_take(struct guest_admissions *admissions, uint64_t connect
     enum err error = guest_application_decode(message, &request);
     if (error == ERR_OK)
         error = admissions->pending < GUEST_APPLICATIONS_MAX
-                    ? submit(admissions, connection, &request)
+                    ? guest_admission_submit(admissions, connection, &request)
                     : ERR_BUSY;
     if (error != ERR_OK)
         reject(admissions, connection, error, "");

@@ -17,7 +17,7 @@ struct pending_change {
     struct decision decision;
 };
 
-static void finish(struct pending_change *change, enum guest_outcome outcome)
+static void guest_changes_finish(struct pending_change *change, enum guest_outcome outcome)
 {
     const struct guest_net *net = &change->changes->net;
     struct buf reply;
@@ -39,17 +39,18 @@ static void on_stored(void *context, enum err error, const struct errmsg *detail
                  moderation->record.kind == CONTROL_BAN ? "a ban" : "a hidden note",
                  change->device);
     change->changes->pending--;
-    finish(change, error == ERR_OK ? GUEST_ACCEPTED : GUEST_REFUSED);
+    guest_changes_finish(change, error == ERR_OK ? GUEST_ACCEPTED : GUEST_REFUSED);
 }
 
-static void submit(struct pending_change *change, registry_change *apply, void *argument)
+static void guest_changes_submit(struct pending_change *change, registry_change *apply,
+                                 void *argument)
 {
     struct guest_changes *changes = change->changes;
     if (changes->pending < GUEST_CHANGES_MAX &&
         registry_submit(changes->registry, apply, argument, on_stored, change) == ERR_OK)
         changes->pending++;
     else
-        finish(change, GUEST_REFUSED);
+        guest_changes_finish(change, GUEST_REFUSED);
 }
 
 // Reads the device's person into `out`. Returns false if the device is unknown or revoked.
@@ -106,11 +107,11 @@ bool guest_changes_take(struct guest_changes *changes, uint64_t connection,
     // Operators revoke a stolen device by its name, so it must not change that name.
     if (is_known && edit->renames && !person_has_keyspace(&edit->person) &&
         person_name_copy(request.rename.name, edit->name))
-        submit(change, change_person, edit);
+        guest_changes_submit(change, change_person, edit);
     else if (is_known && !edit->renames && read_decision(&request.moderate, &change->decision) &&
              moderates(changes, identity, request.moderate.channel))
-        submit(change, change_decide, &change->decision);
+        guest_changes_submit(change, change_decide, &change->decision);
     else
-        finish(change, GUEST_DENIED);
+        guest_changes_finish(change, GUEST_DENIED);
     return true;
 }

@@ -31,7 +31,8 @@ static enum err check_ready(struct guest_moderator *moderator, struct errmsg *de
     return find(moderator, 0) != NULL ? ERR_OK : ERR_BUSY;
 }
 
-static void submit(void *self, const struct decision *decision, registry_done *done, void *context)
+static void guest_moderator_submit(void *self, const struct decision *decision, registry_done *done,
+                                   void *context)
 {
     struct guest_moderator *moderator = self;
     struct guest_moderator_call *call = find(moderator, 0);
@@ -59,7 +60,8 @@ static void cancel(void *self)
 
 struct registry_remote guest_moderator_remote(struct guest_moderator *moderator)
 {
-    return (struct registry_remote){.submit = submit, .cancel = cancel, .self = moderator};
+    return (struct registry_remote){
+        .submit = guest_moderator_submit, .cancel = cancel, .self = moderator};
 }
 
 bool guest_moderator_on_opened(struct guest_moderator *moderator, uint64_t connection,

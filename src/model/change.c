@@ -5,9 +5,9 @@
 // An encoded change starts with the wire number of REQUEST_CHANGE.
 enum { FIRST_BYTE = 4 };
 
-#define OPTIONS_BIT 0x20u   // in the byte of the strategy: options follow
+#define CHANGE_OPTIONS_BIT 0x20u // in the byte of the strategy: options follow
 #define PRIMARIES_BIT 0x40u // beside the strategy of a change: it says what the primaries are to be
-#define ONE_PRIMARY_BIT 0x80u // and that there is to be one
+#define CHANGE_ONE_PRIMARY_BIT 0x80u // and that there is to be one
 
 static bool is_of_permit(const struct change *change)
 {
@@ -55,10 +55,11 @@ void change_encode(struct buf *out, const struct change *change)
     buf_append_u8(out, change->node);
     buf_append_varint(out, change->keyspace);
     buf_append_counted(out, slice_of_text(change->name));
-    unsigned primaries = !change->sets_primaries              ? 0
-                         : change->primaries == PRIMARIES_ONE ? PRIMARIES_BIT | ONE_PRIMARY_BIT
-                                                              : PRIMARIES_BIT;
-    unsigned options = change->sets_options != 0 ? OPTIONS_BIT : 0;
+    unsigned primaries = !change->sets_primaries ? 0
+                         : change->primaries == PRIMARIES_ONE
+                             ? PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT
+                             : PRIMARIES_BIT;
+    unsigned options = change->sets_options != 0 ? CHANGE_OPTIONS_BIT : 0;
     buf_append_u8(out, (uint8_t)(change->strategy | primaries | options));
     if (options != 0) {
         buf_append_varint(out, change->sets_options);
@@ -88,13 +89,13 @@ static void decode_strategy(struct cursor *in, struct change *out)
 {
     unsigned strategy = cursor_u8(in);
     out->sets_primaries = (strategy & PRIMARIES_BIT) != 0;
-    out->primaries = (strategy & ONE_PRIMARY_BIT) != 0 ? PRIMARIES_ONE : PRIMARIES_SPREAD;
-    if ((strategy & OPTIONS_BIT) != 0) {
+    out->primaries = (strategy & CHANGE_ONE_PRIMARY_BIT) != 0 ? PRIMARIES_ONE : PRIMARIES_SPREAD;
+    if ((strategy & CHANGE_OPTIONS_BIT) != 0) {
         out->sets_options = (unsigned)cursor_varint_max(in, SETS_ALL_OPTIONS);
         in->failed |= out->sets_options == 0;
         keyspace_options_decode(in, &out->options);
     }
-    strategy &= ~(PRIMARIES_BIT | ONE_PRIMARY_BIT | OPTIONS_BIT);
+    strategy &= ~(PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT | CHANGE_OPTIONS_BIT);
     in->failed |=
         strategy >= STRATEGY_COUNT || (out->primaries == PRIMARIES_ONE && !out->sets_primaries);
     out->strategy = in->failed ? STRATEGY_FULL : (enum strategy)strategy;

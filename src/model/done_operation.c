@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { FLAG_DELETED = 1, FLAG_REPLACED = 2 };
+enum { FLAG_DELETED = 1, DONE_OPERATION_FLAG_REPLACED = 2 };
 
 uint32_t done_operation_sum(struct slice value)
 {
@@ -26,8 +26,8 @@ void done_operation_encode(struct buf *out, const struct done_operation *done)
     buf_append_u64_be(out, done->id.low);
     buf_append_u64_be(out, done->stamp.counter);
     buf_append_u64_be(out, done->stamp.id);
-    buf_append_u8(
-        out, (uint8_t)((done->deleted ? FLAG_DELETED : 0) | (done->replaced ? FLAG_REPLACED : 0)));
+    buf_append_u8(out, (uint8_t)((done->deleted ? FLAG_DELETED : 0) |
+                                 (done->replaced ? DONE_OPERATION_FLAG_REPLACED : 0)));
     buf_append_u32_be(out, done->sum);
 }
 
@@ -40,7 +40,7 @@ struct done_operation done_operation_decode(struct cursor *in)
     done.stamp.id = cursor_u64_be(in);
     uint8_t flags = cursor_u8(in);
     done.deleted = (flags & FLAG_DELETED) != 0;
-    done.replaced = (flags & FLAG_REPLACED) != 0;
+    done.replaced = (flags & DONE_OPERATION_FLAG_REPLACED) != 0;
     done.sum = cursor_u32_be(in);
     return done;
 }

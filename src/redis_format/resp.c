@@ -9,7 +9,7 @@ static void skip(struct slice *in, size_t length)
     *in = slice_of(in->bytes + length, in->length - length);
 }
 
-static enum resp_state read_string(struct slice *in, size_t length, struct resp_item *out)
+static enum resp_state read_resp_string(struct slice *in, size_t length, struct resp_item *out)
 {
     if (in->length < length + LINE_END_BYTES)
         return RESP_PARTIAL;
@@ -37,7 +37,7 @@ static enum resp_state read_sized(struct slice *in, uint8_t marker, struct slice
                                   .count = (size_t)length * (marker == '%' ? 2 : 1)};
         return RESP_COMPLETE;
     }
-    enum resp_state state = read_string(in, (size_t)length, out);
+    enum resp_state state = read_resp_string(in, (size_t)length, out);
     if (state == RESP_COMPLETE && marker == '=')
         skip(&out->text, FORMAT_BYTES);
     return state;

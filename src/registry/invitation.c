@@ -2,11 +2,11 @@
 
 #include "registry/copy.h"
 
-enum { FORMAT = 1 };
+enum { INVITATION_FORMAT = 1 };
 
 void invitation_encode(struct buf *out, const struct invitation *invitation)
 {
-    buf_append_u8(out, FORMAT);
+    buf_append_u8(out, INVITATION_FORMAT);
     buf_append(out, invitation->hash.bytes, SHA256_BYTES);
     buf_append_varint(out, invitation->created_ms);
     buf_append_varint(out, invitation->expires_ms);
@@ -26,8 +26,8 @@ enum err invitation_decode(struct slice value, struct invitation *out)
 {
     struct cursor in = cursor_of(value);
     uint8_t format = cursor_u8(&in);
-    if (format != FORMAT)
-        return format > FORMAT ? ERR_VERSION : ERR_CORRUPT;
+    if (format != INVITATION_FORMAT)
+        return format > INVITATION_FORMAT ? ERR_VERSION : ERR_CORRUPT;
     cursor_copy(&in, out->hash.bytes, SHA256_BYTES);
     out->created_ms = cursor_varint_max(&in, REQUEST_EXPIRY_MS_MAX);
     out->expires_ms = cursor_varint_max(&in, REQUEST_EXPIRY_MS_MAX / 2);

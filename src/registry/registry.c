@@ -257,7 +257,7 @@ static void on_confirmed(void *context, const struct reply *reply)
     end_request(context, ERR_OK);
 }
 
-static void on_published(void *context, const struct reply *reply)
+static void on_registry_published(void *context, const struct reply *reply)
 {
     struct registry *registry = context;
     registry->publisher.pending--;
@@ -649,7 +649,7 @@ struct registry *registry_open(struct host *host, struct clock clock)
     registry->host = host;
     registry->clock = clock;
     registry->publisher =
-        (struct publisher){.host = host, .on_written = on_published, .context = registry};
+        (struct publisher){.host = host, .on_written = on_registry_published, .context = registry};
     list_init(&registry->jobs);
     return registry;
 }

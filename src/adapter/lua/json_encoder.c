@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <math.h>
 
-enum { VALUE_STEPS = 10, FRACTION_STEPS = 100, DELETE = 0x7f };
+enum { ENCODER_VALUE_STEPS = 10, ENCODER_FRACTION_STEPS = 100, DELETE = 0x7f };
 
 struct encoder {
     lua_State *lua;
@@ -14,7 +14,7 @@ struct encoder {
     lua_Number plain_end; // smaller integers have no more digits than the precision allows
 };
 
-static void refuse(const struct encoder *encoder, int index, const char *reason)
+static void encoder_refuse(const struct encoder *encoder, int index, const char *reason)
 {
     (void)luaL_error(encoder->lua, "Cannot serialise %s: %s", luaL_typename(encoder->lua, index),
                      reason);
@@ -55,7 +55,7 @@ static void encode_number(const struct encoder *encoder, int index)
     lua_Number number = lua_tonumber(encoder->lua, index);
     char memory[INTEGER_TEXT_BYTES_MAX];
     if (!isfinite(number) && settings->encode_invalid_numbers == JSON_OFF) {
-        refuse(encoder, index, "must not be NaN or Inf");
+        encoder_refuse(encoder, index, "must not be NaN or Inf");
     } else if (!isfinite(number) && settings->encode_invalid_numbers == JSON_AS_NULL) {
         append_text(encoder, "null");
     } else if (isnan(number)) {
@@ -63,7 +63,7 @@ static void encode_number(const struct encoder *encoder, int index)
     } else if (!signbit(number) && number < encoder->plain_end && number_is_integer(number)) {
         buf_append_slice(encoder->out, slice_of(memory, integer_write((int64_t)number, memory)));
     } else {
-        meter_charge(encoder->lua, FRACTION_STEPS);
+        meter_charge(encoder->lua, ENCODER_FRACTION_STEPS);
         buf_append_format(encoder->out, "%.*g", settings->encode_number_precision, number);
     }
 }
@@ -88,7 +88,7 @@ static int measure_array(const struct encoder *encoder)
         length <= settings->encode_sparse_safe)
         return length;
     if (!settings->encode_sparse_convert)
-        refuse(encoder, -1, "excessively sparse array");
+        encoder_refuse(encoder, -1, "excessively sparse array");
     return 0;
 }
 
@@ -120,7 +120,7 @@ static void encode_object(const struct encoder *encoder, int depth)
             encode_number(encoder, -2);
             buf_append_u8(encoder->out, '"');
         } else {
-            refuse(encoder, -2, "table key must be a number or string");
+            encoder_refuse(encoder, -2, "table key must be a number or string");
         }
         buf_append_u8(encoder->out, ':');
         encode_value(encoder, depth);
@@ -146,7 +146,7 @@ static void encode_value(const struct encoder *encoder, int depth)
     int type = lua_type(lua, -1);
     if (encoder->out->overflown)
         meter_stop(lua, SCRIPT_OUT_OF_MEMORY);
-    meter_charge(lua, VALUE_STEPS);
+    meter_charge(lua, ENCODER_VALUE_STEPS);
     if (type == LUA_TSTRING)
         encode_string(encoder, -1);
     else if (type == LUA_TNUMBER)
@@ -158,7 +158,7 @@ static void encode_value(const struct encoder *encoder, int depth)
     else if (type == LUA_TNIL || type == LUA_TLIGHTUSERDATA)
         append_text(encoder, "null");
     else
-        refuse(encoder, -1, "type not supported");
+        encoder_refuse(encoder, -1, "type not supported");
 }
 
 int json_codec_encode(lua_State *lua)

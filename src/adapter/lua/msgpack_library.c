@@ -29,7 +29,7 @@ enum {
     FIXSTR_BYTES_MAX = 31,
     FIXED_COUNT_MAX = 15,
     PACK_NESTING_MAX = 16, // Redis packs deeper tables as nil, which also ends cycles
-    VALUE_STEPS = 10
+    MSGPACK_VALUE_STEPS = 10
 };
 
 // Appends a tag and a big-endian number of 2^`width` bytes.
@@ -56,7 +56,7 @@ static void pack_integer(struct buf *out, int64_t value)
     put_tagged(out, (value < 0 ? TAG_INT8 : TAG_UINT8) + width, width, (uint64_t)value);
 }
 
-static void pack_number(struct buf *out, double number)
+static void pack_msgpack_number(struct buf *out, double number)
 {
     if (number_is_integer(number)) {
         pack_integer(out, (int64_t)number);
@@ -72,7 +72,7 @@ static void pack_number(struct buf *out, double number)
     }
 }
 
-static void pack_string(struct buf *out, struct slice text)
+static void pack_msgpack_string(struct buf *out, struct slice text)
 {
     if (text.length <= FIXSTR_BYTES_MAX)
         buf_append_u8(out, (uint8_t)(TAG_FIXSTR | text.length));
@@ -134,11 +134,11 @@ static void pack_value(lua_State *lua, struct buf *out, int depth)
 {
     int type = lua_type(lua, -1);
     size_t string_bytes = type == LUA_TSTRING ? lua_objlen(lua, -1) : 0;
-    meter_charge(lua, VALUE_STEPS + string_bytes / METER_BYTES_PER_STEP);
+    meter_charge(lua, MSGPACK_VALUE_STEPS + string_bytes / METER_BYTES_PER_STEP);
     if (type == LUA_TSTRING)
-        pack_string(out, stack_slice(lua, -1));
+        pack_msgpack_string(out, stack_slice(lua, -1));
     else if (type == LUA_TNUMBER)
-        pack_number(out, lua_tonumber(lua, -1));
+        pack_msgpack_number(out, lua_tonumber(lua, -1));
     else if (type == LUA_TBOOLEAN)
         buf_append_u8(out, lua_toboolean(lua, -1) ? TAG_TRUE : TAG_FALSE);
     else if (type == LUA_TTABLE && depth < PACK_NESTING_MAX)
@@ -179,7 +179,7 @@ static uint64_t take_number(lua_State *lua, struct cursor *in, unsigned width)
     return value;
 }
 
-static lua_Number unpack_number(lua_State *lua, struct cursor *in, unsigned tag)
+static lua_Number unpack_msgpack_number(lua_State *lua, struct cursor *in, unsigned tag)
 {
     if (tag == TAG_FLOAT32) {
         uint32_t bits = (uint32_t)take_number(lua, in, 2);
@@ -222,7 +222,7 @@ static void unpack_value(lua_State *lua, struct cursor *in, int depth)
 {
     luaL_checkstack(lua, 3,
                     "too many return values at once; use unpack_one or unpack_limit instead.");
-    meter_charge(lua, VALUE_STEPS);
+    meter_charge(lua, MSGPACK_VALUE_STEPS);
     unsigned tag = (unsigned)take_number(lua, in, 0);
     if (tag < TAG_FIXMAP || tag >= TAG_NEGATIVE_FIXINT)
         lua_pushinteger(lua, tag < TAG_FIXMAP ? (lua_Integer)tag : (lua_Integer)tag - 256);
@@ -235,7 +235,7 @@ static void unpack_value(lua_State *lua, struct cursor *in, int depth)
     else if (tag == TAG_FALSE || tag == TAG_TRUE)
         lua_pushboolean(lua, tag == TAG_TRUE);
     else if (tag >= TAG_FLOAT32 && tag <= TAG_INT8 + 3)
-        lua_pushnumber(lua, unpack_number(lua, in, tag));
+        lua_pushnumber(lua, unpack_msgpack_number(lua, in, tag));
     else if (tag >= TAG_STR8 && tag < TAG_ARRAY16)
         stack_push_slice(lua, take(lua, in, take_number(lua, in, tag - TAG_STR8)));
     else if (tag >= TAG_ARRAY16)

@@ -4,7 +4,7 @@
 #include "adapter/lua/replies.h"
 #include "base/log.h"
 
-enum { COMMAND_STEPS = 100, FRACTION_STEPS = 300, LOG_STEPS = 50000, LOG_BYTES_MAX = 900 };
+enum { COMMAND_STEPS = 100, REDIS_FRACTION_STEPS = 300, LOG_STEPS = 50000, LOG_BYTES_MAX = 900 };
 
 enum { LEVEL_DEBUG, LEVEL_VERBOSE, LEVEL_NOTICE, LEVEL_WARNING };
 enum { REPLICATE_NONE, REPLICATE_AOF, REPLICATE_REPLICA, REPLICATE_ALL };
@@ -37,7 +37,7 @@ static const char *read_command(lua_State *lua, struct script_command *out)
         if (lua_type(lua, i) == LUA_TNUMBER) {
             char memory[NUMBER_TEXT_BYTES_MAX];
             lua_Number number = lua_tonumber(lua, i);
-            meter_charge(lua, number_is_integer(number) ? 1 : FRACTION_STEPS);
+            meter_charge(lua, number_is_integer(number) ? 1 : REDIS_FRACTION_STEPS);
             stack_push_slice(lua, replies_format_number(number, memory));
             lua_replace(lua, i);
         } else if (lua_type(lua, i) != LUA_TSTRING) {

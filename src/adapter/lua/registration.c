@@ -8,7 +8,13 @@
 #include <strings.h>
 
 // The fields of a function. registration_add also keeps them at these positions of the stack.
-enum field { FIELD_NAME = 1, FIELD_CALLBACK, FIELD_DESCRIPTION, FIELD_FLAGS, FIELD_END };
+enum registration_field {
+    FIELD_NAME = 1,
+    FIELD_CALLBACK,
+    FIELD_DESCRIPTION,
+    FIELD_FLAGS,
+    FIELD_END
+};
 
 static void require(lua_State *lua, bool condition, const char *message)
 {

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { VALUE_STEPS = 10, FRACTION_STEPS = 300, VERBATIM_FORMAT_BYTES = 3 };
+enum { REPLIES_VALUE_STEPS = 10, REPLIES_FRACTION_STEPS = 300, VERBATIM_FORMAT_BYTES = 3 };
 
 struct slice replies_format_number(lua_Number number, char memory[NUMBER_TEXT_BYTES_MAX])
 {
@@ -57,7 +57,7 @@ void replies_push_field(lua_State *lua, const char *field, struct slice text)
     wrap_in_field(lua, field);
 }
 
-static void push_array(lua_State *lua, struct cursor *in, int count)
+static void push_reply_array(lua_State *lua, struct cursor *in, int count)
 {
     lua_createtable(lua, count, 0);
     for (int i = 1; i <= count; i++) {
@@ -104,7 +104,7 @@ static void push_counted(lua_State *lua, struct cursor *in, uint8_t kind, struct
     else if (kind == '=')
         push_verbatim(lua, read_text(in, (size_t)number));
     else if (kind == '*')
-        push_array(lua, in, (int)number);
+        push_reply_array(lua, in, (int)number);
     else
         push_map_or_set(lua, in, (int)number, kind == '%');
 }
@@ -112,7 +112,7 @@ static void push_counted(lua_State *lua, struct cursor *in, uint8_t kind, struct
 static void push_reply(lua_State *lua, struct cursor *in)
 {
     luaL_checkstack(lua, 4, "in a command's reply");
-    meter_charge(lua, VALUE_STEPS);
+    meter_charge(lua, REPLIES_VALUE_STEPS);
     uint8_t kind = cursor_u8(in);
     struct slice line = read_line(in);
     if (kind == '+' || kind == '-') {
@@ -192,7 +192,7 @@ static void write_double(const struct output *out)
 {
     char memory[NUMBER_TEXT_BYTES_MAX];
     struct slice text = replies_format_number(lua_tonumber(out->lua, -1), memory);
-    meter_charge(out->lua, FRACTION_STEPS);
+    meter_charge(out->lua, REPLIES_FRACTION_STEPS);
     if (!out->is_resp3) {
         write_bulk(out, text);
         return;
@@ -285,7 +285,7 @@ static void write_table(const struct output *out, int depth)
 {
     lua_State *lua = out->lua;
     int table = lua_gettop(lua);
-    meter_charge(lua, 7 * (uint64_t)VALUE_STEPS);
+    meter_charge(lua, 7 * (uint64_t)REPLIES_VALUE_STEPS);
     if (push_if_type(lua, "err", LUA_TSTRING)) {
         write_line(out, '-');
     } else if (push_if_type(lua, "ok", LUA_TSTRING)) {
@@ -328,7 +328,7 @@ static void write_value(const struct output *out, int depth)
     lua_State *lua = out->lua;
     int index = lua_gettop(lua);
     int type = lua_type(lua, index);
-    meter_charge(lua, VALUE_STEPS);
+    meter_charge(lua, REPLIES_VALUE_STEPS);
     if (out->bytes->overflown)
         meter_stop(lua, SCRIPT_OUT_OF_MEMORY);
     if (depth > NESTING_MAX || !lua_checkstack(lua, 5))

@@ -61,7 +61,7 @@ static int find_plain(lua_State *lua, struct slice subject, size_t start, struct
     return 2;
 }
 
-static int find(lua_State *lua)
+static int string_search_find(lua_State *lua)
 {
     struct matcher matcher;
     bool is_anchored = open_arguments(lua, &matcher);
@@ -196,7 +196,11 @@ static int gsub(lua_State *lua)
 
 void string_search_register(lua_State *lua)
 {
-    static const luaL_Reg functions[] = {{"find", find},    {"match", match}, {"gmatch", gmatch},
-                                         {"gfind", gmatch}, {"gsub", gsub},   {NULL, NULL}};
+    static const luaL_Reg functions[] = {{"find", string_search_find},
+                                         {"match", match},
+                                         {"gmatch", gmatch},
+                                         {"gfind", gmatch},
+                                         {"gsub", gsub},
+                                         {NULL, NULL}};
     luaL_register(lua, NULL, functions);
 }

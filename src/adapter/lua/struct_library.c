@@ -172,7 +172,7 @@ static void pack_string(lua_State *lua, const struct field *field, int argument,
         buf_append_u8(out, 0);
 }
 
-static int pack(lua_State *lua)
+static int struct_pack(lua_State *lua)
 {
     struct format format = format_open(lua);
     struct buf *out = &interpreter_of(lua)->encoded;
@@ -234,7 +234,7 @@ static size_t unpack_field(const struct format *format, const struct field *fiel
     return size;
 }
 
-static int unpack(lua_State *lua)
+static int struct_unpack(lua_State *lua)
 {
     struct format format = format_open(lua);
     struct slice data = stack_check_slice(lua, 2);
@@ -271,7 +271,7 @@ static int size(lua_State *lua)
 void struct_library_push(lua_State *lua)
 {
     static const luaL_Reg functions[] = {
-        {"pack", pack}, {"unpack", unpack}, {"size", size}, {NULL, NULL}};
+        {"pack", struct_pack}, {"unpack", struct_unpack}, {"size", size}, {NULL, NULL}};
     lua_newtable(lua);
     luaL_register(lua, NULL, functions);
 }

@@ -33,7 +33,7 @@ static void finish(struct delivery *delivery)
         uv_stop(delivery->sender->context.loop);
 }
 
-static void on_ready(void *owner)
+static void on_oneshot_ready(void *owner)
 {
     struct delivery *delivery = owner;
     finish(delivery);
@@ -47,7 +47,7 @@ static void ignore_message(void *owner, struct slice message)
     (void)message;
 }
 
-static void on_lost(void *owner, enum err error, const char *detail)
+static void on_oneshot_lost(void *owner, enum err error, const char *detail)
 {
     struct delivery *delivery = owner;
     delivery->connection = NULL;
@@ -65,7 +65,7 @@ static void on_lost(void *owner, enum err error, const char *detail)
 static void dial(struct delivery *delivery)
 {
     static const struct net_connection_events events = {
-        .ready = on_ready, .message = ignore_message, .lost = on_lost};
+        .ready = on_oneshot_ready, .message = ignore_message, .lost = on_oneshot_lost};
     delivery->connection =
         net_connection_dial(&delivery->sender->context, &delivery->address, delivery->attempts++,
                             NET_LANE_URGENT, delivery->store_id, &events, delivery);
@@ -82,7 +82,7 @@ static void start(struct sender *sender, const struct net_recipient *recipient,
     dial(out);
 }
 
-static void on_timeout(uv_timer_t *timer)
+static void on_oneshot_timeout(uv_timer_t *timer)
 {
     uv_stop(timer->loop);
 }
@@ -100,7 +100,7 @@ static void sender_init(struct sender *sender, uv_loop_t *loop, const struct net
     context->ready_ms_max = oneshot->timeout_ms;
     net_names_init(&context->names, loop, sender);
     CHECK(uv_timer_init(loop, &sender->timeout) == 0);
-    CHECK(uv_timer_start(&sender->timeout, on_timeout, oneshot->timeout_ms, 0) == 0);
+    CHECK(uv_timer_start(&sender->timeout, on_oneshot_timeout, oneshot->timeout_ms, 0) == 0);
 }
 
 uint64_t net_oneshot_send(const struct net_oneshot *oneshot)

@@ -19,7 +19,7 @@ static const struct page_site sites[] = {
     {".m.wikipedia.org", ".wikipedia.org", "", NULL, NULL},
 };
 
-static bool is_of(struct slice host, const char *name)
+static bool is_of_site(struct slice host, const char *name)
 {
     size_t length = strlen(name);
     if (name[0] != '.')
@@ -30,7 +30,7 @@ static bool is_of(struct slice host, const char *name)
 const struct page_site *page_site_of(struct slice host)
 {
     for (size_t i = 0; i < sizeof sites / sizeof sites[0]; i++)
-        if (is_of(host, sites[i].host))
+        if (is_of_site(host, sites[i].host))
             return &sites[i];
     return NULL;
 }

@@ -78,8 +78,8 @@ static enum err flush_entries(struct backup *backup, struct errmsg *detail)
     return error;
 }
 
-static enum err write_entry(void *context, size_t item, const struct snapshot_entry *entry,
-                            uint64_t left, struct errmsg *detail)
+static enum err write_backup_entry(void *context, size_t item, const struct snapshot_entry *entry,
+                                   uint64_t left, struct errmsg *detail)
 {
     struct backup *backup = context;
     struct snapshot_entry placed = *entry;
@@ -102,7 +102,7 @@ static enum err write_all(struct backup *backup, struct session *session, struct
         error = backup_file_write_json(&backup->file, BACKUP_KEYSPACE,
                                        json_incref(contents->items[i].settings), detail);
     if (error == ERR_OK)
-        error = contents_walk(contents, session, write_entry, backup, detail);
+        error = contents_walk(contents, session, write_backup_entry, backup, detail);
     if (error == ERR_OK && interrupt_seen())
         error = errmsg_set(detail, ERR_TIMEOUT, "interrupted");
     if (error == ERR_OK)

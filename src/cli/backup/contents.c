@@ -15,7 +15,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-enum { PATH_BYTES_MAX = 4096, CONVERGENCE_WAIT_MS = 20000 };
+enum { PATH_BYTES_MAX = 4096, CONTENTS_CONVERGENCE_WAIT_MS = 20000 };
 
 // --- listing
 
@@ -143,7 +143,7 @@ enum err contents_find(struct contents *contents, struct session *session, const
                        struct errmsg *detail)
 {
     *contents = (struct contents){.one_moment = true, .converged = true};
-    convergence_init(&contents->convergence, session, CONVERGENCE_WAIT_MS);
+    convergence_init(&contents->convergence, session, CONTENTS_CONVERGENCE_WAIT_MS);
     enum err error = name == NULL ? add_all(contents, session, detail)
                                   : add_named(contents, session, name, detail);
     if (error == ERR_OK && name != NULL)

@@ -24,7 +24,7 @@
 #include <inttypes.h>
 #include <pthread.h>
 
-enum { CONVERGENCE_WAIT_MS = 10000, SHOWN_KEY_BYTES = 60 };
+enum { DUMP_CONVERGENCE_WAIT_MS = 10000, SHOWN_KEY_BYTES = 60 };
 
 struct dump {
     struct session *session;
@@ -327,7 +327,7 @@ static bool await_convergence(struct session *session, const char *keyspace)
     if (space_stability(&session->client, keyspace, &stability, &ignored) != ERR_OK)
         return true;
     json_decref(stability);
-    convergence_init(&convergence, session, CONVERGENCE_WAIT_MS);
+    convergence_init(&convergence, session, DUMP_CONVERGENCE_WAIT_MS);
     bool converged = convergence_await(&convergence, keyspace, &holder);
     convergence_release(&convergence);
     return converged;
@@ -389,8 +389,8 @@ enum exit_code export_command(struct session *session)
 
 // --- delete
 
-static enum err delete_key(void *context, struct client *client, const struct worker_job *job,
-                           struct errmsg *detail)
+static enum err delete_dump_key(void *context, struct client *client, const struct worker_job *job,
+                                struct errmsg *detail)
 {
     struct dump *dump = context;
     struct cursor keys = remaining_keys(job);
@@ -415,6 +415,6 @@ enum exit_code delete_many(struct session *session)
         return EXIT_CODE_FAILED;
     }
     interrupt_init();
-    enum err error = work_on_keys(&dump, delete_key, &detail);
+    enum err error = work_on_keys(&dump, delete_dump_key, &detail);
     return finish(&dump, "deleted", error, &detail);
 }

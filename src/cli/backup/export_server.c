@@ -82,7 +82,7 @@ static enum err read_functions(struct export_job *job)
     return ERR_OK;
 }
 
-static enum err fail_file(const struct export_job *job)
+static enum err fail_export_file(const struct export_job *job)
 {
     return errmsg_set(job->detail, ERR_IO, "cannot use a temporary file in $TMPDIR: %s",
                       strerror(errno));
@@ -97,7 +97,7 @@ static enum err read_databases(struct export_job *job, export_writer *writer)
             error = writer(job->session, keyspace, job->file, &job->keys, job->detail);
         job->ends[number] = ftello(job->file);
     }
-    return error == ERR_OK && fseeko(job->file, 0, SEEK_SET) != 0 ? fail_file(job) : error;
+    return error == ERR_OK && fseeko(job->file, 0, SEEK_SET) != 0 ? fail_export_file(job) : error;
 }
 
 static enum err prepare(struct export_job *job, export_writer *writer)
@@ -222,7 +222,7 @@ static enum err write_database(struct export_job *job, unsigned number)
         size_t length = left < PIPELINE_BYTES ? (size_t)left : PIPELINE_BYTES;
         error = fread(buf_extend(&pending, length), 1, length, job->file) == length
                     ? run_pending(job, &pending)
-                    : fail_file(job);
+                    : fail_export_file(job);
     }
     // Running a command may append to the export's own list.
     buf_clear(&pending);

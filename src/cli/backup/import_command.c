@@ -151,8 +151,8 @@ static enum err note_special_key(struct import *import, const struct snapshot_en
                       KEY_BYTES_MAX);
 }
 
-static enum err note_key(void *context, struct key_reader *reader,
-                         const struct snapshot_entry *entry)
+static enum err note_imported_key(void *context, struct key_reader *reader,
+                                  const struct snapshot_entry *entry)
 {
     struct import *import = context;
     if (import->is_snapshot) { // an RDB file has no repeated keys
@@ -175,7 +175,7 @@ static enum err note_key(void *context, struct key_reader *reader,
 static enum err check_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
-    key_reader_init(reader, import->file, reading_time_ms(import), note_key, import);
+    key_reader_init(reader, import->file, reading_time_ms(import), note_imported_key, import);
     if (import->databases->takes_one)
         import->source.database = import->databases->only;
     CHECK(json_object_clear(import->functions->wanted) == 0);
@@ -191,8 +191,8 @@ static enum err check_file(struct import *import, struct errmsg *detail)
 
 // --- the second pass
 
-static enum err write_batch(void *context, struct client *client, const struct worker_job *job,
-                            struct errmsg *detail)
+static enum err write_import_batch(void *context, struct client *client,
+                                   const struct worker_job *job, struct errmsg *detail)
 {
     struct import *import = context;
     uint64_t written = 0;
@@ -252,7 +252,7 @@ static enum err check_absent(void *context, struct client *client, const struct 
 
 // Passes an entry to the worker pool for writing, or only counts it in a dry run. Returns false if
 // the worker pool has failed.
-static bool submit(struct import *import, const struct snapshot_entry *entry)
+static bool submit_import_batch(struct import *import, const struct snapshot_entry *entry)
 {
     bool ends_key = snapshot_entry_chunk(entry).is_last;
     import->submitted += ends_key;
@@ -299,7 +299,7 @@ static enum err import_entry(void *context, struct key_reader *reader,
         repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
         key_report_add(&reader->report, KEY_WARNING_REPEATED, reader->line,
                        snapshot_entry_chunk(entry).is_last);
-    else if (interrupt_seen() || !submit(import, entry))
+    else if (interrupt_seen() || !submit_import_batch(import, entry))
         return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
     return import->follows ? follower_apply(&import->follower, &reader->problem) : ERR_OK;
 }
@@ -327,7 +327,7 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     worker_task *work = import->dry_run     ? check_absent
                         : import->if_absent ? write_if_absent
                         : import->follows   ? load_batch
-                                            : write_batch;
+                                            : write_import_batch;
     enum err error = worker_pool_start(import->session, work, import, &import->pool, detail);
     if (error != ERR_OK)
         return error;
@@ -398,7 +398,7 @@ static uint64_t count_differences(const struct import *import, const struct key_
     return count;
 }
 
-static void print_json(const struct import *import, const char *status, struct buf *message)
+static void print_import_json(const struct import *import, const char *status, struct buf *message)
 {
     const struct key_report *report = &import->reader.report;
     json_t *object = json_object();
@@ -452,7 +452,7 @@ static void print_warnings(const struct import *import, const struct key_report 
     buf_release(&message);
 }
 
-static void print_text(const struct import *import)
+static void print_import_text(const struct import *import)
 {
     uint64_t written = import->written;
     uint64_t existing = import->existing;
@@ -490,9 +490,9 @@ static void print_report(struct import *import, const char *status)
                    import->submitted - import->written - import->existing);
     buf_init(&message, MESSAGE_BYTES_MAX);
     if (import->session->output.json)
-        print_json(import, status, &message);
+        print_import_json(import, status, &message);
     else
-        print_text(import);
+        print_import_text(import);
     buf_release(&message);
 }
 

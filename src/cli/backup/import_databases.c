@@ -100,7 +100,7 @@ static enum err choose(struct import_databases *databases, struct session *sessi
     return error;
 }
 
-static bool note_key(void *found, struct slice key)
+static bool note_database_key(void *found, struct slice key)
 {
     (void)key;
     *(bool *)found = true;
@@ -111,7 +111,7 @@ static enum err find_key(struct client *client, const char *keyspace, bool *foun
                          struct errmsg *detail)
 {
     *found = false;
-    enum err error = key_pages_walk(client, keyspace, NULL, note_key, found, detail);
+    enum err error = key_pages_walk(client, keyspace, NULL, note_database_key, found, detail);
     return error == ERR_NOT_FOUND || error == ERR_FORBIDDEN ? ERR_OK : error;
 }
 

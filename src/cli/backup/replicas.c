@@ -8,13 +8,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { PATH_BYTES_MAX = 4096 };
+enum { REPLICAS_PATH_BYTES_MAX = 4096 };
 
 static enum err ask(struct client *client, const char *name, struct request request,
                     struct answer *answer, struct errmsg *detail)
 {
     struct buf path;
-    buf_init(&path, PATH_BYTES_MAX);
+    buf_init(&path, REPLICAS_PATH_BYTES_MAX);
     buf_append_slice(&path, slice_of_text("/v1/replicas/"));
     percent_append(&path, slice_of_text(name));
     buf_append_u8(&path, 0);

@@ -17,7 +17,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { CONVERGENCE_WAIT_MS = 60000 };
+enum { RESTORE_CONVERGENCE_WAIT_MS = 60000 };
 
 struct outcome {
     json_t *tokens; // owned: the names of the restored tokens
@@ -28,7 +28,7 @@ static bool await_members(struct restore *restore)
 {
     struct convergence convergence;
     bool converged = true;
-    convergence_init(&convergence, restore->session, CONVERGENCE_WAIT_MS);
+    convergence_init(&convergence, restore->session, RESTORE_CONVERGENCE_WAIT_MS);
     for (size_t i = 0; i < restore->backup.contents.count; i++) {
         const struct content *content = &restore->backup.contents.items[i];
         const struct client *holder;

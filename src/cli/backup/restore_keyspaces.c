@@ -89,7 +89,7 @@ static bool has_family_for(const struct plan *plan, const char *channel)
     return found;
 }
 
-static bool note_key(void *context, struct slice key)
+static bool note_restored_key(void *context, struct slice key)
 {
     (void)key;
     *(bool *)context = true;
@@ -99,7 +99,7 @@ static bool note_key(void *context, struct slice key)
 static enum err holds_keys(struct plan *plan, const char *name, bool *holds, struct errmsg *detail)
 {
     *holds = false;
-    enum err error = key_pages_walk(plan->client, name, NULL, note_key, holds, detail);
+    enum err error = key_pages_walk(plan->client, name, NULL, note_restored_key, holds, detail);
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 

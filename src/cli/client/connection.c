@@ -9,7 +9,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-enum { CONNECT_TIMEOUT_MS = 3000, STEP_MS = 250 };
+enum { CONNECT_TIMEOUT_MS = 3000, CONNECTION_STEP_MS = 250 };
 
 static enum err explain(CURLcode code, struct errmsg *detail)
 {
@@ -58,7 +58,7 @@ static CURLcode await(const struct connection *connection, short events, uint64_
     curl_easy_getinfo(connection->curl, CURLINFO_ACTIVESOCKET, &descriptor);
     struct pollfd socket = {.fd = descriptor, .events = events};
     while (!interrupt_seen() && interrupt_now_ms() < end_ms)
-        if (poll(&socket, 1, STEP_MS) > 0)
+        if (poll(&socket, 1, CONNECTION_STEP_MS) > 0)
             return CURLE_OK;
     return CURLE_OPERATION_TIMEDOUT;
 }

@@ -9,22 +9,22 @@
 #include <string.h>
 #include <strings.h>
 
-enum { HEADER_BYTES_MAX = 256, REDIRECTIONS_MAX = 5 };
+enum { DOWNLOAD_HEADER_BYTES_MAX = 256, REDIRECTIONS_MAX = 5 };
 
 bool download_is_address(const char *text)
 {
     return strncasecmp(text, "http://", 7) == 0 || strncasecmp(text, "https://", 8) == 0;
 }
 
-static size_t take_body(char *bytes, size_t size, size_t count, void *context)
+static size_t take_download_body(char *bytes, size_t size, size_t count, void *context)
 {
     struct buf *out = context;
     buf_append(out, bytes, size * count);
     return out->overflown ? 0 : size * count;
 }
 
-static enum err explain(CURLcode code, CURL *curl, const struct buf *out, const char *address,
-                        struct errmsg *detail)
+static enum err download_explain(CURLcode code, CURL *curl, const struct buf *out,
+                                 const char *address, struct errmsg *detail)
 {
     long status = 0;
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
@@ -45,7 +45,7 @@ static enum err explain(CURLcode code, CURL *curl, const struct buf *out, const 
 enum err download(struct buf *out, const char *address, const char *accept, long timeout_ms,
                   struct errmsg *detail)
 {
-    char header[HEADER_BYTES_MAX];
+    char header[DOWNLOAD_HEADER_BYTES_MAX];
     CURL *curl = curl_easy_init();
     int length = snprintf(header, sizeof header, "Accept: %s", accept);
     struct curl_slist *headers = curl_slist_append(NULL, header);
@@ -62,9 +62,9 @@ enum err download(struct buf *out, const char *address, const char *accept, long
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, timeout_ms / 1000 + 1);
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, interrupt_stops);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_download_body);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, out);
-    enum err e = explain(curl_easy_perform(curl), curl, out, address, detail);
+    enum err e = download_explain(curl_easy_perform(curl), curl, out, address, detail);
     curl_slist_free_all(headers);
     curl_easy_cleanup(curl);
     return e;

@@ -92,8 +92,8 @@ static enum err explain_failure(const struct probe *probe, struct errmsg *detail
         reason);
 }
 
-static enum err run(struct probe *probe, uint64_t patience_ms, long timeout_ms, size_t *found,
-                    struct errmsg *detail)
+static enum err run_probe(struct probe *probe, uint64_t patience_ms, long timeout_ms, size_t *found,
+                          struct errmsg *detail)
 {
     size_t count = probe->target->endpoint_count;
     uint64_t next_ms = 0;
@@ -126,7 +126,7 @@ enum err probe_endpoints(void *multi, const struct target *target, size_t first,
     struct probe probe = {
         .multi = multi != NULL ? multi : curl_multi_init(), .target = target, .first = first};
     CHECK(probe.multi != NULL);
-    enum err e = run(&probe, patience_ms, timeout_ms, found, detail);
+    enum err e = run_probe(&probe, patience_ms, timeout_ms, found, detail);
     for (size_t i = 0; i < probe.asked; i++) {
         curl_multi_remove_handle(probe.multi, probe.handles[i]);
         curl_easy_cleanup(probe.handles[i]);

@@ -3,7 +3,7 @@
 #include "base/charset.h"
 
 // Removes the text up to the separator and the separator itself, and returns that text.
-static struct slice take_until(struct slice *text, char separator)
+static struct slice redis_info_take_until(struct slice *text, char separator)
 {
     const uint8_t *end = text->length > 0 ? memchr(text->bytes, separator, text->length) : NULL;
     struct slice taken = end != NULL ? slice_of(text->bytes, (size_t)(end - text->bytes)) : *text;
@@ -15,8 +15,8 @@ bool redis_info_next(struct slice *info, const char *prefix, struct slice *name,
                      struct slice *value)
 {
     while (info->length > 0) {
-        *value = charset_trim(take_until(info, '\n'));
-        struct slice field = take_until(value, ':');
+        *value = charset_trim(redis_info_take_until(info, '\n'));
+        struct slice field = redis_info_take_until(value, ':');
         if (slice_begins(field, slice_of_text(prefix))) {
             *name = slice_of(field.bytes + strlen(prefix), field.length - strlen(prefix));
             return true;
@@ -41,8 +41,8 @@ bool redis_info_is(struct slice info, const char *name, const char *value)
 struct slice redis_info_part(struct slice value, const char *name)
 {
     while (value.length > 0) {
-        struct slice part = take_until(&value, ',');
-        if (slice_equal(take_until(&part, '='), slice_of_text(name)))
+        struct slice part = redis_info_take_until(&value, ',');
+        if (slice_equal(redis_info_take_until(&part, '='), slice_of_text(name)))
             return part;
     }
     return slice_of_text("");

@@ -156,7 +156,8 @@ static const char *replied_id(const struct redis_link *link, const char *status)
                : NULL;
 }
 
-static enum err download(struct redis_replica *replica, FILE *file, struct progress *progress)
+static enum err download_snapshot(struct redis_replica *replica, FILE *file,
+                                  struct progress *progress)
 {
     struct redis_link *link = &replica->link;
     enum err error = open_primary(link);
@@ -251,7 +252,7 @@ static enum err resume(struct redis_replica *replica)
 
 // --- the thread
 
-static enum err save(struct redis_replica *replica)
+static enum err save_snapshot(struct redis_replica *replica)
 {
     struct buf *bytes = &replica->link.received;
     if (bytes->length > 0 &&
@@ -277,7 +278,7 @@ static enum err copy_stream(struct redis_replica *replica)
     enum err error = ERR_OK;
     replica->is_connected = true;
     for (uint64_t due_ms = 0; error == ERR_OK && !replica->is_closing;) {
-        error = save(replica);
+        error = save_snapshot(replica);
         if (error == ERR_OK && interrupt_now_ms() >= due_ms) {
             due_ms = interrupt_now_ms() + ACKNOWLEDGE_MS;
             error = send_acknowledgment(replica);
@@ -322,7 +323,7 @@ enum err redis_replica_open(const char *url, FILE *file, struct progress *progre
     if (error == ERR_OK)
         error = file_open_temporary(&replica->spool, detail);
     if (error == ERR_OK)
-        error = download(replica, file, progress);
+        error = download_snapshot(replica, file, progress);
     if (error != ERR_OK)
         return error;
     snapshot->count = 1;

@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-struct download {
+struct snapshot_download {
     FILE *file;
     struct progress *progress;
     struct redis_snapshot *out;
@@ -69,7 +69,8 @@ static enum err request_snapshot(struct redis_link *link)
 }
 
 // Returns ERR_FORBIDDEN if the server refuses this way of reading it.
-static enum err read_server(const struct download *download, struct redis_link *link, bool scans)
+static enum err read_server(const struct snapshot_download *download, struct redis_link *link,
+                            bool scans)
 {
     if (scans)
         return redis_scan(link, download->file, download->progress, download->out);
@@ -84,7 +85,7 @@ static enum err fail_file(struct errmsg *detail)
                       strerror(errno));
 }
 
-static enum err take_snapshot(const struct download *download, struct redis_link *link)
+static enum err take_snapshot(const struct snapshot_download *download, struct redis_link *link)
 {
     FILE *file = download->file;
     off_t start = ftello(file);
@@ -111,8 +112,8 @@ static enum err take_snapshot(const struct download *download, struct redis_link
 
 // --- Redis Cluster
 
-static enum err take_other_shard(const struct download *download, const struct redis_link *first,
-                                 const struct redis_shard *shard)
+static enum err take_other_shard(const struct snapshot_download *download,
+                                 const struct redis_link *first, const struct redis_shard *shard)
 {
     struct errmsg reason = {""};
     struct redis_link link = {.url = first->url, .detail = &reason};
@@ -133,7 +134,7 @@ static enum err take_other_shard(const struct download *download, const struct r
 }
 
 // The first server goes first, because it may close a connection that stays idle.
-static enum err take_shards(const struct download *download, struct redis_link *first,
+static enum err take_shards(const struct snapshot_download *download, struct redis_link *first,
                             struct slice reply)
 {
     struct redis_snapshot *out = download->out;
@@ -169,7 +170,7 @@ static bool denies_cluster(const struct redis_link *link)
             strstr((const char *)link->line.bytes, "cluster support disabled") != NULL);
 }
 
-static enum err download_all(const struct download *download, const struct redis_url *url,
+static enum err download_all(const struct snapshot_download *download, const struct redis_url *url,
                              struct errmsg *detail)
 {
     struct redis_link link = {.url = url, .detail = detail};
@@ -191,7 +192,7 @@ enum err redis_snapshot_download(const char *url, FILE *file, struct progress *p
     struct redis_url parsed;
     enum err error = redis_url_parse(url, &parsed, detail);
     if (error == ERR_OK)
-        error = download_all(&(struct download){file, progress, out}, &parsed, detail);
+        error = download_all(&(struct snapshot_download){file, progress, out}, &parsed, detail);
     if (error == ERR_OK && fseeko(file, 0, SEEK_SET) != 0)
         error = fail_file(detail);
     redis_url_release(&parsed);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 enum {
-    POLL_MS = 100,
+    CLUSTER_AWAIT_POLL_MS = 100,
     PROBE_TIMEOUT_MS = 2000,
     LOG_LINES = 1, // the last log line has the reason for an exit
     VOTERS_TEXT_BYTES = 200,
@@ -191,7 +191,7 @@ enum err cluster_await(struct cluster *cluster, unsigned number, bool others, ui
                            "node %u is not ready after %d s: %s (see %.200s/node-%u.log)", number,
                            CLUSTER_READY_MS / 1000, missing.text, cluster->directory, number);
         else
-            interrupt_sleep(POLL_MS);
+            interrupt_sleep(CLUSTER_AWAIT_POLL_MS);
     }
     client_release(client);
     free(client);

@@ -69,7 +69,7 @@ static enum outcome start_node(struct restart *restart, size_t at)
     return OUTCOME_SPAWN_FAILED;
 }
 
-static void await(struct restart *restart, unsigned number, uint64_t end_ms)
+static void await_return(struct restart *restart, unsigned number, uint64_t end_ms)
 {
     struct cluster *cluster = restart->cluster;
     struct errmsg detail = {0};
@@ -166,7 +166,7 @@ static void advise_lost(struct restart *restart)
 }
 
 // Stops the nodes that this command started.
-static void undo(const struct restart *restart)
+static void undo_return(const struct restart *restart)
 {
     struct cluster *cluster = restart->cluster;
     struct errmsg detail = {0};
@@ -213,12 +213,12 @@ enum exit_code cluster_return(const struct session *session, struct cluster *clu
     for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
         enum outcome outcome = restart.outcomes[number];
         if (!interrupt_seen() && (outcome == OUTCOME_STARTED || outcome == OUTCOME_RUNNING))
-            await(&restart, number, end_ms);
+            await_return(&restart, number, end_ms);
         else if (outcome == OUTCOME_FROZEN)
             advise_frozen(&restart, number);
     }
     if (interrupt_seen()) {
-        undo(&restart);
+        undo_return(&restart);
         return session_fail(session, ERR_RETRY, &(struct errmsg){"interrupted"});
     }
     advise_lost(&restart);

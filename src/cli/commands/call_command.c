@@ -13,7 +13,7 @@ static enum err refuse_reply(struct errmsg *detail)
 }
 
 // Prints text such as that of INFO with its line breaks, and escapes all other control characters.
-static void print_lines(struct slice text)
+static void print_call_lines(struct slice text)
 {
     while (text.length > 0) {
         const uint8_t *end = memchr(text.bytes, '\n', text.length);
@@ -38,7 +38,7 @@ static void print_scalar(const struct resp_item *item, bool is_nested)
     if (is_nested)
         output_printable(stdout, item->text);
     else
-        print_lines(item->text);
+        print_call_lines(item->text);
     putchar('\n');
 }
 
@@ -82,7 +82,7 @@ static enum err print_text(const struct output *output, struct slice in, struct 
                                                                           : refuse_reply(detail);
 }
 
-static enum err print_json(struct slice in, struct errmsg *detail)
+static enum err print_call_json(struct slice in, struct errmsg *detail)
 {
     json_t *body = json_loadb((const char *)in.bytes, in.length, JSON_ALLOW_NUL, NULL);
     json_t *reply = json_array_get(json_object_get(body, "replies"), 0);
@@ -113,7 +113,7 @@ enum exit_code call_command(struct session *session)
                                session->output.json ? CALL_JSON : 0, &answer, &detail);
     if (error == ERR_OK)
         error = session->output.json
-                    ? print_json(buf_slice(&answer.body), &detail)
+                    ? print_call_json(buf_slice(&answer.body), &detail)
                     : print_text(&session->output, buf_slice(&answer.body), &detail);
     buf_release(&command);
     answer_release(&answer);

@@ -101,7 +101,7 @@ static void end_json(const struct listing *listing, bool is_complete)
 
 // Prints a tab and the entry's escaped value. It does not use output_printable, because a value can
 // exceed that function's length limit.
-static void print_value(const json_t *entry)
+static void print_list_value(const json_t *entry)
 {
     struct buf value;
     struct buf text;
@@ -121,7 +121,7 @@ static void print_lines(const json_t *entries)
     for (size_t i = 0; i < json_array_size(entries); i++) {
         output_printable(stdout, buf_slice(&rows[i].key));
         if (has_value(rows[i].entry))
-            print_value(rows[i].entry);
+            print_list_value(rows[i].entry);
         putchar('\n');
     }
     free_rows(rows, json_array_size(entries));
@@ -153,7 +153,7 @@ static void add_ttl(struct grid *grid, const json_t *entry)
     grid_add(grid, ttl != NULL ? COLOR_NONE : COLOR_DIM, "%s", text);
 }
 
-static void add_value(struct grid *grid, const json_t *entry)
+static void add_list_value(struct grid *grid, const json_t *entry)
 {
     struct buf value;
     buf_init(&value, ANSWER_BYTES_MAX);
@@ -192,7 +192,7 @@ static void print_table(const struct listing *listing)
         grid_add(&grid, COLOR_DIM, "%s", etag != NULL ? etag : "-");
         grid_add_bytes(&grid, buf_slice(&rows[i].key));
         if (listing->range.with_values)
-            add_value(&grid, rows[i].entry);
+            add_list_value(&grid, rows[i].entry);
     }
     grid_print(&grid, &listing->session->output);
     grid_release(&grid);

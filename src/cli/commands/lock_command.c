@@ -31,7 +31,7 @@ enum {
     TTL_S_DEFAULT = 15,
     RETRY_MS = 200,
     OUTAGE_MS_MAX = 30000, // stop waiting for the lock after an outage this long
-    REQUEST_MS_MAX = 10000,
+    LOCK_REQUEST_MS_MAX = 10000,
     GRACE_MS_MAX = 10000,  // longest time between SIGTERM and SIGKILL
     MARGIN_MS_MAX = 3000,  // longest time between SIGKILL and the lock's expiry
     TAKEN_GRACE_MS = 1000, // time between SIGTERM and SIGKILL if the lock is already lost
@@ -214,7 +214,7 @@ static struct job_result hold(struct lock *lock, struct job *job, struct errmsg 
 }
 
 // Runs the user's command under the lock, and sets `status` to its exit code.
-static enum err run(struct lock *lock, int *status, struct errmsg *detail)
+static enum err lock_run(struct lock *lock, int *status, struct errmsg *detail)
 {
     const struct session *session = lock->session;
     char *arguments[OPTION_WORDS_MAX + 1] = {0};
@@ -248,13 +248,13 @@ enum exit_code lock_command(struct session *session)
     // expires.
     uint64_t timeout_ms = options_have(options, OPTION_TIMEOUT)
                               ? (uint64_t)session->client.timeout_ms
-                              : REQUEST_MS_MAX;
+                              : LOCK_REQUEST_MS_MAX;
     session->client.timeout_ms = (long)at_most(lock.ttl_ms / 4, timeout_ms);
     name_owner(&lock);
     interrupt_init();
     enum err e = acquire(&lock, &detail);
     if (e == ERR_OK)
-        e = run(&lock, &status, &detail);
+        e = lock_run(&lock, &status, &detail);
     release(&lock);
     return e == ERR_OK ? (enum exit_code)status : session_fail(session, e, &detail);
 }

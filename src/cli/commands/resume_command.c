@@ -131,7 +131,7 @@ static enum err resume(struct session *session, const json_t *lost, struct errms
     return e;
 }
 
-static void print_result(const struct session *session, json_t *lost)
+static void print_resume_result(const struct session *session, json_t *lost)
 {
     struct slice name = slice_of_text(session->words[0]);
     if (session->output.json) {
@@ -170,7 +170,7 @@ static enum exit_code run(struct session *session, json_t **lost)
     }
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
-    print_result(session, *lost);
+    print_resume_result(session, *lost);
     return session_finish(session);
 }
 

@@ -82,7 +82,7 @@ static enum err update_outcome(struct session *session, json_t *reply, struct er
     return e;
 }
 
-static void print_result(const json_t *result)
+static void print_txn_result(const json_t *result)
 {
     bool existed = json_is_true(json_object_get(result, "existed"));
     struct slice op = members_slice(result, "op");
@@ -111,13 +111,13 @@ static void print_result(const json_t *result)
     putchar('\n');
 }
 
-static enum exit_code report(struct session *session, json_t *reply)
+static enum exit_code txn_report(struct session *session, json_t *reply)
 {
     const json_t *results = json_object_get(reply, "results");
     for (size_t i = 0; i < json_array_size(results); i++) {
         json_result_unquote_etag(json_array_get(results, i));
         if (!session->output.json)
-            print_result(json_array_get(results, i));
+            print_txn_result(json_array_get(results, i));
     }
     if (session->output.json)
         output_json(json_incref(reply));
@@ -157,7 +157,8 @@ enum exit_code txn_command(struct session *session)
         e = client_ask_json(&session->client, METHOD_POST, "/v1/txn", body, &reply, &detail);
     if (e == ERR_OK)
         e = update_outcome(session, reply, &detail);
-    enum exit_code code = e == ERR_OK ? report(session, reply) : session_fail(session, e, &detail);
+    enum exit_code code =
+        e == ERR_OK ? txn_report(session, reply) : session_fail(session, e, &detail);
     buf_release(&input);
     json_decref(body);
     json_decref(reply);

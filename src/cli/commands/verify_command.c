@@ -97,7 +97,7 @@ static uint64_t damage_number(const json_t *status, const char *name)
     return members_number(json_object_get(status, "damage"), name);
 }
 
-static void print_result(uint64_t id, const json_t *status, bool is_intact, uint64_t repairs)
+static void print_verify_result(uint64_t id, const json_t *status, bool is_intact, uint64_t repairs)
 {
     const char *description =
         json_string_value(json_object_get(json_object_get(status, "damage"), "description"));
@@ -120,8 +120,8 @@ static void print_result(uint64_t id, const json_t *status, bool is_intact, uint
     fflush(stdout);
 }
 
-static void report(const struct session *session, uint64_t id, const json_t *start,
-                   const json_t *status, struct findings *findings)
+static void verify_report(const struct session *session, uint64_t id, const json_t *start,
+                          const json_t *status, struct findings *findings)
 {
     uint64_t repairs = damage_number(status, "repairs") - damage_number(start, "repairs");
     bool is_intact =
@@ -136,7 +136,7 @@ static void report(const struct session *session, uint64_t id, const json_t *sta
                                               json_object_get(status, "lost"), "copies",
                                               json_object_get(status, "copies")));
     if (!session->output.json)
-        print_result(id, status, is_intact, repairs);
+        print_verify_result(id, status, is_intact, repairs);
 }
 
 static enum err verify_node(struct session *session, const struct node_list *list,
@@ -161,7 +161,7 @@ static enum err verify_node(struct session *session, const struct node_list *lis
     for (size_t i = 0; directory != NULL && error == ERR_OK && i < json_array_size(copies); i++)
         error = save_copy(&client, directory, entry->id, json_array_get(copies, i), detail);
     if (error == ERR_OK)
-        report(session, entry->id, start, status, findings);
+        verify_report(session, entry->id, start, status, findings);
     json_decref(start);
     json_decref(status);
     client_release(&client);

@@ -29,7 +29,7 @@ static void add_word(struct entrypoint *entry, const char *word)
     entry->daemon[entry->daemon_count++] = memory_copy(word, strlen(word) + 1);
 }
 
-static void add_option(struct entrypoint *entry, const char *name, const char *value)
+static void add_entrypoint_option(struct entrypoint *entry, const char *name, const char *value)
 {
     add_word(entry, name);
     add_word(entry, value);
@@ -118,11 +118,11 @@ static void add_defaults(struct entrypoint *entry, const struct settings *settin
         !settings_mention(settings, NODE_PEER) && !settings_mention(settings, NODE_GUEST);
     if (!settings_mention(settings, NODE_REDIS) && is_member &&
         (is_alone(settings) || !entry->has_own_options))
-        add_option(entry, "--redis", ":6379");
+        add_entrypoint_option(entry, "--redis", ":6379");
     if (!is_alone(settings))
         return;
-    add_option(entry, "--listen", PEER_ADDRESS_ALONE);
-    add_option(entry, "--join", PEER_ADDRESS_ALONE);
+    add_entrypoint_option(entry, "--listen", PEER_ADDRESS_ALONE);
+    add_entrypoint_option(entry, "--join", PEER_ADDRESS_ALONE);
     if (!settings_mention(settings, NODE_INIT))
         add_word(entry, "--init");
 }
@@ -133,7 +133,7 @@ static enum err add_password(struct entrypoint *entry, struct errmsg *detail)
     enum err error = file_path(path, detail, "%s/redis-password", entry->volumes.home);
     if (error != ERR_OK || entry->service.password == NULL)
         return error == ERR_OK ? file_remove_tree(path, detail) : error;
-    add_option(entry, "--redis-password-file", path);
+    add_entrypoint_option(entry, "--redis-password-file", path);
     return file_write(path, slice_of_text(entry->service.password), S_IRUSR | S_IWUSR, detail);
 }
 
@@ -171,7 +171,7 @@ static enum err prepare_files(struct entrypoint *entry, const struct settings *s
         error = add_password(entry, detail);
     if (error == ERR_OK)
         error = reset_dropped_limits(entry, detail);
-    add_option(entry, "--data", volumes->node);
+    add_entrypoint_option(entry, "--data", volumes->node);
     return error;
 }
 

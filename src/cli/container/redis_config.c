@@ -37,8 +37,8 @@ const struct redis_directive *redis_config_find(const struct redis_config *confi
 // --- one directive
 
 // The first word is the name. Messages never quote a value, because it may be a password.
-static enum err add_word(struct redis_directive *directive, struct slice word,
-                         struct errmsg *detail)
+static enum err add_config_word(struct redis_directive *directive, struct slice word,
+                                struct errmsg *detail)
 {
     if (word.length > 0 && memchr(word.bytes, '\0', word.length) != NULL)
         return errmsg_set(detail, ERR_INVALID, "a word contains a NUL byte");
@@ -66,7 +66,7 @@ static enum err add_words(struct redis_directive *directive, struct slice line,
     buf_init(&word, SIZE_MAX);
     while (error == ERR_OK && words_remain(&line)) {
         buf_clear(&word);
-        error = words_take(&line, &word) ? add_word(directive, buf_slice(&word), detail)
+        error = words_take(&line, &word) ? add_config_word(directive, buf_slice(&word), detail)
                                          : errmsg_set(detail, ERR_INVALID, "unbalanced quotes");
     }
     buf_release(&word);
@@ -192,7 +192,7 @@ enum err redis_config_add_arguments(struct redis_config *config, size_t count,
         error = add_words(&directive, slice_of_text(arguments[i++] + 2), detail);
         while (error == ERR_OK && i < count &&
                (!is_option(arguments[i]) || awaits_value(&directive)))
-            error = add_word(&directive, slice_of_text(arguments[i++]), detail);
+            error = add_config_word(&directive, slice_of_text(arguments[i++]), detail);
         if (error == ERR_OK)
             error = add_directive(config, &directive, detail);
         release_directive(&directive);

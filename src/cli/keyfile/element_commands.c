@@ -126,7 +126,7 @@ static bool continues(struct element_encoder *encoder, struct slice key, enum va
     return entry->type == type;
 }
 
-static enum err set_expiry(struct key_reader *reader, struct slice text)
+static enum err set_element_expiry(struct key_reader *reader, struct slice text)
 {
     int64_t time = 0;
     if (!integer_read(text, &time) || time <= 0 || (uint64_t)time > UTC_TIME_MS_MAX)
@@ -158,7 +158,7 @@ enum err element_commands_read(struct key_reader *reader, struct slice command)
     if (!encoder->is_open)
         return ERR_NOT_FOUND;
     if (matches(EXPIRE, command, &key, &element) && slice_equal(key, encoder->chunker.entry.key))
-        return set_expiry(reader, element.parts[0]);
+        return set_element_expiry(reader, element.parts[0]);
     if (matches(CREATE_STREAM, command, &key, &element))
         return continues(encoder, key, VALUE_STREAM) && encoder->stream.length == 0 ? ERR_OK
                                                                                     : ERR_NOT_FOUND;

@@ -42,7 +42,7 @@ static void require(struct element_encoder *encoder, bool condition, const char 
         encoder->error = errmsg_set(encoder->problem, ERR_INVALID, "%s", problem);
 }
 
-static enum err too_large(struct element_encoder *encoder)
+static enum err element_too_large(struct element_encoder *encoder)
 {
     return errmsg_set(encoder->problem, ERR_TOO_LARGE, "an item exceeds the limit of %u MiB",
                       VALUE_BYTES_MAX >> 20);
@@ -56,7 +56,7 @@ static void emit(struct element_encoder *encoder, uint8_t part)
     bool fits = !encoder->item_key.overflown && !encoder->item_value.overflown &&
                 item.key.length + item.value.length <= CHUNK_ITEM_BYTES_MAX;
     if (encoder->error == ERR_OK)
-        encoder->error = fits ? chunker_add(&encoder->chunker, &item) : too_large(encoder);
+        encoder->error = fits ? chunker_add(&encoder->chunker, &item) : element_too_large(encoder);
     buf_clear(&encoder->item_key);
     buf_clear(&encoder->item_value);
 }
@@ -253,7 +253,7 @@ enum err element_encoder_add(struct element_encoder *encoder, const struct eleme
     CHECK(encoder->is_open && element_forms[element->kind].type == encoder->chunker.entry.type);
     if (encoder->chunker.entry.type != VALUE_STREAM &&
         (element->parts[0].length > VALUE_BYTES_MAX || element->parts[1].length > VALUE_BYTES_MAX))
-        return too_large(encoder);
+        return element_too_large(encoder);
     adders[element->kind](encoder, element->parts);
     return encoder->error;
 }

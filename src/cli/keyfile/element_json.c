@@ -84,7 +84,7 @@ void element_json_write(struct buf *out, struct element_decoder *decoder)
 // --- reading
 
 // The state of reading one array.
-struct parser {
+struct element_parser {
     struct json_tokens tokens;
     struct errmsg *problem;
     enum value_type type;
@@ -97,10 +97,10 @@ struct parser {
 
 typedef enum err element_visit(void *context, const struct element *element);
 
-static enum err read_array(struct slice text, enum value_type type, element_visit *visit,
-                           void *context, struct errmsg *problem);
+static enum err read_element_array(struct slice text, enum value_type type, element_visit *visit,
+                                   void *context, struct errmsg *problem);
 
-static enum err malformed(const struct parser *parser)
+static enum err element_malformed(const struct element_parser *parser)
 {
     enum element_kind kind = 0;
     while (element_forms[kind].type != parser->type)
@@ -117,7 +117,7 @@ static enum err malformed(const struct parser *parser)
 }
 
 // Removes the suffix from a name that ends in "_base64", and returns whether it did.
-static bool take_suffix(struct buf *name)
+static bool take_element_suffix(struct buf *name)
 {
     size_t length = strlen(BASE64_SUFFIX);
     bool has_suffix = name->length > length &&
@@ -128,16 +128,16 @@ static bool take_suffix(struct buf *name)
 
 static enum err append_pair(void *context, const struct element *pair)
 {
-    struct parser *parser = context;
+    struct element_parser *parser = context;
     struct buf *words = &parser->values[parser->count - 1];
     if (pair->kind != ELEMENT_HASH_FIELD)
-        return malformed(parser);
+        return element_malformed(parser);
     buf_append_counted(words, pair->parts[0]);
     buf_append_counted(words, pair->parts[1]);
     return ERR_OK;
 }
 
-static enum err read_member(struct parser *parser)
+static enum err read_element_member(struct element_parser *parser)
 {
     struct buf *name = &parser->names[parser->count];
     struct buf *value = &parser->values[parser->count++];
@@ -147,25 +147,26 @@ static enum err read_member(struct parser *parser)
     if (json_tokens_peek(&parser->tokens) != '"' ||
         json_tokens_value(&parser->tokens, name, parser->problem) != ERR_OK ||
         !json_tokens_take(&parser->tokens, ':'))
-        return malformed(parser);
+        return element_malformed(parser);
     int first = json_tokens_peek(&parser->tokens);
-    bool is_base64 = take_suffix(name);
+    bool is_base64 = take_element_suffix(name);
     bool is_fields =
         parser->type == VALUE_STREAM && slice_equal(buf_slice(name), slice_of_text("fields"));
     if ((first == '[') != is_fields || first == '{' || first == 'n')
-        return malformed(parser);
+        return element_malformed(parser);
     enum err error = json_tokens_value(
         &parser->tokens, is_base64 || is_fields ? &parser->scratch : value, parser->problem);
     struct slice text = buf_slice(&parser->scratch);
     if (error == ERR_OK && is_fields)
-        return read_array(text, VALUE_HASH, append_pair, parser, parser->problem);
+        return read_element_array(text, VALUE_HASH, append_pair, parser, parser->problem);
     if (error == ERR_OK && is_base64 && base64_read_lenient(value, text) != ERR_OK)
         return errmsg_set(parser->problem, ERR_INVALID, "a member of an item is not Base64");
     return error;
 }
 
 // Returns true if the current object has exactly the members of this kind of element.
-static bool matches(const struct parser *parser, enum element_kind kind, struct element *out)
+static bool element_matches(const struct element_parser *parser, enum element_kind kind,
+                            struct element *out)
 {
     const char *const *names = element_forms[kind].names;
     size_t part = 0;
@@ -182,47 +183,48 @@ static bool matches(const struct parser *parser, enum element_kind kind, struct 
     return part == parser->count;
 }
 
-static enum err read_object(struct parser *parser, struct element *out)
+static enum err read_element_object(struct element_parser *parser, struct element *out)
 {
     parser->count = 0;
     if (!json_tokens_take(&parser->tokens, '{'))
-        return malformed(parser);
+        return element_malformed(parser);
     do {
-        enum err error =
-            parser->count < ELEMENT_PARTS_MAX ? read_member(parser) : malformed(parser);
+        enum err error = parser->count < ELEMENT_PARTS_MAX ? read_element_member(parser)
+                                                           : element_malformed(parser);
         if (error != ERR_OK)
             return error;
     } while (json_tokens_take(&parser->tokens, ','));
     if (!json_tokens_take(&parser->tokens, '}'))
-        return malformed(parser);
+        return element_malformed(parser);
     for (enum element_kind kind = 0; kind < ELEMENT_KINDS; kind++)
-        if (element_forms[kind].type == parser->type && matches(parser, kind, out))
+        if (element_forms[kind].type == parser->type && element_matches(parser, kind, out))
             return ERR_OK;
-    return malformed(parser);
+    return element_malformed(parser);
 }
 
-static enum err read_objects(struct parser *parser, element_visit *visit, void *context)
+static enum err read_objects(struct element_parser *parser, element_visit *visit, void *context)
 {
     struct element element = {0};
     if (!json_tokens_take(&parser->tokens, '['))
-        return malformed(parser);
+        return element_malformed(parser);
     while (!json_tokens_take(&parser->tokens, ']')) {
-        enum err error = read_object(parser, &element);
+        enum err error = read_element_object(parser, &element);
         if (error == ERR_OK)
             error = visit(context, &element);
         if (error != ERR_OK)
             return error;
         if (!json_tokens_take(&parser->tokens, ',') && json_tokens_peek(&parser->tokens) != ']')
-            return malformed(parser);
+            return element_malformed(parser);
     }
-    return json_tokens_peek(&parser->tokens) == JSON_TOKENS_END ? ERR_OK : malformed(parser);
+    return json_tokens_peek(&parser->tokens) == JSON_TOKENS_END ? ERR_OK
+                                                                : element_malformed(parser);
 }
 
-static enum err read_array(struct slice text, enum value_type type, element_visit *visit,
-                           void *context, struct errmsg *problem)
+static enum err read_element_array(struct slice text, enum value_type type, element_visit *visit,
+                                   void *context, struct errmsg *problem)
 {
     struct input input;
-    struct parser parser = {.tokens.input = &input, .problem = problem, .type = type};
+    struct element_parser parser = {.tokens.input = &input, .problem = problem, .type = type};
     input_init_slice(&input, text);
     buf_init(&parser.scratch, text.length);
     for (size_t i = 0; i < ELEMENT_PARTS_MAX; i++) {
@@ -246,6 +248,6 @@ static enum err encode(void *encoder, const struct element *element)
 
 enum err element_json_read(struct slice text, struct element_encoder *encoder)
 {
-    return read_array(text, (enum value_type)encoder->chunker.entry.type, encode, encoder,
-                      encoder->problem);
+    return read_element_array(text, (enum value_type)encoder->chunker.entry.type, encode, encoder,
+                              encoder->problem);
 }

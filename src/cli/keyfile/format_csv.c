@@ -41,7 +41,7 @@ static bool find_columns(const struct csv *csv, size_t columns[])
            columns[KEY_ROLE_VALUE] + columns[KEY_ROLE_VALUE_BASE64] > 0;
 }
 
-static bool recognizes(struct slice start)
+static bool csv_recognizes(struct slice start)
 {
     struct csv csv;
     size_t columns[KEY_ROLE_NONE + 1];
@@ -377,14 +377,14 @@ static void write_tsv_chunk(struct buf *out, const struct snapshot_entry *entry,
 
 const struct key_format key_format_csv = {.extension = ".csv",
                                           .header = "key,value,encoding,expires\r\n",
-                                          .recognizes = recognizes,
+                                          .recognizes = csv_recognizes,
                                           .read = read_table,
                                           .write = write_csv,
                                           .write_chunk = write_csv_chunk};
 
 const struct key_format key_format_tsv = {.extension = ".tsv",
                                           .header = "key\tvalue\tencoding\texpires\r\n",
-                                          .recognizes = recognizes,
+                                          .recognizes = csv_recognizes,
                                           .read = read_table,
                                           .write = write_tsv,
                                           .write_chunk = write_tsv_chunk};

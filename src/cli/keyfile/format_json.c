@@ -29,7 +29,7 @@ struct member {
     int first_byte; // the first byte of the value's JSON text, which indicates its type
 };
 
-struct parser {
+struct json_parser {
     struct key_reader *reader;
     struct json_tokens tokens;
     struct buf text; // the decoded names and values of the current object
@@ -37,13 +37,13 @@ struct parser {
     size_t count;
 };
 
-static bool recognizes(struct slice start)
+static bool json_recognizes(struct slice start)
 {
     start = charset_trim(start);
     return start.length == 0 || start.bytes[0] == '{' || start.bytes[0] == '[';
 }
 
-static enum err malformed(struct parser *parser, const char *expected)
+static enum err malformed(struct json_parser *parser, const char *expected)
 {
     bool ended = json_tokens_peek(&parser->tokens) == JSON_TOKENS_END;
     return errmsg_set(&parser->reader->problem, ERR_INVALID, "%s; %s",
@@ -52,12 +52,12 @@ static enum err malformed(struct parser *parser, const char *expected)
 
 // --- converting an object to a row
 
-static struct slice text_between(const struct parser *parser, size_t from, size_t to)
+static struct slice text_between(const struct json_parser *parser, size_t from, size_t to)
 {
     return slice_of(to > from ? parser->text.bytes + from : NULL, to - from);
 }
 
-static struct key_field field_of(const struct parser *parser, const struct member *member)
+static struct key_field field_of(const struct json_parser *parser, const struct member *member)
 {
     struct key_field field = {.name = text_between(parser, member->name, member->content),
                               .content = text_between(parser, member->content, member->end)};
@@ -70,7 +70,7 @@ static struct key_field field_of(const struct parser *parser, const struct membe
 }
 
 // Returns the member with this name, or NULL.
-static const struct member *find(const struct parser *parser, const char *name)
+static const struct member *json_find(const struct json_parser *parser, const char *name)
 {
     for (const struct member *each = parser->members; each < parser->members + parser->count;
          each++)
@@ -79,28 +79,28 @@ static const struct member *find(const struct parser *parser, const char *name)
     return NULL;
 }
 
-static bool has_number(const struct parser *parser, const char *name)
+static bool has_number(const struct json_parser *parser, const char *name)
 {
-    const struct member *member = find(parser, name);
+    const struct member *member = json_find(parser, name);
     return member != NULL && text_is_digit((uint8_t)member->first_byte);
 }
 
-static enum key_origin origin_of(const struct parser *parser)
+static enum key_origin origin_of(const struct json_parser *parser)
 {
     // Check only that etcd's revision fields are present, not their type: etcd's HTTP gateway
     // writes them as strings.
-    if (find(parser, "mod revision") != NULL && find(parser, "create revision") != NULL)
+    if (json_find(parser, "mod revision") != NULL && json_find(parser, "create revision") != NULL)
         return KEY_ORIGIN_ETCD;
     return has_number(parser, "flags") ? KEY_ORIGIN_CONSUL : KEY_ORIGIN_UNKNOWN;
 }
 
 // Adds a hint to the error for an invalid object: how to convert an object that has no "key", or
 // why the object was read as etcd or Consul output.
-static enum err explain(struct parser *parser, enum key_origin origin)
+static enum err explain(struct json_parser *parser, enum key_origin origin)
 {
     struct errmsg *problem = &parser->reader->problem;
     struct errmsg cause = *problem;
-    if (find(parser, "key") == NULL && find(parser, "key base64") == NULL)
+    if (json_find(parser, "key") == NULL && json_find(parser, "key base64") == NULL)
         return errmsg_set(problem, ERR_INVALID,
                           "%s; to import the members of one object as keys, convert it with: jq "
                           "to_entries",
@@ -113,7 +113,7 @@ static enum err explain(struct parser *parser, enum key_origin origin)
                       origin == KEY_ORIGIN_ETCD ? "mod_revision" : "flags");
 }
 
-static enum err convert_row(struct parser *parser, bool is_etcd)
+static enum err convert_row(struct json_parser *parser, bool is_etcd)
 {
     struct key_field fields[MEMBERS_MAX];
     for (size_t i = 0; i < parser->count; i++)
@@ -125,7 +125,7 @@ static enum err convert_row(struct parser *parser, bool is_etcd)
 }
 
 // Warns about the members of an etcd response other than "kvs", and then discards them.
-static void report_envelope(struct parser *parser)
+static void report_envelope(struct json_parser *parser)
 {
     for (size_t i = 0; i < parser->count; i++) {
         struct key_field field = field_of(parser, &parser->members[i]);
@@ -142,11 +142,11 @@ static void report_envelope(struct parser *parser)
 
 enum position { TOP_LEVEL, IN_ARRAY, IN_ETCD_RESPONSE };
 
-static enum err read_array(struct parser *parser, enum position position);
+static enum err read_json_array(struct json_parser *parser, enum position position);
 
 // Reads one member of an object. The "kvs" array of an etcd response can be arbitrarily large, so
 // its rows are processed one at a time instead of being buffered.
-static enum err read_member(struct parser *parser, enum position position, bool *is_envelope)
+static enum err read_member(struct json_parser *parser, enum position position, bool *is_envelope)
 {
     struct errmsg *problem = &parser->reader->problem;
     struct member member = {.name = parser->text.length};
@@ -168,7 +168,7 @@ static enum err read_member(struct parser *parser, enum position position, bool 
         csv_is_named(text_between(parser, member.name, member.content), "kvs")) {
         *is_envelope = true;
         report_envelope(parser);
-        error = read_array(parser, IN_ETCD_RESPONSE);
+        error = read_json_array(parser, IN_ETCD_RESPONSE);
         parser->count = 0;
         return error;
     }
@@ -179,15 +179,15 @@ static enum err read_member(struct parser *parser, enum position position, bool 
 }
 
 // If no key matches, etcd responds with only a header.
-static bool is_empty_envelope(const struct parser *parser)
+static bool is_empty_envelope(const struct json_parser *parser)
 {
     static const char mark[] = "\"cluster_id\"";
-    const struct member *header = parser->count == 1 ? find(parser, "header") : NULL;
+    const struct member *header = parser->count == 1 ? json_find(parser, "header") : NULL;
     return header != NULL && memmem(parser->text.bytes + header->content,
                                     header->end - header->content, mark, strlen(mark)) != NULL;
 }
 
-static enum err read_object(struct parser *parser, enum position position)
+static enum err read_object(struct json_parser *parser, enum position position)
 {
     bool is_envelope = false;
     bool opens = json_tokens_take(&parser->tokens, '{');
@@ -209,7 +209,7 @@ static enum err read_object(struct parser *parser, enum position position)
     return ERR_OK;
 }
 
-static enum err read_array(struct parser *parser, enum position position)
+static enum err read_json_array(struct json_parser *parser, enum position position)
 {
     CHECK(json_tokens_take(&parser->tokens, '['));
     while (!json_tokens_take(&parser->tokens, ']')) {
@@ -225,7 +225,7 @@ static enum err read_array(struct parser *parser, enum position position)
 static enum err read_json(struct key_reader *reader)
 {
     static const char mark[] = "\xef\xbb\xbf";
-    struct parser parser = {.reader = reader, .tokens = {.input = &reader->input, .line = 1}};
+    struct json_parser parser = {.reader = reader, .tokens = {.input = &reader->input, .line = 1}};
     enum err error = ERR_OK;
     buf_init(&parser.text, OBJECT_BYTES_MAX);
     for (int next;
@@ -234,7 +234,8 @@ static enum err read_json(struct key_reader *reader)
         if (slice_begins(input_peek(&reader->input, strlen(mark)), slice_of_text(mark)))
             input_skip(&reader->input, strlen(mark));
         else
-            error = next == '[' ? read_array(&parser, IN_ARRAY) : read_object(&parser, TOP_LEVEL);
+            error =
+                next == '[' ? read_json_array(&parser, IN_ARRAY) : read_object(&parser, TOP_LEVEL);
         json_tokens_take(&parser.tokens, ',');
     }
     buf_release(&parser.text);
@@ -268,8 +269,8 @@ static void write_line(struct buf *out, const struct snapshot_entry *entry)
     buf_append_u8(out, '\n');
 }
 
-static void write_chunk(struct buf *out, const struct snapshot_entry *entry,
-                        struct element_decoder *decoder)
+static void write_json_chunk(struct buf *out, const struct snapshot_entry *entry,
+                             struct element_decoder *decoder)
 {
     json_t *object = begin_object(entry->key);
     members_put(object, "type", json_string(value_type_name(entry->type)));
@@ -285,7 +286,7 @@ static void write_chunk(struct buf *out, const struct snapshot_entry *entry,
 
 const struct key_format key_format_json = {.extension = ".jsonl",
                                            .header = "",
-                                           .recognizes = recognizes,
+                                           .recognizes = json_recognizes,
                                            .read = read_json,
                                            .write = write_line,
-                                           .write_chunk = write_chunk};
+                                           .write_chunk = write_json_chunk};

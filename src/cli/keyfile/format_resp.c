@@ -16,7 +16,7 @@ enum {
     COMMAND_BYTES_MAX = CHUNK_BYTES_MAX + LONG_KEY_BYTES_MAX + 4096,
 };
 
-struct parser {
+struct resp_parser {
     struct key_reader *reader;
     uint64_t line;      // the line number of the next unread byte
     struct buf word;    // the word of an inline command that is being read
@@ -24,7 +24,7 @@ struct parser {
     size_t count;
 };
 
-static bool recognizes(struct slice start)
+static bool resp_recognizes(struct slice start)
 {
     start = charset_trim(start);
     return (start.length > 1 && start.bytes[0] == '*' && text_is_digit(start.bytes[1])) ||
@@ -33,14 +33,14 @@ static bool recognizes(struct slice start)
            text_begins(start, "select 0");
 }
 
-static void consume(struct parser *parser, struct slice bytes)
+static void consume(struct resp_parser *parser, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.length; i++)
         parser->line += bytes.bytes[i] == '\n';
     input_skip(&parser->reader->input, bytes.length);
 }
 
-static enum err unsupported(struct parser *parser)
+static enum err unsupported(struct resp_parser *parser)
 {
     return errmsg_set(&parser->reader->problem, ERR_INVALID,
                       "only SET KEY VALUE [EX|PX|EXAT|PXAT TIME], SETEX, PSETEX and collections "
@@ -48,7 +48,7 @@ static enum err unsupported(struct parser *parser)
                       "port with 'redis-cli --pipe'");
 }
 
-static enum err too_large(struct parser *parser)
+static enum err too_large(struct resp_parser *parser)
 {
     return errmsg_set(
         &parser->reader->problem, ERR_TOO_LARGE,
@@ -56,7 +56,7 @@ static enum err too_large(struct parser *parser)
         LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20);
 }
 
-static enum err add_word(struct parser *parser, struct slice word)
+static enum err add_word(struct resp_parser *parser, struct slice word)
 {
     parser->count++;
     buf_append_counted(&parser->command, word);
@@ -65,14 +65,14 @@ static enum err add_word(struct parser *parser, struct slice word)
 
 // --- RESP arrays
 
-static enum err malformed(struct parser *parser)
+static enum err resp_malformed(struct resp_parser *parser)
 {
     return errmsg_set(&parser->reader->problem, ERR_INVALID,
                       "the command is truncated, or a length in it does not match the data");
 }
 
 // Reads a RESP length line such as "$12". Sets `line_end` to the line ending that it used.
-static bool read_count(struct parser *parser, char kind, size_t *count, struct slice *line_end)
+static bool read_count(struct resp_parser *parser, char kind, size_t *count, struct slice *line_end)
 {
     struct slice text = input_peek(&parser->reader->input, COUNT_LINE_BYTES_MAX);
     size_t at = 1;
@@ -92,12 +92,12 @@ static bool read_count(struct parser *parser, char kind, size_t *count, struct s
 // Reads a RESP bulk string. Its data must be followed by the same line ending (CRLF or LF) as its
 // "$N" line. This check detects a file whose line endings were converted, which corrupts values
 // that contain line breaks.
-static enum err read_bulk_string(struct parser *parser)
+static enum err read_bulk_string(struct resp_parser *parser)
 {
     size_t length;
     struct slice line_end;
     if (!read_count(parser, '$', &length, &line_end))
-        return malformed(parser);
+        return resp_malformed(parser);
     if (length > VALUE_BYTES_MAX)
         return too_large(parser);
     struct slice text = input_peek(&parser->reader->input, length + line_end.length);
@@ -105,18 +105,18 @@ static enum err read_bulk_string(struct parser *parser)
         line_end.length = 0; // an editor removed the file's last line ending
     if (text.length < length + line_end.length ||
         !slice_equal(slice_of(text.bytes + length, line_end.length), line_end))
-        return malformed(parser);
+        return resp_malformed(parser);
     enum err error = add_word(parser, slice_of(text.bytes, length));
     consume(parser, slice_of(text.bytes, length + line_end.length));
     return error;
 }
 
-static enum err read_array(struct parser *parser)
+static enum err read_resp_array(struct resp_parser *parser)
 {
     size_t count;
     struct slice line_end;
     if (!read_count(parser, '*', &count, &line_end))
-        return malformed(parser);
+        return resp_malformed(parser);
     enum err error = ERR_OK;
     while (error == ERR_OK && parser->count < count)
         error = read_bulk_string(parser);
@@ -145,7 +145,7 @@ static uint8_t take_escape(struct cursor *in)
 }
 
 // Returns false if a quote is not closed, or is not followed by a space.
-static bool take_word(struct cursor *in, struct buf *out)
+static bool take_resp_word(struct cursor *in, struct buf *out)
 {
     while (!at_space(in) && *in->next != '"' && *in->next != '\'')
         buf_append_u8(out, cursor_u8(in));
@@ -176,7 +176,7 @@ static struct slice peek_line(struct input *input)
     }
 }
 
-static enum err read_inline(struct parser *parser)
+static enum err read_inline(struct resp_parser *parser)
 {
     struct slice line = peek_line(&parser->reader->input);
     struct cursor in = cursor_of(charset_trim(line));
@@ -188,7 +188,7 @@ static enum err read_inline(struct parser *parser)
         buf_clear(&parser->word);
         if (at_space(&in))
             in.next++;
-        else if (take_word(&in, &parser->word))
+        else if (take_resp_word(&in, &parser->word))
             error = add_word(parser, buf_slice(&parser->word));
         else
             error = errmsg_set(&parser->reader->problem, ERR_INVALID,
@@ -200,7 +200,7 @@ static enum err read_inline(struct parser *parser)
 
 // --- converting a command to a row
 
-static struct slice word_at(const struct parser *parser, size_t index)
+static struct slice word_at(const struct resp_parser *parser, size_t index)
 {
     struct cursor in = cursor_of(buf_slice(&parser->command));
     for (size_t i = 0; i < index; i++)
@@ -219,7 +219,7 @@ struct form {
     enum key_role time_role;
 };
 
-static const struct form *find_form(const struct parser *parser)
+static const struct form *find_form(const struct resp_parser *parser)
 {
     static const struct form forms[] = {
         {"set", 3, NULL, 2, 0, KEY_ROLE_NONE},         {"set", 5, "ex", 2, 4, KEY_ROLE_TTL_S},
@@ -234,7 +234,7 @@ static const struct form *find_form(const struct parser *parser)
     return NULL;
 }
 
-static enum err convert_command(struct parser *parser)
+static enum err convert_command(struct resp_parser *parser)
 {
     // Redis append-only files and dump tools begin by selecting the default database.
     if (parser->count == 0 || (parser->count == 2 && csv_is_named(word_at(parser, 0), "select") &&
@@ -260,7 +260,7 @@ static enum err convert_command(struct parser *parser)
 
 static enum err read_commands(struct key_reader *reader)
 {
-    struct parser parser = {.reader = reader, .line = 1};
+    struct resp_parser parser = {.reader = reader, .line = 1};
     enum err error = ERR_OK;
     buf_init(&parser.word, LINE_BYTES_MAX);
     buf_init(&parser.command, COMMAND_BYTES_MAX);
@@ -268,7 +268,7 @@ static enum err read_commands(struct key_reader *reader)
         reader->line = parser.line;
         parser.count = 0;
         buf_clear(&parser.command);
-        error = next.bytes[0] == '*' ? read_array(&parser) : read_inline(&parser);
+        error = next.bytes[0] == '*' ? read_resp_array(&parser) : read_inline(&parser);
         if (error == ERR_OK)
             error = convert_command(&parser);
     }
@@ -279,7 +279,7 @@ static enum err read_commands(struct key_reader *reader)
 
 // --- writing
 
-static void write_command(struct buf *out, const struct snapshot_entry *entry)
+static void write_resp_command(struct buf *out, const struct snapshot_entry *entry)
 {
     char time[INTEGER_TEXT_BYTES_MAX];
     struct buf command;
@@ -298,7 +298,7 @@ static void write_command(struct buf *out, const struct snapshot_entry *entry)
 
 const struct key_format key_format_resp = {.extension = ".resp",
                                            .header = "",
-                                           .recognizes = recognizes,
+                                           .recognizes = resp_recognizes,
                                            .read = read_commands,
-                                           .write = write_command,
+                                           .write = write_resp_command,
                                            .write_chunk = element_commands_write};

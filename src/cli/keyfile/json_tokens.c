@@ -113,7 +113,7 @@ static bool skip_value(struct scan *scan, unsigned depth)
     return take(scan, closing);
 }
 
-static void consume(struct json_tokens *tokens, const struct scan *scan)
+static void tokens_consume(struct json_tokens *tokens, const struct scan *scan)
 {
     for (size_t i = 0; i < scan->at; i++)
         tokens->line += scan->text.bytes[i] == '\n';
@@ -125,7 +125,7 @@ int json_tokens_peek(struct json_tokens *tokens)
     for (;;) {
         struct scan scan = {.text = input_peek(tokens->input, 1)};
         skip_whitespace(&scan);
-        consume(tokens, &scan);
+        tokens_consume(tokens, &scan);
         if (scan.at < scan.text.length || scan.text.length == 0)
             return next(&scan);
     }
@@ -220,6 +220,6 @@ enum err json_tokens_value(struct json_tokens *tokens, struct buf *out, struct e
     if (error == ERR_TOO_LARGE || out->overflown)
         return errmsg_set(problem, ERR_TOO_LARGE, "the JSON object exceeds the limit of %zu MiB",
                           out->max >> 20);
-    consume(tokens, &scan);
+    tokens_consume(tokens, &scan);
     return error;
 }

@@ -11,7 +11,7 @@
 
 enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5, END_MARK_BYTES = 40 };
 
-struct parser {
+struct rdb_parser {
     struct key_reader *reader;
     struct rdb_reader rdb;
     uint64_t opcode;
@@ -42,7 +42,7 @@ bool rdb_file_is_next(struct input *input)
     return version_of(input_peek(input, HEADER_BYTES)) != 0;
 }
 
-static void refuse(struct parser *parser, const char *problem)
+static void refuse(struct rdb_parser *parser, const char *problem)
 {
     if (parser->rdb.error != ERR_OK)
         return;
@@ -50,7 +50,7 @@ static void refuse(struct parser *parser, const char *problem)
     parser->has_problem = true;
 }
 
-static void refuse_append_only(struct parser *parser)
+static void refuse_append_only(struct rdb_parser *parser)
 {
     struct errmsg problem;
     (void)append_only_refuse(&problem);
@@ -61,7 +61,7 @@ static void refuse_append_only(struct parser *parser)
 
 static enum err visit(void *context, const struct snapshot_entry *entry)
 {
-    struct parser *parser = context;
+    struct rdb_parser *parser = context;
     struct key_reader *reader = parser->reader;
     reader->input.bytes_read = parser->start + parser->rdb.offset;
     enum err error = reader->visit(reader->context, reader, entry);
@@ -72,25 +72,25 @@ static enum err visit(void *context, const struct snapshot_entry *entry)
 
 static enum err take_item(void *context, const struct chunk_item *item)
 {
-    struct parser *parser = context;
+    struct rdb_parser *parser = context;
     struct snapshot_entry *entry = &parser->chunker.entry;
     entry->type = (uint8_t)parser->value.type;
     entry->value = item->value;
     return entry->type == VALUE_STRING ? visit(parser, entry) : chunker_add(&parser->chunker, item);
 }
 
-static void warn_of_key(struct parser *parser, enum key_warning_kind kind)
+static void warn_of_key(struct rdb_parser *parser, enum key_warning_kind kind)
 {
     key_report_key(&parser->reader->report, kind, parser->chunker.entry.key);
 }
 
-static bool is_left_out(const struct parser *parser)
+static bool is_left_out(const struct rdb_parser *parser)
 {
     int64_t wanted = parser->reader->database;
     return wanted >= 0 && wanted != parser->chunker.entry.keyspace;
 }
 
-static void finish_key(struct parser *parser)
+static void finish_key(struct rdb_parser *parser)
 {
     const struct rdb_value *value = &parser->value;
     if (is_left_out(parser)) {
@@ -112,7 +112,7 @@ static void finish_key(struct parser *parser)
     }
 }
 
-static void read_key(struct parser *parser)
+static void read_key(struct rdb_parser *parser)
 {
     rdb_read_string(&parser->rdb, &parser->key);
     parser->chunker.entry.key = buf_slice(&parser->key);
@@ -126,7 +126,7 @@ static void read_key(struct parser *parser)
 
 // --- the other records
 
-static void set_expiry(struct parser *parser, uint64_t time_ms)
+static void set_expiry(struct rdb_parser *parser, uint64_t time_ms)
 {
     // An `expiry_ms` of 0 means that the key never expires, so store a time of 0 or less as 1 ms.
     parser->chunker.entry.expiry_ms = (int64_t)time_ms <= 0             ? 1
@@ -134,7 +134,7 @@ static void set_expiry(struct parser *parser, uint64_t time_ms)
                                                                         : time_ms;
 }
 
-static void select_database(struct parser *parser, uint64_t number)
+static void select_database(struct rdb_parser *parser, uint64_t number)
 {
     if (number < RDB_DATABASES_MAX)
         parser->chunker.entry.keyspace = (uint32_t)number;
@@ -148,7 +148,7 @@ static void skip_lengths(struct rdb_reader *rdb, unsigned count)
         (void)rdb_read_length(rdb);
 }
 
-static void read_end(struct parser *parser)
+static void read_end(struct rdb_parser *parser)
 {
     struct rdb_reader *rdb = &parser->rdb;
     uint64_t expected = rdb->checksum;
@@ -161,7 +161,7 @@ static void read_end(struct parser *parser)
 
 // `redis-cli --rdb -` copies the random hexadecimal mark that ends a diskless transfer, and any
 // newlines that the server sends after it.
-static void read_trailer(struct parser *parser)
+static void read_trailer(struct rdb_parser *parser)
 {
     struct input *input = &parser->rdb.input;
     struct slice rest = input_peek(input, END_MARK_BYTES);
@@ -178,7 +178,7 @@ static void read_trailer(struct parser *parser)
         refuse(parser, "the RDB file is damaged: other data follows the snapshot");
 }
 
-static void read_property(struct parser *parser)
+static void read_property(struct rdb_parser *parser)
 {
     rdb_read_string(&parser->rdb, &parser->key);
     bool is_about_aof = slice_equal(buf_slice(&parser->key), slice_of_text("aof-base"));
@@ -187,7 +187,7 @@ static void read_property(struct parser *parser)
         refuse_append_only(parser);
 }
 
-static void read_record(struct parser *parser)
+static void read_record(struct rdb_parser *parser)
 {
     struct rdb_reader *rdb = &parser->rdb;
     switch (parser->opcode) {
@@ -233,7 +233,7 @@ static void read_record(struct parser *parser)
     }
 }
 
-static enum err describe_error(const struct parser *parser)
+static enum err describe_error(const struct rdb_parser *parser)
 {
     const struct rdb_reader *rdb = &parser->rdb;
     struct errmsg *problem = &parser->reader->problem;
@@ -252,7 +252,7 @@ static enum err describe_error(const struct parser *parser)
                       rdb->is_truncated ? "truncated or damaged" : "damaged", rdb->offset);
 }
 
-static void read_snapshot(struct parser *parser, struct input input)
+static void read_snapshot(struct rdb_parser *parser, struct input input)
 {
     parser->start += parser->rdb.offset;
     parser->chunker.entry.keyspace = 0;
@@ -267,7 +267,7 @@ static void read_snapshot(struct parser *parser, struct input input)
 
 enum err rdb_file_read(struct key_reader *reader, size_t count)
 {
-    struct parser parser = {.reader = reader, .value.context = &parser};
+    struct rdb_parser parser = {.reader = reader, .value.context = &parser};
     buf_init(&parser.key, LONG_KEY_BYTES_MAX);
     chunker_init(&parser.chunker, reader->now_ms, visit, &parser);
     reader->report.is_of_snapshot = true;

@@ -2,7 +2,7 @@
 
 #include "cli/util/interrupt.h"
 
-enum { PAUSE_MS = 1000, FAILURES_MAX = 30 };
+enum { FOLLOWING_PAUSE_MS = 1000, FAILURES_MAX = 30 };
 
 struct following {
     struct event_stream events;
@@ -67,7 +67,7 @@ enum err following_run(struct session *session, const char *path, event_told *ha
             fprintf(stderr, "brusio: the stream is interrupted, retrying: %s\n", detail->text);
             following.has_warned = true;
         }
-        interrupt_sleep(PAUSE_MS);
+        interrupt_sleep(FOLLOWING_PAUSE_MS);
     }
     event_stream_release(&following.events);
     return e;

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 enum {
-    PROCESSES_MAX = 1 << 22, // the kernel's PID_MAX_LIMIT
-    STAT_BYTES_MAX = 256,    // enough for /proc/PID/stat up to the session field
+    PROCESSES_MAX = 1 << 22,          // the kernel's PID_MAX_LIMIT
+    DESCENDANTS_STAT_BYTES_MAX = 256, // enough for /proc/PID/stat up to the session field
 };
 
 struct task {
@@ -31,7 +31,7 @@ void descendants_adopt_orphans(void)
 // process is gone.
 static bool read_task(pid_t pid, struct task *out)
 {
-    char text[STAT_BYTES_MAX];
+    char text[DESCENDANTS_STAT_BYTES_MAX];
     snprintf(text, sizeof text, "/proc/%d/stat", (int)pid);
     int descriptor = open(text, O_RDONLY | O_CLOEXEC);
     if (descriptor < 0)

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 enum {
-    POLL_MS = 20,
+    JOB_POLL_MS = 20,
     WAIT_MS_MAX = 1000, // the longest poll(); poll's timer stops while the machine is suspended
     GRACE_MS = 10000,   // between SIGTERM and SIGKILL, unless the deadline comes first
     DETACH_MS = 200,    // time for a daemon to call setsid() after its parent has exited
@@ -78,7 +78,7 @@ static void receive(struct supervisor *supervisor)
 {
     struct pollfd ready = {.fd = supervisor->socket, .events = POLLIN};
     struct job_deadline deadline;
-    if (poll(&ready, 1, POLL_MS) <= 0)
+    if (poll(&ready, 1, JOB_POLL_MS) <= 0)
         return;
     ssize_t length = recv(supervisor->socket, &deadline, sizeof deadline, 0);
     uint64_t now_ms = job_now_ms();
@@ -235,7 +235,7 @@ void job_set_deadline(const struct job *job, struct job_deadline deadline)
 static void kill_orphans(void)
 {
     while (descendants_signal(DESCENDANTS_ALL, SIGKILL) > 0) {
-        interrupt_sleep(POLL_MS);
+        interrupt_sleep(JOB_POLL_MS);
         while (waitpid(-1, NULL, WNOHANG) > 0)
             continue;
     }

@@ -113,7 +113,7 @@ static bool resolve(struct range range, size_t length, uint64_t *start, uint64_t
 
 // A walk through the bits from `next` up to `end`. The current part consists of the bits of `bytes`
 // from `first` up to `limit`, and `bytes` starts at bit `base` of the string.
-struct walk {
+struct bitmap_walk {
     struct txn *txn;
     const struct key *key;
     struct txn_mark mark;
@@ -125,7 +125,7 @@ struct walk {
     uint64_t limit;
 };
 
-static bool next_part(struct walk *walk)
+static bool next_part(struct bitmap_walk *walk)
 {
     if (walk->next == walk->end)
         return false;
@@ -142,7 +142,8 @@ static bool next_part(struct walk *walk)
 
 static uint64_t count_bits(struct txn *txn, const struct key *key, uint64_t start, uint64_t end)
 {
-    struct walk walk = {.txn = txn, .key = key, .mark = txn_mark(txn), .next = start, .end = end};
+    struct bitmap_walk walk = {
+        .txn = txn, .key = key, .mark = txn_mark(txn), .next = start, .end = end};
     uint64_t count = 0;
     while (next_part(&walk))
         count += bits_count(walk.bytes, walk.first, walk.limit);
@@ -153,7 +154,8 @@ static uint64_t count_bits(struct txn *txn, const struct key *key, uint64_t star
 static uint64_t find_bit(struct txn *txn, const struct key *key, uint64_t start, uint64_t end,
                          bool wanted)
 {
-    struct walk walk = {.txn = txn, .key = key, .mark = txn_mark(txn), .next = start, .end = end};
+    struct bitmap_walk walk = {
+        .txn = txn, .key = key, .mark = txn_mark(txn), .next = start, .end = end};
     while (next_part(&walk)) {
         uint64_t found = bits_find(walk.bytes, walk.first, walk.limit, wanted);
         if (found < walk.limit)
@@ -218,7 +220,7 @@ static void bitpos(struct call *call)
 
 enum bit_operation { BIT_AND, BIT_OR, BIT_XOR, BIT_NOT, BIT_OPERATION_COUNT };
 
-static uint64_t apply(enum bit_operation operation, uint64_t left, uint64_t right)
+static uint64_t apply_bit_operation(enum bit_operation operation, uint64_t left, uint64_t right)
 {
     return operation == BIT_AND   ? left & right
            : operation == BIT_OR  ? left | right
@@ -228,7 +230,7 @@ static uint64_t apply(enum bit_operation operation, uint64_t left, uint64_t righ
 
 // Applies a BITOP operation to `result` and `source`, and leaves the outcome in `result`. The
 // shorter string is treated as padded with zeros.
-static void combine(struct buf *result, enum bit_operation operation, struct slice source)
+static void combine_bitmaps(struct buf *result, enum bit_operation operation, struct slice source)
 {
     if (source.length > result->length) {
         size_t added = source.length - result->length;
@@ -238,11 +240,12 @@ static void combine(struct buf *result, enum bit_operation operation, struct sli
     for (uint64_t left, right; source.length - i >= sizeof left; i += sizeof left) {
         memcpy(&left, result->bytes + i, sizeof left);
         memcpy(&right, source.bytes + i, sizeof right);
-        left = apply(operation, left, right);
+        left = apply_bit_operation(operation, left, right);
         memcpy(result->bytes + i, &left, sizeof left);
     }
     for (; i < source.length; i++)
-        result->bytes[i] = (uint8_t)apply(operation, result->bytes[i], source.bytes[i]);
+        result->bytes[i] =
+            (uint8_t)apply_bit_operation(operation, result->bytes[i], source.bytes[i]);
     if (operation == BIT_AND && i < result->length)
         memset(result->bytes + i, 0, result->length - i);
 }
@@ -259,7 +262,7 @@ static bool combine_sources(struct call *call, enum bit_operation operation, uin
         if (!call_open_parts(call, i, &source))
             return false;
         struct slice bytes = key_read_part(call->txn, &source, offset, part->max);
-        combine(part, i == 3 && operation == BIT_AND ? BIT_OR : operation, bytes);
+        combine_bitmaps(part, i == 3 && operation == BIT_AND ? BIT_OR : operation, bytes);
         // Limit the total bytes processed here. The transaction's own read limit counts each key
         // only once, but BITOP can name the same key many times.
         processed_bytes += operation == BIT_AND ? part->length : bytes.length;
@@ -284,7 +287,7 @@ static void store_in_pages(struct call *call, enum bit_operation operation, stru
 }
 
 // `part` holds the first part of the result.
-static void store_result(struct call *call, enum bit_operation operation, struct buf *part)
+static void bitmap_store_result(struct call *call, enum bit_operation operation, struct buf *part)
 {
     struct key destination;
     (void)key_open_target(call->txn, call_argument(call, 2), &destination);
@@ -324,7 +327,7 @@ static void bitop(struct call *call)
         call_error(call, "BITOP NOT must be called with a single source key.");
     else if ((operation != BIT_NOT || reserve_inverse(call)) &&
              combine_sources(call, operation, 0, &result))
-        store_result(call, operation, &result);
+        bitmap_store_result(call, operation, &result);
     buf_release(&result);
 }
 

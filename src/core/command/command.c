@@ -7,7 +7,7 @@
 
 enum {
     NAME_BYTES_MAX = 32,
-    QUOTED_BYTES_MAX = 128 // how much of an unknown command an error message quotes
+    COMMAND_QUOTED_BYTES_MAX = 128 // how much of an unknown command an error message quotes
 };
 
 // --- keys
@@ -91,21 +91,24 @@ bool command_has_arity(const struct command *command, size_t count)
     return command->arity > 0 ? count == (size_t)command->arity : count >= (size_t)-command->arity;
 }
 
-static int quoted_length(struct slice text, size_t used)
+static int quoted_argument_length(struct slice text, size_t used)
 {
-    return (int)(text.length < QUOTED_BYTES_MAX - used ? text.length : QUOTED_BYTES_MAX - used);
+    return (int)(text.length < COMMAND_QUOTED_BYTES_MAX - used ? text.length
+                                                               : COMMAND_QUOTED_BYTES_MAX - used);
 }
 
-static void refuse_unknown(struct arguments arguments, struct writer *out)
+static void refuse_unknown_name(struct arguments arguments, struct writer *out)
 {
     struct buf start;
-    buf_init(&start, 4 * QUOTED_BYTES_MAX);
-    for (size_t i = 1; i < arguments.count && start.length < QUOTED_BYTES_MAX; i++)
-        buf_append_format(&start, "'%.*s' ", quoted_length(arguments.items[i], start.length),
+    buf_init(&start, 4 * COMMAND_QUOTED_BYTES_MAX);
+    for (size_t i = 1; i < arguments.count && start.length < COMMAND_QUOTED_BYTES_MAX; i++)
+        buf_append_format(&start, "'%.*s' ",
+                          quoted_argument_length(arguments.items[i], start.length),
                           (const char *)arguments.items[i].bytes);
     writer_error(out, "ERR unknown command '%.*s', with args beginning with: %.*s",
-                 quoted_length(arguments.items[0], 0), (const char *)arguments.items[0].bytes,
-                 (int)start.length, start.length > 0 ? (const char *)start.bytes : "");
+                 quoted_argument_length(arguments.items[0], 0),
+                 (const char *)arguments.items[0].bytes, (int)start.length,
+                 start.length > 0 ? (const char *)start.bytes : "");
     buf_release(&start);
 }
 
@@ -119,8 +122,8 @@ static const struct command *find_subcommand(const struct command *parent, struc
             return command;
     for (size_t i = 0; i < length && i < NAME_BYTES_MAX; i++)
         upper[i] = (char)command_upper(parent->name[i]);
-    writer_error(out, "ERR unknown subcommand '%.*s'. Try %s HELP.", quoted_length(name, 0),
-                 (const char *)name.bytes, upper);
+    writer_error(out, "ERR unknown subcommand '%.*s'. Try %s HELP.",
+                 quoted_argument_length(name, 0), (const char *)name.bytes, upper);
     return NULL;
 }
 
@@ -129,7 +132,7 @@ const struct command *command_resolve(const struct command_table *table, struct 
 {
     const struct command *command = command_table_find(table, arguments.items[0]);
     if (command == NULL)
-        refuse_unknown(arguments, out);
+        refuse_unknown_name(arguments, out);
     else if (command->subcommands != NULL && arguments.count > 1)
         command = find_subcommand(command, arguments.items[1], out);
     if (command == NULL || command_has_arity(command, arguments.count))

@@ -34,7 +34,7 @@ static void write_elements(struct txn *txn, const struct key *key, struct buf *o
 
 // If any field has a TTL, each field is preceded by 0, or by 1 plus the distance of its expiry time
 // from the earliest one. Returns the oldest RDB version that has the chosen encoding.
-static uint64_t write_hash(struct txn *txn, const struct key *key, struct buf *out)
+static uint64_t write_dump_hash(struct txn *txn, const struct key *key, struct buf *out)
 {
     struct collection hash;
     struct tree_cursor at;
@@ -68,7 +68,7 @@ void dump_write(struct txn *txn, const struct key *key, struct buf *out)
         dump_stream(txn, key->text, out);
         version = RDB_VERSION_REDIS_7;
     } else if (key->type == VALUE_HASH) {
-        version = write_hash(txn, key, out);
+        version = write_dump_hash(txn, key, out);
     } else if (value_type_is_collection(key->type)) {
         write_elements(txn, key, out);
     } else {

@@ -2,7 +2,7 @@
 #include "core/command/command.h"
 #include "core/command/expiry_time.h"
 
-enum { QUOTED_BYTES_MAX = 128 };
+enum { EXPIRY_QUOTED_BYTES_MAX = 128 };
 
 struct conditions {
     bool nx;
@@ -22,7 +22,8 @@ static bool parse_conditions(struct call *call, struct conditions *out)
                                                  : NULL;
         if (option == NULL) {
             writer_error(call->out, "ERR Unsupported option %.*s",
-                         (int)(text.length < QUOTED_BYTES_MAX ? text.length : QUOTED_BYTES_MAX),
+                         (int)(text.length < EXPIRY_QUOTED_BYTES_MAX ? text.length
+                                                                     : EXPIRY_QUOTED_BYTES_MAX),
                          (const char *)text.bytes);
             return false;
         }
@@ -44,7 +45,7 @@ static bool conditions_hold(const struct conditions *conditions, uint64_t curren
            (!conditions->lt || at_ms < (int64_t)current_ms);
 }
 
-static void expire_in_form(struct call *call, enum time_form form)
+static void expire_key_in_form(struct call *call, enum time_form form)
 {
     struct conditions conditions = {0};
     struct key key;
@@ -60,22 +61,22 @@ static void expire_in_form(struct call *call, enum time_form form)
 
 static void expire(struct call *call)
 {
-    expire_in_form(call, TIME_EX);
+    expire_key_in_form(call, TIME_EX);
 }
 
 static void pexpire(struct call *call)
 {
-    expire_in_form(call, TIME_PX);
+    expire_key_in_form(call, TIME_PX);
 }
 
 static void expireat(struct call *call)
 {
-    expire_in_form(call, TIME_EXAT);
+    expire_key_in_form(call, TIME_EXAT);
 }
 
 static void pexpireat(struct call *call)
 {
-    expire_in_form(call, TIME_PXAT);
+    expire_key_in_form(call, TIME_PXAT);
 }
 
 static void persist(struct call *call)

@@ -3,13 +3,13 @@
 #include "core/command/command.h"
 #include "model/chunk.h"
 
-enum { QUOTED_BYTES_MAX = 128 };
+enum { FIELD_QUOTED_BYTES_MAX = 128 };
 
 static bool refuse_unknown(struct call *call, size_t i)
 {
     struct slice text = call_argument(call, i);
     writer_error(call->out, "ERR unknown argument: %.*s",
-                 (int)(text.length < QUOTED_BYTES_MAX ? text.length : QUOTED_BYTES_MAX),
+                 (int)(text.length < FIELD_QUOTED_BYTES_MAX ? text.length : FIELD_QUOTED_BYTES_MAX),
                  (const char *)text.bytes);
     return false;
 }
@@ -101,7 +101,8 @@ bool field_arguments_parse_expire(struct call *call, enum time_form form,
 // --- HGETEX and HSETEX
 
 // Parses the option at `*i`, and leaves `*i` at its last argument.
-static bool parse_option(struct call *call, size_t *i, bool has_values, struct field_arguments *out)
+static bool parse_field_option(struct call *call, size_t *i, bool has_values,
+                               struct field_arguments *out)
 {
     enum time_form form = expiry_time_form(call, *i);
     if (has_values && (call_is(call, *i, "fnx") || call_is(call, *i, "fxx"))) {
@@ -134,7 +135,7 @@ bool field_arguments_parse_access(struct call *call, bool has_values, struct fie
             if (!parse_fields(call, i, has_values ? 2 : 1, "invalid number of fields", out))
                 return false;
             i = out->end - 1;
-        } else if (!parse_option(call, &i, has_values, out)) {
+        } else if (!parse_field_option(call, &i, has_values, out)) {
             return false;
         }
     }

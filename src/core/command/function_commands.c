@@ -13,12 +13,13 @@
 #include "core/command/script_call.h"
 #include "redis_format/rdb.h"
 
-enum { QUOTED_BYTES_MAX = SCRIPT_NAME_BYTES_MAX };
+enum { FUNCTION_QUOTED_BYTES_MAX = SCRIPT_NAME_BYTES_MAX };
 
 // Writes an error that quotes `word` between two texts, and returns false.
 static bool refuse(struct call *call, const char *before, struct slice word, const char *after)
 {
-    int length = word.length < QUOTED_BYTES_MAX ? (int)word.length : QUOTED_BYTES_MAX;
+    int length =
+        word.length < FUNCTION_QUOTED_BYTES_MAX ? (int)word.length : FUNCTION_QUOTED_BYTES_MAX;
     writer_error(call->out, "ERR %s%.*s%s", before, length, (const char *)word.bytes, after);
     return false;
 }
@@ -215,7 +216,7 @@ static void function_dump(struct call *call)
 }
 
 // Appends the length-prefixed code of each library in the payload.
-static bool read_payload(struct call *call, struct buf *codes)
+static bool read_function_payload(struct call *call, struct buf *codes)
 {
     struct rdb_reader reader;
     struct buf code;
@@ -274,7 +275,7 @@ static void function_restore(struct call *call)
 {
     struct buf codes;
     buf_init(&codes, LIBRARIES_BYTES_MAX);
-    if (parse_policy(call) && read_payload(call, &codes) &&
+    if (parse_policy(call) && read_function_payload(call, &codes) &&
         restore_libraries(call, buf_slice(&codes)))
         call_ok(call);
     else if (call->txn->error == ERR_OK)

@@ -150,7 +150,7 @@ static size_t size_of(const struct library *library)
 }
 
 // The totals after the library `replaced` has been replaced.
-struct usage {
+struct function_usage {
     struct slice replaced;
     size_t bytes;
     size_t functions;
@@ -158,7 +158,7 @@ struct usage {
 
 static void add_usage(void *context, const struct library *library)
 {
-    struct usage *usage = context;
+    struct function_usage *usage = context;
     if (slice_equal(library->name, usage->replaced))
         return;
     usage->bytes += size_of(library);
@@ -167,7 +167,8 @@ static void add_usage(void *context, const struct library *library)
 
 static enum err check_room(struct txn *txn, const struct library *library, struct slice *taken)
 {
-    struct usage usage = {library->name, size_of(library), library_count_functions(library)};
+    struct function_usage usage = {library->name, size_of(library),
+                                   library_count_functions(library)};
     struct script_function function;
     struct stored_function stored;
     function_store_visit(txn, add_usage, &usage);
@@ -230,7 +231,7 @@ bool function_store_remove(struct txn *txn, struct slice name)
     return true;
 }
 
-static void add_name(void *names, const struct library *library)
+static void add_function_name(void *names, const struct library *library)
 {
     buf_append_counted(names, library->name);
 }
@@ -239,7 +240,7 @@ void function_store_clear(struct txn *txn)
 {
     struct buf names;
     buf_init(&names, LIBRARIES_BYTES_MAX);
-    function_store_visit(txn, add_name, &names);
+    function_store_visit(txn, add_function_name, &names);
     for (struct cursor in = cursor_of(buf_slice(&names)); cursor_left(&in) > 0;)
         (void)function_store_remove(txn, cursor_counted(&in));
     buf_release(&names);

@@ -8,14 +8,14 @@ enum { PLACE_ARGUMENTS = 3 }; // longitude, latitude and member
 
 // --- GEOADD
 
-struct addition {
+struct geo_addition {
     bool only_new;      // NX
     bool only_existing; // XX
     bool counts_updates;
     size_t first; // the position of the first longitude among the arguments
 };
 
-static bool *option_at(struct call *call, size_t i, struct addition *addition)
+static bool *geo_option_at(struct call *call, size_t i, struct geo_addition *addition)
 {
     return call_is(call, i, "nx")   ? &addition->only_new
            : call_is(call, i, "xx") ? &addition->only_existing
@@ -23,11 +23,11 @@ static bool *option_at(struct call *call, size_t i, struct addition *addition)
                                     : NULL;
 }
 
-static bool parse_addition(struct call *call, struct addition *out)
+static bool parse_geo_addition(struct call *call, struct geo_addition *out)
 {
     struct geo_point point;
     bool *option;
-    for (out->first = 2; (option = option_at(call, out->first, out)) != NULL; out->first++)
+    for (out->first = 2; (option = geo_option_at(call, out->first, out)) != NULL; out->first++)
         *option = true;
     size_t left = call_count(call) - out->first;
     if (left == 0 || left % PLACE_ARGUMENTS != 0 || (out->only_new && out->only_existing))
@@ -40,12 +40,13 @@ static bool parse_addition(struct call *call, struct addition *out)
 
 static void geoadd(struct call *call)
 {
-    struct addition addition = {0};
+    struct geo_addition addition = {0};
     struct collection set;
     struct geo_point point;
     int64_t added = 0;
     int64_t updated = 0;
-    if (!parse_addition(call, &addition) || !call_open_collection(call, 1, VALUE_SORTED_SET, &set))
+    if (!parse_geo_addition(call, &addition) ||
+        !call_open_collection(call, 1, VALUE_SORTED_SET, &set))
         return;
     for (size_t i = addition.first; i < call_count(call) && call_geo_point(call, i, &point);
          i += PLACE_ARGUMENTS) {

@@ -119,7 +119,7 @@ static bool take_flag(struct search *search, size_t i)
 }
 
 // Parses an option that has values, and leaves `*i` at its last value.
-static bool parse_option(struct search *search, size_t *i)
+static bool parse_geosearch_option(struct search *search, size_t *i)
 {
     struct call *call = search->call;
     bool is_search = search->form >= FORM_SEARCH;
@@ -186,7 +186,7 @@ static bool parse(struct search *search)
         !(parse_member(search, 2) && parse_radius(search, 3)))
         return false;
     for (size_t i = first_options[search->form]; i < call_count(search->call); i++)
-        if (!take_flag(search, i) && !parse_option(search, &i))
+        if (!take_flag(search, i) && !parse_geosearch_option(search, &i))
             return false;
     return check_options(search);
 }

@@ -158,7 +158,7 @@ static void import_apply(struct call *call)
     call_ok(call);
 }
 
-static const struct command subcommands[] = {
+static const struct command import_subcommands[] = {
     {"import|apply", import_apply, 5, WRITES | ALL_KEYS, .syntax = "id position commands",
      .summary = "Run the next commands, exactly once"},
     {"import|begin", import_begin, 3, WRITES | ALL_KEYS, .syntax = "id",
@@ -173,6 +173,6 @@ static const struct command subcommands[] = {
 
 const struct command import_commands[] = {
     {"import", NULL, -2, 0, .syntax = "BEGIN|LOAD|APPLY|END id ...",
-     .summary = "Internal commands of 'brusio import --follow'", .subcommands = subcommands},
+     .summary = "Internal commands of 'brusio import --follow'", .subcommands = import_subcommands},
     {0},
 };

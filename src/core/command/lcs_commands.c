@@ -20,7 +20,7 @@ struct lcs {
 };
 
 // A run of bytes that occurs in both values. `first` and `last` are its inclusive offsets in each.
-struct match {
+struct lcs_match {
     uint32_t first[2];
     uint32_t last[2];
 };
@@ -48,7 +48,7 @@ static void fill_table(struct lcs *lcs)
     }
 }
 
-static bool write_match(const struct lcs *lcs, const struct match *match, struct writer *out)
+static bool write_match(const struct lcs *lcs, const struct lcs_match *match, struct writer *out)
 {
     int64_t length = match->last[0] - match->first[0] + 1;
     if (!lcs->wants_matches || match->first[0] == NONE || length < lcs->least_length)
@@ -70,7 +70,7 @@ static size_t walk_back(const struct lcs *lcs, uint8_t *common, struct writer *m
 {
     uint32_t i = (uint32_t)lcs->values[0].length;
     uint32_t j = (uint32_t)lcs->values[1].length;
-    struct match match = {.first = {NONE, NONE}};
+    struct lcs_match match = {.first = {NONE, NONE}};
     size_t left = length_at(lcs, i, j);
     size_t count = 0;
     while (i > 0 && j > 0) {
@@ -78,7 +78,7 @@ static size_t walk_back(const struct lcs *lcs, uint8_t *common, struct writer *m
             i--;
             j--;
             if (match.first[0] == NONE)
-                match = (struct match){.last = {i, j}};
+                match = (struct lcs_match){.last = {i, j}};
             match.first[0] = i;
             match.first[1] = j;
             common[--left] = lcs->values[0].bytes[i];
@@ -94,7 +94,7 @@ static size_t walk_back(const struct lcs *lcs, uint8_t *common, struct writer *m
     return count + write_match(lcs, &match, matches);
 }
 
-static void write_result(const struct lcs *lcs, struct writer *out)
+static void write_lcs_result(const struct lcs *lcs, struct writer *out)
 {
     uint32_t length = length_at(lcs, lcs->values[0].length, lcs->values[1].length);
     if (lcs->wants_length) {
@@ -118,7 +118,7 @@ static void write_result(const struct lcs *lcs, struct writer *out)
     free(common);
 }
 
-static bool parse_options(struct call *call, struct lcs *lcs)
+static bool parse_lcs_options(struct call *call, struct lcs *lcs)
 {
     for (size_t i = 3; i < call_count(call); i++) {
         if (call_is(call, i, "len"))
@@ -148,7 +148,7 @@ static void find_lcs(struct call *call)
         }
         lcs.values[i] = key.value;
     }
-    if (!parse_options(call, &lcs))
+    if (!parse_lcs_options(call, &lcs))
         return;
     size_t cells = (lcs.values[0].length + 1) * (lcs.values[1].length + 1);
     if (cells > CELLS_MAX) {
@@ -160,7 +160,7 @@ static void find_lcs(struct call *call)
     }
     lcs.lengths = memory_zeroed(cells, sizeof *lcs.lengths);
     fill_table(&lcs);
-    write_result(&lcs, call->out);
+    write_lcs_result(&lcs, call->out);
     free(lcs.lengths);
     // Count the LCS table as bytes read, so that a pipeline of expensive LCS commands is split into
     // several requests.

@@ -17,7 +17,7 @@ struct query {
     struct score_range range;
 };
 
-static bool parse_options(struct call *call, struct query *query)
+static bool parse_range_options(struct call *call, struct query *query)
 {
     for (size_t i = query->key + 3; i < call_count(call); i++) {
         bool may_choose_kind = query->is_general && query->kind == RANGE_BY_RANK;
@@ -41,11 +41,11 @@ static bool parse_options(struct call *call, struct query *query)
     return true;
 }
 
-static bool parse_query(struct call *call, struct query *query)
+static bool parse_range_query(struct call *call, struct query *query)
 {
     query->key = query->stores ? 2 : 1;
     query->limit = -1;
-    if (!parse_options(call, query))
+    if (!parse_range_options(call, query))
         return false;
     if (query->limit != -1 && query->kind == RANGE_BY_RANK)
         return call_error(call, "syntax error, LIMIT is only supported in combination with either "
@@ -112,7 +112,7 @@ static void store_range(struct call *call, struct tree *tree, struct rank_range 
 static void run_query(struct call *call, struct query query)
 {
     struct collection set;
-    if (!parse_query(call, &query) ||
+    if (!parse_range_query(call, &query) ||
         !call_open_collection(call, query.key, VALUE_SORTED_SET, &set))
         return;
     struct rank_range ranks = select_ranks(&query, &set);

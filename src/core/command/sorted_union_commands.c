@@ -17,7 +17,7 @@ enum operation_kind { UNION, INTERSECTION, DIFFERENCE };
 enum output { OUTPUT_REPLY, OUTPUT_STORE, OUTPUT_COUNT };
 enum aggregate { AGGREGATE_SUM, AGGREGATE_MIN, AGGREGATE_MAX };
 
-struct input {
+struct union_input {
     struct collection *set;
     uint64_t weight;
     // The input's position in the command, used as a tie-breaker so that sorting is stable.
@@ -32,7 +32,7 @@ struct combination {
     bool has_scores;
     int64_t limit; // the LIMIT option of ZINTERCARD; 0 if there is none
     struct collection *sets;
-    struct input *inputs;
+    struct union_input *inputs;
     size_t input_count;
     size_t steps;
     struct scored_member *results;
@@ -52,7 +52,7 @@ static bool open_inputs(struct combination *combination, size_t first, size_t co
         if (!collection_open(call->txn, call_argument(call, first + i), VALUE_SORTED_SET, set) &&
             !call_open_collection(call, first + i, VALUE_SET, set))
             return false;
-        combination->inputs[combination->input_count++] = (struct input){set, SCORE_ONE, i};
+        combination->inputs[combination->input_count++] = (struct union_input){set, SCORE_ONE, i};
     }
     return true;
 }
@@ -76,7 +76,7 @@ static bool parse_aggregate(struct combination *combination, size_t i)
            call_syntax_error(call);
 }
 
-static bool parse_options(struct combination *combination, size_t first)
+static bool parse_union_options(struct combination *combination, size_t first)
 {
     struct call *call = combination->call;
     bool aggregates = combination->kind != DIFFERENCE && combination->output != OUTPUT_COUNT;
@@ -100,7 +100,7 @@ static bool parse_options(struct combination *combination, size_t first)
     return is_valid;
 }
 
-static bool parse(struct combination *combination)
+static bool parse_union(struct combination *combination)
 {
     struct call *call = combination->call;
     size_t first = combination->output == OUTPUT_STORE ? 3 : 2;
@@ -121,7 +121,7 @@ static bool parse(struct combination *combination)
         return false;
     }
     return open_inputs(combination, first, (size_t)count) &&
-           parse_options(combination, first + (size_t)count);
+           parse_union_options(combination, first + (size_t)count);
 }
 
 // --- combining
@@ -136,7 +136,8 @@ static bool take_step(struct combination *combination)
 }
 
 // Returns the member at a cursor, with its weighted score. Like Redis, it turns NaN into 0.
-static struct scored_member read_member(const struct input *input, const struct tree_cursor *at)
+static struct scored_member read_member(const struct union_input *input,
+                                        const struct tree_cursor *at)
 {
     bool is_plain = input->set->type == VALUE_SET;
     struct scored_member scored = {.member = is_plain ? tree_key(at) : sorted_set_member(at)};
@@ -144,7 +145,7 @@ static struct scored_member read_member(const struct input *input, const struct 
     return scored;
 }
 
-static bool find_member(const struct input *input, struct slice member, uint64_t *score)
+static bool find_member(const struct union_input *input, struct slice member, uint64_t *score)
 {
     struct tree_cursor at;
     *score = SCORE_ONE;
@@ -177,8 +178,8 @@ static int compare_numbers(uint64_t left, uint64_t right)
 
 static int compare_sizes(const void *left, const void *right)
 {
-    const struct input *a = left;
-    const struct input *b = right;
+    const struct union_input *a = left;
+    const struct union_input *b = right;
     int order = compare_numbers(a->set->trees[0].count, b->set->trees[0].count);
     return order != 0 ? order : compare_numbers(a->position, b->position);
 }
@@ -206,7 +207,7 @@ static void add_to_union(struct combination *combination, const struct positions
     positions->entries[i] = (uint32_t)combination->result_count;
 }
 
-static void unite(struct combination *combination)
+static void unite_sorted_sets(struct combination *combination)
 {
     struct txn *txn = combination->call->txn;
     struct tree_cursor at;
@@ -220,7 +221,7 @@ static void unite(struct combination *combination)
     struct positions positions = {.size = 2 * total + 1, .seed = rng_u64(txn->setting.rng)};
     positions.entries = memory_zeroed(positions.size, sizeof *positions.entries);
     for (size_t i = 0; i < combination->input_count; i++) {
-        const struct input *input = &combination->inputs[i];
+        const struct union_input *input = &combination->inputs[i];
         for (bool has_more = tree_first(&input->set->trees[0], &at); has_more && total > 0;
              has_more = tree_next(&at), total--)
             add_to_union(combination, &positions, read_member(input, &at));
@@ -251,7 +252,7 @@ static bool passes(struct combination *combination, struct scored_member *scored
 
 static void filter_first(struct combination *combination)
 {
-    const struct input *first = &combination->inputs[0];
+    const struct union_input *first = &combination->inputs[0];
     struct tree_cursor at;
     bool has_more = tree_first(&first->set->trees[0], &at);
     for (; has_more && take_step(combination); has_more = tree_next(&at)) {
@@ -298,7 +299,7 @@ static void compute(struct combination *combination)
     if (combination->kind != DIFFERENCE)
         qsort(combination->inputs, combination->input_count, sizeof *combination->inputs,
               compare_sizes);
-    (combination->kind == UNION ? unite : filter_first)(combination);
+    (combination->kind == UNION ? unite_sorted_sets : filter_first)(combination);
     if (combination->output == OUTPUT_COUNT) {
         writer_integer(combination->call->out, (int64_t)combination->result_count);
         return;
@@ -310,7 +311,7 @@ static void compute(struct combination *combination)
 static void combine(struct call *call, enum operation_kind kind, enum output output)
 {
     struct combination combination = {.call = call, .kind = kind, .output = output};
-    if (parse(&combination))
+    if (parse_union(&combination))
         compute(&combination);
     for (size_t i = 0; i < combination.input_count; i++)
         collection_close(&combination.sets[i]);

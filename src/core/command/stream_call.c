@@ -3,7 +3,7 @@
 #include "base/integer.h"
 
 // How much of an argument an error message quotes.
-enum { QUOTED_BYTES_MAX = 1024 };
+enum { STREAM_CALL_QUOTED_BYTES_MAX = 1024 };
 
 bool stream_id_parse(struct slice text, uint64_t default_sequence, struct stream_id *out)
 {
@@ -108,7 +108,7 @@ bool call_open_stream(struct call *call, size_t i, struct stream *out)
 static int quoted_length(const struct call *call, size_t i)
 {
     size_t length = call_argument(call, i).length;
-    return length < QUOTED_BYTES_MAX ? (int)length : QUOTED_BYTES_MAX;
+    return length < STREAM_CALL_QUOTED_BYTES_MAX ? (int)length : STREAM_CALL_QUOTED_BYTES_MAX;
 }
 
 static const char *quoted_text(const struct call *call, size_t i)

@@ -67,7 +67,7 @@ static void xtrim(struct call *call)
 
 enum id_kind { ID_AUTOMATIC, ID_AUTOMATIC_SEQUENCE, ID_EXPLICIT };
 
-struct addition {
+struct stream_addition {
     struct trim trim;
     bool must_exist;
     enum id_kind id_kind;
@@ -75,7 +75,7 @@ struct addition {
     size_t first_field; // the position of the first field name among the arguments
 };
 
-static bool parse_new_id(struct call *call, size_t i, struct addition *addition)
+static bool parse_new_id(struct call *call, size_t i, struct stream_addition *addition)
 {
     struct slice text = call_argument(call, i);
     if (call_is(call, i, "*"))
@@ -89,10 +89,10 @@ static bool parse_new_id(struct call *call, size_t i, struct addition *addition)
     return stream_id_parse(text, 0, &addition->id) || call_invalid_id(call);
 }
 
-static bool parse_addition(struct call *call, struct addition *out)
+static bool parse_stream_addition(struct call *call, struct stream_addition *out)
 {
     size_t i = 2;
-    *out = (struct addition){.trim.limit = -1};
+    *out = (struct stream_addition){.trim.limit = -1};
     for (; is_trim_option(call, i, &out->trim) || call_is(call, i, "nomkstream"); i++) {
         if (call_is(call, i, "nomkstream"))
             out->must_exist = true;
@@ -111,7 +111,8 @@ static bool parse_addition(struct call *call, struct addition *out)
 
 // Generates the parts of an XADD ID that the client gave as "*", and checks that the ID is greater
 // than the stream's last one. IDs keep increasing even if the clock is behind after a failover.
-static bool choose_id(struct call *call, const struct stream *stream, struct addition *addition)
+static bool choose_id(struct call *call, const struct stream *stream,
+                      struct stream_addition *addition)
 {
     struct stream_id next = stream->last_id;
     if (!stream_id_increment(&next))
@@ -130,11 +131,11 @@ static bool choose_id(struct call *call, const struct stream *stream, struct add
 
 static void xadd(struct call *call)
 {
-    struct addition addition;
+    struct stream_addition addition;
     struct stream stream;
     bool is_added = false;
     uint64_t removed = 0;
-    if (!parse_addition(call, &addition) || !call_open_stream(call, 1, &stream))
+    if (!parse_stream_addition(call, &addition) || !call_open_stream(call, 1, &stream))
         return;
     if (addition.must_exist && !stream.collection.key.exists) {
         writer_null(call->out);

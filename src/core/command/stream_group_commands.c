@@ -8,7 +8,7 @@ struct options {
     int64_t entries_read;
 };
 
-static bool parse_options(struct call *call, bool is_create, struct options *out)
+static bool parse_group_options(struct call *call, bool is_create, struct options *out)
 {
     *out = (struct options){.entries_read = STREAM_COUNT_UNKNOWN};
     for (size_t i = 5; i < call_count(call); i++) {
@@ -64,7 +64,7 @@ static void xgroup_create(struct call *call)
 {
     struct options options;
     struct stream stream;
-    if (parse_options(call, true, &options) &&
+    if (parse_group_options(call, true, &options) &&
         open_stream(call, options.may_create_stream, &stream))
         close_and_notify(&stream.collection, create_group(call, &stream, &options),
                          EVENT_XGROUP_CREATE);
@@ -89,7 +89,7 @@ static void xgroup_setid(struct call *call)
 {
     struct options options;
     struct stream stream;
-    if (parse_options(call, false, &options) && open_stream(call, false, &stream))
+    if (parse_group_options(call, false, &options) && open_stream(call, false, &stream))
         close_and_notify(&stream.collection, set_last_id(call, &stream, &options),
                          EVENT_XGROUP_SETID);
 }
@@ -150,7 +150,7 @@ static void xgroup_delconsumer(struct call *call)
 }
 
 // clang-format off
-static const struct command subcommands[] = {
+static const struct command group_subcommands[] = {
     {"xgroup|create", xgroup_create, -5, WRITES | GROWS, {2, 2, 1},
      .syntax = "key group id|$ [MKSTREAM] [ENTRIESREAD count]",
      .summary = "Create a consumer group"},
@@ -171,7 +171,7 @@ static const struct command subcommands[] = {
 
 const struct command stream_group_commands[] = {
     {"xgroup", NULL, -2, .syntax = "subcommand [argument ...]",
-     .summary = "Manage consumer groups", .subcommands = subcommands},
+     .summary = "Manage consumer groups", .subcommands = group_subcommands},
     {0},
 };
 // clang-format on

@@ -46,7 +46,7 @@ static struct stream_span all_pending(const struct stream_group *group,
     return stream_pending(group, consumer, STREAM_ID_MIN, STREAM_ID_MAX);
 }
 
-static bool open_existing(struct call *call, struct stream *stream)
+static bool open_existing_stream(struct call *call, struct stream *stream)
 {
     if (!call_open_stream(call, 2, stream))
         return false;
@@ -62,7 +62,7 @@ static void xinfo_groups(struct call *call)
 {
     struct stream stream;
     struct tree_cursor at;
-    if (!open_existing(call, &stream))
+    if (!open_existing_stream(call, &stream))
         return;
     struct tree *groups = stream_tree(&stream, STREAM_GROUPS);
     writer_array(call->out, tree_count(groups));
@@ -97,7 +97,7 @@ static void xinfo_consumers(struct call *call)
 {
     struct stream stream;
     struct stream_group group;
-    if (!open_existing(call, &stream))
+    if (!open_existing_stream(call, &stream))
         return;
     if (call_find_group(call, &stream, &group))
         write_consumers(call, &group);
@@ -190,7 +190,7 @@ static void write_entry_field(struct writer *out, const char *name, struct strea
         writer_null(out);
 }
 
-static void write_summary(struct writer *out, struct stream *stream)
+static void write_xinfo_summary(struct writer *out, struct stream *stream)
 {
     writer_map(out, 10);
     write_common_fields(out, stream);
@@ -218,17 +218,17 @@ static void xinfo_stream(struct call *call)
 {
     struct stream stream;
     uint64_t count = 0;
-    if (!open_existing(call, &stream))
+    if (!open_existing_stream(call, &stream))
         return;
     if (call_count(call) == 3)
-        write_summary(call->out, &stream);
+        write_xinfo_summary(call->out, &stream);
     else if (parse_full(call, &count))
         write_full(call->out, &stream, count);
     collection_close(&stream.collection);
 }
 
 // clang-format off
-static const struct command subcommands[] = {
+static const struct command xinfo_subcommands[] = {
     {"xinfo|consumers", xinfo_consumers, 4, READS, {2, 2, 1}, .syntax = "key group",
      .summary = "Describe the consumers of a group"},
     {"xinfo|groups", xinfo_groups, 3, READS, {2, 2, 1}, .syntax = "key",
@@ -241,7 +241,7 @@ static const struct command subcommands[] = {
 
 const struct command stream_info_commands[] = {
     {"xinfo", NULL, -2, .syntax = "subcommand [argument ...]",
-     .summary = "Describe streams and their consumer groups", .subcommands = subcommands},
+     .summary = "Describe streams and their consumer groups", .subcommands = xinfo_subcommands},
     {0},
 };
 // clang-format on

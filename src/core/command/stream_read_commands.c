@@ -62,7 +62,7 @@ static bool check_group_option(struct read *read, const char *option)
 }
 
 // Parses the option at `*i`, and leaves `*i` at its last argument.
-static bool parse_option(struct read *read, size_t *i)
+static bool parse_xread_option(struct read *read, size_t *i)
 {
     struct call *call = read->call;
     size_t left = call_count(call) - *i - 1;
@@ -81,12 +81,12 @@ static bool parse_option(struct read *read, size_t *i)
     return check_group_option(read, "NOACK");
 }
 
-static bool parse_options(struct read *read)
+static bool parse_xread_options(struct read *read)
 {
     struct call *call = read->call;
     size_t i = 1;
     for (; i < call_count(call) && !call_is(call, i, "streams"); i++)
-        if (!parse_option(read, &i))
+        if (!parse_xread_option(read, &i))
             return false;
     if (i + 1 >= call_count(call))
         return call_syntax_error(call);
@@ -338,7 +338,7 @@ static void read_streams(struct call *call, bool is_for_group)
     struct read read = {.call = call, .is_for_group = is_for_group, .mark = writer_mark(call->out)};
     struct stream stream;
     struct stream_group group;
-    if (!parse_options(&read) || !check_sources(&read))
+    if (!parse_xread_options(&read) || !check_sources(&read))
         return;
     for (size_t key = read.first_key; key < read.first_key + read.key_count; key++) {
         if (passes_over(&read, key))

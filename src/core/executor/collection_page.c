@@ -90,7 +90,7 @@ static bool read_items(struct reader *reader)
     return more;
 }
 
-static void write_page(struct txn *txn, const struct key *key, struct reader *reader)
+static void write_collection_page(struct txn *txn, const struct key *key, struct reader *reader)
 {
     char cursor[STREAM_ID_TEXT_BYTES_MAX];
     struct buf *out = &txn->output;
@@ -125,7 +125,7 @@ enum err collection_page_run(struct txn *txn, const struct request *request)
     else if (!value_type_is_collection(key.type))
         outcome = ERR_TYPE;
     else
-        write_page(txn, &key, &reader);
+        write_collection_page(txn, &key, &reader);
     // Commit even if the key was not found, because opening an expired key deletes it.
     enum err error = txn_commit(txn);
     return error != ERR_OK ? error : outcome;

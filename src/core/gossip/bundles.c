@@ -86,7 +86,7 @@ static void name_space(const struct replica *replica, struct bundle_header *head
     memcpy(header->channel, replica->channel, sizeof header->channel);
 }
 
-static void end(struct gossip *gossip, struct carried *carried)
+static void end_bundle(struct gossip *gossip, struct carried *carried)
 {
     if (carried->imports)
         bundle_import_release(&carried->import);
@@ -103,7 +103,7 @@ static void end_with(struct gossip *gossip, struct effects *effects, struct carr
 {
     if (!carried->is_paused)
         effects_reply(effects, carried->handle, &(struct reply){.error = error});
-    end(gossip, carried);
+    end_bundle(gossip, carried);
 }
 
 // --- export
@@ -168,7 +168,7 @@ static void go_on_exporting(struct gossip *gossip, struct effects *effects, stru
     if (error != ERR_OK)
         end_with(gossip, effects, carried, error);
     else if (is_last)
-        end(gossip, carried);
+        end_bundle(gossip, carried);
     else
         pause_transfer(gossip, carried);
 }
@@ -204,7 +204,7 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
                                      .news = import->outcomes[SPACE_NEWS],
                                      .closed = verdict == BUNDLE_APPLIED}};
     deferred_reply(gossip, effects, carried->handle, &reply);
-    end(gossip, carried);
+    end_bundle(gossip, carried);
 }
 
 // Returns whether a bundle import or export must wait, either for the client's next request or
@@ -287,7 +287,7 @@ static struct carried *find_paused(const struct gossip *gossip, uint64_t transfe
     return NULL;
 }
 
-static bool make_room(struct gossip *gossip)
+static bool bundles_make_room(struct gossip *gossip)
 {
     if (gossip->carried_count < GOSSIP_CARRIED_MAX)
         return true;
@@ -295,17 +295,17 @@ static bool make_room(struct gossip *gossip)
         struct carried *carried = LIST_ITEM(at, struct carried, link);
         // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): end() unlinks an entry before it frees it.
         if (carried->is_paused && gossip->now_us - carried->paused_us >= ABANDONED_US) {
-            end(gossip, carried);
+            end_bundle(gossip, carried);
             return true;
         }
     }
     return false;
 }
 
-static enum err begin(struct gossip *gossip, struct replica *replica, const struct request *request,
-                      struct carried **out)
+static enum err begin_bundle(struct gossip *gossip, struct replica *replica,
+                             const struct request *request, struct carried **out)
 {
-    if (!make_room(gossip))
+    if (!bundles_make_room(gossip))
         return ERR_BUSY;
     struct carried *carried = memory_zeroed(1, sizeof *carried);
     carried->replica = replica;
@@ -340,15 +340,15 @@ static enum err take_request(struct gossip *gossip, struct replica *replica,
 {
     *out = find_paused(gossip, request->bundle.piece.transfer);
     if (*out != NULL && !continues(*out, replica, request)) {
-        end(gossip, *out);
+        end_bundle(gossip, *out);
         *out = NULL;
     }
     if (request->bundle.piece.cancels)
         return ERR_OK;
     enum err error = ERR_OK;
     if (*out == NULL)
-        error =
-            request->bundle.piece.offset == 0 ? begin(gossip, replica, request, out) : ERR_TIMEOUT;
+        error = request->bundle.piece.offset == 0 ? begin_bundle(gossip, replica, request, out)
+                                                  : ERR_TIMEOUT;
     if (error != ERR_OK || request->kind != REQUEST_IMPORT)
         return error;
     buf_append_slice(&(*out)->bytes, request->value);
@@ -413,5 +413,5 @@ void bundles_tick(struct gossip *gossip, struct effects *effects)
 void bundles_release(struct gossip *gossip)
 {
     while (!list_empty(&gossip->carried))
-        end(gossip, LIST_ITEM(list_take_first(&gossip->carried), struct carried, link));
+        end_bundle(gossip, LIST_ITEM(list_take_first(&gossip->carried), struct carried, link));
 }

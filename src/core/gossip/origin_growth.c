@@ -17,7 +17,7 @@ struct sample {
     uint64_t origins;
 };
 
-static struct slice record_name(const struct space *space, uint8_t room[NAME_BYTES])
+static struct slice growth_record_name(const struct space *space, uint8_t room[NAME_BYTES])
 {
     memcpy(room, RECORD_PREFIX, sizeof RECORD_PREFIX);
     put_be(room + PREFIX_BYTES, 8, space->id);
@@ -28,7 +28,7 @@ static bool load_samples(const struct space *space, struct sample *older, struct
 {
     uint8_t name[NAME_BYTES];
     struct slice bytes;
-    if (overlay_get(space->store, STORE_META, record_name(space, name), &bytes) != ERR_OK)
+    if (overlay_get(space->store, STORE_META, growth_record_name(space, name), &bytes) != ERR_OK)
         return false;
     struct cursor in = cursor_of(bytes);
     older->day = cursor_varint(&in);
@@ -55,7 +55,8 @@ void origin_growth_sample(struct space *space, struct effects *effects, uint64_t
     buf_append_varint(&bytes, newer.origins);
     buf_append_varint(&bytes, now.day);
     buf_append_varint(&bytes, now.origins);
-    overlay_put(space->store, effects, STORE_META, record_name(space, name), buf_slice(&bytes));
+    overlay_put(space->store, effects, STORE_META, growth_record_name(space, name),
+                buf_slice(&bytes));
     buf_release(&bytes);
 }
 
@@ -64,7 +65,7 @@ void origin_growth_forget(struct space *space, struct effects *effects)
     struct sample older, newer;
     uint8_t name[NAME_BYTES];
     if (load_samples(space, &older, &newer))
-        overlay_remove(space->store, effects, STORE_META, record_name(space, name));
+        overlay_remove(space->store, effects, STORE_META, growth_record_name(space, name));
 }
 
 uint64_t origin_growth_days_left(const struct space *space, uint64_t utc_ms, uint64_t limit)

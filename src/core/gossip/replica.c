@@ -1,6 +1,6 @@
 #include "core/gossip/replica.h"
 
-static uint64_t hash_of(const struct gossip *gossip, uint64_t id)
+static uint64_t replica_hash_of(const struct gossip *gossip, uint64_t id)
 {
     return hash64(slice_of(&id, sizeof id), gossip->peers.hash_seed);
 }
@@ -12,7 +12,8 @@ static bool has_id(const struct table_node *node, const void *wanted)
 
 struct replica *replica_find_any(const struct gossip *gossip, uint64_t id)
 {
-    struct table_node *node = table_find(&gossip->replicas_by_id, hash_of(gossip, id), has_id, &id);
+    struct table_node *node =
+        table_find(&gossip->replicas_by_id, replica_hash_of(gossip, id), has_id, &id);
     return node != NULL ? LIST_ITEM(node, struct replica, node) : NULL;
 }
 
@@ -29,7 +30,7 @@ struct name {
 
 static uint64_t hash_of_name(const struct gossip *gossip, uint32_t keyspace, struct slice channel)
 {
-    return hash64(channel, hash_of(gossip, keyspace));
+    return hash64(channel, replica_hash_of(gossip, keyspace));
 }
 
 static bool has_name(const struct table_node *node, const void *wanted)
@@ -70,7 +71,7 @@ bool replica_channels_are_full(const struct gossip *gossip)
 void replica_add(struct gossip *gossip, struct replica *replica)
 {
     list_append(&gossip->replicas, &replica->link);
-    table_add(&gossip->replicas_by_id, &replica->node, hash_of(gossip, replica->space.id));
+    table_add(&gossip->replicas_by_id, &replica->node, replica_hash_of(gossip, replica->space.id));
     table_add(&gossip->replicas_by_name, &replica->name_node,
               hash_of_name(gossip, replica->keyspace, slice_of_text(replica->channel)));
     gossip->replica_count++;

@@ -37,7 +37,7 @@ static struct entry *next_entry(const struct sync_table *table, const struct ent
                                              : table_first(&table->entries));
 }
 
-static uint64_t hash_of(const struct sync_record *record)
+static uint64_t sync_table_hash_of(const struct sync_record *record)
 {
     return table_hash_number(record->peer ^ record->space);
 }
@@ -51,7 +51,8 @@ static bool has_same_key(const struct table_node *node, const void *context)
 
 static struct entry *find_entry(const struct sync_table *table, const struct sync_record *wanted)
 {
-    return (struct entry *)table_find(&table->entries, hash_of(wanted), has_same_key, wanted);
+    return (struct entry *)table_find(&table->entries, sync_table_hash_of(wanted), has_same_key,
+                                      wanted);
 }
 
 static void evict_oldest(struct sync_table *table)
@@ -72,7 +73,7 @@ static struct entry *add_entry(struct sync_table *table, const struct sync_recor
         evict_oldest(table);
     struct entry *entry = memory_zeroed(1, sizeof *entry);
     entry->record = *record;
-    table_add(&table->entries, &entry->node, hash_of(record));
+    table_add(&table->entries, &entry->node, sync_table_hash_of(record));
     return entry;
 }
 
@@ -138,8 +139,8 @@ void sync_table_release(struct gossip *gossip)
 }
 
 // The key is the prefix and the first two fields of the value.
-static void store_record(struct gossip *gossip, struct effects *effects,
-                         const struct sync_record *record, bool removes)
+static void store_sync_record(struct gossip *gossip, struct effects *effects,
+                              const struct sync_record *record, bool removes)
 {
     size_t start = strlen(KEY_PREFIX);
     struct buf bytes;
@@ -174,7 +175,7 @@ void sync_table_flush(struct gossip *gossip, struct effects *effects)
     if (table == NULL || !table->has_changes || gossip->room_low)
         return;
     for (struct cursor in = cursor_of(buf_slice(&table->evicted)); sync_record_next(&in, &evicted);)
-        store_record(gossip, effects, &evicted, true);
+        store_sync_record(gossip, effects, &evicted, true);
     buf_clear(&table->evicted);
     buf_clear(&gossip->scratch);
     for (struct entry *entry = NULL;
@@ -183,7 +184,7 @@ void sync_table_flush(struct gossip *gossip, struct effects *effects)
         if (entry->must_send)
             sync_record_encode(&gossip->scratch, &entry->record);
         if (entry->must_store) {
-            store_record(gossip, effects, &entry->record, false);
+            store_sync_record(gossip, effects, &entry->record, false);
             entry->stored_ms = entry->record.time_ms;
         }
         entry->must_store = entry->must_send = false;

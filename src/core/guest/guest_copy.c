@@ -8,7 +8,7 @@
 // --- notes
 
 // The comparison of a lost operation with the stored versions of its key.
-struct comparison {
+struct copy_comparison {
     const struct guest_value_rules *rules;
     const struct operation *lost;
     bool is_same_space;
@@ -25,7 +25,7 @@ static uint64_t alias_of(uint64_t id)
 }
 
 // After a rollback, the author's guests can still upload their own dots, so those keep their names.
-static struct dot name_in_copy(const struct comparison *note, struct dot dot)
+static struct dot name_in_copy(const struct copy_comparison *note, struct dot dot)
 {
     bool is_uploadable =
         note->is_same_space && note->person != 0 && origin_person(dot.origin) == note->person;
@@ -48,7 +48,7 @@ static bool is_copied_from(const struct operation *tombstone, uint64_t space)
     return context_get(&tombstone->context, alias_of(space)) == tombstone->counter;
 }
 
-static void compare_headers(struct comparison *note, const struct space *space)
+static void compare_headers(struct copy_comparison *note, const struct space *space)
 {
     const struct versions *versions = &space->versions;
     struct dot dot = note->lost->dot;
@@ -64,7 +64,7 @@ static void compare_headers(struct comparison *note, const struct space *space)
 }
 
 // Without a common space, contexts cannot be compared. A deletion wins, and so does a later edit.
-static bool wins_without_context(struct comparison *note, struct slice value)
+static bool wins_without_context(struct copy_comparison *note, struct slice value)
 {
     const struct operation *lost = note->lost;
     bool wins = lost->dead || note->rules->modified_ms(lost->key, lost->value) >
@@ -75,7 +75,7 @@ static bool wins_without_context(struct comparison *note, struct slice value)
 
 // A guest can download a copy before it notices the rollback, and then offers that copy too. Its
 // context names its source without superseding it.
-static bool is_copy_of(const struct comparison *note, struct dot source)
+static bool is_copy_of(const struct copy_comparison *note, struct dot source)
 {
     uint64_t space;
     struct dot own;
@@ -84,7 +84,7 @@ static bool is_copy_of(const struct comparison *note, struct dot source)
 
 static bool compare_version(void *context, const struct space_version *version)
 {
-    struct comparison *note = context;
+    struct copy_comparison *note = context;
     const struct operation *lost = note->lost;
     bool is_replaced = note->is_same_space && operation_covers(lost, version->dot);
     uint64_t space;
@@ -101,13 +101,14 @@ static bool compare_version(void *context, const struct space_version *version)
 }
 
 static enum err compare(const struct guest_local *local, struct replica *notes,
-                        const struct operation *lost, struct comparison *out)
+                        const struct operation *lost, struct copy_comparison *out)
 {
     struct replica *control = control_find(local->gossip, slice_of_text(notes->channel));
-    *out = (struct comparison){.rules = local->config.rules,
-                               .lost = lost,
-                               .is_same_space = lost->space == notes->space.id,
-                               .person = control_access_of_author(control, lost->key.bytes).number};
+    *out = (struct copy_comparison){.rules = local->config.rules,
+                                    .lost = lost,
+                                    .is_same_space = lost->space == notes->space.id,
+                                    .person =
+                                        control_access_of_author(control, lost->key.bytes).number};
     enum err error = space_hand_load(&notes->space, lost->key);
     if (error != ERR_OK)
         return error;
@@ -117,7 +118,7 @@ static enum err compare(const struct guest_local *local, struct replica *notes,
 }
 
 // Builds the context of a copy. The key's headers must be loaded.
-static struct context context_of_copy(const struct comparison *note, const struct space *space,
+static struct context context_of_copy(const struct copy_comparison *note, const struct space *space,
                                       bool is_tombstone)
 {
     struct context context = note->replaced;
@@ -141,7 +142,7 @@ static enum err write_note(struct guest_local *local, struct replica *notes,
                            const struct operation *lost, const struct signing_secret *author,
                            struct space_written *out)
 {
-    struct comparison note;
+    struct copy_comparison note;
     struct buf value;
     enum err error = compare(local, notes, lost, &note);
     if (error == ERR_OK)
@@ -195,7 +196,7 @@ bool guest_copy_is_needed(const struct guest_local *local, struct replica *repli
                           const struct history *history, const struct operation *lost)
 {
     bool is_same_space = lost->space == replica->space.id;
-    struct comparison note;
+    struct copy_comparison note;
     if (!is_same_space && is_in_backup(local, history, lost))
         return false;
     if (replica->space.setting.has_owner)

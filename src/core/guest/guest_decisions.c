@@ -6,7 +6,7 @@
 #include "core/space/space_load.h"
 
 // Only the decisions that were visible count, so that the list has whole transactions (rule R42).
-struct comparison {
+struct decisions_comparison {
     struct space former;
     struct space *current;
     lost_decision_visit *visit;
@@ -18,7 +18,7 @@ struct comparison {
     enum err error;
 };
 
-static void add(struct comparison *comparison, const struct lost_decision *decision)
+static void add(struct decisions_comparison *comparison, const struct lost_decision *decision)
 {
     lost_list_append_entry(&comparison->entries, decision);
     if (comparison->visit != NULL)
@@ -35,7 +35,8 @@ static struct lost_decision decision_of(const struct operation *operation)
 }
 
 // Returns whether the write has got its outcome back, usually from another device's list.
-static bool is_settled(const struct comparison *comparison, struct write_id write, bool is_final)
+static bool is_settled(const struct decisions_comparison *comparison, struct write_id write,
+                       bool is_final)
 {
     struct space *current = comparison->current;
     struct write_outcome found;
@@ -51,7 +52,7 @@ static bool is_settled(const struct comparison *comparison, struct write_id writ
 static bool examine_former(void *context, const struct operation *operation,
                            enum operation_form form, uint64_t id_head)
 {
-    struct comparison *comparison = context;
+    struct decisions_comparison *comparison = context;
     struct lost_decision decision = decision_of(operation);
     enum outcome_record record;
     (void)id_head;
@@ -73,7 +74,8 @@ static bool examine_former(void *context, const struct operation *operation,
 }
 
 // The outcome of a final value may have been forgotten, or may not have arrived.
-static enum err add_missing_outcome(struct comparison *comparison, struct lost_decision decision)
+static enum err add_missing_outcome(struct decisions_comparison *comparison,
+                                    struct lost_decision decision)
 {
     struct write_outcome outcome;
     struct buf bytes;
@@ -91,13 +93,14 @@ static enum err add_missing_outcome(struct comparison *comparison, struct lost_d
 
 static bool add_put(void *context, const struct space_version *version)
 {
-    struct comparison *comparison = context;
+    struct decisions_comparison *comparison = context;
     comparison->put.value = version->value;
     add(comparison, &comparison->put);
     return false;
 }
 
-static enum err examine_final(struct comparison *comparison, struct slice key, struct dot dot)
+static enum err examine_final(struct decisions_comparison *comparison, struct slice key,
+                              struct dot dot)
 {
     struct space *former = &comparison->former;
     enum err error = checkpoint_load_visible(former, key, &former->versions);
@@ -123,7 +126,7 @@ static enum err examine_final(struct comparison *comparison, struct slice key, s
 static bool examine_current(void *context, const struct operation *operation,
                             enum operation_form form, uint64_t id_head)
 {
-    struct comparison *comparison = context;
+    struct decisions_comparison *comparison = context;
     struct space *former = &comparison->former;
     struct lost_decision decision = decision_of(operation);
     (void)id_head;
@@ -143,7 +146,7 @@ static bool examine_current(void *context, const struct operation *operation,
     return error == ERR_OK;
 }
 
-static enum err compare(struct comparison *comparison)
+static enum err compare_decisions(struct decisions_comparison *comparison)
 {
     struct space *former = &comparison->former;
     comparison->has_gaps = former->damaged || former->lacks_view;
@@ -162,7 +165,7 @@ static enum err compare(struct comparison *comparison)
     return error != ERR_OK ? error : comparison->error;
 }
 
-static void encode_list(const struct comparison *comparison, struct buf *out)
+static void encode_decision_list(const struct decisions_comparison *comparison, struct buf *out)
 {
     struct knowledge lost = {0}, seen = {0};
     knowledge_missing(&comparison->former.known, &comparison->current->known, &lost);
@@ -182,7 +185,8 @@ enum err guest_decisions_find_lost(const struct store *store, struct guest_forme
                                    struct replica *current, lost_decision_visit *visit,
                                    void *context)
 {
-    struct comparison comparison = {.current = &current->space, .visit = visit, .context = context};
+    struct decisions_comparison comparison = {
+        .current = &current->space, .visit = visit, .context = context};
     struct overlay overlay;
     overlay_init(&overlay, store);
     buf_init(&comparison.entries, LOST_LIST_BYTES_MAX);
@@ -190,9 +194,9 @@ enum err guest_decisions_find_lost(const struct store *store, struct guest_forme
     enum err error =
         space_open(&comparison.former, former->space, &current->space.setting, &overlay, 0);
     if (error == ERR_OK) {
-        error = compare(&comparison);
+        error = compare_decisions(&comparison);
         if (error == ERR_OK && current->primary.keyspace->is_paused)
-            encode_list(&comparison, &former->list);
+            encode_decision_list(&comparison, &former->list);
         space_release(&comparison.former);
     }
     buf_release(&comparison.entries);

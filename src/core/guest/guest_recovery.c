@@ -175,8 +175,8 @@ static void collect(const struct guest_local *local, struct guest_former *former
     former->offer_end = at;
 }
 
-static bool ask(struct guest_local *local, struct guest_former *former, struct replica *replica,
-                struct buf *request)
+static bool ask_for_recovery(struct guest_local *local, struct guest_former *former,
+                             struct replica *replica, struct buf *request)
 {
     struct buf operations;
     follow_control(former, control_find(local->gossip, slice_of_text(replica->channel)));
@@ -335,7 +335,7 @@ struct guest_former *guest_recovery_ask(struct guest_local *local, uint64_t spac
         struct replica *replica =
             former->successor == space ? replica_find(local->gossip, space) : NULL;
         if (replica != NULL && !replica_is_keyspace(replica) && !former->is_waiting &&
-            ask(local, former, replica, request))
+            ask_for_recovery(local, former, replica, request))
             break;
     }
     return former;

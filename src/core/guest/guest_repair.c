@@ -225,7 +225,7 @@ static int compare_items(const void *left, const void *right)
     return (a->id_head > b->id_head) - (a->id_head < b->id_head);
 }
 
-struct comparison {
+struct repair_comparison {
     struct session_items listed; // the member's current versions, sorted
     bool *is_held;               // for each of `listed`: this guest has it as a current version
     struct session_items extra;  // versions that are current on this guest but not on the member
@@ -233,7 +233,7 @@ struct comparison {
 
 static bool note_extra(void *context, const struct space_item *item)
 {
-    struct comparison *comparison = context;
+    struct repair_comparison *comparison = context;
     const struct session_items *listed = &comparison->listed;
     const struct space_item *found =
         listed->count > 0 ? bsearch(item, listed->list, listed->count, sizeof *item, compare_items)
@@ -259,7 +259,7 @@ static bool find_live(struct space *space, const struct space_item *item,
 }
 
 static void reconcile(struct guest_repair *repair, struct guest_local *local,
-                      struct replica *replica, const struct comparison *comparison)
+                      struct replica *replica, const struct repair_comparison *comparison)
 {
     struct space *space = &replica->space;
     uint8_t author[CONTROL_AUTHOR_BYTES];
@@ -278,7 +278,7 @@ static void reconcile(struct guest_repair *repair, struct guest_local *local,
 static bool on_items(struct guest_repair *repair, struct guest_local *local,
                      struct replica *replica, const struct guest_message_items *reply)
 {
-    struct comparison comparison = {0};
+    struct repair_comparison comparison = {0};
     struct cursor in = cursor_of(reply->items);
     struct space_item item;
     bool ok = repair->has_compared && repair->group < DIGEST_GROUPS &&

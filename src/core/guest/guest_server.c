@@ -366,9 +366,10 @@ static uint64_t held_bytes(const struct guest_message_pull *request,
     return request->partial == batch->id ? request->held : 0;
 }
 
-static void encode_batch(const struct guest_local *local, const struct replica *replica,
-                         const struct guest_batch *batch, const struct guest_message_pull *request,
-                         struct baseline *shared, struct buf *reply)
+static void encode_pulled_batch(const struct guest_local *local, const struct replica *replica,
+                                const struct guest_batch *batch,
+                                const struct guest_message_pull *request, struct baseline *shared,
+                                struct buf *reply)
 {
     static const struct knowledge none;
     const struct space *space = &replica->space;
@@ -439,8 +440,8 @@ static size_t budget_of(const struct guest_message_pull *request)
 }
 
 // Appends the next part of a large batch. Returns false if the batch itself is due.
-static bool encode_part(const struct guest_message_pull *request, const struct guest_batch *batch,
-                        struct buf *reply)
+static bool encode_pulled_part(const struct guest_message_pull *request,
+                               const struct guest_batch *batch, struct buf *reply)
 {
     const struct guest_message_part part = {
         .space = request->space, .id = batch->id, .offset = held_bytes(request, batch)};
@@ -469,8 +470,8 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
     bool ok = cursor_finish(&in) == ERR_OK &&
               guest_dots_decode(request->have_strays, &have.strays) &&
               guest_batch_collect(local, access, &wanted, &batch) == ERR_OK;
-    if (ok && !encode_part(request, &batch, reply))
-        encode_batch(local, access->replica, &batch, request, shared, reply);
+    if (ok && !encode_pulled_part(request, &batch, reply))
+        encode_pulled_batch(local, access->replica, &batch, request, shared, reply);
     if (ok && batch.is_last && replica_is_keyspace(access->replica))
         note_download(local, device, access, &have.known,
                       request->queue_end > 0 ? request->queue_end - 1 : 0);
@@ -481,8 +482,9 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
     return ok;
 }
 
-static bool on_part(struct guest_local *local, uint64_t device, const struct guest_access *access,
-                    const struct guest_message_part *part, struct buf *reply)
+static bool on_guest_server_part(struct guest_local *local, uint64_t device,
+                                 const struct guest_access *access,
+                                 const struct guest_message_part *part, struct buf *reply)
 {
     struct guest_message message = {.kind = GUEST_HELD};
     if (!guest_local_is_member(local) || access->is_control ||
@@ -592,7 +594,7 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
     if (request->kind == GUEST_PUSH)
         return on_push(local, client->identity.device, &access, &request->push, reply);
     if (request->kind == GUEST_PART)
-        return on_part(local, client->identity.device, &access, &request->part, reply);
+        return on_guest_server_part(local, client->identity.device, &access, &request->part, reply);
     struct space *space = &access.replica->space;
     if (!guest_local_is_member(local) || space->damaged)
         return done(GUEST_REFUSED, reply);

@@ -289,9 +289,9 @@ static bool on_held(struct guest_sync *sync, uint64_t bytes)
 
 // Appends a PUSH (upload) request for the batch. Returns false, and appends nothing, if there is
 // nothing to send.
-static bool encode_push(struct guest_sync *sync, const struct guest_local *local,
-                        const struct guest_access *server, struct guest_batch *batch,
-                        struct buf *request)
+static bool encode_pushed_batch(struct guest_sync *sync, const struct guest_local *local,
+                                const struct guest_access *server, struct guest_batch *batch,
+                                struct buf *request)
 {
     const struct replica *replica = server->replica;
     struct knowledge dots = {0};
@@ -334,7 +334,7 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
         if (sync->scope != GUEST_BATCH_RELAYED)
             sync->pushed_revision = server->replica->space.revision;
         if (ok)
-            has_request = encode_push(sync, local, server, &batch, request);
+            has_request = encode_pushed_batch(sync, local, server, &batch, request);
         else
             note_outcome(sync, GUEST_REFUSED);
         guest_batch_release(&batch);

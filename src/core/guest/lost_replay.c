@@ -35,7 +35,8 @@ static enum err append_value(struct decision_builder *builder, const struct lost
 }
 
 // The retention period of an outcome starts again (rule R43).
-static enum err append_record(struct decision_builder *builder, const struct lost_decision *record)
+static enum err append_replayed_record(struct decision_builder *builder,
+                                       const struct lost_decision *record)
 {
     const struct space *space = builder->space;
     uint8_t room[KEY_BYTES_MAX];
@@ -63,7 +64,7 @@ static enum err append_step(struct decision_builder *builder, const struct lost_
     if (counter > builder->clock && counter < OPERATION_COUNTER_MAX &&
         counter <= builder->space->clock + SPACE_CLOCK_STEP_MAX)
         builder->clock = counter;
-    return step->action == LOST_PUT_RECORD ? append_record(builder, &step->decision)
+    return step->action == LOST_PUT_RECORD ? append_replayed_record(builder, &step->decision)
                                            : append_value(builder, step);
 }
 

@@ -32,7 +32,7 @@ void transport_add_route(struct transport *transport, unsigned source, unsigned 
         (struct transport_route){.source = source, .sink = sink};
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
+static uint64_t smaller_amount(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
@@ -75,8 +75,8 @@ static void send_over_path(struct transport *transport, struct search search,
     struct transport_route *route = last;
     struct transport_route *back;
     for (; (back = search.to_source[route->source]) != NULL; route = search.to_sink[back->sink])
-        amount = smaller(amount, back->amount);
-    amount = smaller(amount, transport->supply[route->source]);
+        amount = smaller_amount(amount, back->amount);
+    amount = smaller_amount(amount, transport->supply[route->source]);
     transport->supply[route->source] -= amount;
     transport->demand[last->sink] -= amount;
     last->amount += amount;
@@ -104,7 +104,8 @@ void transport_solve(struct transport *transport)
 {
     for (size_t i = transport->solved_count; i < transport->route_count; i++) {
         struct transport_route *route = &transport->routes[i];
-        route->amount = smaller(transport->supply[route->source], transport->demand[route->sink]);
+        route->amount =
+            smaller_amount(transport->supply[route->source], transport->demand[route->sink]);
         transport->supply[route->source] -= route->amount;
         transport->demand[route->sink] -= route->amount;
     }

@@ -138,7 +138,7 @@ enum err change_repeats_on_step(struct space *space, struct change_cursor *curso
 
 // --- timers
 
-static bool is_due(const struct space *space, const struct change_timer *timer)
+static bool is_repeat_due(const struct space *space, const struct change_timer *timer)
 {
     return timer->due_ms != 0 && timer->due_ms <= space->utc_ms;
 }
@@ -146,7 +146,7 @@ static bool is_due(const struct space *space, const struct change_timer *timer)
 bool change_repeats_are_due(const struct space *space, const struct change_cursor *cursor)
 {
     for (unsigned i = 0; i < CHANGE_TIMERS; i++)
-        if (is_due(space, &cursor->timers[i]))
+        if (is_repeat_due(space, &cursor->timers[i]))
             return true;
     return false;
 }
@@ -156,7 +156,7 @@ enum err change_repeats_start_due(const struct space *space, struct change_curso
     enum err error = ERR_OK;
     for (unsigned i = 0; i < CHANGE_TIMERS && error == ERR_OK; i++) {
         struct change_timer *timer = &cursor->timers[i];
-        if (!is_due(space, timer))
+        if (!is_repeat_due(space, timer))
             continue;
         error = repeat(cursor, &timer->dots);
         knowledge_clear(&timer->dots);

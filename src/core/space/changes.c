@@ -8,8 +8,8 @@ struct walk {
     uint64_t stopped_at; // a sequence number, or 0
 };
 
-static bool visit_operation(void *context, const struct operation *operation,
-                            enum operation_form form, uint64_t id_head)
+static bool visit_changed_operation(void *context, const struct operation *operation,
+                                    enum operation_form form, uint64_t id_head)
 {
     struct walk *walk = context;
     if (!walk->visit(walk->context, operation, form, id_head))
@@ -28,7 +28,8 @@ static enum err walk_unseen(struct space *space, const struct knowledge *all,
         const struct intervals *origin = &unseen.origins[i];
         for (uint32_t j = 0; j < origin->count && error == ERR_OK && walk->stopped_at == 0; j++) {
             struct interval interval = origin->list[j];
-            error = space_walk_origin(space, origin->origin, interval, visit_operation, walk);
+            error =
+                space_walk_origin(space, origin->origin, interval, visit_changed_operation, walk);
             if (walk->stopped_at != 0)
                 interval.last = walk->stopped_at;
             if (error == ERR_OK)
@@ -65,8 +66,8 @@ bool changes_examine(struct space *space, const struct knowledge *dots, space_wa
     return is_complete;
 }
 
-static bool count_operation(void *count, const struct operation *operation,
-                            enum operation_form form, uint64_t id_head)
+static bool count_changed_operation(void *count, const struct operation *operation,
+                                    enum operation_form form, uint64_t id_head)
 {
     (void)operation;
     (void)form;
@@ -101,8 +102,8 @@ bool changes_may_miss_deletion(struct space *space, const struct change_cursor *
     knowledge_missing(&space->horizon, &cursor->seen, &old);
     knowledge_missing(&old, &cursor->floor, &old);
     knowledge_missing(&old, &space->hidden, &old);
-    bool may_miss =
-        !changes_examine(space, &old, count_operation, &stored) || stored < knowledge_dots(&old);
+    bool may_miss = !changes_examine(space, &old, count_changed_operation, &stored) ||
+                    stored < knowledge_dots(&old);
     knowledge_release(&old);
     return may_miss;
 }

@@ -182,7 +182,7 @@ static struct candidate *next_part(const struct candidate *first, const struct c
     return part->next != first ? part->next : NULL;
 }
 
-static bool has_seen_latest(const struct space *space, const struct candidate *part)
+static bool forecast_has_seen_latest(const struct space *space, const struct candidate *part)
 {
     const struct version *current = part->key->latest;
     struct stamp base = part->write->header.base;
@@ -207,7 +207,7 @@ static enum outcome find_outcome(const struct space *space, const struct candida
             return OUTCOME_TENTATIVE;
         is_dependent |= outcome_is_rejection(outcome_of(&part->parent));
         has_put |= !write->is_delete && !write->is_condition;
-        if (has_seen_latest(space, part))
+        if (forecast_has_seen_latest(space, part))
             continue;
         if (write->is_delete && forecast_visible(space, part->key->latest) == NULL)
             has_redundant_delete = true;
@@ -236,7 +236,7 @@ static void try_to_decide(const struct space *space, enum forecast_purpose purpo
     bool applies = outcome == OUTCOME_FINAL && (!is_repeat(first) || shows_repeat);
     for (struct candidate *part = first; part != NULL; part = next_part(first, part)) {
         part->outcome = outcome;
-        if (applies && !part->write->header.is_condition && has_seen_latest(space, part))
+        if (applies && !part->write->header.is_condition && forecast_has_seen_latest(space, part))
             part->key->latest = part->write;
         forecast->steps[forecast->count++] = (struct forecast_step){.key = part->key,
                                                                     .write = part->write,

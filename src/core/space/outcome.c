@@ -5,12 +5,12 @@
 #include "core/causal/origin_range.h"
 #include "core/space/space_store.h"
 
-enum { MARK = 0xff, HEAD_BYTES = 3, VERSION_BYTES = 16, VERSION_HASH_BITS = 32 };
+enum { MARK = 0xff, OUTCOME_HEAD_BYTES = 3, VERSION_BYTES = 16, VERSION_HASH_BITS = 32 };
 enum { WRITE_PUT, WRITE_DELETE, WRITE_CONDITION };
 
 #define WATERMARK_PREFIX "\377\377w"
 
-_Static_assert(HEAD_BYTES + FIRST_WINS_KEY_BYTES_MAX + VERSION_BYTES <= KEY_BYTES_MAX,
+_Static_assert(OUTCOME_HEAD_BYTES + FIRST_WINS_KEY_BYTES_MAX + VERSION_BYTES <= KEY_BYTES_MAX,
                "every write has a record key");
 
 bool outcome_key_is_reserved(struct slice key)
@@ -31,8 +31,8 @@ struct slice outcome_key_prefix(enum outcome_record kind, struct slice prefix,
     room[0] = room[1] = MARK;
     room[2] = (uint8_t)kind;
     if (prefix.length > 0)
-        memcpy(room + HEAD_BYTES, prefix.bytes, prefix.length);
-    return slice_of(room, HEAD_BYTES + prefix.length);
+        memcpy(room + OUTCOME_HEAD_BYTES, prefix.bytes, prefix.length);
+    return slice_of(room, OUTCOME_HEAD_BYTES + prefix.length);
 }
 
 struct slice outcome_key(enum outcome_record kind, struct write_id write,
@@ -46,10 +46,11 @@ struct slice outcome_key(enum outcome_record kind, struct write_id write,
 
 bool outcome_key_parse(struct slice key, enum outcome_record *kind, struct write_id *write)
 {
-    if (!outcome_key_is_reserved(key) || key.length < HEAD_BYTES + VERSION_BYTES ||
+    if (!outcome_key_is_reserved(key) || key.length < OUTCOME_HEAD_BYTES + VERSION_BYTES ||
         (key.bytes[2] != RECORD_OUTCOME && key.bytes[2] != RECORD_REJECTED))
         return false;
-    struct cursor in = cursor_of(slice_of(key.bytes + HEAD_BYTES, key.length - HEAD_BYTES));
+    struct cursor in =
+        cursor_of(slice_of(key.bytes + OUTCOME_HEAD_BYTES, key.length - OUTCOME_HEAD_BYTES));
     *kind = (enum outcome_record)key.bytes[2];
     write->key = cursor_bytes(&in, cursor_left(&in) - VERSION_BYTES);
     write->version.counter = cursor_u64_be(&in);
@@ -135,8 +136,8 @@ enum err outcome_find_rejected(struct space *space, struct write_id write, struc
 struct slice outcome_watermark_key(uint64_t writer, uint8_t room[KEY_BYTES_MAX])
 {
     memcpy(room, WATERMARK_PREFIX, sizeof WATERMARK_PREFIX);
-    put_be(room + HEAD_BYTES, sizeof writer, writer);
-    return slice_of(room, HEAD_BYTES + sizeof writer);
+    put_be(room + OUTCOME_HEAD_BYTES, sizeof writer, writer);
+    return slice_of(room, OUTCOME_HEAD_BYTES + sizeof writer);
 }
 
 // Neither a watermark nor the removal of an outcome waits for a checkpoint.

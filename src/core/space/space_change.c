@@ -699,7 +699,7 @@ static bool is_admitted(const struct space *space, const struct operation *opera
 
 // - applying
 
-static void advance_clock(struct space *space, uint64_t counter)
+static void advance_change_clock(struct space *space, uint64_t counter)
 {
     uint64_t limit = space->clock + SPACE_CLOCK_STEP_MAX;
     if (counter > limit)
@@ -717,7 +717,7 @@ static enum space_outcome learn_unfit(struct space *space, struct effects *effec
         return SPACE_KNOWN;
     if (space_learn(space, effects, operation->dot) != ERR_OK)
         return SPACE_REFUSED;
-    advance_clock(space, operation->counter);
+    advance_change_clock(space, operation->counter);
     space_put_state(space, effects);
     space->unfit++;
     space->revision++;
@@ -769,7 +769,7 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
         note_dot(space, effects, operation->dot, result) != ERR_OK)
         return SPACE_REFUSED;
     space_hand_store(space, effects, operation->key, operation);
-    advance_clock(space, operation->counter);
+    advance_change_clock(space, operation->counter);
     space_put_state(space, effects);
     space->twins += changes && is_twin;
     space->live_changes += result.arrival == ARRIVAL_LIVE || result.arrival == ARRIVAL_REVIVED;

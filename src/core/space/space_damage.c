@@ -6,12 +6,15 @@
 
 #define RECORD_PREFIX "space-loss/"
 
-enum { PREFIX_BYTES = sizeof RECORD_PREFIX - 1, NAME_BYTES = PREFIX_BYTES + 8 };
+enum {
+    SPACE_DAMAGE_PREFIX_BYTES = sizeof RECORD_PREFIX - 1,
+    NAME_BYTES = SPACE_DAMAGE_PREFIX_BYTES + 8
+};
 
 static struct slice record_name(const struct space *space, uint8_t room[NAME_BYTES])
 {
     memcpy(room, RECORD_PREFIX, sizeof RECORD_PREFIX);
-    put_be(room + PREFIX_BYTES, 8, space->id);
+    put_be(room + SPACE_DAMAGE_PREFIX_BYTES, 8, space->id);
     return slice_of(room, NAME_BYTES);
 }
 

@@ -9,7 +9,7 @@
 // Upper limit of the index rows or keys examined per rebuild step.
 #define LABEL_STEP_MAX 1024u
 
-enum { FORMAT = 1 };
+enum { SPACE_RELABEL_FORMAT = 1 };
 
 // --- progress of the index build
 
@@ -60,7 +60,7 @@ enum err space_labels_load(struct space *space)
     uint64_t rules = cursor_u64_be(&in);
     uint8_t state = cursor_u8(&in);
     struct slice after = cursor_bytes(&in, cursor_left(&in));
-    if (in.failed || format != FORMAT || rules != space->setting.labelling->rules ||
+    if (in.failed || format != SPACE_RELABEL_FORMAT || rules != space->setting.labelling->rules ||
         state >= LABELS_STATE_COUNT || after.length > STORE_KEY_BYTES_MAX)
         return ERR_OK; // the progress record is invalid or outdated, so rebuild the index
     space->labels_state = (enum labels_state)state;
@@ -75,7 +75,7 @@ static void put_progress(struct space *space, struct effects *effects)
     struct space_key end;
     space_key_range(&name, &end, space->id);
     buf_clear(&space->scratch);
-    buf_append_u8(&space->scratch, FORMAT);
+    buf_append_u8(&space->scratch, SPACE_RELABEL_FORMAT);
     buf_append_u64_be(&space->scratch, space->setting.labelling->rules);
     buf_append_u8(&space->scratch, (uint8_t)space->labels_state);
     buf_append_slice(&space->scratch, buf_slice(&space->labelled_after));

@@ -220,7 +220,7 @@ struct loader {
     bool is_valid;
 };
 
-static bool load_record(void *context, struct slice name, struct slice record)
+static bool load_queued_record(void *context, struct slice name, struct slice record)
 {
     struct loader *loader = context;
     struct space *space = loader->space;
@@ -245,7 +245,7 @@ enum err write_queue_load(struct space *space)
     space_key_record(&first, space->id, RECORD_QUEUED, 0, 0);
     space_key_record(&end, space->id, RECORD_QUEUED, INT64_MAX, 0);
     enum err error = overlay_scan(space->store, STORE_SPACES, space_key_slice(&first),
-                                  space_key_slice(&end), load_record, &loader);
+                                  space_key_slice(&end), load_queued_record, &loader);
     return loader.is_valid ? error : ERR_CORRUPT;
 }
 

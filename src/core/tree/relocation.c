@@ -92,14 +92,14 @@ static bool end_if_replaced(struct txn *txn, struct slice name, struct slice hea
     return true;
 }
 
-struct listing {
+struct relocation_listing {
     struct buf names; // length-prefixed store keys
     unsigned left;
 };
 
 static bool list_name(void *context, struct slice name, const struct record *record)
 {
-    struct listing *listing = context;
+    struct relocation_listing *listing = context;
     (void)record;
     buf_append_counted(&listing->names, name);
     return --listing->left > 0;
@@ -108,7 +108,7 @@ static bool list_name(void *context, struct slice name, const struct record *rec
 void relocation_end_replaced(struct txn *txn, uint16_t slot, unsigned count_max)
 {
     static const uint8_t tags[] = {SYSTEM_RELOCATION, SYSTEM_RELOCATION + 1};
-    struct listing listing = {.left = count_max};
+    struct relocation_listing listing = {.left = count_max};
     struct store_key first;
     struct store_key end;
     buf_init(&listing.names, TXN_READ_BYTES_MAX);

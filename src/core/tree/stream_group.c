@@ -1,6 +1,6 @@
 #include "core/tree/stream_group.h"
 
-enum { NUMBER_BYTES = sizeof(uint64_t) };
+enum { STREAM_GROUP_NUMBER_BYTES = sizeof(uint64_t) };
 
 bool stream_span_first(const struct stream_span *span, struct tree_cursor *out)
 {
@@ -190,7 +190,7 @@ struct stream_consumer stream_consumer_at(const struct stream_group *group,
     struct stream_consumer consumer;
     struct cursor key = cursor_of(tree_key(at));
     struct cursor in = cursor_of(tree_value(at));
-    cursor_bytes(&key, NUMBER_BYTES);
+    cursor_bytes(&key, STREAM_GROUP_NUMBER_BYTES);
     consumer.name = cursor_bytes(&key, cursor_left(&key));
     consumer.number = cursor_varint(&in);
     consumer.seen_ms = cursor_varint(&in);

@@ -6,16 +6,16 @@
 
 enum { VISITS_MAX = 512, VISITED_BYTES_MAX = 8 << 20 };
 
-static const uint8_t tag = SYSTEM_FLUSH;
+static const uint8_t flush_tag = SYSTEM_FLUSH;
 
 void flush_name(struct store_key *out, uint32_t keyspace)
 {
-    store_key_of(out, keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
+    store_key_of(out, keyspace, RECORD_SYSTEM, 0, slice_of(&flush_tag, 1));
 }
 
 bool flush_is_name(struct slice name)
 {
-    return store_key_kind(name) == RECORD_SYSTEM && store_key_name(name).bytes[0] == tag;
+    return store_key_kind(name) == RECORD_SYSTEM && store_key_name(name).bytes[0] == flush_tag;
 }
 
 struct stamp flush_decode(const struct record *record)
@@ -76,7 +76,7 @@ struct collection {
     bool has_more;
 };
 
-static bool visit(void *context, struct slice name, const struct record *record)
+static bool visit_flushed_key(void *context, struct slice name, const struct record *record)
 {
     struct collection *collection = context;
     collection->has_more = LIMIT_REACHED(FLUSH_VISITS, collection->visits++, VISITS_MAX) ||
@@ -96,13 +96,13 @@ static void scan_keys_and_pops(struct txn *txn, struct slice first, struct colle
     struct store_key end;
     if (store_key_kind(first) == RECORD_KEY) {
         store_key_make(&end, txn->setting.keyspace, SLOTS, slice_of(NULL, 0));
-        txn_scan(txn, first, store_key_slice(&end), visit, collection);
+        txn_scan(txn, first, store_key_slice(&end), visit_flushed_key, collection);
         store_key_of(&system, txn->setting.keyspace, RECORD_SYSTEM, 0, slice_of(NULL, 0));
         first = store_key_slice(&system);
     }
     store_key_of(&end, txn->setting.keyspace, RECORD_SYSTEM, SLOTS, slice_of(NULL, 0));
     if (!collection->has_more && txn->setting.level >= LEVEL_0_6)
-        txn_scan(txn, first, store_key_slice(&end), visit, collection);
+        txn_scan(txn, first, store_key_slice(&end), visit_flushed_key, collection);
 }
 
 void flush_collect(struct txn *txn)

@@ -435,7 +435,7 @@ static const struct command keyspaces[] = {
      .run = nodes_for_command},
 };
 
-static const struct command nodes[] = {
+static const struct command node_commands[] = {
     {.name = "nodes",
      .alias = "nodes list",
      .operands = "",
@@ -817,7 +817,7 @@ static const struct command local_cluster[] = {
      .run = cluster_restart_command},
 };
 
-static const struct command guests[] = {
+static const struct command guest_commands[] = {
     {.name = "join",
      .operands = "[LINK]",
      .summary = "accept an invitation and start a guest peer",
@@ -875,12 +875,12 @@ static const struct commands *const groups[] = {
     &(const struct commands)COMMANDS_OF("keys", "Keys", keys),
     &(const struct commands)COMMANDS_OF("backups", "Export and backup", files),
     &(const struct commands)COMMANDS_OF("keyspaces", "Keyspaces", keyspaces),
-    &(const struct commands)COMMANDS_OF("nodes", "Nodes and drills", nodes),
+    &(const struct commands)COMMANDS_OF("nodes", "Nodes and drills", node_commands),
     &(const struct commands)COMMANDS_OF("tokens", "Access tokens", tokens),
     &(const struct commands)COMMANDS_OF("offline", "Optimistic replication", optimistic),
     &annotate_commands,
     &sharing_commands,
-    &(const struct commands)COMMANDS_OF("guests", "Guest peer", guests),
+    &(const struct commands)COMMANDS_OF("guests", "Guest peer", guest_commands),
     &(const struct commands)COMMANDS_OF("cluster", "Local cluster", local_cluster),
     &(const struct commands)COMMANDS_OF("other", "Other commands", others),
 };

@@ -62,7 +62,7 @@ static void print_summary(const struct command *command)
 }
 
 // Formats the command's summary as a sentence, followed by its detailed help text.
-static void describe(const struct command *command, char text[TEXT_BYTES_MAX])
+static void help_describe(const struct command *command, char text[TEXT_BYTES_MAX])
 {
     bool has_detail = command->detail != NULL;
     snprintf(text, TEXT_BYTES_MAX, "%c%s.%s%s", toupper((unsigned char)command->summary[0]),
@@ -189,7 +189,7 @@ void help_print_command(const struct command_list *list, const struct options *o
                         const struct command *command)
 {
     char text[TEXT_BYTES_MAX];
-    describe(command, text);
+    help_describe(command, text);
     printf("Usage: brusio %s%s%s [options]\n\n%s\n", command->name,
            command->operands[0] != '\0' ? " " : "", command->operands, text);
     print_examples(command);
@@ -211,7 +211,7 @@ static void print_manual_command(const struct options *options, const struct com
     const char *separator = "\nOptions:";
     const struct option_spec *spec;
     snprintf(name, sizeof name, "brusio %s", command->name);
-    describe(command, text);
+    help_describe(command, text);
     for (unsigned id = 0; (spec = option_spec_of(options, id)) != NULL; id++) {
         if ((own & OPTION_BIT(id)) == 0)
             continue;

@@ -5,7 +5,7 @@
 #include "core/fitness/crash_loop.h"
 #include "host/warnings.h"
 
-enum { CHECK_INTERVAL_MS = 500, PROBLEM_CHECKS = 10 };
+enum { HEALTH_WATCH_CHECK_INTERVAL_MS = 500, PROBLEM_CHECKS = 10 };
 
 static void log_disks(struct health_watch *watch, const struct health *health)
 {
@@ -156,7 +156,7 @@ void health_watch_poll(struct health_watch *watch, const struct host *host, uint
         damage_watch_poll(&watch->damage, host);
     if (map == NULL || now_ms < watch->check_ms)
         return;
-    watch->check_ms = now_ms + CHECK_INTERVAL_MS;
+    watch->check_ms = now_ms + HEALTH_WATCH_CHECK_INTERVAL_MS;
     log_risks(watch, host);
     log_restore(watch, host);
     log_problems(watch, host);

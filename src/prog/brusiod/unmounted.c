@@ -31,9 +31,9 @@ enum err unmounted_check(const char *directory, struct errmsg *detail)
     struct mntent entry;
     char text[4096];
     char *path = realpath(directory, NULL);
-    FILE *table = path != NULL ? setmntent("/etc/fstab", "re") : NULL;
-    while (table != NULL && error == ERR_OK &&
-           getmntent_r(table, &entry, text, sizeof text) != NULL)
+    FILE *mounts = path != NULL ? setmntent("/etc/fstab", "re") : NULL;
+    while (mounts != NULL && error == ERR_OK &&
+           getmntent_r(mounts, &entry, text, sizeof text) != NULL)
         if (is_below(path, entry.mnt_dir) && hasmntopt(&entry, "noauto") == NULL &&
             !is_mounted(entry.mnt_dir))
             error = errmsg_set(
@@ -41,8 +41,8 @@ enum err unmounted_check(const char *directory, struct errmsg *detail)
                 "%.300s contains no node data, and the file system %.300s from /etc/fstab is "
                 "not mounted: mount it, or choose another directory",
                 directory, entry.mnt_dir);
-    if (table != NULL)
-        endmntent(table);
+    if (mounts != NULL)
+        endmntent(mounts);
     free(path);
     return error;
 }

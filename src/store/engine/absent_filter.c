@@ -185,8 +185,8 @@ static bool collect(void *context, struct slice key, struct slice value)
     return true;
 }
 
-static enum err scan(const struct slot_filter *slot, struct slice key, const struct store *store,
-                     struct step *step)
+static enum err absent_filter_scan(const struct slot_filter *slot, struct slice key,
+                                   const struct store *store, struct step *step)
 {
     uint8_t first[PREFIX_BYTES];
     uint8_t end[PREFIX_BYTES];
@@ -221,7 +221,7 @@ void absent_filter_step(struct absent_filter *filter, struct slice key, const st
     struct step step = {.seed = filter->seed};
     CHECK(slot != NULL && slot->phase != FINISHED);
     bool is_first = slot->next == NULL;
-    if (scan(slot, key, store, &step) != ERR_OK)
+    if (absent_filter_scan(slot, key, store, &step) != ERR_OK)
         return;
     set_next(filter, slot, step.next);
     if (slot->phase == COUNTING) {

@@ -56,7 +56,7 @@ static void run_guarded(struct store_builder *builder, void (*work)(void *contex
         builder->error = ERR_IO;
 }
 
-static void commit(void *context)
+static void builder_commit(void *context)
 {
     struct store_builder *builder = context;
     if (builder->change.txn == NULL)
@@ -71,7 +71,7 @@ static void commit(void *context)
 static bool begin(struct store_builder *builder)
 {
     if (builder->error == ERR_OK && store_change_is_full(&builder->change))
-        commit(builder);
+        builder_commit(builder);
     if (builder->error == ERR_OK && builder->change.txn == NULL)
         builder->error = store_env_error(
             store_change_begin(&builder->change, &builder->env, TRANSACTION_PAGES_MAX));
@@ -128,7 +128,7 @@ static void commit_if_present(void *context)
     if (builder->change.txn != NULL &&
         mdb_get(builder->change.txn, builder->env.tables[builder->op.table], &key, &value) !=
             MDB_NOTFOUND)
-        commit(builder);
+        builder_commit(builder);
 }
 
 static void port_append(void *self, enum store_table table, struct slice key, struct slice suffix)
@@ -157,7 +157,7 @@ uint64_t store_builder_bytes(const struct store_builder *builder)
 
 enum err store_builder_finish(struct store_builder *builder)
 {
-    run_guarded(builder, commit);
+    run_guarded(builder, builder_commit);
     if (is_writing(builder))
         builder->error = store_env_error(mdb_env_sync(builder->env.lmdb, 1));
     if (is_writing(builder))

@@ -148,16 +148,16 @@ enum err store_copy_new(const struct store_directory *directory, struct store_en
 
 // --- writing to the copy
 
-struct transaction {
+struct copy_transaction {
     struct store_copy *copy;
     bool appends;
     struct store_change change;
     int result;
 };
 
-static void write_transaction(void *context)
+static void write_copy_transaction(void *context)
 {
-    struct transaction *transaction = context;
+    struct copy_transaction *transaction = context;
     struct store_copy *copy = transaction->copy;
     transaction->result = store_change_begin(&transaction->change, copy->target->env, SIZE_MAX);
     transaction->change.appends = transaction->appends;
@@ -173,12 +173,12 @@ static void write_transaction(void *context)
 
 static enum err write_pending(struct store_copy *copy, bool appends)
 {
-    struct transaction transaction = {.copy = copy, .appends = appends};
+    struct copy_transaction transaction = {.copy = copy, .appends = appends};
     if (rope_length(&copy->pending.ops) == 0 && copy->damaged.length == 0)
         return ERR_OK;
     enum err error = check_space(copy, rope_length(&copy->pending.ops));
     if (error == ERR_OK)
-        error = page_guard_run(write_transaction, &transaction)
+        error = page_guard_run(write_copy_transaction, &transaction)
                     ? store_env_error(transaction.result)
                     : ERR_IO;
     store_change_abort(&transaction.change);
@@ -213,7 +213,7 @@ static bool is_copied(const struct store_copy *copy, unsigned table, struct slic
 }
 
 // A damaged pair is copied as damaged. Leaving it out would turn an error into "not found".
-static bool visit_damaged(void *context, struct slice key)
+static bool copy_visit_damaged(void *context, struct slice key)
 {
     struct store_copy *copy = context;
     if (is_copied(copy, copy->table, key))
@@ -230,7 +230,7 @@ enum err store_copy_step(struct store_copy *copy, bool *out_ended)
 {
     enum err error = ERR_OK;
     copy->is_step_full = false;
-    copy->source.visit_damaged = visit_damaged;
+    copy->source.visit_damaged = copy_visit_damaged;
     while (error == ERR_OK && !copy->is_step_full && copy->table < STORE_TABLE_COUNT) {
         error = store_reader_scan(&copy->source, (enum store_table)copy->table,
                                   slice_of(copy->key, copy->key_length), slice_of(NULL, 0),

@@ -55,7 +55,7 @@ static struct fetch *take_first(struct list *fetches)
 // --- the worker threads
 
 // Reads the spans of one table.
-struct reading {
+struct fetcher_reading {
     struct store_reader reader;
     struct store_pager pager;
     struct store_env *env;
@@ -67,21 +67,21 @@ struct reading {
 
 static void open_reader(void *context)
 {
-    struct reading *reading = context;
+    struct fetcher_reading *reading = context;
     reading->is_open = store_reader_open(&reading->reader, reading->env) == MDB_SUCCESS;
 }
 
 // Damage is left for the event loop's read to report.
 static bool count_damaged(void *context, struct slice key)
 {
-    struct reading *reading = context;
+    struct fetcher_reading *reading = context;
     (void)key;
     return --reading->reader.pairs_ahead > 0;
 }
 
 static bool count_pair(void *context, struct slice key, struct slice value)
 {
-    struct reading *reading = context;
+    struct fetcher_reading *reading = context;
     uint8_t *at = reading->next;
     (void)value;
     if (--reading->reader.pairs_ahead == 0 || reading->pager.pages_read >= SCAN_PAGES_MAX)
@@ -93,9 +93,10 @@ static bool count_pair(void *context, struct slice key, struct slice value)
 }
 
 // `pace` is NULL for an urgent fetch. Call store_reader_close even if this returns false.
-static bool begin_reading(struct reading *reading, struct store_env *env, struct disk_pace *pace)
+static bool fetcher_begin_reading(struct fetcher_reading *reading, struct store_env *env,
+                                  struct disk_pace *pace)
 {
-    *reading = (struct reading){.env = env, .pager.pace = pace};
+    *reading = (struct fetcher_reading){.env = env, .pager.pace = pace};
     if (!page_guard_run(open_reader, reading) || !reading->is_open)
         return false;
     reading->reader.only_prefetches = true;
@@ -104,7 +105,7 @@ static bool begin_reading(struct reading *reading, struct store_env *env, struct
     return true;
 }
 
-static void read_key(struct reading *reading, const struct store_span *span)
+static void read_key(struct fetcher_reading *reading, const struct store_span *span)
 {
     struct slice value;
     reading->reader.limit = span->limit;
@@ -112,7 +113,8 @@ static void read_key(struct reading *reading, const struct store_span *span)
 }
 
 // With a pace, the scan stops behind the first pair that needed the disk, and sets `next`.
-static void scan_from(struct reading *reading, const struct store_span *span, struct slice first)
+static void scan_from(struct fetcher_reading *reading, const struct store_span *span,
+                      struct slice first)
 {
     reading->reader.limit = span->limit;
     reading->next_length = 0;
@@ -122,8 +124,8 @@ static void scan_from(struct reading *reading, const struct store_span *span, st
 
 static void read_urgent(const struct fetch *fetch)
 {
-    struct reading reading;
-    if (begin_reading(&reading, fetch->env, NULL)) {
+    struct fetcher_reading reading;
+    if (fetcher_begin_reading(&reading, fetch->env, NULL)) {
         reading.reader.pairs_ahead = fetch->span.count;
         if (fetch->span.count == 0)
             read_key(&reading, &fetch->span);
@@ -134,7 +136,7 @@ static void read_urgent(const struct fetch *fetch)
 }
 
 // Gives clients their share of the disk after a step that began at `began_ns`.
-static void yield_disk(struct reading *reading, uint64_t began_ns)
+static void yield_disk(struct fetcher_reading *reading, uint64_t began_ns)
 {
     struct disk_pace *pace = reading->pager.pace;
     store_reader_reset(&reading->reader);
@@ -145,7 +147,7 @@ static void yield_disk(struct reading *reading, uint64_t began_ns)
     (void)clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
 }
 
-static void scan_at_pace(struct reading *reading, const struct store_span *span)
+static void scan_at_pace(struct fetcher_reading *reading, const struct store_span *span)
 {
     uint8_t resumed[STORE_KEY_BYTES_MAX];
     reading->reader.pairs_ahead = span->count;
@@ -160,7 +162,8 @@ static void scan_at_pace(struct reading *reading, const struct store_span *span)
     }
 }
 
-static void read_keys_at_pace(struct reading *reading, struct fetch *const *group, size_t count)
+static void read_keys_at_pace(struct fetcher_reading *reading, struct fetch *const *group,
+                              size_t count)
 {
     struct slice keys[DISK_PACE_WINDOW_MAX];
     uint64_t began_ns = disk_pace_now_ns();
@@ -180,8 +183,8 @@ static void read_keys_at_pace(struct reading *reading, struct fetch *const *grou
 // `group` is one scan, or single keys.
 static void read_optional(struct disk_pace *pace, struct fetch *const *group, size_t count)
 {
-    struct reading reading;
-    if (begin_reading(&reading, group[0]->env, pace)) {
+    struct fetcher_reading reading;
+    if (fetcher_begin_reading(&reading, group[0]->env, pace)) {
         if (group[0]->span.count > 0)
             scan_at_pace(&reading, &group[0]->span);
         else

@@ -97,7 +97,7 @@ static void count_tree(struct census *census, struct store_root root)
     census->roots[census->root_count++] = root.page;
 }
 
-static void check_tables(struct census *census, struct store_root root)
+static void check_header_tables(struct census *census, struct store_root root)
 {
     struct store_tree tree;
     store_tree_init(&tree, census->pages, root);
@@ -168,7 +168,7 @@ void store_header_check(struct store_pages file, size_t free_pages_max)
     count_pages(&census, STORE_HEADER_PAGES);
     count_tree(&census, header.free_list);
     count_tree(&census, header.tables);
-    check_tables(&census, header.tables);
+    check_header_tables(&census, header.tables);
     check_free_list(&census, &header, free_pages_max);
 }
 

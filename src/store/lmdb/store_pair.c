@@ -55,7 +55,7 @@ static bool lacks_checksums(struct store_tree *tree, int table)
     return count > 1 && tree->root.depth > 1;
 }
 
-static bool is_below(struct slice key, struct slice bound)
+static bool store_pair_is_below(struct slice key, struct slice bound)
 {
     return bound.length == 0 || slice_compare(key, bound) < 0;
 }
@@ -80,7 +80,8 @@ static struct slice key_after(struct store_tree *tree, unsigned index)
 static bool fits(struct store_tree *tree, unsigned index, struct slice name)
 {
     int order = slice_compare(key_before(tree, index), name);
-    return (order < 0 || (order == 0 && index == 0)) && is_below(name, key_after(tree, index));
+    return (order < 0 || (order == 0 && index == 0)) &&
+           store_pair_is_below(name, key_after(tree, index));
 }
 
 // The checksum of an overflow page proves nothing about the key: after a lost write, that page can
@@ -176,7 +177,7 @@ bool store_pair_check_leaf(struct store_tree *tree, int table)
         store_require(order < 0 || (order == 0 && i == 0));
         previous = pair->name;
     }
-    store_require(is_below(previous, leaf->high));
+    store_require(store_pair_is_below(previous, leaf->high));
     leaf->has_ordered_names = true;
     return false;
 }
@@ -213,7 +214,7 @@ static bool confirm_search(struct store_tree *tree, int table, struct slice key,
         return false;
     store_pair_read(tree, table, index - 1, &out->before);
     return is_intact(&out->before) && fits(tree, index - 1, out->before.key) &&
-           is_below(out->pair.key, key_after(tree, index));
+           store_pair_is_below(out->pair.key, key_after(tree, index));
 }
 
 static bool precedes(const struct store_pair *pair, struct slice key)

@@ -218,7 +218,7 @@ static bool seek(struct reading *reading)
     return true;
 }
 
-static void read_key(void *context)
+static void reader_read_key(void *context)
 {
     struct reading *reading = context;
     const struct store_place *place = reading->place;
@@ -310,7 +310,7 @@ enum err store_reader_get(struct store_reader *reader, enum store_table table, s
 {
     struct store_place place;
     struct reading reading = {.reader = reader, .table = table, .key = key, .place = &place};
-    enum err error = page_guard_run(read_key, &reading) ? reading.error : abandon(reader);
+    enum err error = page_guard_run(reader_read_key, &reading) ? reading.error : abandon(reader);
     *out = error == ERR_OK ? buf_slice(&reader->value) : slice_of(NULL, 0);
     return error;
 }

@@ -113,12 +113,12 @@ static bool replay(struct store_salvage *salvage, const struct files *files,
 // Returns false if writes may be missing.
 static bool load_log(struct store_salvage *salvage, const struct files *files)
 {
-    static const struct store_ops ops = {.get = get_pair};
+    static const struct store_ops salvage_ops = {.get = get_pair};
     static const uint8_t any_boot[BOOT_ID_BYTES];
     struct log_checkpoint checkpoint;
     struct log_mark mark = {0};
     bool has_checkpoint =
-        log_checkpoint_read(&(struct store){&ops, salvage->file}, &checkpoint) == ERR_OK;
+        log_checkpoint_read(&(struct store){&salvage_ops, salvage->file}, &checkpoint) == ERR_OK;
     bool has_mark = log_mark_read(files, any_boot, &mark) == ERR_OK && mark.present;
     hot_table_init(&salvage->logged, mark.key.seed);
     return has_mark ? replay(salvage, files, &mark, has_checkpoint ? &checkpoint : NULL)

@@ -54,7 +54,7 @@ static void insert(const struct hot_hash *index, const struct hot_bucket *bucket
     index->buckets[at] = *bucket;
 }
 
-static size_t grow(struct hot_hash *index)
+static size_t hot_hash_grow(struct hot_hash *index)
 {
     struct hot_hash former = *index;
     index->capacity = former.capacity > 0 ? former.capacity * 2 : CAPACITY_FIRST;
@@ -68,7 +68,7 @@ static size_t grow(struct hot_hash *index)
 
 size_t hot_hash_add(struct hot_hash *index, uint64_t hash, struct hot_entry *entry)
 {
-    size_t grown = index->count >= index->capacity / 4 * 3 ? grow(index) : 0;
+    size_t grown = index->count >= index->capacity / 4 * 3 ? hot_hash_grow(index) : 0;
     struct hot_bucket bucket = {.entry = entry, .hash = hash};
     insert(index, &bucket);
     index->count++;

@@ -55,8 +55,8 @@ static enum err read_channel(struct client *client, const char *channel, signed_
     return channel_for_each_stored(client, channel, visit_item, &visitor, detail);
 }
 
-static enum err write_channel(struct client *client, const char *channel, const json_t *items,
-                              struct signed_counts *counts, struct errmsg *detail)
+static enum err back_up_channel(struct client *client, const char *channel, const json_t *items,
+                                struct signed_counts *counts, struct errmsg *detail)
 {
     long long sums[CHANNEL_SUMS] = {0};
     enum err e = channel_send(client, channel, items, sums, detail);
@@ -83,7 +83,7 @@ static void restore_state(struct client *client, const json_t *state, bool is_ne
 const struct signed_family annotate_backup = {.name = "annotations",
                                               .state_channel = AUTHOR_NAMES_CHANNEL,
                                               .read = read_channel,
-                                              .write = write_channel,
+                                              .write = back_up_channel,
                                               .save_state = save_state,
                                               .restore_authors = annotate_backup_restore_people,
                                               .restore_member = annotate_backup_restore_author_key,

@@ -7,7 +7,7 @@
 
 #define REGISTRY_PATH "/v1/registry"
 
-enum { PAGES_MAX = 1000000 };
+enum { PEOPLE_PAGES_MAX = 1000000 };
 
 // Also stores the history in `state`, unless that is NULL.
 static enum err fetch_batches(struct client *client, json_t *batches, json_t *state,
@@ -16,7 +16,7 @@ static enum err fetch_batches(struct client *client, json_t *batches, json_t *st
     char cursor[CURSOR_BYTES_MAX] = "";
     bool more = true;
     enum err error = ERR_OK;
-    for (size_t i = 0; i < PAGES_MAX && more && error == ERR_OK; i++) {
+    for (size_t i = 0; i < PEOPLE_PAGES_MAX && more && error == ERR_OK; i++) {
         struct buf path;
         json_t *page = NULL;
         annotations_path_begin(&path, REGISTRY_PATH);

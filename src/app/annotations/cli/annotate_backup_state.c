@@ -9,7 +9,7 @@
 
 #define NAMES_KEYSPACE "annotations/" AUTHOR_NAMES_CHANNEL
 
-enum { PATH_BYTES = 96 };
+enum { STATE_PATH_BYTES = 96 };
 
 // --- saving
 
@@ -164,7 +164,7 @@ static void restore_lists(const struct restorer *restorer)
     for (size_t i = 0; i < json_array_size(json_object_get(saved, "muted")); i++) {
         const char *author = missing(restorer, "muted", i);
         uint8_t bytes[ANNOTATION_AUTHOR_BYTES];
-        char path[PATH_BYTES];
+        char path[STATE_PATH_BYTES];
         if (author == NULL || annotation_author_parse(slice_of_text(author), bytes) != ERR_OK)
             continue;
         snprintf(path, sizeof path, "/v1/authors/%s/mute", author);

@@ -70,7 +70,7 @@ static const char *channel_of(const json_t *document)
     return text_begins(id, CHANNEL_URN) ? (const char *)id.bytes + strlen(CHANNEL_URN) : NULL;
 }
 
-static void report_skipped(void *context, size_t index, const char *reason)
+static void report_skipped_by_import(void *context, size_t index, const char *reason)
 {
     const struct import_report *report = context;
     if (strcmp(reason, "not_newer") == 0)
@@ -97,7 +97,7 @@ static enum err import_document(struct import *import, struct errmsg *detail)
     struct channel_upload request = {.item_at = channel_array_item,
                                      .items = items,
                                      .item_count = json_array_size(items),
-                                     .on_skipped = report_skipped,
+                                     .on_skipped = report_skipped_by_import,
                                      .context = report};
     enum err e = upload(import, &request, detail);
     importer_append(&report->elsewhere, members_slice(document, "next"));

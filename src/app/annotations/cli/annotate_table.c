@@ -1,7 +1,7 @@
 #include "app/annotations/cli/annotate_commands.h"
 
 // The options must be listed in the order of their OPTION_* constants in annotate_commands.h.
-static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
+static const struct option_spec option_rows[OPTION_ANNOTATE_END - OPTION_COUNT] = {
     SPEC_TEXT("channel", "NAME", "the annotation channel"),
     SPEC_TEXT("link", "LINK",
               "select only annotations on this URL,\n"
@@ -42,7 +42,8 @@ static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
 };
 _Static_assert(OPTION_ANNOTATE_END <= OPTIONS_MAX, "each option has a bit");
 
-const struct option_specs annotate_options = {options, sizeof options / sizeof *options};
+const struct option_specs annotate_options = {option_rows,
+                                              sizeof option_rows / sizeof *option_rows};
 
 #define BITS_ANNOTATION                                                                            \
     (OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_RATING) | OPTION_BIT(OPTION_TAGS))
@@ -50,7 +51,7 @@ const struct option_specs annotate_options = {options, sizeof options / sizeof *
     (OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_LINK) | OPTION_BIT(OPTION_AUTHOR) |            \
      OPTION_BIT(OPTION_SEARCH) | OPTION_BIT(OPTION_MUTED))
 
-static const struct command commands[] = {
+static const struct command annotate_rows[] = {
     {.name = "annotate add",
      .operands = "LINK [TEXT|-]",
      .summary = "annotate a link",
@@ -244,4 +245,4 @@ static const struct command commands[] = {
      .run = amule_sync_command},
 };
 
-const struct commands annotate_commands = COMMANDS_OF("annotations", "Annotations", commands);
+const struct commands annotate_commands = COMMANDS_OF("annotations", "Annotations", annotate_rows);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { PAGES_MAX = 10000, PAGE_BYTES_MAX = 64 * 1024 * 1024 };
+enum { ANNOTATION_PAGES_MAX = 10000, ANNOTATION_PAGE_BYTES_MAX = 64 * 1024 * 1024 };
 
 // `page` is the value of a Web Annotation document's "first" or "next" member. Returns the URL that
 // it links to, or NULL if the page's items are embedded in the document or there is no page.
@@ -34,12 +34,12 @@ static bool take_next(json_t *document, char address[DOWNLOAD_ADDRESS_BYTES_MAX]
            json_object_del(holder, name) == 0;
 }
 
-static enum err fetch_page(const char *address, long timeout_ms, json_t **page,
-                           struct errmsg *detail)
+static enum err fetch_annotation_page(const char *address, long timeout_ms, json_t **page,
+                                      struct errmsg *detail)
 {
     struct buf bytes;
     json_error_t error;
-    buf_init(&bytes, PAGE_BYTES_MAX);
+    buf_init(&bytes, ANNOTATION_PAGE_BYTES_MAX);
     enum err e = download(&bytes, address, ANNOTATION_PAGES_ACCEPT, timeout_ms, detail);
     *page = e == ERR_OK
                 ? json_loadb((const char *)bytes.bytes, bytes.length, JSON_ALLOW_NUL, &error)
@@ -65,10 +65,10 @@ enum err annotation_pages_fetch(json_t **document, const char *address, long tim
             *document = json_array();
             CHECK(*document != NULL && json_array_append_new(*document, page) == 0);
         }
-        e = count < PAGES_MAX
-                ? fetch_page(next, timeout_ms, &page, detail)
+        e = count < ANNOTATION_PAGES_MAX
+                ? fetch_annotation_page(next, timeout_ms, &page, detail)
                 : errmsg_set(detail, ERR_TOO_LARGE, "cannot import more than %d pages from %.300s",
-                             PAGES_MAX, address);
+                             ANNOTATION_PAGES_MAX, address);
         if (e == ERR_OK)
             CHECK(json_array_append_new(*document, page) == 0);
     }

@@ -5,7 +5,7 @@
 #include "json/members.h"
 
 enum {
-    PAGES_MAX = 1000000,
+    CHANNEL_TRANSFER_PAGES_MAX = 1000000,
     // Limits of one upload request. Both are below the server's limits.
     PAGE_ITEMS_MAX = 5000,
     PAGE_BYTES_MAX = 900 * 1024
@@ -34,9 +34,9 @@ static enum err visit_page(const json_t *document, channel_visit *visit, void *c
 
 // Downloads a channel page by page from the path `start`, and calls `visit` for each annotation.
 // Sets `*has_begun` once a page has arrived.
-static enum err download(struct client *client, const char *start, const char *channel,
-                         channel_visit *visit, void *context, bool *has_begun,
-                         struct errmsg *detail)
+static enum err download_channel(struct client *client, const char *start, const char *channel,
+                                 channel_visit *visit, void *context, bool *has_begun,
+                                 struct errmsg *detail)
 {
     struct buf path;
     json_t *document = NULL;
@@ -44,7 +44,7 @@ static enum err download(struct client *client, const char *start, const char *c
     annotations_path_argument(&path, "channel", channel);
     const char *next = annotations_path_end(&path, detail);
     enum err e = next != NULL ? ERR_OK : ERR_TOO_LARGE;
-    for (size_t i = 0; i < PAGES_MAX && next != NULL && e == ERR_OK; i++) {
+    for (size_t i = 0; i < CHANNEL_TRANSFER_PAGES_MAX && next != NULL && e == ERR_OK; i++) {
         json_t *page = NULL;
         e = client_ask_json(client, METHOD_GET, next, NULL, &page, detail);
         json_decref(document);
@@ -63,15 +63,16 @@ enum err channel_for_each(struct client *client, const char *channel, channel_vi
                           void *context, struct errmsg *detail)
 {
     bool has_begun = false;
-    return download(client, "/v1/annotations/export", channel, visit, context, &has_begun, detail);
+    return download_channel(client, "/v1/annotations/export", channel, visit, context, &has_begun,
+                            detail);
 }
 
 enum err channel_for_each_stored(struct client *client, const char *channel, channel_visit *visit,
                                  void *context, struct errmsg *detail)
 {
     bool has_begun = false;
-    enum err e = download(client, "/v1/annotations/export?hidden=true", channel, visit, context,
-                          &has_begun, detail);
+    enum err e = download_channel(client, "/v1/annotations/export?hidden=true", channel, visit,
+                                  context, &has_begun, detail);
     // Retry without "hidden=true" if the first request is rejected. Older servers do not know that
     // argument, and some tokens may not read hidden annotations.
     bool is_refused = !has_begun && (e == ERR_INVALID || e == ERR_FORBIDDEN);

@@ -9,7 +9,7 @@
 
 enum { ROWS_MAX = GRID_CELLS_MAX / GRID_COLUMNS_MAX };
 
-static void add_count(struct grid *grid, const json_t *device, const char *name)
+static void add_device_count(struct grid *grid, const json_t *device, const char *name)
 {
     if (json_is_integer(json_object_get(device, name)))
         grid_add(grid, COLOR_NONE, "%" PRIu64, members_number(device, name));
@@ -35,8 +35,8 @@ static void print_devices(const struct session *session, const json_t *answer)
         for (size_t j = 0; j < sizeof texts / sizeof *texts; j++)
             sharing_add_text(&grid, members_slice(device, texts[j]));
         sharing_add_time(&grid, device, "last_synced");
-        add_count(&grid, device, "unsent");
-        add_count(&grid, device, "behind");
+        add_device_count(&grid, device, "unsent");
+        add_device_count(&grid, device, "behind");
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
@@ -79,7 +79,7 @@ static enum err find_device(struct session *session, char id[NAMING_ID_BYTES],
     return error;
 }
 
-static void print_revoked(const struct session *session, const json_t *answer)
+static void print_revoked_device(const struct session *session, const json_t *answer)
 {
     (void)session;
     printf("revoked the device ");
@@ -97,5 +97,6 @@ enum exit_code devices_revoke_command(struct session *session)
         error = sharing_ask(session, METHOD_DELETE, NULL, NULL, &detail,
                             "/v1/people/%s/credentials/%s", person, id);
     return sharing_finish(session, error, &detail,
-                          json_pack("{ss,ss}", "status", "success", "id", id), print_revoked);
+                          json_pack("{ss,ss}", "status", "success", "id", id),
+                          print_revoked_device);
 }

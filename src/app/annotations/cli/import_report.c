@@ -5,8 +5,8 @@
 
 enum { LINES_SHOWN_MAX = 10 };
 
-static void print_json(const long long sums[CHANNEL_SUMS], const struct import_report *report,
-                       bool is_dry_run)
+static void print_import_report_json(const long long sums[CHANNEL_SUMS],
+                                     const struct import_report *report, bool is_dry_run)
 {
     struct slice next = buf_slice(&report->elsewhere);
     json_t *object = json_pack("{ss,sb}", "status", "success", "dry_run", is_dry_run);
@@ -68,7 +68,7 @@ void import_report_print(const struct session *session, const long long sums[CHA
     size_t count =
         (size_t)(sums[CHANNEL_CREATED] + sums[CHANNEL_REPLACED] + sums[CHANNEL_UNCHANGED]);
     if (session->output.json) {
-        print_json(sums, report, is_dry_run);
+        print_import_report_json(sums, report, is_dry_run);
         return;
     }
     printf("%s %zu annotation%s: %lld created, %lld replaced, %lld unchanged\n",

@@ -5,7 +5,7 @@
 #include "cli/util/advice.h"
 #include "json/members.h"
 
-enum { CHANNELS_TEXT_BYTES_MAX = 2048 };
+enum { INVITE_CHANNELS_TEXT_BYTES_MAX = 2048 };
 
 static void append_names(struct buf *out, const char *prefix, const json_t *names)
 {
@@ -18,7 +18,7 @@ static void append_names(struct buf *out, const char *prefix, const json_t *name
 // Initializes `out` with the invitation's channels and keyspaces, separated by commas.
 static void join_channels(const json_t *invitation, struct buf *out)
 {
-    buf_init(out, CHANNELS_TEXT_BYTES_MAX);
+    buf_init(out, INVITE_CHANNELS_TEXT_BYTES_MAX);
     append_names(out, "", json_object_get(invitation, "channels"));
     append_names(out, "keyspace ", json_object_get(invitation, "keyspaces"));
 }

@@ -70,8 +70,8 @@ static void end(struct buf *question, struct packet *answer)
     buf_release(&answer->body);
 }
 
-static enum err explain_refusal(const struct mule *mule, const struct packet *answer,
-                                struct errmsg *detail)
+static enum err explain_ec_refusal(const struct mule *mule, const struct packet *answer,
+                                   struct errmsg *detail)
 {
     struct slice reason = ec_refusal(answer->tags);
     int shown = (int)(reason.length < REASON_SHOWN ? reason.length : REASON_SHOWN);
@@ -81,7 +81,7 @@ static enum err explain_refusal(const struct mule *mule, const struct packet *an
                       mule->place.address, shown, shown > 0 ? (const char *)reason.bytes : "");
 }
 
-static enum err log_in(struct mule *mule, struct errmsg *detail)
+static enum err ec_log_in(struct mule *mule, struct errmsg *detail)
 {
     struct buf question;
     struct packet answer;
@@ -89,7 +89,7 @@ static enum err log_in(struct mule *mule, struct errmsg *detail)
     ec_ask_login(&question);
     enum err e = exchange(mule, &question, &answer, detail);
     if (e == ERR_OK && answer.operation != EC_SALT)
-        e = explain_refusal(mule, &answer, detail);
+        e = explain_ec_refusal(mule, &answer, detail);
     if (e == ERR_OK) {
         ec_answer_salt(&question, answer.tags, mule->place.password_hash);
         e = exchange(mule, &question, &answer, detail);
@@ -117,12 +117,12 @@ static enum err open_ec(struct mule *mule, struct errmsg *detail)
                               mule->place.address);
         if (e != ERR_OK)
             return explain_loss(mule, e, &reason, detail);
-        e = log_in(mule, detail);
+        e = ec_log_in(mule, detail);
     }
     return e;
 }
 
-static enum err list_files(struct mule *mule, json_t *files, struct errmsg *detail)
+static enum err list_ec_files(struct mule *mule, json_t *files, struct errmsg *detail)
 {
     static void (*const questions[])(struct buf *) = {ec_ask_shared, ec_ask_downloads};
     struct buf question;
@@ -140,8 +140,8 @@ static enum err list_files(struct mule *mule, json_t *files, struct errmsg *deta
     return e;
 }
 
-static enum err say_opinion(struct mule *mule, const char *identity, const json_t *opinion,
-                            struct errmsg *detail)
+static enum err ec_say_opinion(struct mule *mule, const char *identity, const json_t *opinion,
+                               struct errmsg *detail)
 {
     const json_t *comment = json_object_get(opinion, "comment");
     struct buf question;
@@ -161,5 +161,5 @@ static void close_connection(struct mule *mule)
     connection_close(&mule->connection);
 }
 
-const struct mule_transport mule_transport_ec = {open_ec, list_files, say_opinion,
+const struct mule_transport mule_transport_ec = {open_ec, list_ec_files, ec_say_opinion,
                                                  close_connection};

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PAGE_FILES = 500, PAGES_MAX = 100000, HASH_DIGITS = 2 * ED2K_HASH_BYTES };
+enum { PAGE_FILES = 500, REST_PAGES_MAX = 100000, HASH_DIGITS = 2 * ED2K_HASH_BYTES };
 
 static enum err explain_silence(const struct mule *mule, const struct transfer *transfer,
                                 enum transfer_end end, struct errmsg *detail)
@@ -190,7 +190,7 @@ static enum err list_of(struct mule *mule, const char *name, bool shared, json_t
 {
     enum err e = ERR_OK;
     bool more = true;
-    for (unsigned page = 0; page < PAGES_MAX && more && e == ERR_OK; page++) {
+    for (unsigned page = 0; page < REST_PAGES_MAX && more && e == ERR_OK; page++) {
         char path[128];
         json_t *answer = NULL;
         snprintf(path, sizeof path, "/api/v1/%s?sort=hash&limit=%d&offset=%u", name, PAGE_FILES,

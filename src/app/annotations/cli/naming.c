@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-enum { PAGES_MAX = 1000000 };
+enum { NAMING_PAGES_MAX = 1000000 };
 
 // --- matching
 
@@ -105,7 +105,7 @@ static enum err fetch_pages(struct client *client, const char *start, const char
     char cursor[CURSOR_BYTES_MAX] = "";
     bool more = true;
     enum err error = ERR_OK;
-    for (size_t i = 0; i < PAGES_MAX && more && error == ERR_OK; i++) {
+    for (size_t i = 0; i < NAMING_PAGES_MAX && more && error == ERR_OK; i++) {
         struct buf path;
         json_t *page = NULL;
         annotations_path_begin(&path, start);

@@ -12,15 +12,15 @@
 // How many enclosing bookmark folders are kept as tags. This is one more than an annotation's tag
 // limit, so that the import detects deeper nesting and warns about it. The recursion below needs no
 // limit of its own, because the JSON parser limits the nesting depth.
-enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1 };
+enum { TREE_FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1 };
 
-struct reader {
+struct tree_reader {
     struct importer *importer;
     const json_t *root;
     size_t count; // number of bookmarks read so far
     bool is_private;
     size_t folder_count;
-    struct slice folders[FOLDER_TAGS_MAX];
+    struct slice folders[TREE_FOLDER_TAGS_MAX];
 };
 
 static bool has_link(json_t *object)
@@ -86,7 +86,7 @@ static void read_firefox_annos(struct importer *importer, const json_t *annos)
     }
 }
 
-static void read_member(struct importer *importer, const char *name, const json_t *value)
+static void read_tree_member(struct importer *importer, const char *name, const json_t *value)
 {
     static const char *const none[] = {NULL};
     enum field_role role = field_role_of(slice_of_text(name));
@@ -107,14 +107,14 @@ static void read_member(struct importer *importer, const char *name, const json_
     }
 }
 
-static void read_bookmark(struct reader *reader, json_t *json)
+static void read_bookmark(struct tree_reader *reader, json_t *json)
 {
     static const char *const none[] = {NULL};
     struct importer *importer = reader->importer;
     importer_begin(importer, ++reader->count);
     importer->note.is_private = reader->is_private;
     importer_append(&importer->note.link, slice_of_json(json));
-    importer_other_members(importer, json, none, read_member);
+    importer_other_members(importer, json, none, read_tree_member);
     for (size_t i = 0; i < reader->folder_count; i++)
         importer_add_tag(importer, reader->folders[i]);
     importer_end(importer);
@@ -122,11 +122,11 @@ static void read_bookmark(struct reader *reader, json_t *json)
 
 // --- folders
 
-static void read_any(struct reader *reader, json_t *json, unsigned built_in_levels);
+static void read_any(struct tree_reader *reader, json_t *json, unsigned built_in_levels);
 
 // Reads the bookmarks in a folder. The next `built_in_levels` levels of folders, starting with this
 // one, are built into the browser, so their names do not become tags.
-static void read_folder(struct reader *reader, json_t *json, unsigned built_in_levels)
+static void read_tree_folder(struct tree_reader *reader, json_t *json, unsigned built_in_levels)
 {
     const char *name;
     json_t *value;
@@ -135,7 +135,7 @@ static void read_folder(struct reader *reader, json_t *json, unsigned built_in_l
     size_t outer_folder_count = reader->folder_count;
     bool was_private = reader->is_private;
     if (built_in_levels == 0 && !members_have(json, "root") && title.length > 0 &&
-        reader->folder_count < FOLDER_TAGS_MAX)
+        reader->folder_count < TREE_FOLDER_TAGS_MAX)
         reader->folders[reader->folder_count++] = title;
     reader->is_private |= importer_object_is_private(json);
     json_object_foreach(json, name, value)
@@ -162,7 +162,7 @@ static bool is_folder_or_separator(const json_t *json)
 // In a list that contains bookmarks, an element without a link is an incomplete bookmark. The
 // top-level list may also consist of plain URLs. Plain URLs in a nested list without bookmarks are
 // not imported, because they are settings such as feed addresses.
-static void read_list(struct reader *reader, json_t *list, unsigned built_in_levels)
+static void read_list(struct tree_reader *reader, json_t *list, unsigned built_in_levels)
 {
     bool has_bookmark = false;
     for (size_t i = 0; i < json_array_size(list) && !has_bookmark; i++)
@@ -177,19 +177,19 @@ static void read_list(struct reader *reader, json_t *list, unsigned built_in_lev
     }
 }
 
-static void read_any(struct reader *reader, json_t *json, unsigned built_in_levels)
+static void read_any(struct tree_reader *reader, json_t *json, unsigned built_in_levels)
 {
     if (json_is_array(json))
         read_list(reader, json, built_in_levels);
     else if (is_bookmark(json))
         read_bookmark(reader, json);
     else if (json_is_object(json))
-        read_folder(reader, json, built_in_levels);
+        read_tree_folder(reader, json, built_in_levels);
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void tree_read(const struct source_file *file, struct importer *importer)
 {
-    struct reader reader = {.importer = importer, .root = file->json};
+    struct tree_reader reader = {.importer = importer, .root = file->json};
     read_any(&reader, file->json, 0);
 }
 
@@ -208,10 +208,10 @@ static bool holds_bookmark(json_t *json)
     return is_bookmark(json);
 }
 
-static bool recognizes(const struct source_file *file)
+static bool tree_recognizes(const struct source_file *file)
 {
     return is_url(json_array_get(file->json, 0)) || holds_bookmark(file->json);
 }
 
 const struct note_format format_bookmark_tree = {
-    .name = "JSON bookmarks", .unit = "item", .recognizes = recognizes, .read = read};
+    .name = "JSON bookmarks", .unit = "item", .recognizes = tree_recognizes, .read = tree_read};

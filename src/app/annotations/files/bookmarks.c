@@ -32,7 +32,7 @@ struct folder {
     bool is_private;
 };
 
-struct reader {
+struct bookmarks_reader {
     struct slice html;
     struct importer *importer;
     size_t line; // the line number at offset `counted`
@@ -45,7 +45,7 @@ struct reader {
     struct folder next;                     // the folder whose <H3> was read, before its <DL>
 };
 
-static size_t line_at(struct reader *reader, size_t at)
+static size_t line_at(struct bookmarks_reader *reader, size_t at)
 {
     const uint8_t *bytes = reader->html.bytes;
     for (size_t i = reader->counted; i < at; i++)
@@ -54,7 +54,7 @@ static size_t line_at(struct reader *reader, size_t at)
     return reader->line;
 }
 
-static void end_note(struct reader *reader)
+static void end_note(struct bookmarks_reader *reader)
 {
     if (reader->has_note)
         importer_end(reader->importer);
@@ -101,7 +101,7 @@ static struct slice text_until(struct slice html, size_t from, const char *ends)
 }
 
 // Adds the plain text of `html` to the current note as the field `name`.
-static void add_text(struct reader *reader, const char *name, struct slice html)
+static void add_text(struct bookmarks_reader *reader, const char *name, struct slice html)
 {
     struct buf text;
     buf_init(&text, IMPORTER_TEXT_BYTES_MAX);
@@ -115,14 +115,14 @@ static void add_text(struct reader *reader, const char *name, struct slice html)
 
 static void add_attribute(void *context, struct slice name, struct slice value)
 {
-    struct reader *reader = context;
+    struct bookmarks_reader *reader = context;
     if (slice_equal(name, slice_of_text("tags")))
         importer_split_tags(reader->importer, value, ',');
     else
         importer_add_field(reader->importer, name, mark_value(name, value));
 }
 
-static size_t read_link(struct reader *reader, const struct markup_tag *tag)
+static size_t read_link(struct bookmarks_reader *reader, const struct markup_tag *tag)
 {
     struct importer *importer = reader->importer;
     end_note(reader);
@@ -147,7 +147,7 @@ static size_t read_link(struct reader *reader, const struct markup_tag *tag)
 }
 
 // linkding appends a bookmark's notes to its description, between two markers.
-static void add_comment(struct reader *reader, struct slice html)
+static void add_comment(struct bookmarks_reader *reader, struct slice html)
 {
     static const char *const markers[] = {"[linkding-notes]", "[/linkding-notes]"};
     for (size_t i = 0; i < sizeof markers / sizeof *markers; i++) {
@@ -162,7 +162,7 @@ static void add_comment(struct reader *reader, struct slice html)
     add_text(reader, "comment", html);
 }
 
-static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
+static size_t read_comment(struct bookmarks_reader *reader, const struct markup_tag *tag)
 {
     struct slice comment = text_until(reader->html, tag->end, " /body ");
     if (reader->has_note)
@@ -174,7 +174,7 @@ static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
 
 // Reads a <DT> element, which starts a bookmark or folder. A link or a heading should follow
 // directly, so any other text is reported as an entry without a link.
-static size_t read_term(struct reader *reader, const struct markup_tag *tag)
+static size_t read_term(struct bookmarks_reader *reader, const struct markup_tag *tag)
 {
     struct slice text = text_until(reader->html, tag->end, " a h3 hr /dt ");
     struct buf plain;
@@ -196,7 +196,7 @@ static void add_folder_attribute(void *context, struct slice name, struct slice 
                            text_begins(value, "com.apple."); // Safari's reading list
 }
 
-static size_t read_folder(struct reader *reader, const struct markup_tag *tag)
+static size_t read_folder(struct bookmarks_reader *reader, const struct markup_tag *tag)
 {
     struct folder *folder = &reader->next;
     struct slice name = text_until(reader->html, tag->end, " /h3 a ");
@@ -211,7 +211,7 @@ static size_t read_folder(struct reader *reader, const struct markup_tag *tag)
     return tag->end + name.length;
 }
 
-static void enter_list(struct reader *reader)
+static void enter_list(struct bookmarks_reader *reader)
 {
     end_note(reader);
     reader->depth++;
@@ -227,7 +227,7 @@ static void enter_list(struct reader *reader)
     reader->next.is_private = false;
 }
 
-static void leave_list(struct reader *reader)
+static void leave_list(struct bookmarks_reader *reader)
 {
     end_note(reader);
     if (reader->private_depth == reader->depth)
@@ -238,7 +238,7 @@ static void leave_list(struct reader *reader)
     reader->depth -= reader->depth > 0;
 }
 
-static size_t read_tag(struct reader *reader, const struct markup_tag *tag)
+static size_t read_bookmarks_tag(struct bookmarks_reader *reader, const struct markup_tag *tag)
 {
     if (markup_tag_is(tag, " a "))
         return read_link(reader, tag);
@@ -255,22 +255,22 @@ static size_t read_tag(struct reader *reader, const struct markup_tag *tag)
     return tag->end;
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void bookmarks_read(const struct source_file *file, struct importer *importer)
 {
-    struct reader reader = {.html = file->text, .importer = importer, .line = 1};
+    struct bookmarks_reader reader = {.html = file->text, .importer = importer, .line = 1};
     struct markup_tag tag;
     buf_init(&reader.next.name, FOLDER_NAME_BYTES_MAX);
     for (size_t i = 0; i < FOLDER_TAGS_MAX; i++)
         buf_init(&reader.folders[i].name, FOLDER_NAME_BYTES_MAX);
     for (size_t at = 0; importer->error == ERR_OK && markup_next_tag(file->text, at, &tag);)
-        at = read_tag(&reader, &tag);
+        at = read_bookmarks_tag(&reader, &tag);
     end_note(&reader);
     buf_release(&reader.next.name);
     for (size_t i = 0; i < FOLDER_TAGS_MAX; i++)
         buf_release(&reader.folders[i].name);
 }
 
-static bool recognizes(const struct source_file *file)
+static bool bookmarks_recognizes(const struct source_file *file)
 {
     struct slice text = charset_trim(file->text);
     struct markup_tag tag;
@@ -318,7 +318,7 @@ static void append_text(struct buf *out, struct slice text)
 
 // Writes one bookmark. A link that must not be active (safe_text.h) gets no HREF attribute, and is
 // written as text at the end of the comment.
-static void write_note(struct export_output *output, const struct annotation *annotation)
+static void write_bookmarks_note(struct export_output *output, const struct annotation *annotation)
 {
     struct buf *out = &output->bytes;
     struct link link;
@@ -366,7 +366,7 @@ static void write_note(struct export_output *output, const struct annotation *an
     output->incomplete += is_incomplete;
 }
 
-static void write_tail(struct export_output *output)
+static void write_bookmarks_tail(struct export_output *output)
 {
     buf_append_slice(&output->bytes, slice_of_text("</DL><p>\n"));
 }
@@ -374,10 +374,10 @@ static void write_tail(struct export_output *output)
 const struct note_format format_bookmarks = {
     .name = "HTML bookmarks",
     .unit = "line",
-    .recognizes = recognizes,
-    .read = read,
+    .recognizes = bookmarks_recognizes,
+    .read = bookmarks_read,
     .write_head = write_head,
-    .write_note = write_note,
-    .write_tail = write_tail,
+    .write_note = write_bookmarks_note,
+    .write_tail = write_bookmarks_tail,
     .losses = "the link from a reply to its parent, commas inside tags, or a link that is not "
               "http, https, ed2k or magnet"};

@@ -90,7 +90,7 @@ static void read_value(struct cursor *in, uint8_t type, struct tag *out)
         in->failed = true;
 }
 
-static bool read_tag(struct cursor *in, struct tag *out)
+static bool read_collection_tag(struct cursor *in, struct tag *out)
 {
     uint8_t type = cursor_u8(in);
     *out = (struct tag){.name = 0};
@@ -113,13 +113,13 @@ static uint64_t read_head(struct cursor *in)
     uint64_t tags = number_le(in, 4);
     if (in->failed || version < 1 || version > VERSION_MAX || tags > TAGS_MAX)
         return 0;
-    for (uint64_t i = 0; i < tags && read_tag(in, &tag); i++)
+    for (uint64_t i = 0; i < tags && read_collection_tag(in, &tag); i++)
         ;
     uint64_t files = number_le(in, 4);
     return in->failed || files > FILES_MAX ? 0 : files;
 }
 
-static bool recognizes(const struct source_file *file)
+static bool collection_recognizes(const struct source_file *file)
 {
     struct cursor in = cursor_of(file->bytes);
     return read_head(&in) > 0;
@@ -140,7 +140,7 @@ static void read_file(struct cursor *in, size_t place, struct importer *importer
     uint64_t size = 0;
     uint64_t tags = number_le(in, 4);
     importer_begin(importer, place);
-    for (uint64_t i = 0; i < tags && read_tag(in, &tag); i++) {
+    for (uint64_t i = 0; i < tags && read_collection_tag(in, &tag); i++) {
         if (tag.name == TAG_NAME)
             name = tag.bytes;
         else if (tag.name == TAG_MD4)
@@ -319,7 +319,7 @@ static void write_tail(struct export_output *output)
 const struct note_format format_collection = {
     .name = "an eMule collection",
     .unit = "file",
-    .recognizes = recognizes,
+    .recognizes = collection_recognizes,
     .read = read_binary,
     .write_note = write_note,
     .write_tail = write_tail,

@@ -22,7 +22,7 @@ static bool is_annotation(const json_t *item, bool is_bare)
             (!is_bare || members_have(item, "permissions") || members_have(item, "group")));
 }
 
-static bool recognizes(const struct source_file *file)
+static bool hypothesis_recognizes(const struct source_file *file)
 {
     const json_t *items = items_of(file->json);
     for (size_t i = 0; i < json_array_size(items); i++)
@@ -66,12 +66,14 @@ static void read_item(struct importer *importer, json_t *item, size_t place)
     importer_end(importer);
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void hypothesis_read(const struct source_file *file, struct importer *importer)
 {
     const json_t *items = items_of(file->json);
     for (size_t i = 0; i < json_array_size(items); i++)
         read_item(importer, json_array_get(items, i), i + 1);
 }
 
-const struct note_format format_hypothesis = {
-    .name = "Hypothesis annotations", .unit = "item", .recognizes = recognizes, .read = read};
+const struct note_format format_hypothesis = {.name = "Hypothesis annotations",
+                                              .unit = "item",
+                                              .recognizes = hypothesis_recognizes,
+                                              .read = hypothesis_read};

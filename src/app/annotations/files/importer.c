@@ -283,7 +283,7 @@ static bool parse_stars(struct slice text, double *value, double *best)
 }
 
 // Consumes a decimal number with a point or a comma, and the spaces around it.
-static bool take_number(struct slice *text, double *out)
+static bool importer_take_number(struct slice *text, double *out)
 {
     double scale = 0; // place value of the next fractional digit; 0 before the decimal point
     size_t at = 0;
@@ -306,7 +306,7 @@ static bool take_number(struct slice *text, double *out)
     return at > 0;
 }
 
-static bool take_word(struct slice *text, const char *word)
+static bool importer_take_word(struct slice *text, const char *word)
 {
     if (!text_begins(*text, word))
         return false;
@@ -317,15 +317,16 @@ static bool take_word(struct slice *text, const char *word)
 static bool parse_fraction(struct slice text, double *value, double *best)
 {
     *best = ANNOTATION_RATING_MAX;
-    if (!take_number(&text, value))
+    if (!importer_take_number(&text, value))
         return false;
-    if (take_word(&text, "%"))
+    if (importer_take_word(&text, "%"))
         *best = 100;
-    else if ((take_word(&text, "/") || take_word(&text, "of") || take_word(&text, "out of")) &&
-             !take_number(&text, best))
+    else if ((importer_take_word(&text, "/") || importer_take_word(&text, "of") ||
+              importer_take_word(&text, "out of")) &&
+             !importer_take_number(&text, best))
         return false;
-    if (!take_word(&text, "stars"))
-        take_word(&text, "star");
+    if (!importer_take_word(&text, "stars"))
+        importer_take_word(&text, "star");
     return text.length == 0;
 }
 

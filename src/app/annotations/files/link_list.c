@@ -59,7 +59,7 @@ static bool looks_like_row(struct slice line)
 
 // Returns true if at least half of the file's first entries are links. A line that looks like a
 // table row does not count as a link, because one of its other columns might mark it as private.
-static bool recognizes(const struct source_file *file)
+static bool link_list_recognizes(const struct source_file *file)
 {
     struct slice line;
     size_t entries = 0;
@@ -89,7 +89,7 @@ static void read_url_and_title(struct source_note *note, struct slice line)
     importer_append(&note->title, title);
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void link_list_read(const struct source_file *file, struct importer *importer)
 {
     struct slice line;
     size_t number = 0;
@@ -111,5 +111,7 @@ static void read(const struct source_file *file, struct importer *importer)
     }
 }
 
-const struct note_format format_link_list = {
-    .name = "a list of links", .unit = "line", .recognizes = recognizes, .read = read};
+const struct note_format format_link_list = {.name = "a list of links",
+                                             .unit = "line",
+                                             .recognizes = link_list_recognizes,
+                                             .read = link_list_read};

@@ -19,7 +19,7 @@
 // The smallest number that is read as Unix time in seconds. Smaller ones would be before 1973.
 #define SECONDS_FROM UINT64_C(100000000)
 
-#define NO_BREAK_SPACE 0xa0u
+#define LOOSE_TIME_NO_BREAK_SPACE 0xa0u
 #define NARROW_NO_BREAK_SPACE 0x202fu
 
 enum {
@@ -33,17 +33,17 @@ enum {
     DAYS_MAX = 109576,        // limit on serial dates: the end of the year 2199
 };
 
-struct reader {
+struct loose_time_reader {
     struct slice text;
     size_t at;
 };
 
-static uint8_t peek(const struct reader *in)
+static uint8_t peek(const struct loose_time_reader *in)
 {
     return in->at < in->text.length ? in->text.bytes[in->at] : 0;
 }
 
-static bool take(struct reader *in, const char *any)
+static bool take(struct loose_time_reader *in, const char *any)
 {
     uint8_t byte = peek(in);
     for (; byte != 0 && *any != '\0'; any++)
@@ -55,7 +55,7 @@ static bool take(struct reader *in, const char *any)
 }
 
 // Consumes a run of digits and returns its length.
-static unsigned take_number(struct reader *in, uint64_t *out)
+static unsigned take_number(struct loose_time_reader *in, uint64_t *out)
 {
     unsigned count = 0;
     for (*out = 0; count < DIGITS_MAX && text_is_digit(peek(in)); count++)
@@ -109,7 +109,7 @@ static bool read_packed(struct slice text, struct loose_time *out)
     char spaced[sizeof "2024-01-31"];
     struct loose_date date;
     uint64_t clock = 0;
-    struct reader in = {.text = text, .at = PACKED_DATE_DIGITS};
+    struct loose_time_reader in = {.text = text, .at = PACKED_DATE_DIGITS};
     if (text.length != PACKED_DATE_DIGITS && text.length != PACKED_TIME_DIGITS)
         return false;
     snprintf(spaced, sizeof spaced, "%.4s-%.2s-%.2s", (const char *)text.bytes,
@@ -123,7 +123,7 @@ static bool read_packed(struct slice text, struct loose_time *out)
 
 static bool read_number(struct slice text, struct loose_time *out)
 {
-    struct reader in = {.text = text};
+    struct loose_time_reader in = {.text = text};
     uint64_t number;
     uint64_t fraction = 0;
     double part = 1;
@@ -152,7 +152,7 @@ static bool read_number(struct slice text, struct loose_time *out)
 }
 
 // Consumes `word`, in any case, if it comes next.
-static bool take_word(struct reader *in, const char *word)
+static bool take_word(struct loose_time_reader *in, const char *word)
 {
     if (!text_begins(slice_of(in->text.bytes + in->at, in->text.length - in->at), word))
         return false;
@@ -162,7 +162,7 @@ static bool take_word(struct reader *in, const char *word)
 
 // Applies an optional AM or PM to `*hours`. Returns false if AM or PM follows an hour that is not
 // between 1 and 12.
-static bool take_half_of_day(struct reader *in, uint64_t *hours)
+static bool take_half_of_day(struct loose_time_reader *in, uint64_t *hours)
 {
     size_t before = in->at;
     take(in, " ");
@@ -178,7 +178,7 @@ static bool take_half_of_day(struct reader *in, uint64_t *hours)
 }
 
 // Consumes an optional time of day and returns it in milliseconds in `*out_ms`.
-static bool take_clock(struct reader *in, uint64_t *out_ms)
+static bool take_clock(struct loose_time_reader *in, uint64_t *out_ms)
 {
     uint64_t hours;
     uint64_t minutes;
@@ -206,7 +206,7 @@ static bool take_clock(struct reader *in, uint64_t *out_ms)
 }
 
 // Consumes an optional UTC offset. A zone name in parentheses, which browsers append, is ignored.
-static bool take_zone(struct reader *in, bool *is_local, int64_t *out_ms)
+static bool take_zone(struct loose_time_reader *in, bool *is_local, int64_t *out_ms)
 {
     uint64_t hours;
     uint64_t minutes = 0;
@@ -240,7 +240,7 @@ static struct slice plain(struct slice text, uint8_t out[TEXT_BYTES_MAX])
     uint32_t point;
     for (size_t bytes; (bytes = utf8_read(text, &point)) > 0 && length + bytes <= TEXT_BYTES_MAX;
          text = slice_of(text.bytes + bytes, text.length - bytes)) {
-        if (point == NO_BREAK_SPACE || point == NARROW_NO_BREAK_SPACE) {
+        if (point == LOOSE_TIME_NO_BREAK_SPACE || point == NARROW_NO_BREAK_SPACE) {
             out[length++] = ' ';
         } else {
             memcpy(out + length, text.bytes, bytes);
@@ -253,7 +253,7 @@ static struct slice plain(struct slice text, uint8_t out[TEXT_BYTES_MAX])
 bool loose_time_read(struct slice text, enum date_order order, struct loose_time *out)
 {
     uint8_t room[TEXT_BYTES_MAX];
-    struct reader in = {.text = plain(text, room)};
+    struct loose_time_reader in = {.text = plain(text, room)};
     struct loose_date date;
     uint64_t clock_ms;
     int64_t zone_ms;

@@ -133,7 +133,7 @@ static const char *element_of(const struct markup_tag *tag)
 
 // Parses the HTML tag at offset `at`. Returns false if the `<` there is ordinary text, as in
 // "Vec<T>" or "a<b and c>d".
-static bool read_tag(struct slice html, size_t at, struct markup_tag *out)
+static bool read_markup_tag(struct slice html, size_t at, struct markup_tag *out)
 {
     *out = (struct markup_tag){.begin = at, .end = skip_comment(html, at), .name = "!"};
     if (out->end > 0)
@@ -163,7 +163,7 @@ static bool read_tag(struct slice html, size_t at, struct markup_tag *out)
 bool markup_next_tag(struct slice html, size_t from, struct markup_tag *out)
 {
     for (size_t at = from; at < html.length; at++)
-        if (html.bytes[at] == '<' && read_tag(html, at, out))
+        if (html.bytes[at] == '<' && read_markup_tag(html, at, out))
             return true;
     return false;
 }

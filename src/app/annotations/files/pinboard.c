@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "json/members.h"
 
-static bool recognizes(const struct source_file *file)
+static bool pinboard_recognizes(const struct source_file *file)
 {
     const json_t *first = json_array_get(file->json, 0);
     return members_have(first, "href") && !members_have(first, "title");
@@ -31,7 +31,7 @@ static void read_member(struct importer *importer, const char *name, const json_
         importer_add_member(importer, name, value);
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void pinboard_read(const struct source_file *file, struct importer *importer)
 {
     static const char *const none[] = {NULL};
     for (size_t i = 0; i < json_array_size(file->json); i++) {
@@ -42,5 +42,7 @@ static void read(const struct source_file *file, struct importer *importer)
     }
 }
 
-const struct note_format format_pinboard = {
-    .name = "Pinboard bookmarks", .unit = "item", .recognizes = recognizes, .read = read};
+const struct note_format format_pinboard = {.name = "Pinboard bookmarks",
+                                            .unit = "item",
+                                            .recognizes = pinboard_recognizes,
+                                            .read = pinboard_read};

@@ -80,7 +80,7 @@ static void close_table(struct table *table)
     buf_release(&table->header);
 }
 
-static bool recognizes(const struct source_file *file)
+static bool table_recognizes(const struct source_file *file)
 {
     struct table table;
     bool is_table = open_table(&table, file->text);
@@ -179,7 +179,7 @@ static void report_rows_above_header(const struct table *table, struct slice tex
     csv_release(&csv);
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void table_read(const struct source_file *file, struct importer *importer)
 {
     struct table table;
     if (importer->date_order == DATE_ORDER_UNKNOWN)
@@ -308,14 +308,14 @@ static void write_tsv_note(struct export_output *output, const struct annotation
 
 const struct note_format format_table = {.name = "a table",
                                          .unit = "line",
-                                         .recognizes = recognizes,
-                                         .read = read,
+                                         .recognizes = table_recognizes,
+                                         .read = table_read,
                                          .write_head = write_csv_head,
                                          .write_note = write_csv_note};
 
 const struct note_format format_tab_table = {.name = "a table",
                                              .unit = "line",
-                                             .recognizes = recognizes,
-                                             .read = read,
+                                             .recognizes = table_recognizes,
+                                             .read = table_read,
                                              .write_head = write_tsv_head,
                                              .write_note = write_tsv_note};

@@ -17,7 +17,7 @@
 // TARGETS_MAX limits the number of copies.
 enum { DEPTH_MAX = 8, TARGETS_MAX = 64, ALIASES = 4 };
 
-struct reader {
+struct w3c_reader {
     struct importer *importer;
     json_t *pages;      // the set of ids of the pages that the file contains
     size_t count;       // number of annotations read so far
@@ -232,7 +232,7 @@ static void read_quote(struct importer *importer, const json_t *selector, unsign
     read_quote(importer, json_object_get(selector, "refinedBy"), depth + 1);
 }
 
-static void read_note(struct reader *reader, json_t *target)
+static void read_note(struct w3c_reader *reader, json_t *target)
 {
     static const char *const handled[] = {"target",
                                           "body",
@@ -277,7 +277,7 @@ static void read_note(struct reader *reader, json_t *target)
     importer_end(importer);
 }
 
-static void read_target(struct reader *reader, json_t *target, unsigned depth)
+static void read_target(struct w3c_reader *reader, json_t *target, unsigned depth)
 {
     const json_t *items = json_is_array(target) ? target : member(target, "items");
     if (json_array_size(items) > 0 && depth < DEPTH_MAX) {
@@ -292,7 +292,7 @@ static void read_target(struct reader *reader, json_t *target, unsigned depth)
 
 // --- pages outside the file
 
-static void collect_pages(struct reader *reader, const json_t *json, unsigned depth)
+static void collect_pages(struct w3c_reader *reader, const json_t *json, unsigned depth)
 {
     struct slice id = id_of(json);
     if (json == NULL || depth == DEPTH_MAX)
@@ -307,7 +307,7 @@ static void collect_pages(struct reader *reader, const json_t *json, unsigned de
 
 // The imported file may refer to collection pages or annotations that it does not contain. Records
 // the URL of the first one.
-static void note_elsewhere(struct reader *reader, const json_t *resource)
+static void note_elsewhere(struct w3c_reader *reader, const json_t *resource)
 {
     struct buf *elsewhere = &reader->importer->elsewhere;
     struct slice id = id_of(resource);
@@ -318,11 +318,11 @@ static void note_elsewhere(struct reader *reader, const json_t *resource)
 
 // --- documents
 
-static void read_document(struct reader *reader, json_t *json, unsigned depth);
+static void read_document(struct w3c_reader *reader, json_t *json, unsigned depth);
 
 // Reads the annotations in an array, collection, page or graph. Returns false if `json` is none of
 // these.
-static bool read_container(struct reader *reader, json_t *json, unsigned depth)
+static bool read_container(struct w3c_reader *reader, json_t *json, unsigned depth)
 {
     static const char *const inner[] = {"first", "next", "items", "resources", "@graph"};
     bool is_container = json_is_array(json) || has_type(json, "AnnotationCollection");
@@ -341,7 +341,7 @@ static bool read_container(struct reader *reader, json_t *json, unsigned depth)
     return is_container;
 }
 
-static void read_document(struct reader *reader, json_t *json, unsigned depth)
+static void read_document(struct w3c_reader *reader, json_t *json, unsigned depth)
 {
     bool was_private = reader->is_private;
     if (has_type(json, "Annotation")) {
@@ -359,7 +359,7 @@ static void read_document(struct reader *reader, json_t *json, unsigned depth)
     reader->is_private = was_private;
 }
 
-static bool recognizes(const struct source_file *file)
+static bool w3c_recognizes(const struct source_file *file)
 {
     static const char *const types[] = {"Annotation", "AnnotationPage", "AnnotationCollection",
                                         "AnnotationList"};
@@ -370,13 +370,13 @@ static bool recognizes(const struct source_file *file)
     return json_object_get(json, "@graph") != NULL;
 }
 
-static void read(const struct source_file *file, struct importer *importer)
+static void w3c_read(const struct source_file *file, struct importer *importer)
 {
-    struct reader reader = {.importer = importer, .pages = json_object()};
+    struct w3c_reader reader = {.importer = importer, .pages = json_object()};
     collect_pages(&reader, file->json, 0);
     read_document(&reader, file->json, 0);
     json_decref(reader.pages);
 }
 
 const struct note_format format_web_annotations = {
-    .name = "Web Annotations", .unit = "item", .recognizes = recognizes, .read = read};
+    .name = "Web Annotations", .unit = "item", .recognizes = w3c_recognizes, .read = w3c_read};

@@ -19,7 +19,7 @@ enum {
     RESPONSE_BYTES_MAX = 32 << 20,
 };
 
-struct work {
+struct convert_work {
     struct annotation_scan scan;
     struct annotation_target target;
     struct job job;
@@ -31,9 +31,9 @@ struct work {
     struct buf response;
 };
 
-static void end_work(void *context)
+static void end_convert_work(void *context)
 {
-    struct work *work = context;
+    struct convert_work *work = context;
     annotation_scan_release(&work->scan);
     import_plan_release(&work->plan);
     buf_release(&work->file);
@@ -53,7 +53,7 @@ static json_t *list_json(const json_t *lines)
 
 // Builds the JSON response. The annotations are serialized one at a time, because a JSON tree of
 // all of them would need ten times as much memory.
-static void write_response(struct work *work)
+static void write_response(struct convert_work *work)
 {
     const struct import_report *report = &work->plan.report;
     struct buf *out = &work->response;
@@ -73,7 +73,7 @@ static void write_response(struct work *work)
     buf_append_slice(out, slice_of_text("]}"));
 }
 
-static enum err convert_file(struct work *work, const struct source_file *file)
+static enum err convert_file(struct convert_work *work, const struct source_file *file)
 {
     const struct note_format *format = note_format_of(file);
     if (format == NULL)
@@ -96,7 +96,7 @@ static enum err convert_file(struct work *work, const struct source_file *file)
 
 static void convert(struct job *job)
 {
-    struct work *work = LIST_ITEM(job, struct work, job);
+    struct convert_work *work = LIST_ITEM(job, struct convert_work, job);
     struct source_file file;
     work->error = source_file_open(&file, buf_slice(&work->file), "FILE", &work->problem);
     if (work->error == ERR_OK)
@@ -110,9 +110,9 @@ static void convert(struct job *job)
 
 // --- on the event loop
 
-static void answer(struct exchange *exchange, void *context)
+static void convert_answer(struct exchange *exchange, void *context)
 {
-    struct work *work = context;
+    struct convert_work *work = context;
     if (work->error == ERR_OK)
         exchange_bytes(exchange, 200, "application/json", buf_slice(&work->response));
     else
@@ -121,13 +121,13 @@ static void answer(struct exchange *exchange, void *context)
 
 static void on_converted(struct job *job)
 {
-    struct work *work = LIST_ITEM(job, struct work, job);
-    exchange_go_on(work->exchange, answer, work);
+    struct convert_work *work = LIST_ITEM(job, struct convert_work, job);
+    exchange_go_on(work->exchange, convert_answer, work);
 }
 
 static void submit(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct convert_work *work = exchange->work;
     if (work->error != ERR_OK) {
         annotation_fail(exchange, work->error, &work->problem);
     } else if (!exchange_owe(exchange, work->file.length)) {
@@ -141,7 +141,7 @@ static void submit(struct exchange *exchange)
 static bool add_stored(struct exchange *exchange, struct slice channel,
                        const struct scan_entry *scanned)
 {
-    struct work *work = exchange->work;
+    struct convert_work *work = exchange->work;
     struct annotation_entry entry;
     if (annotation_entry_of_scan(channel, scanned, &entry) == ERR_OK)
         work->error = import_plan_add_stored(&work->plan, &entry.annotation, &work->problem);
@@ -183,7 +183,7 @@ void handle_annotation_file_convert(struct exchange *exchange)
         !annotation_take_channel(exchange, &target) || !annotation_author(exchange, &author) ||
         !annotation_family(exchange, &target.family, &has_family))
         return;
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct convert_work *work = memory_zeroed(1, sizeof *work);
     work->target = target;
     work->target.id = annotation_id_of(&author, no_number);
     work->exchange = exchange;
@@ -194,7 +194,7 @@ void handle_annotation_file_convert(struct exchange *exchange)
     buf_append_slice(&work->file, buf_slice(&exchange->body));
     buf_init(&work->response, RESPONSE_BYTES_MAX);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_convert_work;
     if (!take_options(exchange, &work->plan))
         return;
     work->scan.visit = add_stored;

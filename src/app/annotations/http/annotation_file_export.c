@@ -7,7 +7,7 @@
 
 enum { FILE_BYTES_MAX = 32 << 20 };
 
-struct work {
+struct file_export_work {
     struct annotation_scan scan;
     struct annotation_target target;
     const struct note_format *format;
@@ -15,17 +15,18 @@ struct work {
     size_t held_bytes; // output bytes charged to the server's memory limit so far
 };
 
-static void end_work(void *context)
+static void end_file_export_work(void *context)
 {
-    struct work *work = context;
+    struct file_export_work *work = context;
     annotation_scan_release(&work->scan);
     export_output_release(&work->output);
     free(work);
 }
 
-static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
+static bool file_export_visit(struct exchange *exchange, struct slice channel,
+                              const struct scan_entry *scanned)
 {
-    struct work *work = exchange->work;
+    struct file_export_work *work = exchange->work;
     struct annotation_entry entry;
     if (annotation_entry_of_scan(channel, scanned, &entry) == ERR_OK)
         work->format->write_note(&work->output, &entry.annotation);
@@ -36,9 +37,9 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
     return true;
 }
 
-static void finish(struct exchange *exchange)
+static void file_export_finish(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct file_export_work *work = exchange->work;
     if (work->output.bytes.length > FILE_BYTES_MAX) {
         exchange_fail(exchange, 413, "too_large",
                       "the file would be larger than 32 MiB; use `brusio annotate export`");
@@ -81,18 +82,18 @@ void handle_annotation_file_export(struct exchange *exchange)
                       "pass a channel and a format: bookmarks, csv, tsv or emulecollection");
         return;
     }
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct file_export_work *work = memory_zeroed(1, sizeof *work);
     struct slice channel = slice_of(work->target.channel, target.channel_length);
     work->target = target;
     work->format = format;
     export_output_init(&work->output, channel);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_file_export_work;
     if (!annotation_take_family(exchange, channel, &work->target.family))
         return;
     if (format->write_head != NULL)
         format->write_head(&work->output);
-    work->scan.visit = visit;
-    work->scan.end = finish;
+    work->scan.visit = file_export_visit;
+    work->scan.end = file_export_finish;
     annotation_scan_begin(exchange, work->target.family, channel);
 }

@@ -29,14 +29,14 @@ struct current {
     uint64_t modified_ms;
 };
 
-static struct slice key_of(const struct annotation_id *id)
+static struct slice recovery_key_of(const struct annotation_id *id)
 {
     return slice_of(id, sizeof *id);
 }
 
 bool annotation_recovery_is_deleted(struct replica *notes, const struct annotation_id *id)
 {
-    return notes != NULL && space_hand_load(&notes->space, key_of(id)) == ERR_OK &&
+    return notes != NULL && space_hand_load(&notes->space, recovery_key_of(id)) == ERR_OK &&
            notes->space.versions.count > 0 && versions_live_count(&notes->space.versions) == 0;
 }
 
@@ -131,7 +131,7 @@ static bool is_needed(const struct gossip *gossip, const struct offer *offer, st
     return !is_known && current->modified_ms < offer->note.modified_ms;
 }
 
-static void respond_delete(struct exchange *exchange, const struct reply *reply)
+static void respond_recovery_delete(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK)
         exchange_empty(exchange, 204);
@@ -146,11 +146,11 @@ static void delete_again(struct exchange *exchange, struct stamp base)
     struct request request = {.kind = REQUEST_DELETE,
                               .keyspace = offer->find.target.family,
                               .channel = offer->note.channel,
-                              .key = key_of(&offer->note.id),
+                              .key = recovery_key_of(&offer->note.id),
                               .item.condition =
                                   stamp_is_zero(base) ? CONDITION_ABSENT : CONDITION_STAMP,
                               .item.expected = base};
-    exchange_ask(exchange, &request, respond_delete);
+    exchange_ask(exchange, &request, respond_recovery_delete);
 }
 
 struct original {
@@ -176,7 +176,7 @@ static void write_again(struct exchange *exchange, uint64_t space, const struct 
 {
     const struct offer *offer = exchange->work;
     const struct annotation *note = &offer->note;
-    struct original original = {.operation = {.space = space, .key = key_of(&note->id)}};
+    struct original original = {.operation = {.space = space, .key = recovery_key_of(&note->id)}};
     struct operation *operation = &original.operation;
     bool is_absent = stamp_is_zero(current->stamp);
     struct annotation_entry entry;
@@ -208,8 +208,8 @@ static void apply_offer(struct exchange *exchange)
         return;
     struct replica *notes = replica_find_named(gossip, family, offer->note.channel);
     enum err error = notes == NULL ? ERR_RETRY
-                                   : space_read(&notes->space, key_of(current.id), SPACE_LATEST,
-                                                take_current, &current);
+                                   : space_read(&notes->space, recovery_key_of(current.id),
+                                                SPACE_LATEST, take_current, &current);
     if (error != ERR_OK && error != ERR_NOT_FOUND)
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     else if (!is_needed(gossip, offer, notes, &current))

@@ -107,7 +107,7 @@ static void report_annotation(const struct report *report, const struct annotati
         event_buffer_add_for(events, "annotation", event_json(report, annotation, true), bytes);
 }
 
-static void ask(struct report *report, const struct request *request, host_reply *respond)
+static void report_ask(struct report *report, const struct request *request, host_reply *respond)
 {
     report->asks = true;
     host_request(report->front->host, request, respond, report);
@@ -134,7 +134,7 @@ static void tell_name(const struct report *report, const struct reply *reply)
     event_buffer_add(&report->front->event_buffer, "author", event);
 }
 
-static void on_read(void *context, const struct reply *reply)
+static void on_report_read(void *context, const struct reply *reply)
 {
     struct report *report = context;
     const struct annotation_change *change = &report->change;
@@ -164,14 +164,14 @@ static void on_mutes(void *context, const struct reply *reply)
     struct request request = annotation_change_read(&report->change, &key);
     annotation_query_release(&report->mutes);
     annotation_mutes_take(&report->mutes, reply);
-    ask(report, &request, on_read);
+    report_ask(report, &request, on_report_read);
     buf_release(&key);
 }
 
 static void ask_mutes(struct report *report)
 {
     struct request request = annotation_mutes_request();
-    ask(report, &request, on_mutes);
+    report_ask(report, &request, on_mutes);
 }
 
 // Sends the event for a change of a person's display name, or for a moderation action or channel
@@ -195,7 +195,7 @@ static void report_control(const struct report *report)
 
 // --- the server's callbacks
 
-static void *begin(struct front *front)
+static void *report_begin(struct front *front)
 {
     static const uint8_t number[ANNOTATION_NUMBER_BYTES];
     const struct gossip *gossip = host_gossip(front->host);
@@ -273,10 +273,13 @@ static bool may_read(const struct exchange *exchange, const struct event_topic *
            (family != NULL && access_has_all_of(&exchange->access, family->id));
 }
 
-static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
+static bool report_is_visible(const struct exchange *exchange, const struct event_topic *topic)
 {
     return may_read(exchange, topic) && is_in_audience(exchange, topic);
 }
 
-const struct reporter annotation_reporter = {
-    .begin = begin, .is_due = is_due, .run = run, .end = end, .is_visible = is_visible};
+const struct reporter annotation_reporter = {.begin = report_begin,
+                                             .is_due = is_due,
+                                             .run = run,
+                                             .end = end,
+                                             .is_visible = report_is_visible};

@@ -16,22 +16,22 @@
 enum {
     PAGE_BYTES_MAX = 1 << 20,
     // A pagination cursor is the last key of a page, followed by the name of its channel.
-    CURSOR_BYTES_MAX = ANNOTATION_KEY_BYTES + ANNOTATION_CHANNEL_BYTES_MAX,
+    UNSORTED_CURSOR_BYTES_MAX = ANNOTATION_KEY_BYTES + ANNOTATION_CHANNEL_BYTES_MAX,
 };
 
-struct work {
+struct unsorted_work {
     struct annotation_scan scan;
     struct annotation_query query;
     json_t *items;
     size_t item_bytes;
     bool has_more;
     size_t cursor_length; // 0 if the request has no cursor and no item has been listed yet
-    uint8_t cursor[CURSOR_BYTES_MAX];
+    uint8_t cursor[UNSORTED_CURSOR_BYTES_MAX];
 };
 
-static void end_work(void *context)
+static void end_unsorted_work(void *context)
 {
-    struct work *work = context;
+    struct unsorted_work *work = context;
     annotation_scan_release(&work->scan);
     annotation_query_release(&work->query);
     json_decref(work->items);
@@ -45,9 +45,10 @@ static bool is_selected(const struct annotation_query *query, const struct annot
            !annotation_query_hides(query, &entry->annotation);
 }
 
-static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
+static bool unsorted_visit(struct exchange *exchange, struct slice channel,
+                           const struct scan_entry *scanned)
 {
-    struct work *work = exchange->work;
+    struct unsorted_work *work = exchange->work;
     struct annotation_entry entry;
     if (annotation_entry_of_scan(channel, scanned, &entry) != ERR_OK ||
         !is_selected(&work->query, &entry))
@@ -66,12 +67,12 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
     return true;
 }
 
-static void finish(struct exchange *exchange)
+static void unsorted_finish(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct unsorted_work *work = exchange->work;
     json_t *json = exchange_success();
     struct buf cursor;
-    buf_init(&cursor, 2 * (size_t)CURSOR_BYTES_MAX);
+    buf_init(&cursor, 2 * (size_t)UNSORTED_CURSOR_BYTES_MAX);
     base64url_append(&cursor, slice_of(work->cursor, work->cursor_length));
     members_put(json, "annotations", json_incref(work->items));
     members_put(json, "cursor",
@@ -80,9 +81,9 @@ static void finish(struct exchange *exchange)
     exchange_answer(exchange, 200, json);
 }
 
-static void respond_mutes(struct exchange *exchange, const struct reply *reply)
+static void respond_unsorted_mutes(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct unsorted_work *work = exchange->work;
     struct slice channel = annotation_query_channel(&work->query);
     uint32_t family;
     if (reply->error != ERR_OK) {
@@ -92,8 +93,8 @@ static void respond_mutes(struct exchange *exchange, const struct reply *reply)
     if (!annotation_take_family(exchange, channel, &family))
         return;
     annotation_mutes_take(&work->query, reply);
-    work->scan.visit = visit;
-    work->scan.end = finish;
+    work->scan.visit = unsorted_visit;
+    work->scan.end = unsorted_finish;
     annotation_scan_begin(exchange, family, channel);
     if (work->cursor_length > 0)
         annotation_scan_seek(&work->scan,
@@ -102,12 +103,12 @@ static void respond_mutes(struct exchange *exchange, const struct reply *reply)
                              slice_of(work->cursor, ANNOTATION_KEY_BYTES));
 }
 
-static bool take_cursor(struct exchange *exchange, struct work *work)
+static bool take_cursor(struct exchange *exchange, struct unsorted_work *work)
 {
     struct slice text = exchange_argument(exchange, "cursor");
-    if (text.bytes == NULL ||
-        (base64url_decode(text, work->cursor, CURSOR_BYTES_MAX, &work->cursor_length) == ERR_OK &&
-         work->cursor_length > ANNOTATION_KEY_BYTES))
+    if (text.bytes == NULL || (base64url_decode(text, work->cursor, UNSORTED_CURSOR_BYTES_MAX,
+                                                &work->cursor_length) == ERR_OK &&
+                               work->cursor_length > ANNOTATION_KEY_BYTES))
         return true;
     exchange_fail(exchange, 400, "invalid", "invalid cursor: pass the cursor of the previous page");
     return false;
@@ -115,16 +116,16 @@ static bool take_cursor(struct exchange *exchange, struct work *work)
 
 void handle_annotations_unsorted(struct exchange *exchange)
 {
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct unsorted_work *work = memory_zeroed(1, sizeof *work);
     annotation_query_init(&work->query);
     work->items = json_array();
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_unsorted_work;
     if (!annotation_take_query_except(exchange, "cursor", &work->query) ||
         !take_cursor(exchange, work))
         return;
     if (annotation_query_is_filter(&work->query))
-        annotation_mutes_ask(exchange, respond_mutes);
+        annotation_mutes_ask(exchange, respond_unsorted_mutes);
     else
         exchange_fail(exchange, 400, "invalid",
                       "a scan does not accept \"sort\", \"order\" or \"limit\": use "

@@ -149,7 +149,7 @@ static void answer_own(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-static void respond_write(struct exchange *exchange, const struct reply *reply)
+static void respond_name_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK || reply->error == ERR_NOT_FOUND)
         exchange_later(exchange, answer_own);
@@ -168,7 +168,7 @@ static void write_pending(struct exchange *exchange)
     struct request request = {.kind = REQUEST_KEEP,
                               .key = slice_of_text(SETTING_PENDING_NAME),
                               .value = buf_slice(&value)};
-    exchange_ask(exchange, &request, respond_write);
+    exchange_ask(exchange, &request, respond_name_write);
     buf_release(&value);
 }
 
@@ -207,7 +207,7 @@ static void write_own(struct exchange *exchange)
                               .key = buf_slice(&key)};
     if (exchange->key.length > 0)
         request.value = buf_slice(&value);
-    exchange_ask(exchange, &request, respond_write);
+    exchange_ask(exchange, &request, respond_name_write);
     buf_release(&key);
     buf_release(&value);
 }

@@ -13,15 +13,15 @@
 // removed. Until then, the channel's name cannot be used again on this node.
 enum { REMOVAL_WAIT_US = 5 * 1000 * 1000 };
 
-struct work {
+struct deletion_work {
     struct channel_name channel;
     uint32_t family;
     uint64_t wait_until_us;
 };
 
-static void respond_forgotten(struct exchange *exchange, const struct reply *reply)
+static void respond_deletion_forgotten(struct exchange *exchange, const struct reply *reply)
 {
-    const struct work *work = exchange->work;
+    const struct deletion_work *work = exchange->work;
     // Ignore a failure to remove the subscription. Its only effect would be that a later channel of
     // the same name starts out as subscribed.
     (void)reply;
@@ -33,19 +33,19 @@ static void respond_forgotten(struct exchange *exchange, const struct reply *rep
 
 static void await_removal(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct deletion_work *work = exchange->work;
     struct slice channel = slice_of_text(work->channel.name);
     const struct replica *replica =
         replica_find_any_named(host_gossip(exchange->front->host), work->family, channel);
     if (replica != NULL && replica->leaving && front_now_us(exchange->front) < work->wait_until_us)
         exchange_poll(exchange, await_removal);
     else
-        channels_set_subscribed(exchange, channel, false, respond_forgotten);
+        channels_set_subscribed(exchange, channel, false, respond_deletion_forgotten);
 }
 
 static void on_deleted(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct deletion_work *work = exchange->work;
     log_line(LOG_INFO, "channel \"%s\" was deleted by \"%s\"", work->channel.name,
              access_name(&exchange->access));
     work->wait_until_us = front_now_us(exchange->front) + REMOVAL_WAIT_US;
@@ -54,7 +54,7 @@ static void on_deleted(struct exchange *exchange)
 
 void handle_channel_delete(struct exchange *exchange)
 {
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct deletion_work *work = memory_zeroed(1, sizeof *work);
     struct errmsg problem;
     exchange->work = work;
     exchange->end_work = free;

@@ -28,7 +28,7 @@ enum {
     LOOPBACK_NET = 127,
 };
 
-struct work {
+struct invitations_work {
     struct channel_maker maker;
     struct invitation invitation;
     struct redemption redemption;
@@ -40,22 +40,22 @@ struct work {
     json_t *invitations;
 };
 
-static void end_work(void *context)
+static void end_invitations_work(void *context)
 {
-    struct work *work = context;
+    struct invitations_work *work = context;
     buf_release(&work->page.entries);
     json_decref(work->invitations);
     free(work);
 }
 
-static struct work *begin_work(struct exchange *exchange)
+static struct invitations_work *begin_invitations_work(struct exchange *exchange)
 {
-    exchange->work = memory_zeroed(1, sizeof(struct work));
-    exchange->end_work = end_work;
+    exchange->work = memory_zeroed(1, sizeof(struct invitations_work));
+    exchange->end_work = end_invitations_work;
     return exchange->work;
 }
 
-static struct sha256 hash_of_secret(const struct work *work)
+static struct sha256 hash_of_secret(const struct invitations_work *work)
 {
     return sha256_of(slice_of(work->redemption.secret, INVITATION_SECRET_BYTES));
 }
@@ -65,9 +65,9 @@ typedef enum err field_reader(struct exchange *exchange, const json_t *fields,
 
 // Allocates the request's state and parses its JSON body with `read`. Returns NULL if it has sent
 // an error response.
-static struct work *take_body(struct exchange *exchange, field_reader *read)
+static struct invitations_work *take_body(struct exchange *exchange, field_reader *read)
 {
-    struct work *work = begin_work(exchange);
+    struct invitations_work *work = begin_invitations_work(exchange);
     struct errmsg problem;
     json_t *fields =
         annotation_arguments_only(exchange, NULL, 0) ? annotation_body(exchange) : NULL;
@@ -122,7 +122,7 @@ static bool is_first_loopback(const struct buf *addresses)
 
 // Appends the part of an invitation link after '#'. The secret goes there because browsers do not
 // send that part to servers.
-static void append_fragment(struct buf *out, const struct work *work,
+static void append_fragment(struct buf *out, const struct invitations_work *work,
                             const struct registry_root *root, struct slice guest_addresses)
 {
     struct signing_key authority = signing_key_of(&root->authority);
@@ -152,7 +152,7 @@ static void append_link(struct buf *out, const struct exchange *exchange, struct
 
 static void answer_created(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct invitations_work *work = exchange->work;
     struct registry_root root;
     struct buf fragment;
     struct buf link;
@@ -185,7 +185,7 @@ static void answer_created(struct exchange *exchange)
 
 static void submit_invitation(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct invitations_work *work = exchange->work;
     registry_call_change(exchange, change_invite, &work->invitation, answer_created);
 }
 
@@ -240,7 +240,7 @@ static enum err read_invitation(struct exchange *exchange, const json_t *fields,
 {
     static const char *const names[] = {"channels",  "keyspaces", "role",
                                         "expires_s", "name",      "person"};
-    struct invitation *out = &((struct work *)exchange->work)->invitation;
+    struct invitation *out = &((struct invitations_work *)exchange->work)->invitation;
     int64_t lifetime_s = LIFETIME_S_DEFAULT;
     enum err error = members_only(fields, names, sizeof names / sizeof *names, problem);
     if (error == ERR_OK)
@@ -262,7 +262,8 @@ static enum err read_invitation(struct exchange *exchange, const json_t *fields,
 
 void handle_invitation_create(struct exchange *exchange)
 {
-    struct work *work = target_map(exchange) != NULL ? take_body(exchange, read_invitation) : NULL;
+    struct invitations_work *work =
+        target_map(exchange) != NULL ? take_body(exchange, read_invitation) : NULL;
     if (work == NULL)
         return;
     registry_random(work->redemption.secret, INVITATION_SECRET_BYTES);
@@ -301,7 +302,7 @@ void handle_device_invitation_create(struct exchange *exchange)
                       "`brusio invite --person`");
         return;
     }
-    struct work *work = begin_work(exchange);
+    struct invitations_work *work = begin_invitations_work(exchange);
     uint64_t now_ms = annotation_wall_ms(exchange);
     derive_device_secret(person, now_ms / DEVICE_LIFETIME_MS, work->redemption.secret);
     work->invitation = (struct invitation){.hash = hash_of_secret(work),
@@ -315,9 +316,9 @@ void handle_device_invitation_create(struct exchange *exchange)
 
 // --- listing and cancelling
 
-static void add_page(struct exchange *exchange)
+static void add_invitation_page(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct invitations_work *work = exchange->work;
     struct cursor in = cursor_of(buf_slice(&work->page.entries));
     while (cursor_left(&in) > 0) {
         cursor_counted(&in);
@@ -327,7 +328,7 @@ static void add_page(struct exchange *exchange)
                            invitation_to_json(host_map(exchange->front->host), &work->invitation));
     }
     if (work->page.slot < SLOTS) {
-        registry_call_list(exchange, &work->page, add_page);
+        registry_call_list(exchange, &work->page, add_invitation_page);
         return;
     }
     json_t *answer = exchange_success();
@@ -337,23 +338,23 @@ static void add_page(struct exchange *exchange)
 
 void handle_invitations(struct exchange *exchange)
 {
-    struct work *work = begin_work(exchange);
+    struct invitations_work *work = begin_invitations_work(exchange);
     work->invitations = json_array();
     work->page.kind = ENTRY_INVITATION;
     if (annotation_arguments_only(exchange, NULL, 0))
-        registry_call_list(exchange, &work->page, add_page);
+        registry_call_list(exchange, &work->page, add_invitation_page);
 }
 
 static void answer_cancelled(struct exchange *exchange)
 {
     log_line(LOG_INFO, "invitation %016" PRIx64 " was cancelled by \"%s\"",
-             ((const struct work *)exchange->work)->id, access_name(&exchange->access));
+             ((const struct invitations_work *)exchange->work)->id, access_name(&exchange->access));
     exchange_empty(exchange, 204);
 }
 
 void handle_invitation_cancel(struct exchange *exchange)
 {
-    struct work *work = begin_work(exchange);
+    struct invitations_work *work = begin_invitations_work(exchange);
     if (text_read_hex_u64(exchange->rest, &work->id))
         registry_call_change(exchange, change_cancel_invitation, &work->id, answer_cancelled);
     else
@@ -369,7 +370,7 @@ static enum err read_acceptance(struct exchange *exchange, const json_t *fields,
                                 struct errmsg *problem)
 {
     static const char *const names[] = {"secret", "name"};
-    struct work *work = exchange->work;
+    struct invitations_work *work = exchange->work;
     enum err error = members_only(fields, names, sizeof names / sizeof *names, problem);
     if (error == ERR_OK && !text_read_hex(members_slice(fields, "secret"), work->redemption.secret,
                                           INVITATION_SECRET_BYTES))
@@ -380,27 +381,28 @@ static enum err read_acceptance(struct exchange *exchange, const json_t *fields,
     return error == ERR_OK ? person_json_read_name(fields, work->name, problem) : error;
 }
 
-static void answer_found(struct exchange *exchange)
+static void invitations_answer_found(struct exchange *exchange)
 {
     json_t *answer = exchange_success();
     members_put(answer, "invitation",
                 invitation_to_json(host_map(exchange->front->host),
-                                   &((const struct work *)exchange->work)->invitation));
+                                   &((const struct invitations_work *)exchange->work)->invitation));
     exchange_answer(exchange, 200, answer);
 }
 
 void handle_invitation(struct exchange *exchange)
 {
-    struct work *work = take_body(exchange, read_acceptance);
+    struct invitations_work *work = take_body(exchange, read_acceptance);
     if (work == NULL)
         return;
     work->invitation.hash = hash_of_secret(work);
-    registry_call_change(exchange, change_find_invitation, &work->invitation, answer_found);
+    registry_call_change(exchange, change_find_invitation, &work->invitation,
+                         invitations_answer_found);
 }
 
 static void answer_accepted(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct invitations_work *work = exchange->work;
     const struct redemption *redemption = &work->redemption;
     const struct sha256 hash = hash_of_secret(work);
     bool is_new = redemption->existing == NULL;
@@ -424,7 +426,7 @@ static bool find_existing(const struct exchange *exchange, struct access *out)
 
 void handle_invitation_accept(struct exchange *exchange)
 {
-    struct work *work = take_body(exchange, read_acceptance);
+    struct invitations_work *work = take_body(exchange, read_acceptance);
     if (work == NULL)
         return;
     struct redemption *redemption = &work->redemption;

@@ -13,7 +13,7 @@
 
 #include <stdlib.h>
 
-struct work {
+struct links_work {
     struct annotation_scan scan;
     struct annotation_query query; // selected `page`
     json_t *page;
@@ -27,9 +27,9 @@ struct work {
     bool is_on_earlier_page;
 };
 
-static void end_work(void *context)
+static void end_links_work(void *context)
 {
-    struct work *work = context;
+    struct links_work *work = context;
     annotation_scan_release(&work->scan);
     annotation_query_release(&work->query);
     link_summary_release(&work->summary);
@@ -49,9 +49,10 @@ static bool is_before_cursor(const struct annotation_query *query,
     return annotation_query_compare(query, &place, &query->after) <= 0;
 }
 
-static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
+static bool links_visit(struct exchange *exchange, struct slice channel,
+                        const struct scan_entry *scanned)
 {
-    struct work *work = exchange->work;
+    struct links_work *work = exchange->work;
     struct annotation_entry entry;
     // An annotation that shares several keys with the link counts only under the first of them.
     if (annotation_entry_of_scan(channel, scanned, &entry) != ERR_OK ||
@@ -64,7 +65,7 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
 }
 
 // Sets `work->keys` to those of the annotation's link. Returns false if the link is already listed.
-static bool take_link(struct work *work, const json_t *annotation)
+static bool take_link(struct links_work *work, const json_t *annotation)
 {
     struct link link;
     struct link_fault fault;
@@ -79,7 +80,7 @@ static bool take_link(struct work *work, const json_t *annotation)
 
 static void look_up_next_link(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct links_work *work = exchange->work;
     const json_t *annotations = json_object_get(work->page, "annotations");
     do
         work->annotation = json_array_get(annotations, work->next++);
@@ -100,7 +101,7 @@ static void look_up_next_link(struct exchange *exchange)
 
 static void finish_key(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct links_work *work = exchange->work;
     if (++work->key < work->keys.count) {
         annotation_scan_again(exchange, link_key_head(&work->keys.items[work->key]));
         return;
@@ -115,16 +116,16 @@ static void finish_key(struct exchange *exchange)
 
 static void summarize(struct exchange *exchange, json_t *page)
 {
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct links_work *work = memory_zeroed(1, sizeof *work);
     annotation_list_end(exchange, &work->query, &work->scan);
-    work->scan.visit = visit;
+    work->scan.visit = links_visit;
     work->scan.end = finish_key;
     work->page = page;
     work->seen = json_object();
     work->links = json_array();
     link_summary_init(&work->summary);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_links_work;
     look_up_next_link(exchange);
 }
 

@@ -16,7 +16,7 @@
 
 #include <stdlib.h>
 
-enum { KEYS_PER_TURN = 256 };
+enum { MODERATION_KEYS_PER_TURN = 256 };
 
 _Static_assert(sizeof(struct annotation_id) == CONTROL_NOTE_BYTES,
                "an id has the bytes of its key");
@@ -50,7 +50,7 @@ bool moderation_hides_read(const struct host *host, struct slice channel,
 
 // --- requests
 
-struct work {
+struct moderation_work {
     struct decision decision;
     uint32_t family;
     struct slice action; // the rest of the path after the channel; borrowed
@@ -59,30 +59,30 @@ struct work {
     json_t *answer;
 };
 
-static void end_work(void *context)
+static void end_moderation_work(void *context)
 {
-    struct work *work = context;
+    struct moderation_work *work = context;
     buf_release(&work->after);
     json_decref(work->answer);
     free(work);
 }
 
-static struct slice channel_of(const struct work *work)
+static struct slice moderation_channel_of(const struct moderation_work *work)
 {
     return slice_of_text(work->decision.moderation.channel.name);
 }
 
 // Allocates the request's state for the channel in the URL path, and checks that the client may
 // moderate that channel. Returns NULL if it has sent an error response.
-static struct work *take_channel(struct exchange *exchange)
+static struct moderation_work *take_channel(struct exchange *exchange)
 {
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct moderation_work *work = memory_zeroed(1, sizeof *work);
     struct slice rest = exchange->rest;
     const uint8_t *slash = memchr(rest.bytes, '/', rest.length);
     size_t length = slash != NULL ? (size_t)(slash - rest.bytes) : rest.length;
     struct errmsg problem;
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_moderation_work;
     work->action = slice_of(rest.bytes + length, rest.length - length);
     enum err error = person_json_read_channel(slice_of(rest.bytes, length),
                                               &work->decision.moderation.channel, &problem);
@@ -90,9 +90,9 @@ static struct work *take_channel(struct exchange *exchange)
         annotation_fail(exchange, error, &problem);
         return NULL;
     }
-    if (!annotation_may_moderate(exchange, channel_of(work)) ||
+    if (!annotation_may_moderate(exchange, moderation_channel_of(work)) ||
         !annotation_arguments_only(exchange, NULL, 0) ||
-        !annotation_take_family(exchange, channel_of(work), &work->family))
+        !annotation_take_family(exchange, moderation_channel_of(work), &work->family))
         return NULL;
     return work;
 }
@@ -108,9 +108,9 @@ static bool copy_winner(void *context, const struct space_version *version)
 static void read_note(const struct exchange *exchange, const struct annotation_id *id,
                       struct buf *value)
 {
-    const struct work *work = exchange->work;
-    struct replica *notes =
-        replica_find_named(host_gossip(exchange->front->host), work->family, channel_of(work));
+    const struct moderation_work *work = exchange->work;
+    struct replica *notes = replica_find_named(host_gossip(exchange->front->host), work->family,
+                                               moderation_channel_of(work));
     buf_init(value, ANNOTATION_VALUE_BYTES_MAX);
     if (notes != NULL &&
         space_read(&notes->space, key_of(id), SPACE_LATEST, copy_winner, value) != ERR_OK)
@@ -136,7 +136,7 @@ static json_t *hidden_to_json(const struct exchange *exchange, const struct anno
 
 static void add_record(struct exchange *exchange, struct replica *control, struct slice key)
 {
-    struct work *work = exchange->work;
+    struct moderation_work *work = exchange->work;
     enum control_kind kind = control_key_kind(key);
     struct annotation_id id = {.number = {0}};
     if (kind != CONTROL_BAN && kind != CONTROL_HIDE)
@@ -147,14 +147,16 @@ static void add_record(struct exchange *exchange, struct replica *control, struc
     memcpy(&id, subject.bytes, subject.length);
     json_t *item = kind == CONTROL_HIDE ? hidden_to_json(exchange, &id) : json_object();
     members_put(item, "author", annotation_author_to_json(&id));
-    members_put(item, "author_name", author_names_read(exchange, channel_of(work), id.author));
+    members_put(item, "author_name",
+                author_names_read(exchange, moderation_channel_of(work), id.author));
     members_append(json_object_get(work->answer, kind == CONTROL_BAN ? "bans" : "hidden"), item);
 }
 
 static void list_some(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
-    struct replica *control = control_find(host_gossip(exchange->front->host), channel_of(work));
+    struct moderation_work *work = exchange->work;
+    struct replica *control =
+        control_find(host_gossip(exchange->front->host), moderation_channel_of(work));
     struct list_cursor cursor = {.slot = work->slot, .key = buf_slice(&work->after)};
     struct list_entry listed;
     struct buf entries;
@@ -163,7 +165,7 @@ static void list_some(struct exchange *exchange)
     buf_init(&after, KEY_BYTES_MAX);
     enum err error = control == NULL ? ERR_OK
                                      : space_list(&control->space, slice_of(NULL, 0), &cursor,
-                                                  KEYS_PER_TURN, &entries);
+                                                  MODERATION_KEYS_PER_TURN, &entries);
     buf_append_slice(&after, cursor.key);
     buf_release(&work->after);
     work->after = after;
@@ -188,7 +190,7 @@ static void refuse_path(struct exchange *exchange)
 
 void handle_moderation(struct exchange *exchange)
 {
-    struct work *work = take_channel(exchange);
+    struct moderation_work *work = take_channel(exchange);
     if (work == NULL)
         return;
     if (work->action.length > 0) {
@@ -215,7 +217,7 @@ static bool skip(struct slice *text, const char *prefix)
 // If the note was restored from a backup, adds its ID in the source cluster to the decision.
 static void take_original(struct exchange *exchange, const struct annotation_id *id)
 {
-    struct work *work = exchange->work;
+    struct moderation_work *work = exchange->work;
     struct annotation_proof original;
     struct buf value;
     read_note(exchange, id, &value);
@@ -227,9 +229,9 @@ static void take_original(struct exchange *exchange, const struct annotation_id 
     buf_release(&value);
 }
 
-static bool take_subject(struct exchange *exchange, struct control_record *out)
+static bool take_moderation_subject(struct exchange *exchange, struct control_record *out)
 {
-    struct slice text = ((const struct work *)exchange->work)->action;
+    struct slice text = ((const struct moderation_work *)exchange->work)->action;
     struct annotation_id id;
     if (skip(&text, "/hidden/")) {
         if (!annotation_take_id(exchange, text, &id))
@@ -249,7 +251,7 @@ static bool take_subject(struct exchange *exchange, struct control_record *out)
 
 static void answer_changed(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct moderation_work *work = exchange->work;
     const struct control_record *record = &work->decision.moderation.record;
     log_line(LOG_INFO, "moderation in \"%s\": %s %.*s by \"%s\"",
              work->decision.moderation.channel.name, record->active ? "added" : "removed",
@@ -264,8 +266,8 @@ static void answer_changed(struct exchange *exchange)
 
 void handle_moderation_change(struct exchange *exchange)
 {
-    struct work *work = take_channel(exchange);
-    if (work == NULL || !take_subject(exchange, &work->decision.moderation.record))
+    struct moderation_work *work = take_channel(exchange);
+    if (work == NULL || !take_moderation_subject(exchange, &work->decision.moderation.record))
         return;
     work->decision.moderation.record.active = exchange->method == METHOD_PUT;
     registry_call_decide(exchange, &work->decision, answer_changed);

@@ -15,7 +15,7 @@
 
 enum { PEOPLE_PER_RESPONSE = 512, ID_DIGITS = 2 * PERSON_ID_BYTES };
 
-struct work {
+struct people_work {
     struct channel_maker maker;
     struct person_edit edit;
     uint8_t secret[PERSONAL_SECRET_BYTES]; // the secret of the token that this request creates
@@ -23,18 +23,18 @@ struct work {
     json_t *people;
 };
 
-static void end_work(void *context)
+static void end_people_work(void *context)
 {
-    struct work *work = context;
+    struct people_work *work = context;
     buf_release(&work->page.entries);
     json_decref(work->people);
     free(work);
 }
 
-static struct work *begin_work(struct exchange *exchange)
+static struct people_work *begin_people_work(struct exchange *exchange)
 {
-    exchange->work = memory_zeroed(1, sizeof(struct work));
-    exchange->end_work = end_work;
+    exchange->work = memory_zeroed(1, sizeof(struct people_work));
+    exchange->end_work = end_people_work;
     return exchange->work;
 }
 
@@ -42,7 +42,7 @@ static struct work *begin_work(struct exchange *exchange)
 
 static void add_page(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct people_work *work = exchange->work;
     struct cursor in = cursor_of(buf_slice(&work->page.entries));
     struct person person;
     struct slice rest;
@@ -66,7 +66,7 @@ static void add_page(struct exchange *exchange)
 void handle_people(struct exchange *exchange)
 {
     static const char *const arguments[] = {"cursor"};
-    struct work *work = begin_work(exchange);
+    struct people_work *work = begin_people_work(exchange);
     work->people = json_array();
     work->page.kind = ENTRY_PERSON;
     if (annotation_arguments_only(exchange, arguments, 1) &&
@@ -89,7 +89,7 @@ static const char *action_of(const struct person_edit *edit)
 
 static void answer_edited(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct people_work *work = exchange->work;
     const struct person_edit *edit = &work->edit;
     const uint8_t *id = edit->person.id;
     log_line(LOG_INFO, "person %02x%02x%02x%02x %s by \"%s\"", id[0], id[1], id[2], id[3],
@@ -100,13 +100,13 @@ static void answer_edited(struct exchange *exchange)
 
 static void submit_edit(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct people_work *work = exchange->work;
     registry_call_change(exchange, change_person, &work->edit, answer_edited);
 }
 
 static void run_edit(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct people_work *work = exchange->work;
     for (unsigned i = 0; i < work->edit.grant_count; i++)
         if (work->edit.grants[i].role != CHANNEL_ROLE_NONE)
             work->maker.names[work->maker.count++] = work->edit.grants[i].channel.name;
@@ -116,7 +116,7 @@ static void run_edit(struct exchange *exchange)
         submit_edit(exchange);
 }
 
-static void add_token(struct work *work)
+static void add_token(struct people_work *work)
 {
     registry_random(work->secret, sizeof work->secret);
     work->edit.adds_credential = true;
@@ -128,7 +128,7 @@ typedef enum err edit_reader(const json_t *fields, struct person_edit *edit,
 
 static void read_and_run_edit(struct exchange *exchange, edit_reader *read)
 {
-    struct work *work = exchange->work;
+    struct people_work *work = exchange->work;
     struct errmsg problem;
     json_t *fields =
         annotation_arguments_only(exchange, NULL, 0) ? annotation_body(exchange) : NULL;
@@ -163,7 +163,7 @@ static enum err read_new_person(const json_t *fields, struct person_edit *edit,
 
 void handle_person_create(struct exchange *exchange)
 {
-    struct work *work = begin_work(exchange);
+    struct people_work *work = begin_people_work(exchange);
     work->edit.creates = work->edit.renames = true;
     registry_random(&work->edit.secret, sizeof work->edit.secret);
     add_token(work);
@@ -209,9 +209,10 @@ static enum err read_patch(const json_t *fields, struct person_edit *edit, struc
 // Allocates the request's state for the person whose ID is in the URL path. After the ID, the path
 // must continue with `suffix`, and `*tail` is set to what follows `suffix`. Returns NULL if it has
 // sent an error response.
-static struct work *take_person(struct exchange *exchange, const char *suffix, struct slice *tail)
+static struct people_work *take_person(struct exchange *exchange, const char *suffix,
+                                       struct slice *tail)
 {
-    struct work *work = begin_work(exchange);
+    struct people_work *work = begin_people_work(exchange);
     struct cursor in = cursor_of(exchange->rest);
     bool has_id = text_read_hex(cursor_bytes(&in, ID_DIGITS), work->edit.id, PERSON_ID_BYTES);
     bool has_suffix = slice_equal(cursor_bytes(&in, strlen(suffix)), slice_of_text(suffix));
@@ -227,12 +228,12 @@ static struct work *take_person(struct exchange *exchange, const char *suffix, s
 
 static void answer_found(struct exchange *exchange)
 {
-    person_json_answer(exchange, 200, &((struct work *)exchange->work)->edit.person, NULL);
+    person_json_answer(exchange, 200, &((struct people_work *)exchange->work)->edit.person, NULL);
 }
 
 void handle_person(struct exchange *exchange)
 {
-    struct work *work = take_person(exchange, "", NULL);
+    struct people_work *work = take_person(exchange, "", NULL);
     if (work == NULL)
         return;
     memcpy(work->edit.person.id, work->edit.id, PERSON_ID_BYTES);
@@ -247,7 +248,7 @@ void handle_person_change(struct exchange *exchange)
 
 void handle_person_token_create(struct exchange *exchange)
 {
-    struct work *work = take_person(exchange, CREDENTIALS, NULL);
+    struct people_work *work = take_person(exchange, CREDENTIALS, NULL);
     if (work == NULL)
         return;
     add_token(work);
@@ -258,7 +259,8 @@ void handle_person_revoke(struct exchange *exchange)
 {
     struct slice credential = slice_of(NULL, 0);
     bool revokes_all = exchange->rest.length <= ID_DIGITS;
-    struct work *work = take_person(exchange, revokes_all ? "" : CREDENTIALS "/", &credential);
+    struct people_work *work =
+        take_person(exchange, revokes_all ? "" : CREDENTIALS "/", &credential);
     if (work == NULL)
         return;
     work->edit.revokes_all = revokes_all;
@@ -274,13 +276,13 @@ void handle_person_revoke(struct exchange *exchange)
 
 static void answer_renamed(struct exchange *exchange)
 {
-    *exchange->person = ((const struct work *)exchange->work)->edit.person;
+    *exchange->person = ((const struct people_work *)exchange->work)->edit.person;
     handle_author_name(exchange);
 }
 
 void handle_person_rename_self(struct exchange *exchange)
 {
-    struct work *work = begin_work(exchange);
+    struct people_work *work = begin_people_work(exchange);
     memcpy(work->edit.id, exchange->person->id, PERSON_ID_BYTES);
     work->edit.renames = true;
     CHECK(person_name_copy(exchange->key, work->edit.name));

@@ -19,7 +19,7 @@ enum {
 
 _Static_assert(REGISTRY_PAGE_ENTRIES_MAX <= TRANSFER_ENTRIES_MAX, "a page is one batch");
 
-struct work {
+struct registry_backup_work {
     struct registry_page page;
     struct buf bytes;
     struct slice batch; // points into `bytes`
@@ -29,22 +29,22 @@ struct work {
     bool keeps_lineage;     // the channels are restored as replicas, which need no history
 };
 
-static void end_work(void *context)
+static void end_registry_backup_work(void *context)
 {
-    struct work *work = context;
+    struct registry_backup_work *work = context;
     buf_release(&work->page.entries);
     buf_release(&work->bytes);
     buf_release(&work->histories);
     free(work);
 }
 
-static struct work *begin_work(struct exchange *exchange)
+static struct registry_backup_work *begin_registry_backup_work(struct exchange *exchange)
 {
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct registry_backup_work *work = memory_zeroed(1, sizeof *work);
     buf_init(&work->bytes, BATCH_BYTES_MAX);
     buf_init(&work->histories, HISTORIES_BYTES_MAX);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_registry_backup_work;
     return work;
 }
 
@@ -74,7 +74,7 @@ static void put_base64(json_t *answer, const char *name, const struct buf *bytes
 
 static void answer_page(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct registry_backup_work *work = exchange->work;
     struct cursor in = cursor_of(buf_slice(&work->page.entries));
     enum err error = ERR_OK;
     while (cursor_left(&in) > 0 && error == ERR_OK) {
@@ -104,7 +104,7 @@ static void answer_page(struct exchange *exchange)
 void handle_registry_export(struct exchange *exchange)
 {
     static const char *const arguments[] = {"cursor"};
-    struct work *work = begin_work(exchange);
+    struct registry_backup_work *work = begin_registry_backup_work(exchange);
     work->page.kind = ENTRY_ROOT;
     if (annotation_arguments_only(exchange, arguments, 1) &&
         registry_call_take_cursor(exchange, &work->page))
@@ -155,7 +155,7 @@ static void write_history(struct exchange *exchange, struct slice channel,
 // has written, so it changes nothing in a cluster that did not get the backup's people.
 static void write_histories(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct registry_backup_work *work = exchange->work;
     struct history history = {.is_restoring = false};
     if (work->keeps_lineage || work->histories.length == 0 || cursor_left(&work->channels) == 0) {
         exchange_answer(exchange, 200, exchange_success());
@@ -190,7 +190,8 @@ static enum err take_base64(const json_t *fields, const char *name, struct buf *
     return error;
 }
 
-static enum err take_histories(const json_t *fields, struct work *work, struct errmsg *problem)
+static enum err take_histories(const json_t *fields, struct registry_backup_work *work,
+                               struct errmsg *problem)
 {
     enum err error = take_base64(fields, "history", &work->histories, problem);
     if (error == ERR_OK && transfer_read_histories(buf_slice(&work->histories), &work->bytes,
@@ -203,7 +204,7 @@ static enum err take_histories(const json_t *fields, struct work *work, struct e
 void handle_registry_restore(struct exchange *exchange)
 {
     static const char *const names[] = {"batch", "history"};
-    struct work *work = begin_work(exchange);
+    struct registry_backup_work *work = begin_registry_backup_work(exchange);
     json_t *fields = NULL;
     struct errmsg problem;
     enum err error = offload_fields(exchange, &fields, &problem);

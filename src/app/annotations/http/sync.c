@@ -24,7 +24,7 @@
 
 enum { ITEMS_PER_TURN = 64, AUTHORS_MAX = 1000 };
 
-struct work {
+struct sync_work {
     json_t *fields;
     json_t *answer;
     uint32_t family;
@@ -39,9 +39,9 @@ struct work {
     bool has_more;
 };
 
-static void end_work(void *context)
+static void end_sync_work(void *context)
 {
-    struct work *work = context;
+    struct sync_work *work = context;
     json_decref(work->fields);
     json_decref(work->answer);
     annotation_channels_release(&work->channels);
@@ -50,7 +50,7 @@ static void end_work(void *context)
 
 static struct replica *replica_of(const struct exchange *exchange, struct slice channel)
 {
-    const struct work *work = exchange->work;
+    const struct sync_work *work = exchange->work;
     const struct gossip *gossip = host_gossip(exchange->front->host);
     return gossip != NULL ? replica_find_named(gossip, work->family, channel) : NULL;
 }
@@ -107,7 +107,7 @@ void handle_link(struct exchange *exchange)
 static void on_read(void *context, const struct reply *reply)
 {
     struct exchange *exchange = context;
-    struct work *work = exchange->work;
+    struct sync_work *work = exchange->work;
     const struct sync_item *item = &work->plan.items[work->next_item];
     struct slice channel = members_slice(work->channel, "name");
     struct version_entry winner = {
@@ -131,9 +131,9 @@ static void on_read(void *context, const struct reply *reply)
     }
 }
 
-static void add_item(struct exchange *exchange)
+static void add_sync_item(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct sync_work *work = exchange->work;
     const struct annotation_id *id = &work->plan.items[work->next_item].id;
     struct request request = {.kind = REQUEST_READ,
                               .keyspace = work->family,
@@ -186,7 +186,7 @@ static uint64_t version_of(const struct replica *replica)
 
 static void plan_channel(struct exchange *exchange, const char *name)
 {
-    struct work *work = exchange->work;
+    struct sync_work *work = exchange->work;
     const struct gossip *gossip = host_gossip(exchange->front->host);
     struct slice channel = slice_of_text(name);
     struct slice given = members_slice(json_object_get(work->fields, "cursors"), name);
@@ -220,7 +220,7 @@ static void plan_channel(struct exchange *exchange, const char *name)
 // A person finds deleted channels under "lost", and must learn nothing about other channels.
 static void put_deleted_channels(const struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct sync_work *work = exchange->work;
     const struct gossip *gossip = host_gossip(exchange->front->host);
     const char *name;
     json_t *text;
@@ -237,7 +237,7 @@ static void put_deleted_channels(const struct exchange *exchange)
 
 static void put_names(const struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct sync_work *work = exchange->work;
     const struct replica *own_names = replica_of(exchange, slice_of_text(AUTHOR_NAMES_CHANNEL));
     json_t *names = json_object();
     const char *digits;
@@ -256,9 +256,9 @@ static void put_names(const struct exchange *exchange)
 
 // --- the request
 
-static void finish(struct exchange *exchange)
+static void sync_finish(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct sync_work *work = exchange->work;
     channels_put_caller(exchange, &work->channels, work->answer);
     put_deleted_channels(exchange);
     put_names(exchange);
@@ -266,24 +266,24 @@ static void finish(struct exchange *exchange)
     exchange_answer(exchange, 200, json_incref(work->answer));
 }
 
-static void step(struct exchange *exchange)
+static void sync_step(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct sync_work *work = exchange->work;
     for (unsigned i = 0; i < ITEMS_PER_TURN && !exchange_is_answered(exchange); i++) {
         if (work->next_item < work->plan.count)
-            add_item(exchange);
+            add_sync_item(exchange);
         else if (work->next_channel < work->channels.count)
             plan_channel(exchange, work->channels.items[work->next_channel++].name);
         else
-            finish(exchange);
+            sync_finish(exchange);
     }
     if (!exchange_is_answered(exchange))
-        exchange_later(exchange, step);
+        exchange_later(exchange, sync_step);
 }
 
-static void respond_mutes(struct exchange *exchange, const struct reply *reply)
+static void respond_sync_mutes(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct sync_work *work = exchange->work;
     if (reply->error != ERR_OK) {
         exchange_fail_reply(exchange, reply);
         return;
@@ -295,7 +295,7 @@ static void respond_mutes(struct exchange *exchange, const struct reply *reply)
     work->answer = exchange_success();
     members_put(work->answer, "muted", annotation_mutes_to_json(reply));
     members_put(work->answer, "channels", json_array());
-    exchange_later(exchange, step);
+    exchange_later(exchange, sync_step);
 }
 
 static enum err check_object(const json_t *fields, const char *name, size_t count_max,
@@ -313,10 +313,10 @@ void handle_annotation_changes(struct exchange *exchange)
 {
     static const char *const names[] = {"cursors", "authors"};
     struct errmsg problem;
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct sync_work *work = memory_zeroed(1, sizeof *work);
     work->plan.budget = SYNC_BUDGET;
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_sync_work;
     if (!annotation_arguments_only(exchange, NULL, 0))
         return;
     enum err error = offload_fields(exchange, &work->fields, &problem);
@@ -327,7 +327,7 @@ void handle_annotation_changes(struct exchange *exchange)
     if (error == ERR_OK)
         error = check_object(work->fields, "authors", AUTHORS_MAX, &problem);
     if (error == ERR_OK)
-        annotation_mutes_ask(exchange, respond_mutes);
+        annotation_mutes_ask(exchange, respond_sync_mutes);
     else
         annotation_fail(exchange, error, &problem);
 }

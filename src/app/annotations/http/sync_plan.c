@@ -25,8 +25,8 @@ static void add_item(struct sync_plan *plan, struct slice key, bool is_held)
     plan->budget -= is_held ? 1 : SYNC_ANNOTATION_COST;
 }
 
-static bool append_key(void *keys, const struct operation *operation, enum operation_form form,
-                       uint64_t id_head)
+static bool append_planned_key(void *keys, const struct operation *operation,
+                               enum operation_form form, uint64_t id_head)
 {
     (void)form;
     (void)id_head;
@@ -79,7 +79,7 @@ static void apply_control_records(struct planner *planner)
     struct buf keys;
     buf_init(&keys, (size_t)CHANGES_EXAMINED_MAX * KEY_BYTES_MAX);
     knowledge_missing(known, &planner->cursor->control, &added);
-    if (space != NULL && !changes_examine(space, &added, append_key, &keys))
+    if (space != NULL && !changes_examine(space, &added, append_planned_key, &keys))
         require_pass(planner, PASS_OF_ANNOTATIONS);
     struct cursor in = cursor_of(buf_slice(&keys));
     while (cursor_left(&in) > 0 && planner->pass != PASS_OF_ANNOTATIONS)

@@ -9,7 +9,7 @@
 
 enum { TAGS_COUNTED_MAX = 20000, TAGS_LISTED_MAX = 200 };
 
-struct work {
+struct tags_work {
     struct annotation_scan scan;
     struct annotation_query query;
     json_t *counts; // maps a tag in lower case to its item of the response
@@ -20,9 +20,9 @@ struct counted_tag {
     json_int_t annotations;
 };
 
-static void end_work(void *context)
+static void end_tags_work(void *context)
 {
-    struct work *work = context;
+    struct tags_work *work = context;
     annotation_scan_release(&work->scan);
     annotation_query_release(&work->query);
     json_decref(work->counts);
@@ -57,9 +57,10 @@ static void count_tags(json_t *counts, const struct annotation *annotation)
     }
 }
 
-static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
+static bool tags_visit(struct exchange *exchange, struct slice channel,
+                       const struct scan_entry *scanned)
 {
-    struct work *work = exchange->work;
+    struct tags_work *work = exchange->work;
     struct annotation_entry entry;
     if (annotation_entry_of_scan(channel, scanned, &entry) != ERR_OK ||
         !annotation_query_matches(&work->query, &entry.annotation) ||
@@ -78,9 +79,9 @@ static int compare_tags(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-static void finish(struct exchange *exchange)
+static void tags_finish(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct tags_work *work = exchange->work;
     struct counted_tag *tags = memory_zeroed(json_object_size(work->counts) + 1, sizeof *tags);
     size_t count = 0;
     const char *name;
@@ -101,9 +102,9 @@ static void finish(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-static void respond_mutes(struct exchange *exchange, const struct reply *reply)
+static void respond_tags_mutes(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct tags_work *work = exchange->work;
     struct slice channel = annotation_query_channel(&work->query);
     uint32_t family;
     if (reply->error != ERR_OK) {
@@ -117,17 +118,17 @@ static void respond_mutes(struct exchange *exchange, const struct reply *reply)
 
 void handle_tags(struct exchange *exchange)
 {
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct tags_work *work = memory_zeroed(1, sizeof *work);
     annotation_query_init(&work->query);
     work->counts = json_object();
-    work->scan.visit = visit;
-    work->scan.end = finish;
+    work->scan.visit = tags_visit;
+    work->scan.end = tags_finish;
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_tags_work;
     if (!annotation_take_query(exchange, &work->query))
         return;
     if (annotation_query_is_filter(&work->query))
-        annotation_mutes_ask(exchange, respond_mutes);
+        annotation_mutes_ask(exchange, respond_tags_mutes);
     else
         exchange_fail(exchange, 400, "invalid",
                       "the list of tags does not accept \"conflicts\", \"sort\", \"order\", "

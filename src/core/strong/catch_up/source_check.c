@@ -64,8 +64,8 @@ void source_check_on_sweep_want(struct catch_up *catch_up, node_id from,
 }
 
 // The barrier covers only what was complete when it was requested.
-static bool is_synced(const struct storage *storage, struct effects *effects,
-                      const struct digests *digests, struct sync_session *session)
+static bool is_source_synced(const struct storage *storage, struct effects *effects,
+                             const struct digests *digests, struct sync_session *session)
 {
     add_incomplete(storage, digests, &session->doubted);
     if (session->barrier_token == 0)
@@ -155,7 +155,7 @@ void source_check_continue(struct catch_up *catch_up, struct effects *effects,
         return;
     if (session->task == SESSION_CHECKING && is_ready(catch_up, digests, session) &&
         (session->purpose != PURPOSE_SWEEP ||
-         is_synced(catch_up->storage, effects, digests, session)))
+         is_source_synced(catch_up->storage, effects, digests, session)))
         send_check(catch_up, effects, digests, session);
     else if (session->task == SESSION_COMPARING && digests->built == SLOTS &&
              sync_session_prepare_answer(catch_up, effects, session))

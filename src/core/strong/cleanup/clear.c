@@ -4,7 +4,7 @@
 #include "base/rule.h"
 #include "core/strong/storage/prefix.h"
 
-enum { AGAIN_US = 20 * 1000, BOUND_BYTES_MAX = 16 };
+enum { CLEAR_AGAIN_US = 20 * 1000, BOUND_BYTES_MAX = 16 };
 
 struct place {
     enum store_table table;
@@ -103,5 +103,5 @@ void clear_tick(struct cleanup *cleanup, struct effects *effects)
         clear_step(cleanup, effects);
         cleanup->clear_token = effects_token(effects, EFFECT_DATA);
     }
-    effects_wake(effects, effects->now_us + AGAIN_US);
+    effects_wake(effects, effects->now_us + CLEAR_AGAIN_US);
 }

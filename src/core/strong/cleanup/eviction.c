@@ -32,7 +32,7 @@ struct evictor {
     uint64_t backoff_us;
 };
 
-struct step {
+struct eviction_pass_step {
     struct execution *execution;
     struct evictor *evictor;
     struct quota *quota;
@@ -79,7 +79,8 @@ void eviction_on_map(struct cleanup *cleanup)
 
 // Returns ERR_BUSY if the shard of a record can soon take another write, and ERR_UNAVAILABLE if
 // that may take long.
-static enum err check_shard(const struct step *step, struct slice name, struct shard **out)
+static enum err check_shard(const struct eviction_pass_step *step, struct slice name,
+                            struct shard **out)
 {
     struct replication *replication = step->execution->replication;
     struct shard *shard = shard_of(replication, step->quota->keyspace, store_key_slot(name));
@@ -94,12 +95,12 @@ static enum err check_shard(const struct step *step, struct slice name, struct s
     return shard->queue.bytes >= UNCOMMITTED_BYTES_MAX ? ERR_BUSY : error;
 }
 
-static bool is_fetching(const struct step *step)
+static bool is_eviction_fetching(const struct eviction_pass_step *step)
 {
     return !background_is_ready(&step->execution->storage->urgent, step->evictor->fetches.ticket);
 }
 
-static enum err commit(const struct step *step, struct shard_view *view)
+static enum err commit(const struct eviction_pass_step *step, struct shard_view *view)
 {
     struct txn *txn = &step->execution->txn;
     for (size_t i = 0; i < txn->writes; i++)
@@ -112,7 +113,7 @@ static enum err commit(const struct step *step, struct shard_view *view)
 
 // A task that has more to do writes its record again, which puts it back on the list. A task that
 // cannot run is left to housekeeping.c. Returns whether the step can continue.
-static bool run_task(const struct step *step)
+static bool run_eviction_task(const struct eviction_pass_step *step)
 {
     struct execution *execution = step->execution;
     struct evictor *evictor = step->evictor;
@@ -128,7 +129,7 @@ static bool run_task(const struct step *step)
             shard_view_begin(&view, execution, shard, store_key_slot(name), true, false);
         shard_view_avoid_disk(&view, &evictor->fetches);
         execution->executor.run_task(execution->executor.context, txn, name);
-        must_retry = commit(step, &view) != ERR_OK && is_fetching(step);
+        must_retry = commit(step, &view) != ERR_OK && is_eviction_fetching(step);
     }
     if (must_retry)
         quota->tasks[quota->task_count++] = task;
@@ -138,7 +139,7 @@ static bool run_task(const struct step *step)
 }
 
 // Returns ERR_NOT_FOUND if the key no longer qualifies.
-static enum err evict(const struct step *step, struct shard *shard, struct slice name)
+static enum err evict(const struct eviction_pass_step *step, struct shard *shard, struct slice name)
 {
     struct shard_view view;
     struct record record;
@@ -157,7 +158,7 @@ static enum err evict(const struct step *step, struct shard *shard, struct slice
 }
 
 // Returns whether the step can continue.
-static bool take_victim(const struct step *step)
+static bool take_victim(const struct eviction_pass_step *step)
 {
     struct evictor *evictor = step->evictor;
     struct victim_scan *scan = &evictor->scan;
@@ -196,7 +197,7 @@ static bool has_candidate_in_tail(const struct tail *tail, const struct quota *q
 
 // Writes are refused only if the scan cannot have missed a key. The next scan starts selective
 // again, so that it does not take the first key that it finds.
-static void back_off(const struct step *step)
+static void back_off(const struct eviction_pass_step *step)
 {
     struct evictor *evictor = step->evictor;
     struct quota *quota = step->quota;
@@ -213,7 +214,7 @@ static void back_off(const struct step *step)
 }
 
 // Returns whether the step can continue.
-static bool find_victims(const struct step *step)
+static bool find_victims(const struct eviction_pass_step *step)
 {
     struct victim_scan *scan = &step->evictor->scan;
     enum victim_result result = victim_scan_step(scan, step->execution, step->quota, step->budget);
@@ -232,17 +233,17 @@ static bool find_victims(const struct step *step)
 // --- one step
 
 // Returns the time at which to continue, or UINT64_MAX.
-static uint64_t free_space(const struct step *step)
+static uint64_t free_space(const struct eviction_pass_step *step)
 {
     struct evictor *evictor = step->evictor;
     const struct quota *quota = step->quota;
     for (bool continues = true; quota_is_exceeded(quota);) {
         if (budget_is_spent(step->budget))
             return step->now_us;
-        if (!continues || is_fetching(step))
+        if (!continues || is_eviction_fetching(step))
             return step->now_us + RETRY_US;
         if (quota->task_count > 0)
-            continues = run_task(step);
+            continues = run_eviction_task(step);
         else if (quota->policy == EVICT_NOTHING)
             break;
         else if (step->now_us < evictor->resume_us)
@@ -253,7 +254,7 @@ static uint64_t free_space(const struct step *step)
     return UINT64_MAX;
 }
 
-static void step_keyspace(const struct step *step, struct effects *effects)
+static void evict_in_keyspace(const struct eviction_pass_step *step, struct effects *effects)
 {
     struct evictor *evictor = step->evictor;
     if (evictor->resume_us == 0)
@@ -279,10 +280,10 @@ void eviction_step(struct cleanup *cleanup, struct effects *effects)
     struct budget budget = budget_begin(cleanup->local->progress);
     for (struct list *link = evictors->next; link != evictors; link = link->next) {
         struct evictor *evictor = evictor_of(link);
-        const struct step step = {execution, evictor,
-                                  quota_set_find_limited(&execution->quotas, evictor->keyspace),
-                                  &budget, effects->now_us};
-        step_keyspace(&step, effects);
+        const struct eviction_pass_step step = {
+            execution, evictor, quota_set_find_limited(&execution->quotas, evictor->keyspace),
+            &budget, effects->now_us};
+        evict_in_keyspace(&step, effects);
     }
     // The keyspaces share the budget, so they take turns at going first.
     list_append(evictors, list_take_first(evictors));

@@ -6,7 +6,7 @@
 
 enum { FOUND_BYTES = 32 << 10, PENDING_REMOVALS_MAX = 16384 };
 
-struct step {
+struct leftovers_step {
     struct cleanup *cleanup;
     // The length-prefixed store keys to remove. Each is followed by the tombstone that is stored
     // under it, or by an empty value if all records of its slot are being removed.
@@ -17,14 +17,14 @@ struct step {
 // slot therefore leaves this sweep, and stays due for the next one.
 static void postpone_slot(void *context, struct slice name)
 {
-    const struct step *step = context;
+    const struct leftovers_step *step = context;
     if (!local_holds(step->cleanup->local, store_key_keyspace(name), store_key_slot(name)))
         slot_set_remove(&step->cleanup->swept.slots, store_key_slot(name));
 }
 
 static bool visit(void *context, struct slice name, const struct record *record, struct slice bytes)
 {
-    struct step *step = context;
+    struct leftovers_step *step = context;
     bool is_held =
         local_holds(step->cleanup->local, store_key_keyspace(name), store_key_slot(name));
     if (LIMIT_REACHED(LEFTOVER_BYTES, step->found.length, FOUND_BYTES))
@@ -59,7 +59,7 @@ static void remove_found(struct cleanup *cleanup, struct effects *effects, struc
 bool leftovers_remove(struct cleanup *cleanup, struct effects *effects)
 {
     const struct tail *tail = &cleanup->storage->tail;
-    struct step step = {.cleanup = cleanup};
+    struct leftovers_step step = {.cleanup = cleanup};
     const struct record_visitor visitor = {.slots = &cleanup->swept.slots,
                                            .stored = visit,
                                            .damaged = postpone_slot,

@@ -23,7 +23,7 @@ struct candidate {
     struct store_key name;
 };
 
-struct step {
+struct victim_step {
     struct victim_scan *scan;
     struct execution *execution;
     const struct quota *quota;
@@ -63,7 +63,7 @@ bool victim_scan_confirm(struct victim_scan *scan, struct execution *execution, 
     return scan->order == EVICTION_RANDOM || takes(scan, record->expiry_ms);
 }
 
-static void rank_candidates(struct step *step)
+static void rank_candidates(struct victim_step *step)
 {
     struct victim_scan *scan = step->scan;
     for (unsigned i = 0; i < step->candidate_count; i++) {
@@ -79,7 +79,7 @@ static void rank_candidates(struct step *step)
 }
 
 // Returns false to stop in front of the key.
-static bool consider(struct step *step, struct slice name, uint64_t order)
+static bool consider(struct victim_step *step, struct slice name, uint64_t order)
 {
     const struct tail_entry *newer = tail_find(&step->execution->storage->tail, name);
     if (newer != NULL && newer->write.record.dead)
@@ -100,7 +100,7 @@ static bool consider(struct step *step, struct slice name, uint64_t order)
 static bool visit_record(void *context, struct slice name, const struct record *record,
                          struct slice bytes)
 {
-    struct step *step = context;
+    struct victim_step *step = context;
     (void)bytes;
     if (!quota_may_evict(step->quota, name, record))
         return true;
@@ -111,7 +111,7 @@ static bool visit_record(void *context, struct slice name, const struct record *
 
 static bool visit_expiry(void *context, struct slice entry, struct slice value)
 {
-    struct step *step = context;
+    struct victim_step *step = context;
     struct expiry expiry;
     struct store_key key;
     (void)value;
@@ -122,7 +122,7 @@ static bool visit_expiry(void *context, struct slice entry, struct slice value)
     return consider(step, store_key_slice(&key), expiry.at_ms);
 }
 
-static enum scan_result read_records(struct step *step, struct budget *budget)
+static enum scan_result read_records(struct victim_step *step, struct budget *budget)
 {
     const struct record_visitor visitor = {.slots = &step->quota->slots,
                                            .stored = visit_record,
@@ -132,7 +132,7 @@ static enum scan_result read_records(struct step *step, struct budget *budget)
     return record_scan_step(&step->scan->records, step->execution->storage, &visitor, budget);
 }
 
-static enum scan_result read_expiries(struct step *step, struct budget *budget)
+static enum scan_result read_expiries(struct victim_step *step, struct budget *budget)
 {
     const struct scan_visitor visitor = {visit_expiry, scan_skip_damaged, .context = step};
     struct expiry_key end;
@@ -186,10 +186,11 @@ static enum victim_result end_round(struct victim_scan *scan)
 enum victim_result victim_scan_step(struct victim_scan *scan, struct execution *execution,
                                     const struct quota *quota, struct budget *budget)
 {
-    struct step step = {.scan = scan,
-                        .execution = execution,
-                        .quota = quota,
-                        .flushed = shards_last_flush(execution->replication, quota->keyspace)};
+    struct victim_step step = {.scan = scan,
+                               .execution = execution,
+                               .quota = quota,
+                               .flushed =
+                                   shards_last_flush(execution->replication, quota->keyspace)};
     CHECK(scan->victim_count == 0);
     if (is_round_over(scan))
         return end_round(scan);

@@ -22,7 +22,7 @@ static struct quota *quota_of(struct list *link)
     return LIST_ITEM(link, struct quota, link);
 }
 
-static struct quota *find(const struct list *all, uint32_t keyspace)
+static struct quota *find_quota(const struct list *all, uint32_t keyspace)
 {
     for (struct list *link = all->next; link != all; link = link->next)
         if (quota_of(link)->keyspace == keyspace)
@@ -32,13 +32,13 @@ static struct quota *find(const struct list *all, uint32_t keyspace)
 
 struct quota *quota_set_find_limited(const struct quota_set *quotas, uint32_t keyspace)
 {
-    return find(&quotas->limited, keyspace);
+    return find_quota(&quotas->limited, keyspace);
 }
 
 struct quota *quota_set_find(const struct quota_set *quotas, uint32_t keyspace)
 {
-    struct quota *quota = find(&quotas->limited, keyspace);
-    return quota != NULL ? quota : find(&quotas->unlimited, keyspace);
+    struct quota *quota = find_quota(&quotas->limited, keyspace);
+    return quota != NULL ? quota : find_quota(&quotas->unlimited, keyspace);
 }
 
 void quota_set_init(struct quota_set *quotas, const struct replication *replication)
@@ -264,7 +264,7 @@ void quota_set_on_map(struct quota_set *quotas)
     list_move_all(&previous, &quotas->limited);
     list_move_all(&previous, &quotas->unlimited);
     for (unsigned i = 0; i < map->keyspace_count; i++) {
-        struct quota *quota = find(&previous, map->keyspaces[i].keyspace.id);
+        struct quota *quota = find_quota(&previous, map->keyspaces[i].keyspace.id);
         if (quota != NULL)
             list_remove(&quota->link);
         else

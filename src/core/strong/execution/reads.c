@@ -33,7 +33,7 @@ static struct read *read_of_source(void *source)
 
 // --- on the fiber
 
-static void depend_on(struct read *read, uint64_t batch)
+static void reads_depend_on(struct read *read, uint64_t batch)
 {
     if (batch > read->view.batch && batch > read->view.shard->committed)
         read->view.batch = batch;
@@ -101,7 +101,8 @@ static bool is_known_cached(const struct read *read, struct slice name)
            slice_compare(name, store_key_slice(&read->cached_end)) < 0;
 }
 
-static enum err read_record(void *source, struct slice name, bool is_whole, struct record *out)
+static enum err read_snapshot_record(void *source, struct slice name, bool is_whole,
+                                     struct record *out)
 {
     struct read *read = read_of_source(source);
     read->has_lent = false;
@@ -116,19 +117,19 @@ static enum err read_record(void *source, struct slice name, bool is_whole, stru
     read->has_read = read->has_lent = true;
     if (version == NULL || damage_admit(read->view.execution->storage, name) != ERR_OK)
         return (is_whole ? read->view_ops->get : read->view_ops->peek)(source, name, out);
-    depend_on(read, version->batch);
+    reads_depend_on(read, version->batch);
     *out = version->record;
     return out->dead ? ERR_NOT_FOUND : ERR_OK;
 }
 
 static enum err get(void *source, struct slice name, struct record *out)
 {
-    return read_record(source, name, true, out);
+    return read_snapshot_record(source, name, true, out);
 }
 
 static enum err peek(void *source, struct slice name, struct record *out)
 {
-    return read_record(source, name, false, out);
+    return read_snapshot_record(source, name, false, out);
 }
 
 static bool lend(void *source, struct slice name, uint64_t hash, struct txn_loan *out)
@@ -153,7 +154,7 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
         suspend(read);
     if (!is_valid(read) || shard_view_awaits_repair(&read->view))
         return ERR_BUSY;
-    depend_on(read, shard_newest_batch(read->view.shard));
+    reads_depend_on(read, shard_newest_batch(read->view.shard));
     read->has_read = read->is_scanning = true;
     store_limit_values(tail->store, span.limit);
     enum err error = read_snapshot_scan(&read->snapshot, tail, next, end, count, visit, context);
@@ -163,8 +164,8 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
 }
 
 // The store cannot be used during one of its scans, so the read is suspended only between parts.
-static enum err scan(void *source, struct slice first, struct slice end, txn_visit *visit,
-                     void *context)
+static enum err reads_scan(void *source, struct slice first, struct slice end, txn_visit *visit,
+                           void *context)
 {
     struct read *read = read_of_source(source);
     struct store_key next;
@@ -179,7 +180,7 @@ static enum err scan(void *source, struct slice first, struct slice end, txn_vis
 }
 
 // The keys of a pipeline are fetched in parallel.
-static void expect(void *source, const struct slice *keys, size_t count)
+static void reads_expect(void *source, const struct slice *keys, size_t count)
 {
     struct read *read = read_of_source(source);
     if (count > 1 && is_valid(read) &&
@@ -208,7 +209,7 @@ static struct stamp flushed(void *source)
         return read->flushed;
     if (read->snapshot.snapshots == NULL)
         return read->view_ops->flushed(source);
-    depend_on(read, read->flush_batch);
+    reads_depend_on(read, read->flush_batch);
     return read->flushed;
 }
 
@@ -225,7 +226,7 @@ static bool is_quiet(void *source, struct slice key, uint64_t since)
     return is_valid(read) && read->view_ops->is_quiet(source, key, since);
 }
 
-static void run(void *context)
+static void run_read(void *context)
 {
     struct read *read = context;
     const struct executor *executor = &read->view.execution->executor;
@@ -254,8 +255,8 @@ void read_start(struct read *read, struct shard *shard, uint16_t slot, bool has_
     static const struct txn_source_ops ops = {.get = get,
                                               .peek = peek,
                                               .lend = lend,
-                                              .scan = scan,
-                                              .expect = expect,
+                                              .scan = reads_scan,
+                                              .expect = reads_expect,
                                               .expect_range = expect_range,
                                               .flushed = flushed,
                                               .watermark = watermark,
@@ -294,7 +295,7 @@ void read_abandon(struct read *read)
 static struct read *read_new(struct execution *execution)
 {
     struct read *read = memory_zeroed(1, sizeof *read);
-    read->fiber = execution->reads.fibers->create(run, read);
+    read->fiber = execution->reads.fibers->create(run_read, read);
     if (read->fiber == NULL) {
         free(read);
         return NULL;

@@ -4,7 +4,7 @@
 // start millions of them until then.
 enum { FETCHES_MAX = 1024 };
 
-static void expect(void *source, const struct slice *keys, size_t count)
+static void prefetch_expect(void *source, const struct slice *keys, size_t count)
 {
     struct write_prefetch *write = LIST_ITEM(source, struct write_prefetch, view);
     if (write->prefetch->pending < FETCHES_MAX &&
@@ -19,7 +19,7 @@ void write_prefetch_attach(struct write_prefetch *write, struct txn *txn, struct
     if (!store_may_miss(prefetch->tail->store))
         return;
     write->ops = *txn->setting.ops;
-    write->ops.expect = expect;
+    write->ops.expect = prefetch_expect;
     write->prefetch = prefetch;
     write->has_expected = false;
     txn->setting.ops = &write->ops;

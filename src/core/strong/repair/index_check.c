@@ -81,7 +81,7 @@ static bool are_stored(const struct store *store, const struct entries *entries)
 
 // The record may have changed since the scan. If its write is still queued, the store cannot show
 // whether an entry is missing, so the entries are written without a report.
-static void restore(struct storage *storage, struct effects *effects, struct slice name)
+static void restore_index_entry(struct storage *storage, struct effects *effects, struct slice name)
 {
     const struct tail_entry *entry = tail_find(&storage->tail, name);
     struct txn_former version =
@@ -127,7 +127,7 @@ bool index_check_step(struct index_check *check, struct storage *storage, struct
         for (struct cursor in = cursor_of(buf_slice(&check->records)); cursor_left(&in) > 0;) {
             read_entries(storage, &in, &entries);
             if (!are_stored(storage->data, &entries))
-                restore(storage, effects, entries.name);
+                restore_index_entry(storage, effects, entries.name);
             budget_charge(budget, 0);
         }
         buf_clear(&check->records);

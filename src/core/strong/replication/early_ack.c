@@ -54,8 +54,8 @@ static bool has_long_backlog(const struct replication *replication, const struct
            replication->storage->tail.bytes >= local->memory->shares[SHARE_TAIL] / 2;
 }
 
-static void acknowledge(struct replication *replication, struct effects *effects,
-                        struct shard *shard, uint64_t token)
+static void acknowledge_early(struct replication *replication, struct effects *effects,
+                              struct shard *shard, uint64_t token)
 {
     uint64_t logged = shard_last_stored(shard, token);
     if (logged <= shard->logged || logged <= shard->durable)
@@ -79,6 +79,6 @@ void early_ack_on_logged(struct replication *replication, struct effects *effect
         struct shard *shard = LIST_ITEM(link, struct shard, active_link);
         if (shard->lag_limit > 0 && node_set_has(shard->set->in_sync, replication->local->self) &&
             !has_long_backlog(replication, shard, effects->now_us))
-            acknowledge(replication, effects, shard, token);
+            acknowledge_early(replication, effects, shard, token);
     }
 }

@@ -9,7 +9,7 @@
 enum {
     RESEND_US = 60 * 1000,
     // A message ends with the record that reaches this size.
-    CHUNK_BYTES = 1 << 20,
+    FANOUT_CHUNK_BYTES = 1 << 20,
     UNLIMITED_MARGIN = NODES_MAX + 1
 };
 
@@ -139,7 +139,7 @@ static void send_records(const struct fanout *fanout, struct effects *effects, n
     struct cursor in = cursor_of(buf_slice(&peer->pending));
     size_t bytes = 0;
     for (struct entry entry;
-         !LIMIT_REACHED(PUBLISHED_BYTES, bytes, CHUNK_BYTES) && next_entry(&in, &entry);)
+         !LIMIT_REACHED(PUBLISHED_BYTES, bytes, FANOUT_CHUNK_BYTES) && next_entry(&in, &entry);)
         bytes += entry.encoded.length;
     struct message message = {.kind = MESSAGE_PUBLISHED,
                               .published = {.start = peer->start,

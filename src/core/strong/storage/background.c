@@ -90,7 +90,7 @@ void table_scan_begin(struct table_scan *scan, enum store_table table, struct sl
     table_scan_seek(scan, first);
 }
 
-struct step {
+struct background_step {
     struct table_scan *scan;
     const struct scan_visitor *visitor;
     struct budget *budget;
@@ -98,7 +98,7 @@ struct step {
 };
 
 // Moves the scan behind a pair, and pauses it if the step is over.
-static bool pass(struct step *step, struct slice key, size_t value_bytes)
+static bool pass(struct background_step *step, struct slice key, size_t value_bytes)
 {
     set_position(step->scan, key);
     step->scan->next[step->scan->next_length++] = 0;
@@ -110,9 +110,9 @@ static bool pass(struct step *step, struct slice key, size_t value_bytes)
     return false;
 }
 
-static bool visit_pair(void *context, struct slice key, struct slice value)
+static bool visit_background_pair(void *context, struct slice key, struct slice value)
 {
-    struct step *step = context;
+    struct background_step *step = context;
     const struct scan_visitor *visitor = step->visitor;
     size_t limit = visitor->limit != NULL ? visitor->limit(key) : SIZE_MAX;
     if (visitor->pair(visitor->context, key, value))
@@ -128,22 +128,22 @@ static bool visit_skipped(void *context, struct slice key)
 }
 
 // The name of a damaged pair may be out of order, so the scan cannot pause at it.
-static bool visit_damaged(void *context, struct slice key)
+static bool background_visit_damaged(void *context, struct slice key)
 {
-    const struct step *step = context;
+    const struct background_step *step = context;
     (void)step->visitor->damaged(step->visitor->context, key);
     return true;
 }
 
 static enum err read_pairs(const struct store *store, const struct store_span *span,
-                           struct step *step)
+                           struct background_step *step)
 {
     store_limit_values(store, span->limit);
-    store_on_damaged(store, step->visitor->damaged != NULL ? visit_damaged : NULL);
+    store_on_damaged(store, step->visitor->damaged != NULL ? background_visit_damaged : NULL);
     store_on_skipped(store, visit_skipped);
     store_avoid_disk(store, !step->budget->may_block && step->scan->misses < MISSES_MAX);
-    enum err error =
-        store->ops->scan(store->self, span->table, span->first, span->end, visit_pair, step);
+    enum err error = store->ops->scan(store->self, span->table, span->first, span->end,
+                                      visit_background_pair, step);
     store_avoid_disk(store, false);
     store_on_skipped(store, NULL);
     store_on_damaged(store, NULL);
@@ -173,7 +173,7 @@ enum scan_result table_scan_step(struct table_scan *scan, struct background *bac
                                     .limit = visitor->limit};
     if (budget_is_spent(budget) || !background_is_ready(background, scan->ticket))
         return SCAN_PAUSED;
-    struct step step = {
+    struct background_step step = {
         .scan = scan, .visitor = visitor, .budget = budget, .result = SCAN_FINISHED};
     budget_charge(budget, 0);
     enum err error = read_pairs(background->store, &span, &step);

@@ -32,7 +32,7 @@ struct keyspace_counts {
     struct slot_count slots[SLOTS];
 };
 
-static struct keyspace_counts *find(const struct storage *storage, uint32_t keyspace)
+static struct keyspace_counts *find_counts(const struct storage *storage, uint32_t keyspace)
 {
     const struct list *all = &storage->key_counts;
     for (struct list *link = all->next; link != all; link = link->next)
@@ -111,7 +111,7 @@ static bool is_learner(const struct storage *storage, uint32_t keyspace)
 
 void key_counts_on_write(struct storage *storage, const struct txn_write *write)
 {
-    struct keyspace_counts *counts = find(storage, store_key_keyspace(write->name));
+    struct keyspace_counts *counts = find_counts(storage, store_key_keyspace(write->name));
     const struct record *record = &write->record;
     if (counts == NULL)
         return;
@@ -165,7 +165,7 @@ static uint64_t uncounted_lost_keys(const struct storage *storage,
 bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const struct slot_set *slots,
                     struct key_count *out)
 {
-    const struct keyspace_counts *counts = find(storage, keyspace);
+    const struct keyspace_counts *counts = find_counts(storage, keyspace);
     *out = (struct key_count){0};
     if (counts == NULL || counts->is_counting || counts->needs_recount)
         return false;
@@ -181,7 +181,7 @@ bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const stru
 
 struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace)
 {
-    const struct keyspace_counts *counts = find(storage, keyspace);
+    const struct keyspace_counts *counts = find_counts(storage, keyspace);
     return counts != NULL ? counts->flushed : (struct stamp){0};
 }
 
@@ -194,7 +194,7 @@ static bool is_comparable(const struct keyspace_counts *counts, const struct tal
 struct keys_after_flush key_counts_missing(const struct storage *storage, const struct tally *tally,
                                            unsigned slot)
 {
-    const struct keyspace_counts *counts = find(storage, tally->keyspace);
+    const struct keyspace_counts *counts = find_counts(storage, tally->keyspace);
     uint64_t flush = unfinished_flush(storage, tally->keyspace).counter;
     uint32_t found = tally->of[slot % TALLY_SLOTS].keys;
     if (flush == 0 || !is_comparable(counts, tally))
@@ -206,7 +206,7 @@ struct keys_after_flush key_counts_missing(const struct storage *storage, const 
 
 void key_counts_correct(struct storage *storage, const struct tally *tally)
 {
-    struct keyspace_counts *counts = find(storage, tally->keyspace);
+    struct keyspace_counts *counts = find_counts(storage, tally->keyspace);
     if (!is_comparable(counts, tally))
         return;
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
@@ -253,11 +253,11 @@ void key_counts_on_map(struct storage *storage, struct effects *effects)
         }
     }
     for (unsigned i = 0; i < map->keyspace_count; i++)
-        if (find(storage, map->keyspaces[i].keyspace.id) == NULL)
+        if (find_counts(storage, map->keyspaces[i].keyspace.id) == NULL)
             begin_scan(storage, effects, add(storage, map->keyspaces[i].keyspace.id), true);
 }
 
-static void visit(void *context, struct slice name, const struct txn_former *version)
+static void visit_counted_record(void *context, struct slice name, const struct txn_former *version)
 {
     count(context, name, version->stamp, version->expiry_ms, 1);
 }
@@ -270,7 +270,7 @@ void key_counts_tick(struct storage *storage, struct effects *effects)
         if (!counts->is_counting)
             continue;
         const struct record_visitor visitor = {
-            .queued = visit, .skips_values = true, .context = counts};
+            .queued = visit_counted_record, .skips_values = true, .context = counts};
         struct budget budget = budget_begin(storage->local->progress);
         counts->is_counting =
             record_scan_step(&counts->scan, storage, &visitor, &budget) != SCAN_FINISHED;
@@ -284,11 +284,12 @@ void key_counts_tick(struct storage *storage, struct effects *effects)
 
 // --- storing and loading the counters
 
-struct note_name {
+struct count_note_name {
     uint8_t bytes[NOTE_PREFIX_BYTES + 5];
 };
 
-static struct slice note_name_make(struct note_name *out, uint32_t keyspace, unsigned number)
+static struct slice count_note_name_make(struct count_note_name *out, uint32_t keyspace,
+                                         unsigned number)
 {
     memcpy(out->bytes, NOTE_COUNTS, NOTE_PREFIX_BYTES);
     put_be(out->bytes + NOTE_PREFIX_BYTES, 4, keyspace);
@@ -306,7 +307,7 @@ static void append_slot(struct buf *out, const struct keyspace_counts *counts, u
 static void save(struct storage *storage, struct effects *effects, struct keyspace_counts *counts)
 {
     struct buf *note = &storage->note;
-    struct note_name name;
+    struct count_note_name name;
     bool is_full =
         counts->needs_full_note || LIMIT_REACHED(COUNTER_NOTES, counts->note_count, NOTES_MAX);
     buf_clear(note);
@@ -322,9 +323,10 @@ static void save(struct storage *storage, struct effects *effects, struct keyspa
         append_slot(note, counts, slot);
     while (is_full && counts->note_count > 0)
         effects_remove(effects, EFFECT_DATA, STORE_META,
-                       note_name_make(&name, counts->keyspace, --counts->note_count));
+                       count_note_name_make(&name, counts->keyspace, --counts->note_count));
     effects_put(effects, EFFECT_DATA, STORE_META,
-                note_name_make(&name, counts->keyspace, counts->note_count++), buf_slice(note));
+                count_note_name_make(&name, counts->keyspace, counts->note_count++),
+                buf_slice(note));
     slot_set_clear(&counts->changed);
     counts->is_changed = counts->needs_full_note = false;
 }
@@ -339,21 +341,21 @@ void key_counts_save(struct storage *storage, struct effects *effects)
 
 void key_counts_rewrite(struct storage *storage, uint32_t keyspace)
 {
-    struct keyspace_counts *counts = find(storage, keyspace);
+    struct keyspace_counts *counts = find_counts(storage, keyspace);
     if (counts != NULL)
         counts->is_changed = counts->needs_full_note = true;
 }
 
 // If a note is missing or malformed, the keyspace is counted again. The scrub corrects the counters
 // if only the last notes are missing.
-static bool load_note(void *context, struct slice name, struct slice value)
+static bool load_count_note(void *context, struct slice name, struct slice value)
 {
     struct storage *storage = context;
     struct cursor key = cursor_of(name);
     struct cursor in = cursor_of(value);
     (void)cursor_bytes(&key, NOTE_PREFIX_BYTES);
     uint32_t keyspace = cursor_u32_be(&key);
-    struct keyspace_counts *counts = find(storage, keyspace);
+    struct keyspace_counts *counts = find_counts(storage, keyspace);
     counts = counts != NULL ? counts : add(storage, keyspace);
     counts->flushed = stamp_decode(&in);
     counts->needs_recount = cursor_u8(&in) != 0;
@@ -378,12 +380,12 @@ static bool load_note(void *context, struct slice name, struct slice value)
 
 enum err key_counts_load(struct storage *storage)
 {
-    struct note_name first;
-    struct note_name end;
+    struct count_note_name first;
+    struct count_note_name end;
     store_on_damaged(storage->data, scan_skip_damaged);
-    enum err error =
-        storage->data->ops->scan(storage->data->self, STORE_META, note_name_make(&first, 0, 0),
-                                 note_name_make(&end, UINT32_MAX, 0), load_note, storage);
+    enum err error = storage->data->ops->scan(
+        storage->data->self, STORE_META, count_note_name_make(&first, 0, 0),
+        count_note_name_make(&end, UINT32_MAX, 0), load_count_note, storage);
     store_on_damaged(storage->data, NULL);
     return error;
 }

@@ -4,7 +4,11 @@
 
 #include <stdlib.h>
 
-enum { NOTE_PREFIX_BYTES = sizeof NOTE_INDEXED - 1, STEP_INTERVAL_US = 2000, STARTING_STEPS = 32 };
+enum {
+    INDEX_NOTE_PREFIX_BYTES = sizeof NOTE_INDEXED - 1,
+    STEP_INTERVAL_US = 2000,
+    STARTING_STEPS = 32
+};
 
 // The note of a keyspace is empty if its index is complete, and otherwise has the position of the
 // scan that builds it, or this value.
@@ -26,7 +30,7 @@ struct index_scan {
     uint64_t stepped_us;        // for background_yields
 };
 
-static struct index_scan *find(const struct storage *storage, uint32_t keyspace)
+static struct index_scan *find_index(const struct storage *storage, uint32_t keyspace)
 {
     const struct list *all = &storage->index_scans;
     for (struct list *link = all->next; link != all; link = link->next)
@@ -38,7 +42,7 @@ static struct index_scan *find(const struct storage *storage, uint32_t keyspace)
 // Until the first cluster map, every index is maintained.
 static bool is_maintained(const struct storage *storage, struct slice name)
 {
-    const struct index_scan *scan = find(storage, store_key_keyspace(name));
+    const struct index_scan *scan = find_index(storage, store_key_keyspace(name));
     return scan == NULL || scan->phase >= BUILDING;
 }
 
@@ -123,21 +127,22 @@ bool key_index_is_complete(const struct storage *storage, uint32_t keyspace)
 
 // --- the background scan
 
-struct note_name {
-    uint8_t bytes[NOTE_PREFIX_BYTES + 4];
+struct index_note_name {
+    uint8_t bytes[INDEX_NOTE_PREFIX_BYTES + 4];
 };
 
-static struct slice note_name_make(struct note_name *out, uint32_t keyspace)
+static struct slice index_note_name_make(struct index_note_name *out, uint32_t keyspace)
 {
-    memcpy(out->bytes, NOTE_INDEXED, NOTE_PREFIX_BYTES);
-    put_be(out->bytes + NOTE_PREFIX_BYTES, 4, keyspace);
+    memcpy(out->bytes, NOTE_INDEXED, INDEX_NOTE_PREFIX_BYTES);
+    put_be(out->bytes + INDEX_NOTE_PREFIX_BYTES, 4, keyspace);
     return slice_of(out->bytes, sizeof out->bytes);
 }
 
 static void put_note(struct effects *effects, struct index_scan *scan, struct slice note)
 {
-    struct note_name name;
-    effects_put(effects, EFFECT_DATA, STORE_META, note_name_make(&name, scan->keyspace), note);
+    struct index_note_name name;
+    effects_put(effects, EFFECT_DATA, STORE_META, index_note_name_make(&name, scan->keyspace),
+                note);
     scan->token = effects_token(effects, EFFECT_DATA);
 }
 
@@ -160,12 +165,12 @@ static struct index_scan *add_scan(struct storage *storage, struct effects *effe
                                    uint32_t keyspace)
 {
     struct index_scan *scan = memory_zeroed(1, sizeof *scan);
-    struct note_name name;
+    struct index_note_name name;
     struct slice note;
     *scan = (struct index_scan){.keyspace = keyspace, .phase = BUILT, .is_wanted = true};
     list_append(&storage->index_scans, &scan->link);
     enum err error = storage->data->ops->get(storage->data->self, STORE_META,
-                                             note_name_make(&name, keyspace), &note);
+                                             index_note_name_make(&name, keyspace), &note);
     if (error == ERR_OK && note.length == 0)
         return scan;
     bool is_outdated = error == ERR_OK && slice_equal(note, slice_of_text(NOTE_NOT_MAINTAINED));
@@ -194,7 +199,7 @@ void key_index_on_map(struct storage *storage, struct effects *effects)
     struct list *next;
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct keyspace *keyspace = &map->keyspaces[i].keyspace;
-        struct index_scan *scan = find(storage, keyspace->id);
+        struct index_scan *scan = find_index(storage, keyspace->id);
         follow_option(effects, scan != NULL ? scan : add_scan(storage, effects, keyspace->id),
                       !keyspace->options.lacks_key_index);
     }
@@ -229,7 +234,7 @@ static enum key_index_state state_of(const struct storage *storage, const struct
 
 enum key_index_state key_index_state(const struct storage *storage, uint32_t keyspace)
 {
-    const struct index_scan *scan = find(storage, keyspace);
+    const struct index_scan *scan = find_index(storage, keyspace);
     return scan != NULL ? state_of(storage, scan) : KEY_INDEX_BUILDING;
 }
 
@@ -254,25 +259,25 @@ static struct index_scan *choose_scan(const struct storage *storage)
     return chosen;
 }
 
-struct step {
+struct index_step {
     struct storage *storage;
     struct effects *effects;
     struct index_scan *scan;
     struct budget budget;
 };
 
-static void add_entry(void *context, struct slice name, const struct txn_former *version)
+static void add_index_entry(void *context, struct slice name, const struct txn_former *version)
 {
-    const struct step *step = context;
+    const struct index_step *step = context;
     (void)version;
     key_index_add(step->storage, step->effects, name);
 }
 
-static void build(struct step *step)
+static void build(struct index_step *step)
 {
     struct index_scan *scan = step->scan;
     const struct record_visitor visitor = {
-        .queued = add_entry, .skips_values = true, .context = step};
+        .queued = add_index_entry, .skips_values = true, .context = step};
     if (record_scan_step(&scan->records, step->storage, &visitor, &step->budget) == SCAN_FINISHED) {
         scan->phase = BUILT;
         put_note(step->effects, scan, slice_of(NULL, 0));
@@ -283,14 +288,14 @@ static void build(struct step *step)
 
 static bool remove_entry(void *context, struct slice key, struct slice value)
 {
-    const struct step *step = context;
+    const struct index_step *step = context;
     (void)value;
     effects_remove(step->effects, EFFECT_DATA, STORE_KEY_INDEX, key);
     return true;
 }
 
 // A damaged entry may belong to another keyspace, so it is left to the scrub.
-static void remove_entries(struct step *step)
+static void remove_entries(struct index_step *step)
 {
     struct index_scan *scan = step->scan;
     const struct scan_visitor visitor = {remove_entry, scan_skip_damaged, .context = step};
@@ -315,7 +320,7 @@ void key_index_tick(struct storage *storage, struct effects *effects)
     if (storage->durable_token < scan->token ||
         background_yields(&storage->background, effects->now_us, &scan->stepped_us))
         return;
-    struct step step = {storage, effects, scan, budget_begin(storage->local->progress)};
+    struct index_step step = {storage, effects, scan, budget_begin(storage->local->progress)};
     CHECK(scan->phase == REMOVING || scan->phase == BUILDING);
     if (scan->phase == REMOVING)
         remove_entries(&step);

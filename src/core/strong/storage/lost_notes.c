@@ -2,10 +2,10 @@
 
 #include "base/rule.h"
 
-enum { PREFIX_BYTES = sizeof NOTE_LOST - 1 };
+enum { LOST_PREFIX_BYTES = sizeof NOTE_LOST - 1 };
 
 struct note_key {
-    uint8_t bytes[PREFIX_BYTES + STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES];
+    uint8_t bytes[LOST_PREFIX_BYTES + STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES];
 };
 
 _Static_assert(sizeof(struct note_key) <= STORE_KEY_BYTES_MAX, "every record can have a note");
@@ -15,14 +15,14 @@ static struct slice note_key_make(struct note_key *out, struct slice name)
     uint8_t *at = out->bytes;
     (void)slice_copy_to(&at, slice_of_text(NOTE_LOST));
     (void)slice_copy_to(&at, name);
-    return slice_of(out->bytes, PREFIX_BYTES + name.length);
+    return slice_of(out->bytes, LOST_PREFIX_BYTES + name.length);
 }
 
-static bool load_note(void *table, struct slice key, struct slice value)
+static bool load_lost_note(void *table, struct slice key, struct slice value)
 {
     if (!slice_begins(key, slice_of_text(NOTE_LOST)))
         return false;
-    struct slice name = slice_of(key.bytes + PREFIX_BYTES, key.length - PREFIX_BYTES);
+    struct slice name = slice_of(key.bytes + LOST_PREFIX_BYTES, key.length - LOST_PREFIX_BYTES);
     if (store_key_is_valid(name))
         lost_table_put(table, name, 0)->has_copy = value.length > 0;
     return true;
@@ -35,7 +35,7 @@ enum err lost_notes_load(struct storage *storage)
     store_on_damaged(storage->data, scan_skip_damaged);
     enum err error =
         storage->data->ops->scan(storage->data->self, STORE_META, slice_of_text(NOTE_LOST),
-                                 slice_of(NULL, 0), load_note, table);
+                                 slice_of(NULL, 0), load_lost_note, table);
     store_on_damaged(storage->data, NULL);
     for (size_t i = table->count; i-- > 0;) {
         struct record record;

@@ -34,7 +34,7 @@ static size_t lower_bound(const struct lost_table *table, uint64_t place, struct
     return low;
 }
 
-static bool find(const struct lost_table *table, struct slice name, size_t *at)
+static bool lost_table_find(const struct lost_table *table, struct slice name, size_t *at)
 {
     *at = lower_bound(table, place_of(name), name);
     return *at < table->count && slice_equal(lost_name(table->records[*at]), name);
@@ -44,7 +44,7 @@ struct lost_record *lost_table_put(struct lost_table *table, struct slice name,
                                    uint64_t fingerprint)
 {
     size_t at;
-    if (!find(table, name, &at)) {
+    if (!lost_table_find(table, name, &at)) {
         struct lost_record *lost = memory_zeroed(1, sizeof *lost);
         store_key_copy(&lost->name, name);
         lost->key = lost->name;
@@ -65,7 +65,7 @@ struct lost_record *lost_table_put(struct lost_table *table, struct slice name,
 bool lost_table_remove(struct lost_table *table, struct slice name)
 {
     size_t at;
-    if (!find(table, name, &at))
+    if (!lost_table_find(table, name, &at))
         return false;
     free(table->records[at]);
     memmove((void *)&table->records[at], (void *)&table->records[at + 1],

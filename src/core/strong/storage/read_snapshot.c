@@ -170,7 +170,7 @@ const struct saved_version *read_snapshot_find(struct read_snapshot *snapshot, s
 
 // --- scans
 
-struct scan {
+struct snapshot_scan {
     struct read_snapshot *snapshot;
     struct history *history; // the next one in key order
     unsigned reads_left;
@@ -181,7 +181,7 @@ struct scan {
 };
 
 // `newest` is NULL if the record does not exist now.
-static void visit_record(struct scan *scan, struct slice name, const struct record *newest)
+static void visit_record(struct snapshot_scan *scan, struct slice name, const struct record *newest)
 {
     const struct record *record = newest;
     if (scan->reads_left-- == 0) {
@@ -198,7 +198,7 @@ static void visit_record(struct scan *scan, struct slice name, const struct reco
                       (record == NULL || record->dead || scan->visit(scan->context, name, record));
 }
 
-static void visit_deleted_before(struct scan *scan, struct slice name)
+static void visit_deleted_before(struct snapshot_scan *scan, struct slice name)
 {
     while (scan->continues && scan->history != NULL &&
            slice_compare(scan->history->node.key, name) < 0)
@@ -207,7 +207,7 @@ static void visit_deleted_before(struct scan *scan, struct slice name)
 
 static bool visit_newest(void *context, struct slice name, const struct record *record)
 {
-    struct scan *scan = context;
+    struct snapshot_scan *scan = context;
     visit_deleted_before(scan, name);
     if (scan->continues)
         visit_record(scan, name, record);
@@ -219,7 +219,7 @@ enum err read_snapshot_scan(struct read_snapshot *snapshot, const struct tail *t
                             txn_visit *visit, void *context)
 {
     struct store_key first;
-    struct scan scan = {snapshot, NULL, count, next, visit, context, true};
+    struct snapshot_scan scan = {snapshot, NULL, count, next, visit, context, true};
     store_key_copy(&first, store_key_slice(next));
     next->length = 0;
     if (snapshot->snapshots != NULL)

@@ -3,7 +3,7 @@
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/record_header.h"
 
-struct step {
+struct scan_step {
     struct storage *storage;
     const struct record_visitor *visitor;
     bool is_stopped; // by the visitor, and not in front of an unwanted slot
@@ -28,9 +28,9 @@ static bool is_wanted(const struct record_visitor *visitor, struct slice name)
     return visitor->slots == NULL || slot_set_has(visitor->slots, store_key_slot(name));
 }
 
-static bool visit_damaged(void *context, struct slice name)
+static bool record_scan_visit_damaged(void *context, struct slice name)
 {
-    const struct step *step = context;
+    const struct scan_step *step = context;
     const struct record_visitor *visitor = step->visitor;
     damage_note_pair(step->storage, name);
     if (visitor->damaged != NULL && store_key_is_valid(name) && is_wanted(visitor, name))
@@ -38,13 +38,13 @@ static bool visit_damaged(void *context, struct slice name)
     return true;
 }
 
-static bool visit_pair(void *context, struct slice name, struct slice bytes)
+static bool visit_scanned_pair(void *context, struct slice name, struct slice bytes)
 {
-    struct step *step = context;
+    struct scan_step *step = context;
     const struct record_visitor *visitor = step->visitor;
     struct record record;
     if (!store_key_is_valid(name) || record_decode(bytes, &record) != ERR_OK)
-        return visit_damaged(step, name);
+        return record_scan_visit_damaged(step, name);
     if (!is_wanted(visitor, name))
         return false;
     const struct txn_former version = txn_former_of(&record);
@@ -56,7 +56,7 @@ static bool visit_pair(void *context, struct slice name, struct slice bytes)
 }
 
 // Visits the records of the tail with first <= name < end.
-static void visit_tail(const struct step *step, struct slice first, struct slice end)
+static void visit_tail(const struct scan_step *step, struct slice first, struct slice end)
 {
     const struct table *entries = &step->storage->tail.entries;
     for (struct table_node *node = entries->count > 0 ? table_first(entries) : NULL; node != NULL;
@@ -92,10 +92,10 @@ static bool skip_unwanted(struct record_scan *scan, const struct record_visitor 
 enum scan_result record_scan_step(struct record_scan *scan, struct storage *storage,
                                   const struct record_visitor *visitor, struct budget *budget)
 {
-    struct step step = {.storage = storage, .visitor = visitor};
+    struct scan_step step = {.storage = storage, .visitor = visitor};
     const struct table_scan start = scan->scan;
-    const struct scan_visitor pairs = {.pair = visit_pair,
-                                       .damaged = visit_damaged,
+    const struct scan_visitor pairs = {.pair = visit_scanned_pair,
+                                       .damaged = record_scan_visit_damaged,
                                        .limit = visitor->skips_values ? record_header_bytes : NULL,
                                        .context = &step};
     struct background *background = visitor->is_urgent ? &storage->urgent : &storage->background;

@@ -78,14 +78,14 @@ static void finish(struct storage *storage, struct effects *effects, struct dige
                                  &losses[slot % TALLY_SLOTS]);
 }
 
-struct step {
+struct check_step {
     struct tally *tally;
     struct integrity *integrity;
 };
 
-static void visit(void *context, struct slice name, const struct txn_former *version)
+static void visit_checked_record(void *context, struct slice name, const struct txn_former *version)
 {
-    const struct step *step = context;
+    const struct check_step *step = context;
     tally_count(step->tally, name, version, 1);
     if (version_is_lost(version->stamp))
         (void)lost_table_put(&step->integrity->lost, name, version->stamp.id);
@@ -95,9 +95,9 @@ bool slot_check_step(struct storage *storage, struct effects *effects, struct ta
                      struct budget *budget)
 {
     struct digests *digests = digests_find(storage, tally->keyspace);
-    struct step step = {tally, &storage->integrity};
+    struct check_step step = {tally, &storage->integrity};
     const struct record_visitor visitor = {
-        .slots = &tally->slots, .queued = visit, .context = &step};
+        .slots = &tally->slots, .queued = visit_checked_record, .context = &step};
     tally->is_running = digests != NULL &&
                         record_scan_step(&tally->scan, storage, &visitor, budget) != SCAN_FINISHED;
     if (digests != NULL && !tally->is_running) {

@@ -5,7 +5,7 @@
 #include "front/http/server/target.h"
 #include "json/members.h"
 
-static void respond(struct exchange *exchange, unsigned code)
+static void catch_up_respond(struct exchange *exchange, unsigned code)
 {
     struct node_status status = host_status(exchange->front->host);
     const struct member_sync *sync = status.sync;
@@ -22,7 +22,7 @@ static void respond(struct exchange *exchange, unsigned code)
 void handle_catch_up(struct exchange *exchange)
 {
     if (target_map(exchange) != NULL)
-        respond(exchange, 200);
+        catch_up_respond(exchange, 200);
 }
 
 static void request_round(void *context, const struct node_parts *parts)
@@ -39,7 +39,7 @@ void handle_catch_up_start(struct exchange *exchange)
     if (host_status(exchange->front->host).roams)
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_ROAMING});
     else if (host_call(exchange->front->host, request_round, NULL))
-        respond(exchange, 202);
+        catch_up_respond(exchange, 202);
     else
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_RETRY});
 }

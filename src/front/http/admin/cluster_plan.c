@@ -7,7 +7,7 @@
 #include "front/http/server/target.h"
 #include "json/members.h"
 
-enum { TEXT_BYTES_MAX = 2048 };
+enum { PLAN_TEXT_BYTES_MAX = 2048 };
 
 struct plan {
     struct change change; // the change to evaluate; CHANGE_NONE stands for adding a node
@@ -203,7 +203,7 @@ static json_t *plan_json(const struct plan *plan)
     const struct map_keyspace *worst;
     struct tolerance tolerance;
     struct buf text;
-    buf_init(&text, TEXT_BYTES_MAX);
+    buf_init(&text, PLAN_TEXT_BYTES_MAX);
     cluster_state_worst(&plan->dry_run.map, &worst, &tolerance);
     append_change(&text, plan);
     append_moves(&text, plan);
@@ -222,7 +222,7 @@ static json_t *plan_json(const struct plan *plan)
 
 // Checks that the planned cluster change is possible. Returns ERR_EXISTS if it would have no
 // effect.
-static enum err check(const struct plan *plan)
+static enum err check_plan(const struct plan *plan)
 {
     if (plan->change.kind == CHANGE_NONE)
         return plan->map->node_count < NODES_MAX ? ERR_OK : ERR_FULL;
@@ -236,7 +236,7 @@ void handle_cluster_plan(struct exchange *exchange)
     if (plan.map == NULL || !take_plan(exchange, &plan))
         return;
     bool adds = plan.change.kind == CHANGE_NONE;
-    enum err error = check(&plan);
+    enum err error = check_plan(&plan);
     if (error != ERR_OK) {
         exchange_answer(exchange, 200, impossible_json(error));
         return;

@@ -217,7 +217,7 @@ static json_t *node_json(const struct view *view, const struct map_node *node)
 
 // --- keyspaces
 
-static json_t *strong_json(const struct cluster_map *map, const struct map_keyspace *keyspace)
+static json_t *state_strong_json(const struct cluster_map *map, const struct map_keyspace *keyspace)
 {
     struct tolerance tolerance;
     struct buf reason;
@@ -242,8 +242,8 @@ static json_t *strong_json(const struct cluster_map *map, const struct map_keysp
 
 // Returns the health of an optimistic (eventually consistent) keyspace. Every member stores a copy
 // and can serve it alone.
-static json_t *optimistic_json(const struct cluster_map *map,
-                               const struct optimistic_keyspace *keyspace)
+static json_t *state_optimistic_json(const struct cluster_map *map,
+                                     const struct optimistic_keyspace *keyspace)
 {
     unsigned copies = node_set_count(cluster_map_members(map));
     unsigned available = copies - node_set_count(cluster_map_in_state(map, NODE_DOWN));
@@ -466,10 +466,10 @@ json_t *cluster_state_to_json(const struct front *front)
         members_append(nodes, node_json(&view, &view.map->nodes[i]));
     for (unsigned i = 0; i < view.map->keyspace_count; i++)
         if (!keyspace_is_reserved(view.map->keyspaces[i].keyspace.name))
-            members_append(keyspaces, strong_json(view.map, &view.map->keyspaces[i]));
+            members_append(keyspaces, state_strong_json(view.map, &view.map->keyspaces[i]));
     for (unsigned i = 0; i < view.map->optimistic_count; i++)
         if (!keyspace_is_reserved(view.map->optimistic[i].name))
-            members_append(keyspaces, optimistic_json(view.map, &view.map->optimistic[i]));
+            members_append(keyspaces, state_optimistic_json(view.map, &view.map->optimistic[i]));
     return answer;
 }
 

@@ -12,7 +12,7 @@ static const char *failure_text(enum err error)
     return "a file of the store cannot be read or written; check the node's disk";
 }
 
-static void respond(struct exchange *exchange, bool starts)
+static void compaction_respond(struct exchange *exchange, bool starts)
 {
     static const char *const states[] = {[COMPACTION_IDLE] = "idle",
                                          [COMPACTION_RUNNING] = "running",
@@ -38,10 +38,10 @@ static void respond(struct exchange *exchange, bool starts)
 
 void handle_compaction(struct exchange *exchange)
 {
-    respond(exchange, false);
+    compaction_respond(exchange, false);
 }
 
 void handle_compaction_start(struct exchange *exchange)
 {
-    respond(exchange, true);
+    compaction_respond(exchange, true);
 }

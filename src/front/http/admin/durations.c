@@ -13,7 +13,8 @@ static const struct duration lease = {"lease_ms", LEASE_MS_LEAST, LEASE_MS_MOST}
 static const struct duration time_limit = {"time_limit_ms", TIME_LIMIT_MS_LEAST,
                                            TIME_LIMIT_MS_MOST};
 
-static void respond(struct exchange *exchange, const struct duration *duration, uint32_t value_ms)
+static void durations_respond(struct exchange *exchange, const struct duration *duration,
+                              uint32_t value_ms)
 {
     json_t *answer = exchange_success();
     members_put_number(answer, duration->member, value_ms);
@@ -33,24 +34,24 @@ void handle_lease(struct exchange *exchange)
 {
     const struct cluster_map *map = require_map(exchange);
     if (map != NULL)
-        respond(exchange, &lease, map->lease_ms);
+        durations_respond(exchange, &lease, map->lease_ms);
 }
 
 void handle_time_limit(struct exchange *exchange)
 {
     const struct cluster_map *map = require_map(exchange);
     if (map != NULL)
-        respond(exchange, &time_limit, cluster_map_time_limit_ms(map));
+        durations_respond(exchange, &time_limit, cluster_map_time_limit_ms(map));
 }
 
-static void respond_change(struct exchange *exchange, const struct reply *reply)
+static void respond_durations_change(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else if (exchange->change.kind == CHANGE_LEASE)
-        respond(exchange, &lease, exchange->change.lease_ms);
+        durations_respond(exchange, &lease, exchange->change.lease_ms);
     else
-        respond(exchange, &time_limit, exchange->change.time_limit_ms);
+        durations_respond(exchange, &time_limit, exchange->change.time_limit_ms);
 }
 
 // `value_ms` is the field of `exchange->change` that receives the duration in the request's body.
@@ -67,7 +68,7 @@ static void change(struct exchange *exchange, const struct duration *duration, u
     } else {
         *value_ms = (uint32_t)given_ms;
         struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
-        exchange_ask(exchange, &request, respond_change);
+        exchange_ask(exchange, &request, respond_durations_change);
     }
     json_decref(fields);
 }

@@ -12,7 +12,7 @@ static void refuse(struct exchange *exchange, const char *reason)
                   exchange->keyspace_path, reason);
 }
 
-static void respond(struct exchange *exchange, const struct reply *reply)
+static void handover_respond(struct exchange *exchange, const struct reply *reply)
 {
     const struct change *change = &exchange->change;
     const struct cluster_map *map = host_map(exchange->front->host);
@@ -68,5 +68,5 @@ void handle_keyspace_handover(struct exchange *exchange)
     exchange->change = (struct change){
         .kind = CHANGE_HANDOVER, .keyspace = named.strong->keyspace.id, .node = node};
     exchange_ask(exchange, &(struct request){.kind = REQUEST_CHANGE, .change = &exchange->change},
-                 respond);
+                 handover_respond);
 }

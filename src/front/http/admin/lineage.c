@@ -30,7 +30,7 @@ static json_t *keyspace_json(const struct optimistic_keyspace *keyspace)
     return object;
 }
 
-static json_t *keyspaces_json(const struct cluster_map *map)
+static json_t *lineage_keyspaces_json(const struct cluster_map *map)
 {
     const struct map_keyspace *registry =
         cluster_map_keyspace_named(map, slice_of_text(KEYSPACE_REGISTRY));
@@ -94,7 +94,7 @@ void handle_lineage(struct exchange *exchange)
     members_put_number(answer, "restored_ms", map->lineage.restored_ms);
     members_put(answer, "restoring", json_boolean(lineage_is_restoring(&map->lineage)));
     members_put_number(answer, "next_keyspace_id", map->next_keyspace_id);
-    members_put(answer, "keyspaces", keyspaces_json(map));
+    members_put(answer, "keyspaces", lineage_keyspaces_json(map));
     members_put(answer, "replicas", replicas_json(map, gossip));
     members_put(answer, "syncs", syncs_json(gossip));
     exchange_answer(exchange, 200, answer);
@@ -123,8 +123,8 @@ static enum err take_begin(struct exchange *exchange, const json_t *fields, stru
     return error;
 }
 
-static enum err take_keyspace(struct exchange *exchange, const json_t *fields,
-                              struct errmsg *problem)
+static enum err take_lineage_keyspace(struct exchange *exchange, const json_t *fields,
+                                      struct errmsg *problem)
 {
     struct buf bytes;
     if (slice_equal(members_slice(fields, "name"), slice_of_text(KEYSPACE_REGISTRY))) {
@@ -158,7 +158,7 @@ static enum err take_step(struct exchange *exchange, const json_t *fields, struc
     if (!(finishes ? lineage_is_restored(&map->lineage) : lineage_is_restoring(&map->lineage)))
         return errmsg_set(problem, ERR_INVALID, "no restore has begun; use `brusio restore`");
     if (keyspace != NULL)
-        return take_keyspace(exchange, keyspace, problem);
+        return take_lineage_keyspace(exchange, keyspace, problem);
     exchange->change = (struct change){.kind = CHANGE_LINEAGE, .lineage = map->lineage};
     exchange->change.lineage.epoch = map->epoch;
     return ERR_OK;

@@ -35,7 +35,7 @@ static void end_work(void *context)
     free(work);
 }
 
-static void fail(struct exchange *exchange, enum err error)
+static void lost_decisions_fail(struct exchange *exchange, enum err error)
 {
     if (error == ERR_ILLEGAL)
         exchange_fail(exchange, 409, "illegal",
@@ -70,7 +70,7 @@ static struct work *begin(struct exchange *exchange)
     enum err error =
         host_status(host).roams ? ERR_ROAMING : lost_merge_open(merge, host_gossip(host), replica);
     if (error != ERR_OK) {
-        fail(exchange, error);
+        lost_decisions_fail(exchange, error);
         return NULL;
     }
     work->digest = hash64(buf_slice(&merge->lists), replica->space.id);
@@ -167,7 +167,7 @@ static void continue_preview(struct exchange *exchange)
     else if (error == ERR_NOT_FOUND)
         answer_preview(exchange, work, replica->primary.keyspace->is_paused);
     else
-        fail(exchange, error);
+        lost_decisions_fail(exchange, error);
 }
 
 void handle_lost_decisions(struct exchange *exchange)
@@ -189,7 +189,7 @@ static void continue_replay(struct exchange *exchange)
     } else if (status == ERR_BUSY) {
         exchange_poll(exchange, continue_replay);
     } else if (status != ERR_OK) {
-        fail(exchange, status);
+        lost_decisions_fail(exchange, status);
     } else {
         log_line(LOG_INFO, "the lost decisions of keyspace \"%s\" were restored by \"%s\"",
                  exchange->keyspace_path, access_name(&exchange->access));

@@ -263,7 +263,7 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
     return ERR_OK;
 }
 
-static void ask(struct exchange *exchange, exchange_respond *respond)
+static void permits_ask(struct exchange *exchange, exchange_respond *respond)
 {
     struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond);
@@ -285,7 +285,7 @@ void handle_token_make(struct exchange *exchange)
         error = take_permit(map, fields, permit, &problem);
     bool imports = members_have(fields, "sha256");
     if (error == ERR_OK && (imports || generate_token(exchange, permit)))
-        ask(exchange, respond_make);
+        permits_ask(exchange, respond_make);
     else if (error != ERR_OK && (error != ERR_NOT_FOUND || current_map_require(exchange)))
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
@@ -317,5 +317,5 @@ void handle_token_revoke(struct exchange *exchange)
         return;
     }
     exchange->change = (struct change){.kind = CHANGE_PERMIT_REVOKE, .permit = *permit};
-    ask(exchange, respond_revoke);
+    permits_ask(exchange, respond_revoke);
 }

@@ -50,7 +50,7 @@ static json_t *copies_json(const struct cluster_map *map, const struct lost_tabl
     return copies;
 }
 
-static void respond(struct exchange *exchange, unsigned status)
+static void scrub_respond(struct exchange *exchange, unsigned status)
 {
     const struct cluster_map *map = target_map(exchange);
     if (map == NULL)
@@ -72,7 +72,7 @@ static void respond(struct exchange *exchange, unsigned status)
 
 void handle_scrub(struct exchange *exchange)
 {
-    respond(exchange, 200);
+    scrub_respond(exchange, 200);
 }
 
 static bool read_copy(const struct host *host, uint64_t id, struct slice *out)
@@ -110,7 +110,7 @@ void handle_scrub_start(struct exchange *exchange)
 {
     enum err error = host_scrub(exchange->front->host);
     if (error == ERR_OK)
-        respond(exchange, 202);
+        scrub_respond(exchange, 202);
     else
         exchange_fail(exchange, 503, "unavailable",
                       "this node is not up, so it cannot scrub its store; see 'brusio nodes'");

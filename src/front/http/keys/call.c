@@ -11,14 +11,14 @@
 
 enum { REPLIES_BYTES_MAX = 32 << 20 };
 
-struct work {
+struct call_work {
     struct redis_call call;
     bool wants_json;
 };
 
-static void end_work(void *context)
+static void end_call_work(void *context)
 {
-    struct work *work = context;
+    struct call_work *work = context;
     buf_release(&work->call.commands);
     buf_release(&work->call.replies);
     free(work);
@@ -33,9 +33,9 @@ static bool has_all_replies(const struct redis_call *call)
     return count == call->count && in.length == 0;
 }
 
-static void respond(struct exchange *exchange, void *context)
+static void respond_call(struct exchange *exchange, void *context)
 {
-    const struct work *work = context;
+    const struct call_work *work = context;
     struct slice replies = buf_slice(&work->call.replies);
     if (work->call.replies.overflown) {
         exchange_fail(exchange, 413, "too_large",
@@ -59,7 +59,7 @@ static void respond(struct exchange *exchange, void *context)
 static void finish(struct redis_call *call)
 {
     struct exchange *exchange = call->context;
-    exchange_go_on(exchange, respond, exchange->work);
+    exchange_go_on(exchange, respond_call, exchange->work);
 }
 
 static bool find_database(struct exchange *exchange, uint32_t *out)
@@ -78,7 +78,8 @@ static bool find_database(struct exchange *exchange, uint32_t *out)
 }
 
 // The body's first byte decides its format, because `curl -d` sends a misleading Content-Type.
-static enum err read_commands(struct exchange *exchange, struct work *work, struct errmsg *problem)
+static enum err read_commands(struct exchange *exchange, struct call_work *work,
+                              struct errmsg *problem)
 {
     struct slice body = buf_slice(&exchange->body);
     bool is_json =
@@ -93,7 +94,7 @@ static enum err read_commands(struct exchange *exchange, struct work *work, stru
     return ERR_OK;
 }
 
-static enum err start(struct exchange *exchange, struct work *work, struct errmsg *problem)
+static enum err start(struct exchange *exchange, struct call_work *work, struct errmsg *problem)
 {
     struct front *front = exchange->front;
     struct buf body;
@@ -120,16 +121,16 @@ void handle_call(struct exchange *exchange)
     uint32_t database = 0;
     if (!find_database(exchange, &database))
         return;
-    struct work *work = memory_new(sizeof *work);
-    *work = (struct work){.call = {.access = exchange->access,
-                                   .address = exchange_address(exchange),
-                                   .database = database,
-                                   .finish = finish,
-                                   .context = exchange}};
+    struct call_work *work = memory_new(sizeof *work);
+    *work = (struct call_work){.call = {.access = exchange->access,
+                                        .address = exchange_address(exchange),
+                                        .database = database,
+                                        .finish = finish,
+                                        .context = exchange}};
     buf_init(&work->call.commands, SIZE_MAX);
     buf_init(&work->call.replies, REPLIES_BYTES_MAX);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_call_work;
     enum err error = start(exchange, work, &problem);
     if (error == ERR_INVALID || error == ERR_TOO_LARGE)
         exchange_fail(exchange, error == ERR_INVALID ? 400 : 413, err_name(error), "%s",

@@ -108,7 +108,7 @@ static bool append_put(void *context, const struct space_version *winner)
     return false;
 }
 
-static enum err append_key(struct step *step)
+static enum err append_change_key(struct step *step)
 {
     if (changes_will_reach(step->space, &step->reader->cursor, step->key))
         return ERR_OK;
@@ -253,8 +253,8 @@ enum err change_reader_step(struct change_reader *reader, struct space *space, s
     while (cursor_left(&in) > 0 && (error == ERR_OK || error == ERR_NOT_FOUND)) {
         struct write_id write;
         step.key = cursor_counted(&in);
-        error =
-            is_record(space, step.key, &write) ? append_outcome(&step, write) : append_key(&step);
+        error = is_record(space, step.key, &write) ? append_outcome(&step, write)
+                                                   : append_change_key(&step);
     }
     const struct change_step done = {buf_slice(&step.reached), buf_slice(&step.keys),
                                      step.has_news};

@@ -6,7 +6,7 @@
 #include "front/http/server/stream.h"
 
 // A page ends after this size, or after this many steps in a row.
-enum { PAGE_BYTES = 4 << 20, PAGE_STEPS = 256 };
+enum { CHANGES_PAGE_BYTES = 4 << 20, PAGE_STEPS = 256 };
 
 struct change_page {
     struct change_reader reader;
@@ -65,7 +65,7 @@ static void fill_page(struct exchange *exchange)
     if (error != ERR_OK)
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     else if (reader->has_more && reader->count < reader->limit &&
-             page->events.length < PAGE_BYTES && page->steps < PAGE_STEPS)
+             page->events.length < CHANGES_PAGE_BYTES && page->steps < PAGE_STEPS)
         exchange_later(exchange, fill_page);
     else if (!reader->has_more && reader->count == 0 && !page->is_reset &&
              front_now_us(exchange->front) < page->deadline_us)
@@ -87,7 +87,7 @@ static bool take_flag(struct exchange *exchange, const char *name, bool *out)
 }
 
 // A POST carries a cursor that may be too long for a URL.
-static bool take_cursor(struct exchange *exchange, struct change_cursor *out)
+static bool take_changes_cursor(struct exchange *exchange, struct change_cursor *out)
 {
     struct slice text = exchange->body.length > 0 ? buf_slice(&exchange->body)
                                                   : exchange_argument(exchange, "cursor");
@@ -116,6 +116,6 @@ void handle_changes(struct exchange *exchange)
         take_flag(exchange, "outcomes", &reader->with_outcomes) &&
         take_flag(exchange, "conflicts", &reader->only_conflicts) &&
         local_replica_take_wait(exchange, &page->deadline_us) &&
-        take_cursor(exchange, &reader->cursor))
+        take_changes_cursor(exchange, &reader->cursor))
         fill_page(exchange);
 }

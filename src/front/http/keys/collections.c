@@ -47,7 +47,7 @@ static void append_item(struct buf *out, uint8_t type, struct slice name, struct
     }
 }
 
-static void render(struct buf *out, struct slice key, const struct reply *reply)
+static void collections_render(struct buf *out, struct slice key, const struct reply *reply)
 {
     struct collection_page page = collection_page_decode(reply->value);
     char tag[ENTITY_TAG_BYTES];
@@ -73,10 +73,10 @@ static void render(struct buf *out, struct slice key, const struct reply *reply)
     json_append_raw(out, "}");
 }
 
-static void respond_page(struct exchange *exchange, const struct reply *reply)
+static void respond_collections_page(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK)
-        offload_answer(exchange, reply, render);
+        offload_answer(exchange, reply, collections_render);
     else if (reply->error == ERR_NOT_FOUND)
         exchange_fail(exchange, 404, "not_found", "no such key");
     else if (reply->error == ERR_TYPE)
@@ -88,7 +88,7 @@ static void respond_page(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
 }
 
-static void ask_page(struct exchange *exchange, const struct key_path *path)
+static void ask_collections_page(struct exchange *exchange, const struct key_path *path)
 {
     struct collection_query query = {.key = path->key,
                                      .cursor = exchange_argument(exchange, "cursor")};
@@ -105,7 +105,7 @@ static void ask_page(struct exchange *exchange, const struct key_path *path)
     } else if (target_limit(exchange, &query.limit)) {
         struct buf value;
         struct request request = collection_page_request(keyspace, &query, &value);
-        exchange_ask(exchange, &request, respond_page);
+        exchange_ask(exchange, &request, respond_collections_page);
         buf_release(&value);
     }
 }
@@ -114,6 +114,6 @@ void handle_collection(struct exchange *exchange)
 {
     struct key_path path;
     if (key_path_take(exchange, &path))
-        ask_page(exchange, &path);
+        ask_collections_page(exchange, &path);
     buf_release(&path.room);
 }

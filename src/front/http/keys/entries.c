@@ -5,7 +5,7 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 
-static void respond_page(struct exchange *exchange, const struct reply *reply)
+static void respond_entries_page(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK)
         exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
@@ -39,7 +39,7 @@ void handle_entries(struct exchange *exchange)
     } else {
         struct buf value;
         struct request request = entry_page_request(named.strong->keyspace.id, key, cursor, &value);
-        exchange_ask(exchange, &request, respond_page);
+        exchange_ask(exchange, &request, respond_entries_page);
         buf_release(&value);
     }
 }

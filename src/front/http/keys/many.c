@@ -17,7 +17,7 @@
 
 enum { GROUP_ENTRIES_MAX = 128, GROUP_BYTES = 64 << 10 };
 
-struct work {
+struct many_work {
     bool is_strong;
     bool forms_groups;
     bool if_absent;
@@ -33,9 +33,9 @@ struct work {
 
 static void write_more(struct exchange *exchange);
 
-static void respond_write(struct exchange *exchange, const struct reply *reply)
+static void respond_many_writes(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct many_work *work = exchange->work;
     struct cursor skipped = cursor_of(reply->value);
     if (work->if_absent && work->is_strong && reply->error == ERR_OK)
         work->written -= cursor_varint(&skipped);
@@ -52,13 +52,13 @@ static bool is_plain(const struct snapshot_entry *entry)
     return entry->type == VALUE_STRING && key_is_valid(entry->key);
 }
 
-static bool has_expired(const struct work *work, const struct snapshot_entry *entry)
+static bool has_expired(const struct many_work *work, const struct snapshot_entry *entry)
 {
     return entry->expiry_ms != 0 && entry->expiry_ms <= work->now_ms;
 }
 
 // Consumes the further entries of the group that begins at `start`.
-static void extend_group(struct work *work, const uint8_t *start)
+static void extend_group(struct many_work *work, const uint8_t *start)
 {
     struct cursor ahead = work->in;
     struct snapshot_entry entry;
@@ -72,7 +72,7 @@ static void extend_group(struct work *work, const uint8_t *start)
 
 static void load_entries(struct exchange *exchange, struct slice entries)
 {
-    const struct work *work = exchange->work;
+    const struct many_work *work = exchange->work;
     struct buf conditional;
     buf_init(&conditional, SIZE_MAX);
     if (work->if_absent) {
@@ -80,13 +80,13 @@ static void load_entries(struct exchange *exchange, struct slice entries)
         entries = buf_slice(&conditional);
     }
     const struct request request = load_request(work->keyspace, entries);
-    exchange_ask(exchange, &request, respond_write);
+    exchange_ask(exchange, &request, respond_many_writes);
     buf_release(&conditional);
 }
 
 static void write_next(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct many_work *work = exchange->work;
     const uint8_t *start = work->in.next;
     struct snapshot_entry entry;
     if (!snapshot_entry_next(&work->in, &entry) || has_expired(work, &entry))
@@ -104,12 +104,12 @@ static void write_next(struct exchange *exchange)
     if (work->forms_groups || !is_plain(&entry) || (work->if_absent && work->is_strong))
         load_entries(exchange, slice_of(start, (size_t)(work->in.next - start)));
     else
-        exchange_ask(exchange, &request, respond_write);
+        exchange_ask(exchange, &request, respond_many_writes);
 }
 
 static void write_more(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct many_work *work = exchange->work;
     work->writing = true;
     while (work->failed.error == ERR_OK && exchange->asked < EXCHANGE_ASKED_MAX &&
            cursor_left(&work->in) > 0)
@@ -185,7 +185,7 @@ void handle_kv_post(struct exchange *exchange)
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
     if (!is_allowed(exchange, entries, keyspace))
         return;
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct many_work *work = memory_zeroed(1, sizeof *work);
     work->keyspace = keyspace;
     work->is_strong = named.strong != NULL;
     work->if_absent = if_absent;

@@ -12,7 +12,7 @@ struct optimistic_watch {
     bool is_listing;
 };
 
-static void free_watch(void *work)
+static void free_optimistic_watch(void *work)
 {
     struct optimistic_watch *watch = work;
     change_cursor_release(&watch->reader.cursor);
@@ -84,7 +84,7 @@ void begin_optimistic_watch(struct exchange *exchange, struct slice from)
     struct change_cursor *cursor = &watch->reader.cursor;
     struct named named;
     exchange->work = watch;
-    exchange->end_work = free_watch;
+    exchange->end_work = free_optimistic_watch;
     watch->reader.is_stream = true;
     watch->reader.limit = LIST_LIMIT_MAX;
     if (!target_space(exchange, exchange->rest, &named) ||

@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-struct work {
+struct sorted_work {
     uint32_t keyspace;
     struct slice prefix;
     exchange_step *fallback;
@@ -66,7 +66,7 @@ static void append_entries(struct buf *out, const struct range_merge *merge, boo
     json_append_raw(out, "]");
 }
 
-static void append_cursor(struct buf *out, const struct key_position *next)
+static void append_sorted_cursor(struct buf *out, const struct key_position *next)
 {
     uint8_t bytes[1 + KEY_POSITION_BYTES_MAX] = {SORTED_CURSOR_TAG};
     if (key_position_is_end(next)) {
@@ -79,7 +79,7 @@ static void append_cursor(struct buf *out, const struct key_position *next)
     json_append_raw(out, "\"");
 }
 
-static void send_page(struct exchange *exchange, const struct range_merge *merge)
+static void send_sorted_page(struct exchange *exchange, const struct range_merge *merge)
 {
     uint64_t now_ms = host_utc_ms(exchange->front->host);
     struct buf *out = exchange_json(exchange, 200, 128 + merge->entries.length * 2);
@@ -90,7 +90,7 @@ static void send_page(struct exchange *exchange, const struct range_merge *merge
         append_entries(out, merge, true, now_ms);
     }
     json_append_raw(out, ",\"cursor\":");
-    append_cursor(out, &merge->next);
+    append_sorted_cursor(out, &merge->next);
     json_append_raw(out, "}");
 }
 
@@ -100,7 +100,7 @@ static void ask_replica(struct exchange *exchange);
 
 static void take_reply(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct sorted_work *work = exchange->work;
     if (reply->error == ERR_NOT_YET && work->fallback != NULL)
         exchange_later(exchange, work->fallback);
     else if (reply->error == ERR_NOT_YET)
@@ -113,14 +113,14 @@ static void take_reply(struct exchange *exchange, const struct reply *reply)
         exchange_fail(exchange, 500, "corrupt",
                       "another node sent a malformed listing; retry the request");
     else if (work->merge.is_finished)
-        send_page(exchange, &work->merge);
+        send_sorted_page(exchange, &work->merge);
     else
         exchange_later(exchange, ask_replica);
 }
 
 static void ask_replica(struct exchange *exchange)
 {
-    const struct work *work = exchange->work;
+    const struct sorted_work *work = exchange->work;
     struct buf value;
     buf_init(&value, RANGE_QUERY_BYTES_MAX);
     struct request request = range_merge_request(&work->merge, &value);
@@ -165,9 +165,9 @@ static bool take_values(struct exchange *exchange, bool *out)
     return false;
 }
 
-static void end_work(void *context)
+static void end_sorted_work(void *context)
 {
-    struct work *work = context;
+    struct sorted_work *work = context;
     range_merge_release(&work->merge);
     free(work);
 }
@@ -175,7 +175,7 @@ static void end_work(void *context)
 void sorted_listing_start(struct exchange *exchange, const struct request *listing,
                           struct slice from, exchange_step *fallback)
 {
-    struct work *work = memory_new(sizeof *work);
+    struct sorted_work *work = memory_new(sizeof *work);
     // A token's scope can lengthen the prefix later, which must not change where keys are cut.
     struct range_query query = {.delimiter_offset = listing->list.prefix.length,
                                 .from = from,
@@ -192,6 +192,6 @@ void sorted_listing_start(struct exchange *exchange, const struct request *listi
     work->fallback = fallback;
     range_merge_init(&work->merge, &query);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_sorted_work;
     ask_replica(exchange);
 }

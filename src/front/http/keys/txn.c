@@ -60,7 +60,7 @@ static void render(struct buf *out, const struct reply *reply, bool is_tentative
     json_append_raw(out, "]}");
 }
 
-static void render_read(struct buf *out, struct slice key, const struct reply *reply)
+static void txn_render_read(struct buf *out, struct slice key, const struct reply *reply)
 {
     (void)key;
     render(out, reply, false);
@@ -93,17 +93,17 @@ static void fail_transaction(struct exchange *exchange, const struct reply *repl
         exchange_fail_put(exchange, reply);
 }
 
-static void respond_read(struct exchange *exchange, const struct reply *reply)
+static void respond_txn_read(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK)
         fail_transaction(exchange, reply);
     else
-        offload_answer(exchange, reply, render_read);
+        offload_answer(exchange, reply, txn_render_read);
 }
 
 // Responds to a transaction that writes. The JSON is rendered here instead of on the worker thread,
 // because the worker can fail with "busy", and a committed write must not be reported as failed.
-static void respond_write(struct exchange *exchange, const struct reply *reply)
+static void respond_txn_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK)
         fail_transaction(exchange, reply);
@@ -162,9 +162,9 @@ static void submit(struct exchange *exchange, const struct request *request)
 {
     const struct access *access = &exchange->access;
     if (!request->run.for_primary) {
-        exchange_ask(exchange, request, respond_read);
+        exchange_ask(exchange, request, respond_txn_read);
     } else if (role_includes(access->permit.role, ROLE_WRITE)) {
-        exchange_ask(exchange, request, respond_write);
+        exchange_ask(exchange, request, respond_txn_write);
     } else {
         exchange_log_refusal(exchange, access_name(access),
                              "a transaction that writes requires the role write");

@@ -19,7 +19,7 @@
 enum { KEYS_MAX = 128, FULL_BYTES = 256 << 10, BUDGET_US = 500 * 1000 };
 enum { TYPE_COLLECTION = 255 };
 
-struct work {
+struct values_work {
     struct request request; // the read request for the current key
     struct buf keys;        // the requested keys, each prefixed with its length
     size_t key_count;
@@ -32,9 +32,9 @@ struct work {
     bool in_loop; // read_more is running, so a reply callback must not call it recursively
 };
 
-static void end_work(void *context)
+static void end_values_work(void *context)
 {
-    struct work *work = context;
+    struct values_work *work = context;
     buf_release(&work->keys);
     buf_release(&work->response);
     free(work);
@@ -42,15 +42,15 @@ static void end_work(void *context)
 
 static void read_more(struct exchange *exchange);
 
-static void omit_collection(struct work *work)
+static void omit_collection(struct values_work *work)
 {
     const struct snapshot_entry entry = {.type = TYPE_COLLECTION, .key = work->request.key};
     snapshot_entry_append(&work->response, &entry);
 }
 
-static void respond_page(struct exchange *exchange, const struct reply *reply)
+static void respond_values_page(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct values_work *work = exchange->work;
     if (reply->error != ERR_OK) {
         exchange_fail_reply(exchange, reply);
         return;
@@ -64,19 +64,19 @@ static void respond_page(struct exchange *exchange, const struct reply *reply)
         read_more(exchange);
 }
 
-static void ask_for_page(struct exchange *exchange, struct work *work)
+static void ask_for_page(struct exchange *exchange, struct values_work *work)
 {
     struct buf value;
     struct request request =
         entry_page_request(work->request.keyspace, work->request.key, slice_of(NULL, 0), &value);
     work->needs_page = false;
-    exchange_ask(exchange, &request, respond_page);
+    exchange_ask(exchange, &request, respond_values_page);
     buf_release(&value);
 }
 
-static void respond_read(struct exchange *exchange, const struct reply *reply)
+static void respond_values_read(struct exchange *exchange, const struct reply *reply)
 {
-    struct work *work = exchange->work;
+    struct values_work *work = exchange->work;
     bool has_chunks = reply->error == ERR_TYPE || reply->error == ERR_TOO_LARGE ||
                       reply->value.length > VALUE_BYTES_MAX;
     if (has_chunks && work->wants_collections) {
@@ -96,7 +96,7 @@ static void respond_read(struct exchange *exchange, const struct reply *reply)
         read_more(exchange);
 }
 
-static bool is_complete(const struct exchange *exchange, const struct work *work)
+static bool values_is_complete(const struct exchange *exchange, const struct values_work *work)
 {
     bool is_late = work->response.bytes[0] > 0 && front_now_us(exchange->front) > work->deadline_us;
     return is_late || cursor_left(&work->unread) == 0 || work->response.length >= FULL_BYTES;
@@ -104,16 +104,16 @@ static bool is_complete(const struct exchange *exchange, const struct work *work
 
 static void read_more(struct exchange *exchange)
 {
-    struct work *work = exchange->work;
+    struct values_work *work = exchange->work;
     work->in_loop = true;
     while (exchange->asked == 0 && !exchange_is_answered(exchange)) {
         if (work->needs_page) {
             ask_for_page(exchange, work);
-        } else if (is_complete(exchange, work)) {
+        } else if (values_is_complete(exchange, work)) {
             exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&work->response));
         } else {
             work->request.key = cursor_counted(&work->unread);
-            exchange_ask(exchange, &work->request, respond_read);
+            exchange_ask(exchange, &work->request, respond_values_read);
         }
     }
     work->in_loop = false;
@@ -121,7 +121,7 @@ static void read_more(struct exchange *exchange)
 
 static bool take_argument(void *context, struct slice name, struct slice value)
 {
-    struct work *work = context;
+    struct values_work *work = context;
     uint8_t key[KEY_BYTES_MAX];
     size_t length = 0;
     if (slice_equal(name, slice_of_text("collections")))
@@ -141,9 +141,9 @@ void handle_values(struct exchange *exchange)
     if (!target_holder(exchange, exchange->rest, &named) ||
         (named.strong == NULL && target_replica(exchange, &named) == NULL))
         return;
-    struct work *work = memory_zeroed(1, sizeof *work);
+    struct values_work *work = memory_zeroed(1, sizeof *work);
     exchange->work = work;
-    exchange->end_work = end_work;
+    exchange->end_work = end_values_work;
     work->request = (struct request){.kind = REQUEST_READ,
                                      .keyspace = named.strong != NULL ? named.strong->keyspace.id
                                                                       : named.optimistic->id,

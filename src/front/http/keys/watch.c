@@ -107,7 +107,7 @@ static void append_id(struct exchange *exchange)
 
 // Sends an event with only an id. An SSE client does not dispatch it, but resumes from that id
 // after reconnecting.
-static void send_id(struct exchange *exchange)
+static void send_watch_id(struct exchange *exchange)
 {
     append_id(exchange);
     buf_append_u8(stream_out(exchange), '\n');
@@ -190,7 +190,7 @@ static void send_page(struct exchange *exchange)
     }
 }
 
-static void respond_page(struct exchange *exchange, const struct reply *reply)
+static void respond_watch_page(struct exchange *exchange, const struct reply *reply)
 {
     struct watch *watch = exchange->work;
     if (reply->error != ERR_OK || reply->cursor.key.length > LONG_NAME_BYTES) {
@@ -216,7 +216,7 @@ static void ask_page(struct exchange *exchange)
         .list.prefix = prefix_of(watch),
         .list.cursor = {.slot = store_key_slot(cursor), .key = store_key_name(cursor)},
         .list.limit = PAGE_KEYS};
-    exchange_ask(exchange, &request, respond_page);
+    exchange_ask(exchange, &request, respond_watch_page);
 }
 
 // Called when the watch has processed all changes committed so far. If the key listing is complete,
@@ -230,7 +230,7 @@ static void on_caught_up(struct exchange *exchange)
         append_id(exchange);
         buf_append_slice(stream_out(exchange), slice_of_text("event: current\ndata: {}\n\n"));
     } else if (!watch->is_listing && watch->skipped >= SKIPPED_MAX) {
-        send_id(exchange);
+        send_watch_id(exchange);
     }
 }
 
@@ -390,7 +390,7 @@ static void begin_stream(struct exchange *exchange)
     if (watch->must_reset)
         buf_append_u8(stream_out(exchange), '\n');
     else
-        send_id(exchange);
+        send_watch_id(exchange);
 }
 
 // Receives one primary's current position in its change feed. The HTTP response starts only when
@@ -417,7 +417,7 @@ static void respond_position(struct exchange *exchange, const struct reply *repl
 
 // Commits are read directly from the change feed, so the usual permission check on requests does
 // not apply to them.
-static bool take_prefix(struct exchange *exchange, struct watch *watch)
+static bool take_watch_prefix(struct exchange *exchange, struct watch *watch)
 {
     if (!target_prefix(exchange, watch->keyspace))
         return false;
@@ -468,7 +468,8 @@ void handle_watch(struct exchange *exchange)
     exchange->work = watch;
     exchange->end_work = free_watch;
     host_follow_strong(host);
-    if (!take_keyspace(exchange, &named.strong->keyspace, watch) || !take_prefix(exchange, watch))
+    if (!take_keyspace(exchange, &named.strong->keyspace, watch) ||
+        !take_watch_prefix(exchange, watch))
         return;
     if (!watch->polls) {
         watch->run = event_run_of(host);

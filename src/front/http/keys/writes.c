@@ -131,8 +131,8 @@ void handle_write_dismiss(struct exchange *exchange)
 // --- the list of rejected writes
 
 // The cursor is the key of the last record, in Base64 for URLs.
-static bool take_cursor(struct exchange *exchange, uint8_t room[KEY_BYTES_MAX],
-                        struct list_cursor *out)
+static bool take_writes_cursor(struct exchange *exchange, uint8_t room[KEY_BYTES_MAX],
+                               struct list_cursor *out)
 {
     *out = (struct list_cursor){.key.bytes = room};
     if (base64url_decode(exchange_argument(exchange, "cursor"), room, KEY_BYTES_MAX,
@@ -185,7 +185,7 @@ void handle_rejected(struct exchange *exchange)
     uint32_t limit;
     if (!target_holder(exchange, exchange->rest, &named) || !take_replica(exchange, &named, &id) ||
         !target_prefix(exchange, named.optimistic->id) || !target_limit(exchange, &limit) ||
-        !take_cursor(exchange, cursor_room, &cursor))
+        !take_writes_cursor(exchange, cursor_room, &cursor))
         return;
     struct space *space = local_replica_find(exchange, id);
     struct slice prefix = exchange->key;

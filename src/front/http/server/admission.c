@@ -74,7 +74,7 @@ static bool admits_person(struct exchange *exchange)
     return admission_recheck(exchange);
 }
 
-static bool has_role(struct exchange *exchange)
+static bool admission_has_role(struct exchange *exchange)
 {
     if (exchange->access.is_personal && !admits_person(exchange))
         return false;
@@ -155,7 +155,8 @@ void admission_check(struct exchange *exchange)
         exchange_fail(exchange, 405, "method_not_allowed", "this path allows only %s",
                       route->allow);
         exchange->answer.allow = route->allow;
-    } else if ((is_open || (has_role(exchange) && has_scope(exchange))) && !reads(exchange)) {
+    } else if ((is_open || (admission_has_role(exchange) && has_scope(exchange))) &&
+               !reads(exchange)) {
         check_change(exchange);
     }
 }

@@ -25,7 +25,8 @@ static uint64_t wall_s(const struct exchange *exchange)
     return clock.ops->wall_ms(clock.self) / 1000;
 }
 
-static void name_of(const struct front *front, const struct cluster_map *map, char name[NAME_BYTES])
+static void browser_session_name_of(const struct front *front, const struct cluster_map *map,
+                                    char name[NAME_BYTES])
 {
     // A guest's node has its own token, so it cannot share a cookie with other nodes on its host.
     if (front->is_guest) {
@@ -83,7 +84,8 @@ static uint64_t end_of(struct slice value)
 
 // Looks up the token that a session cookie claims to belong to. A cookie without a token name
 // claims the root token. The caller still has to verify the cookie's HMAC.
-static enum err find_access(const struct front *front, struct slice value, struct access *out)
+static enum err find_browser_session_access(const struct front *front, struct slice value,
+                                            struct access *out)
 {
     const uint8_t *first = memchr(value.bytes, '.', value.length);
     const uint8_t *last = memrchr(value.bytes, '.', value.length);
@@ -110,7 +112,7 @@ static enum err check_cookie(const struct exchange *exchange, const struct clust
     struct access claimed;
     if (end_s <= wall_s(exchange))
         return ERR_NOT_FOUND;
-    enum err error = find_access(exchange->front, given, &claimed);
+    enum err error = find_browser_session_access(exchange->front, given, &claimed);
     if (error != ERR_OK)
         return error;
     value_of(exchange->front->token, map, &claimed, claimed.is_personal, end_s, expected);
@@ -141,7 +143,7 @@ static void find_name(const struct exchange *exchange, const struct cluster_map 
                       char name[NAME_BYTES])
 {
     struct slice rest = exchange_header(exchange, "Cookie");
-    name_of(exchange->front, map, name);
+    browser_session_name_of(exchange->front, map, name);
     size_t length = strlen(name);
     if (host_status(exchange->front->host).roams || exchange_cookie(exchange, name).length > 0)
         return;
@@ -154,7 +156,7 @@ static void find_name(const struct exchange *exchange, const struct cluster_map 
         if (is_inherited(exchange, map, name))
             return;
     }
-    name_of(exchange->front, map, name);
+    browser_session_name_of(exchange->front, map, name);
 }
 
 enum err browser_session_check(const struct exchange *exchange, struct access *out)

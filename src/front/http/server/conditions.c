@@ -134,7 +134,7 @@ static void on_written(struct exchange *exchange, const struct reply *reply)
 // Rejects a write whose preconditions failed. A write with an idempotency key may be a retry of a
 // successful write, and must then get the original reply. Such a write is submitted with a version
 // that never matches, which returns either the stored reply or ERR_MISMATCH.
-static void refuse(struct exchange *exchange, struct stamp present)
+static void conditions_refuse(struct exchange *exchange, struct stamp present)
 {
     const struct checked_write *checked_write = exchange->work;
     if (operation_id_is_zero(checked_write->request.item.operation)) {
@@ -161,7 +161,7 @@ static void on_read(struct exchange *exchange, const struct reply *reply)
     const struct entity_tag *present = exists ? &version : NULL;
     struct condition_header match = find(exchange, IF_MATCH, present, true);
     if ((match.is_there && !match.found) || find(exchange, IF_NONE_MATCH, present, true).found) {
-        refuse(exchange, present == NULL ? (struct stamp){0} : version.stamp);
+        conditions_refuse(exchange, present == NULL ? (struct stamp){0} : version.stamp);
         return;
     }
     checked_write->request.item.condition = present == NULL ? CONDITION_ABSENT : CONDITION_STAMP;
@@ -170,7 +170,7 @@ static void on_read(struct exchange *exchange, const struct reply *reply)
         limit_to_seen(&checked_write->request.item, match.found_form);
     uint32_t hash = checked_write->request.item.versions_hash;
     if (hash != 0 && reply->versions_hash != 0 && hash != reply->versions_hash)
-        refuse(exchange, version.stamp);
+        conditions_refuse(exchange, version.stamp);
     else
         exchange_ask(exchange, &checked_write->request, on_written);
 }

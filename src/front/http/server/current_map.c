@@ -9,7 +9,7 @@ static bool is_confirmed(const struct exchange *exchange)
     return host_confirm_map(exchange->front->host, exchange->map_doubted_us);
 }
 
-static void refuse(struct exchange *exchange)
+static void current_map_refuse(struct exchange *exchange)
 {
     exchange_fail(exchange, 503, "unavailable",
                   "this node cannot tell which keyspaces exist, because no quorum has confirmed "
@@ -31,7 +31,7 @@ static void await_confirmation(struct exchange *exchange)
     if (is_confirmed(exchange))
         restart_handler(exchange);
     else if (front_now_us(exchange->front) >= exchange->map_doubted_us + WAIT_US_MAX)
-        refuse(exchange);
+        current_map_refuse(exchange);
     else
         exchange_poll(exchange, await_confirmation);
 }
@@ -42,7 +42,7 @@ bool current_map_require(struct exchange *exchange)
     if (exchange->body_continues) {
         struct node_status status = host_status(exchange->front->host);
         if (!status.lease_held && !status.roams)
-            refuse(exchange);
+            current_map_refuse(exchange);
         return !exchange_is_answered(exchange);
     }
     if (exchange->map_doubted_us == 0)

@@ -2,16 +2,16 @@
 
 #include "base/text.h"
 
-static bool is_blank(uint8_t byte)
+static bool forwarded_is_blank(uint8_t byte)
 {
     return byte == ' ' || byte == '\t';
 }
 
 static struct slice trim(struct slice text)
 {
-    while (text.length > 0 && is_blank(text.bytes[0]))
+    while (text.length > 0 && forwarded_is_blank(text.bytes[0]))
         text = slice_of(text.bytes + 1, text.length - 1);
-    while (text.length > 0 && is_blank(text.bytes[text.length - 1]))
+    while (text.length > 0 && forwarded_is_blank(text.bytes[text.length - 1]))
         text.length--;
     return text;
 }

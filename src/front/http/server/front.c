@@ -81,7 +81,7 @@ void front_add(struct front *front, struct exchange *exchange)
     list_append(&front->lines[exchange->patience], &exchange->waiting);
 }
 
-static struct exchange *first_in(const struct list *line)
+static struct exchange *front_first_in(const struct list *line)
 {
     return list_empty(line) ? NULL : LIST_ITEM(line->next, struct exchange, waiting);
 }
@@ -91,11 +91,11 @@ void front_expire(struct front *front)
     if (!list_empty(&front->pollers) && front_now_us(front) >= front->poll_us)
         list_move_all(&front->turns, &front->pollers);
     for (int i = 0; i < PATIENCE_COUNT; i++) {
-        struct exchange *first = first_in(&front->lines[i]);
+        struct exchange *first = front_first_in(&front->lines[i]);
         if (first == NULL)
             continue;
         uint64_t now = front_now_us(front);
-        for (; first != NULL && first->deadline_us <= now; first = first_in(&front->lines[i]))
+        for (; first != NULL && first->deadline_us <= now; first = front_first_in(&front->lines[i]))
             exchange_give_up(first, "the request timed out");
     }
 }
@@ -104,7 +104,7 @@ uint64_t front_expiry_ms(const struct front *front)
 {
     uint64_t earliest_us = list_empty(&front->pollers) ? UINT64_MAX : front->poll_us;
     for (int i = 0; i < PATIENCE_COUNT; i++) {
-        const struct exchange *first = first_in(&front->lines[i]);
+        const struct exchange *first = front_first_in(&front->lines[i]);
         if (first != NULL && first->deadline_us < earliest_us)
             earliest_us = first->deadline_us;
     }
@@ -117,8 +117,8 @@ uint64_t front_expiry_ms(const struct front *front)
 void front_dismiss(struct front *front)
 {
     for (int i = 0; i < PATIENCE_COUNT; i++) {
-        struct exchange *first = first_in(&front->lines[i]);
-        for (; first != NULL; first = first_in(&front->lines[i]))
+        struct exchange *first = front_first_in(&front->lines[i]);
+        for (; first != NULL; first = front_first_in(&front->lines[i]))
             exchange_give_up(first, "this node is stopping");
     }
 }

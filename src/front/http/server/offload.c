@@ -49,7 +49,7 @@ static struct task *task_new(struct exchange *exchange, void (*work)(struct job 
 
 // --- parsing requests
 
-static void parse(struct job *job)
+static void parse_offloaded(struct job *job)
 {
     struct task *task = of_job(job);
     struct parsed *parsed = &task->parsed;
@@ -81,7 +81,7 @@ bool offload_parse(struct exchange *exchange)
     if (exchange->body.length < OFFLOAD_BYTES_MIN ||
         (rule != BODY_FIELDS && rule != BODY_DOCUMENT && rule != BODY_RECORD))
         return false;
-    struct task *task = task_new(exchange, parse, end_parse);
+    struct task *task = task_new(exchange, parse_offloaded, end_parse);
     exchange_lend(exchange, &task->in);
     worker_submit(exchange->front->worker, &task->job);
     return true;

@@ -4,7 +4,7 @@
 #include "front/resp/admin/client_filter.h"
 #include "front/resp/pubsub/broker.h"
 
-enum { QUOTED_BYTES_MAX = 128 };
+enum { CONTROL_QUOTED_BYTES_MAX = 128 };
 
 // --- filters
 
@@ -18,9 +18,10 @@ static bool read_type(struct client *client, struct slice name, enum client_type
              argument_is(name, "slave"))
         *type = TYPE_REPLICATION; // replication does not use Redis connections, so none matches
     else {
-        writer_error(&client->out, "ERR Unknown client type '%.*s'",
-                     (int)(name.length < QUOTED_BYTES_MAX ? name.length : QUOTED_BYTES_MAX),
-                     (const char *)name.bytes);
+        writer_error(
+            &client->out, "ERR Unknown client type '%.*s'",
+            (int)(name.length < CONTROL_QUOTED_BYTES_MAX ? name.length : CONTROL_QUOTED_BYTES_MAX),
+            (const char *)name.bytes);
         return false;
     }
     return true;

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { ID_BYTES = 8 };
+enum { FILTER_ID_BYTES = 8 };
 
 // --- CLIENT LIST
 
@@ -146,12 +146,12 @@ bool client_filter_decode(struct slice encoded, struct client_filter *out)
 
 static int compare_ids(const void *a, const void *b)
 {
-    return memcmp(a, b, ID_BYTES);
+    return memcmp(a, b, FILTER_ID_BYTES);
 }
 
 void client_filter_sort_ids(struct buf *ids)
 {
-    qsort(ids->bytes, ids->length / ID_BYTES, ID_BYTES, compare_ids);
+    qsort(ids->bytes, ids->length / FILTER_ID_BYTES, FILTER_ID_BYTES, compare_ids);
 }
 
 static bool has_address(const struct client *client, bool is_peer, struct slice wanted)
@@ -203,7 +203,7 @@ static uint64_t apply_to_ids(struct resp *resp, const struct client_filter *filt
 {
     uint64_t count = 0;
     uint64_t previous = 0;
-    for (struct cursor in = cursor_of(filter->ids); cursor_left(&in) >= ID_BYTES;) {
+    for (struct cursor in = cursor_of(filter->ids); cursor_left(&in) >= FILTER_ID_BYTES;) {
         uint64_t id = cursor_u64_be(&in);
         struct client *client = id != previous ? clients_find(resp, id) : NULL;
         count += client != NULL && apply_to(filter, client, answer);

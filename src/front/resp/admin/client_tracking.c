@@ -4,7 +4,7 @@
 #include "front/resp/admin/client_filter.h"
 #include "front/resp/pubsub/tracking.h"
 
-enum { QUOTED_BYTES_MAX = 128, PREFIXES_MAX = 1024 };
+enum { TRACKING_QUOTED_BYTES_MAX = 128, PREFIXES_MAX = 1024 };
 
 // --- CLIENT TRACKING
 
@@ -84,7 +84,7 @@ static bool check_mode(struct client *client, const struct switch_request *reque
 
 static int quoted_length(struct slice text)
 {
-    return (int)(text.length < QUOTED_BYTES_MAX ? text.length : QUOTED_BYTES_MAX);
+    return (int)(text.length < TRACKING_QUOTED_BYTES_MAX ? text.length : TRACKING_QUOTED_BYTES_MAX);
 }
 
 static bool check_overlap(struct client *client, struct slice prefix, struct cursor others,

@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { ID_BYTES = 40, INFO_BYTES_MAX = 1024, NODES_BYTES_MAX = 4 << 20 };
+enum { ID_BYTES = 40, CLUSTERING_INFO_BYTES_MAX = 1024, NODES_BYTES_MAX = 4 << 20 };
 
 // Clients take a server for a Redis Cluster if any of these commands succeeds.
 static bool require_cluster_port(struct client *client)
@@ -295,7 +295,7 @@ static void cluster_info(struct client *client)
     bool serves = host_is_serving(client->resp->host);
     unsigned slots = serves ? SLOTS : 0;
     struct buf text;
-    buf_init(&text, INFO_BYTES_MAX);
+    buf_init(&text, CLUSTERING_INFO_BYTES_MAX);
     buf_append_format(&text,
                       "cluster_enabled:1\r\ncluster_state:%s\r\ncluster_slots_assigned:%u\r\n"
                       "cluster_slots_ok:%u\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:%u\r\n",

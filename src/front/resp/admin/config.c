@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { VALUE_BYTES = 32, QUOTED_BYTES_MAX = 128 };
+enum { VALUE_BYTES = 32, CONFIG_QUOTED_BYTES_MAX = 128 };
 
 enum setting {
     APPENDONLY,
@@ -208,10 +208,10 @@ static bool read_pair(struct client *client, size_t i, struct changes *changes)
     while (setting < SETTINGS && !argument_is(name, names[setting]))
         setting++;
     if (setting == SETTINGS) {
-        writer_error(&client->out,
-                     "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'",
-                     (int)(name.length < QUOTED_BYTES_MAX ? name.length : QUOTED_BYTES_MAX),
-                     (const char *)name.bytes);
+        writer_error(
+            &client->out, "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'",
+            (int)(name.length < CONFIG_QUOTED_BYTES_MAX ? name.length : CONFIG_QUOTED_BYTES_MAX),
+            (const char *)name.bytes);
         return false;
     }
     if (changes->is_given[setting]) {

@@ -50,7 +50,7 @@ static struct copies count_copies(const struct client *client, node_set nodes)
     return least;
 }
 
-static bool refuse(struct client *client, const char *reason)
+static bool wait_refuse(struct client *client, const char *reason)
 {
     writer_error(&client->out, "ERR %s", reason);
     return false;
@@ -60,8 +60,8 @@ static bool refuse(struct client *client, const char *reason)
 static bool read_timeout(struct client *client, int64_t *timeout_ms)
 {
     if (!integer_read(client_argument(client, client_argument_count(client) - 1), timeout_ms))
-        return refuse(client, "timeout is not an integer or out of range");
-    return *timeout_ms >= 0 || refuse(client, "timeout is negative");
+        return wait_refuse(client, "timeout is not an integer or out of range");
+    return *timeout_ms >= 0 || wait_refuse(client, "timeout is negative");
 }
 
 static void handle_wait(struct client *client)
@@ -197,12 +197,12 @@ static void continue_wait(struct client *client)
 static bool read_wait(struct client *client, struct sync_wait *wait)
 {
     if (!integer_read(client_argument(client, 1), &wait->wanted_local))
-        return refuse(client, "value is not an integer or out of range");
+        return wait_refuse(client, "value is not an integer or out of range");
     if (wait->wanted_local < 0 || wait->wanted_local > 1)
-        return refuse(client, "value is out of range, value must between 0 and 1");
+        return wait_refuse(client, "value is out of range, value must between 0 and 1");
     if (!integer_read(client_argument(client, 2), &wait->wanted_replicas) ||
         wait->wanted_replicas < 0)
-        return refuse(client, "value is out of range, must be positive");
+        return wait_refuse(client, "value is out of range, must be positive");
     return read_timeout(client, &wait->timeout_ms);
 }
 

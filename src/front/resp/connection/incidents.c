@@ -26,17 +26,17 @@ static void describe_command(struct buf *out, struct client *client, struct argu
 
 void incidents_note_stopped(struct client *client, struct arguments arguments, struct slice reply)
 {
-    enum { PREFIX_BYTES = sizeof "-ERR " - 1, LINE_END_BYTES = 2 };
+    enum { PREFIX_BYTES = sizeof "-ERR " - 1, ENDING_BYTES = 2 };
     char address[CLIENT_ADDRESS_BYTES];
     struct buf text;
     client->resp->incidents.stopped_count++;
     client_address(client, true, address);
     buf_init(&text, DESCRIPTION_BYTES_MAX);
     describe_command(&text, client, arguments);
-    if (reply.length > PREFIX_BYTES + LINE_END_BYTES)
+    if (reply.length > PREFIX_BYTES + ENDING_BYTES)
         log_line(LOG_WARNING, "%.*s from the Redis client %s: %.*s", (int)text.length,
                  (const char *)text.bytes, address,
-                 (int)(reply.length - PREFIX_BYTES - LINE_END_BYTES),
+                 (int)(reply.length - PREFIX_BYTES - ENDING_BYTES),
                  (const char *)reply.bytes + PREFIX_BYTES);
     buf_release(&text);
 }

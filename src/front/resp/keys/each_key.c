@@ -39,7 +39,7 @@ static void end_each(void *work)
     free(work);
 }
 
-static void respond(struct client *client, unsigned place, const struct reply *reply)
+static void each_key_respond(struct client *client, unsigned place, const struct reply *reply)
 {
     struct each *each = client->task.work;
     struct found *found = &each->found[place];
@@ -92,13 +92,13 @@ static void answer(struct client *client)
 
 static void ask_some(struct client *client);
 
-static void start_over(struct client *client)
+static void each_key_start_over(struct client *client)
 {
     struct each *each = client->task.work;
     each->next = 1;
     each->value_bytes = 0;
     each->is_discarded = false;
-    if (assembly_await_priority(client, start_over))
+    if (assembly_await_priority(client, each_key_start_over))
         ask_some(client);
 }
 
@@ -106,7 +106,7 @@ static void take_some(struct client *client)
 {
     struct each *each = client->task.work;
     if (each->is_discarded && each->error == ERR_OK) {
-        start_over(client);
+        each_key_start_over(client);
         return;
     }
     unsigned asked = (unsigned)((each->next - 2) % CLIENT_ASKED_MAX) + 1;
@@ -130,12 +130,12 @@ static void ask_some(struct client *client)
     client_then(client, take_some);
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && each->next < count; i++) {
         request.key = client_argument(client, each->next++);
-        client_ask(client, i, &request, respond);
+        client_ask(client, i, &request, each_key_respond);
     }
 }
 
-static void begin(struct client *client, uint32_t keyspace, enum request_kind kind,
-                  bool wants_values)
+static void each_key_begin(struct client *client, uint32_t keyspace, enum request_kind kind,
+                           bool wants_values)
 {
     for (size_t i = 1; i < client_argument_count(client); i++)
         if (!client_check_key(client, keyspace, client_argument(client, i)))
@@ -155,11 +155,11 @@ static void begin(struct client *client, uint32_t keyspace, enum request_kind ki
 bool each_key_serve(struct client *client, uint32_t keyspace)
 {
     if (client_argument_is(client, 0, "mget"))
-        begin(client, keyspace, REQUEST_READ, true);
+        each_key_begin(client, keyspace, REQUEST_READ, true);
     else if (client_argument_is(client, 0, "exists") || client_argument_is(client, 0, "touch"))
-        begin(client, keyspace, REQUEST_READ, false);
+        each_key_begin(client, keyspace, REQUEST_READ, false);
     else if (client_argument_is(client, 0, "del") || client_argument_is(client, 0, "unlink"))
-        begin(client, keyspace, REQUEST_DELETE, false);
+        each_key_begin(client, keyspace, REQUEST_DELETE, false);
     else
         return false;
     return true;

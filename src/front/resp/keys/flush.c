@@ -38,7 +38,7 @@ static void respond_delete(struct client *client, unsigned place, const struct r
         flush->error = reply->error;
 }
 
-static void respond_page(struct client *client, unsigned place, const struct reply *reply)
+static void respond_flush_page(struct client *client, unsigned place, const struct reply *reply)
 {
     struct flush *flush = client->task.work;
     uint8_t *at = flush->next_key;
@@ -164,10 +164,10 @@ static void go_on(struct client *client)
                               .keyspace = flush->keyspace,
                               .list.cursor = flush->next,
                               .list.limit = LIST_LIMIT_MAX};
-    client_ask(client, 0, &request, respond_page);
+    client_ask(client, 0, &request, respond_flush_page);
 }
 
-static void begin(struct client *client, uint32_t first, uint32_t end)
+static void flush_begin(struct client *client, uint32_t first, uint32_t end)
 {
     uint32_t keyspace = 0;
     bool is_good = client_argument_count(client) == 1 || client_argument_is(client, 1, "sync") ||
@@ -191,7 +191,7 @@ static void begin(struct client *client, uint32_t first, uint32_t end)
 static void handle_flushdb(struct client *client)
 {
     uint32_t keyspace = client_keyspace_id(client);
-    begin(client, keyspace, keyspace == KEYSPACE_NOT_CREATED ? keyspace : keyspace + 1);
+    flush_begin(client, keyspace, keyspace == KEYSPACE_NOT_CREATED ? keyspace : keyspace + 1);
 }
 
 // Whether the client's token applies to every database that FLUSHALL would empty.
@@ -210,7 +210,7 @@ static void handle_flushall(struct client *client)
     const struct cluster_map *map = host_map(client->resp->host);
     uint32_t end = map == NULL ? 0 : map->next_keyspace_id;
     if (may_flush_all(client, end))
-        begin(client, 0, end);
+        flush_begin(client, 0, end);
     else
         client_refuse_scope(client);
 }

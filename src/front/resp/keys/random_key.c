@@ -13,7 +13,8 @@ struct choice {
 
 static void look(struct client *client);
 
-static void respond_page(struct client *client, unsigned place, const struct reply *reply)
+static void respond_random_key_page(struct client *client, unsigned place,
+                                    const struct reply *reply)
 {
     struct choice *choice = client->task.work;
     struct cursor in = cursor_of(reply->entries);
@@ -44,7 +45,7 @@ static void look(struct client *client)
     struct request request = {
         .kind = REQUEST_LIST, .list.cursor = {.slot = choice->slot}, .list.limit = PAGE_KEYS};
     if (client_keyspace(client, &request.keyspace))
-        client_ask(client, 0, &request, respond_page);
+        client_ask(client, 0, &request, respond_random_key_page);
 }
 
 static void handle_randomkey(struct client *client)

@@ -138,7 +138,7 @@ static void start_over(struct client *client)
         ask_page(client);
 }
 
-static void respond_page(struct client *client, unsigned place, const struct reply *reply)
+static void respond_walk_page(struct client *client, unsigned place, const struct reply *reply)
 {
     struct walk *walk = client->task.work;
     struct cursor in = cursor_of(reply->entries);
@@ -188,10 +188,10 @@ static void ask_page(struct client *client)
     if (request.list.prefix.length > KEY_BYTES_MAX)
         request.list.prefix.length = KEY_BYTES_MAX;
     if (client_keyspace(client, &request.keyspace))
-        client_ask(client, 0, &request, respond_page);
+        client_ask(client, 0, &request, respond_walk_page);
 }
 
-static struct walk *begin(struct client *client, const struct walk *first)
+static struct walk *walk_begin(struct client *client, const struct walk *first)
 {
     struct walk *walk = memory_zeroed(1, sizeof *walk);
     *walk = *first;
@@ -210,8 +210,8 @@ static void queue_first_page(struct client *client)
 
 static void handle_keys(struct client *client)
 {
-    (void)begin(client,
-                &(struct walk){.pattern = client_argument(client, 1), .limit = LIST_LIMIT_MAX});
+    (void)walk_begin(
+        client, &(struct walk){.pattern = client_argument(client, 1), .limit = LIST_LIMIT_MAX});
     client_then(client, queue_first_page);
 }
 
@@ -248,7 +248,7 @@ static void ask_counters(struct client *client)
 
 static void count_keys(struct client *client, const struct walk *first)
 {
-    struct walk *walk = begin(client, first);
+    struct walk *walk = walk_begin(client, first);
     struct routes routes;
     bool is_part = client_finds_nodes(client) && routes_find(client, &routes);
     for (unsigned slot = walk->from; !ends_before(walk, slot); slot++)
@@ -274,11 +274,11 @@ void walk_count_slot(struct client *client, uint16_t slot)
 void walk_list_slot(struct client *client, uint16_t slot, uint64_t count_max)
 {
     uint32_t limit = count_max < LIST_LIMIT_MAX ? (uint32_t)count_max + 1 : LIST_LIMIT_MAX;
-    (void)begin(client, &(struct walk){.pattern = slice_of_text("*"),
-                                       .from = slot,
-                                       .is_one_slot = true,
-                                       .count_max = count_max,
-                                       .limit = limit});
+    (void)walk_begin(client, &(struct walk){.pattern = slice_of_text("*"),
+                                            .from = slot,
+                                            .is_one_slot = true,
+                                            .count_max = count_max,
+                                            .limit = limit});
     ask_page(client);
 }
 
@@ -332,7 +332,7 @@ static void handle_scan(struct client *client)
     }
     if (!may_match)
         walk.pattern = slice_of_text("");
-    resume(client->resp, begin(client, &walk), position);
+    resume(client->resp, walk_begin(client, &walk), position);
     ask_page(client);
 }
 

@@ -62,7 +62,8 @@ static void deliver_log(struct resp *resp, struct cursor log, bool is_polled)
 
 // --- the feeds of primaries
 
-static void on_page(struct resp *resp, uint32_t keyspace, struct feed_page *page, bool is_first)
+static void on_event_page(struct resp *resp, uint32_t keyspace, struct feed_page *page,
+                          bool is_first)
 {
     if (is_first)
         disconnect(resp, keyspace, AUDIENCE_OF_KEYSPACE);
@@ -117,7 +118,7 @@ static void choose_sources(struct resp *resp)
 void keyspace_events_init(struct keyspace_events *events)
 {
     *events = (struct keyspace_events){
-        .feeds = {.wants_events = true, .on_page = on_page, .on_gap = on_gap}};
+        .feeds = {.wants_events = true, .on_page = on_event_page, .on_gap = on_gap}};
     list_init(&events->feeds.all);
 }
 

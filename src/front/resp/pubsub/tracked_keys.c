@@ -38,7 +38,7 @@ static struct tracked_key *find_key(const struct tracked_keys *index, struct sli
     return (void *)table_find(&index->keys, hash64(name, 0), has_name, &name);
 }
 
-static struct tracked_key *add_key(struct tracked_keys *index, struct slice name)
+static struct tracked_key *add_tracked_key(struct tracked_keys *index, struct slice name)
 {
     struct tracked_key *key = memory_new(sizeof *key + name.length);
     list_init(&key->reads);
@@ -88,7 +88,7 @@ struct tracked_read *tracked_keys_add(struct tracked_keys *index, struct slice n
     if (read != NULL)
         return read;
     read = memory_zeroed(1, sizeof *read);
-    read->key = key != NULL ? key : add_key(index, name);
+    read->key = key != NULL ? key : add_tracked_key(index, name);
     read->tracking = tracking;
     table_add(&index->reads, &read->node, hash_read((struct read_name){read->key, tracking}));
     list_append(&read->key->reads, &read->of_key);

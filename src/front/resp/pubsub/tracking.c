@@ -560,7 +560,7 @@ static void send_messages(const struct tracking *tracking)
     buf_release(&out.bytes);
 }
 
-static void disconnect(struct client *client)
+static void tracking_disconnect(struct client *client)
 {
     if (client == NULL || client_is_dismissed(client))
         return;
@@ -574,8 +574,8 @@ void tracking_send(struct client *client)
     if (tracking != NULL && tracking->must_review)
         review(client->resp, tracking);
     if (tracking != NULL && tracking->must_disconnect) {
-        disconnect(client);
-        disconnect(tracking->receiver);
+        tracking_disconnect(client);
+        tracking_disconnect(tracking->receiver);
         return;
     }
     if (tracking == NULL || (tracking->invalidated.length == 0 && !tracking->must_flush))
