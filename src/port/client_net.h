@@ -8,7 +8,8 @@
 #include "base/err.h"
 #include "base/slice.h"
 
-#define CLIENT_NET_LISTENERS_MAX 3
+#define CLIENT_NET_LISTENERS_MAX 18
+#define CLIENT_NET_BACKLOG_UNKNOWN (~0u)
 #define CLIENT_NET_EVENTS_MAX 256
 
 struct sockaddr_storage;
@@ -43,9 +44,14 @@ struct client_net_ops {
     // Opens the listener with this index on "host:port", and returns the port that it got.
     enum err (*listen)(void *net, unsigned listener, const char *address, uint16_t *port,
                        struct errmsg *detail);
-    // Makes an open listener refuse or accept connections. Repeating the call retries a failure.
+    // Opens it on a Unix domain socket instead, which is never encrypted. A `mode` of 0 leaves the
+    // permissions to the umask. NULL if there are no such sockets.
+    enum err (*listen_unix)(void *net, unsigned listener, const char *path, unsigned mode,
+                            struct errmsg *detail);
+    // Makes an open TCP listener refuse or accept connections. Another call retries a failure.
     void (*set_refusing)(void *net, unsigned listener, bool refuses);
-    // Returns the number of connections that wait to be accepted.
+    // Returns the number of connections that wait to be accepted, or CLIENT_NET_BACKLOG_UNKNOWN if
+    // there are some that cannot be counted.
     unsigned (*backlog)(void *net, unsigned listener);
     // Returns the next connection, or NULL. If `is_excess` gets set, the process has no room for
     // the connection, and the caller must close it at once.

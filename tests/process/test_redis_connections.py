@@ -183,7 +183,7 @@ class ConnectionsTest(cluster.ClusterTest):
     def test_config_set_changes_all_settings_or_none(self):
         admin = self.connect(1)
         self.assertEqual(run(admin, "CONFIG SET slowlog-max-len 5 MAXMEMORY-policy noeviction"), OK)
-        self.assertIn(b"always '0'", run(admin, "CONFIG SET slowlog-max-len 6 timeout 100"))
+        self.assertIn(b"always 'yes'", run(admin, "CONFIG SET slowlog-max-len 6 appendonly no"))
         self.assertEqual(run(admin, "CONFIG GET SLOWLOG-MAX*"), [b"%", b"$slowlog-max-len", b"$5"])
 
     def test_the_event_new_reports_only_created_keys(self):

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "front/entry/io_threads.h"
 #include "front/entry/listener.h"
+#include "front/entry/unix_listener.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,6 +29,7 @@ enum {
 struct tcp_listener {
     int fd; // -1 if it is not open
     uint16_t port;
+    bool is_unix;
     bool is_suspended;
     bool has_reported; // the log says that it cannot listen again
 };
@@ -46,6 +48,7 @@ struct tcp_socket {
     struct tcp_stream stream;
     struct io_socket *threaded; // if not NULL, it owns the stream, and only `stream.fd` is valid
     void *owner;
+    bool is_unix;
 };
 
 static bool watch(const struct client_tcp *tcp, int fd, uint32_t events, void *source)
@@ -78,6 +81,17 @@ static enum err open_listener(void *net, unsigned index, const char *address, ui
                                                                        : error;
 }
 
+static enum err open_unix_listener(void *net, unsigned index, const char *path, unsigned mode,
+                                   struct errmsg *detail)
+{
+    struct client_tcp *tcp = net;
+    struct tcp_listener *listener = &tcp->listeners[index];
+    enum err error = unix_listener_open(path, mode, &listener->fd, detail);
+    listener->is_unix = error == ERR_OK;
+    return error == ERR_OK && !watch(tcp, listener->fd, EPOLLIN, NULL) ? fail_to_poll(detail)
+                                                                       : error;
+}
+
 static void set_refusing(void *net, unsigned index, bool refuses)
 {
     struct client_tcp *tcp = net;
@@ -100,7 +114,10 @@ static void set_refusing(void *net, unsigned index, bool refuses)
 static unsigned backlog(void *net, unsigned index)
 {
     const struct client_tcp *tcp = net;
-    return listener_unaccepted(tcp->listeners[index].fd);
+    const struct tcp_listener *listener = &tcp->listeners[index];
+    if (!listener->is_unix)
+        return listener_unaccepted(listener->fd);
+    return unix_listener_has_backlog(listener->fd) ? CLIENT_NET_BACKLOG_UNKNOWN : 0;
 }
 
 // Listeners are level-triggered, so the next poll retries after any error.
@@ -120,7 +137,9 @@ static void *accept_socket(void *net, unsigned index, bool *is_excess)
         return NULL;
     }
     struct tcp_socket *socket = memory_new(sizeof *socket);
-    *socket = (struct tcp_socket){.tcp = tcp, .stream = {.fd = fd, .pipes = tcp->pipes}};
+    bool is_unix = tcp->listeners[index].is_unix;
+    *socket = (struct tcp_socket){
+        .tcp = tcp, .stream = {.fd = fd, .pipes = is_unix ? NULL : tcp->pipes}, .is_unix = is_unix};
     return socket;
 }
 
@@ -216,7 +235,8 @@ static size_t unread(const void *self)
                                     : tcp_stream_unread(&socket->stream);
 }
 
-// A client can decrypt only whole TLS records, so a missing byte can hide those before it.
+// A client can decrypt only whole TLS records, so a missing byte can hide those before it. For a
+// Unix domain socket, the kernel reports the memory of the bytes that the client has not read.
 static size_t unacknowledged(const void *self)
 {
     enum { TLS_RECORD_BYTES_MAX = 16 << 10 };
@@ -226,7 +246,8 @@ static size_t unacknowledged(const void *self)
     if (bytes == SIZE_MAX || ioctl(socket->stream.fd, SIOCOUTQ, &in_kernel) != 0)
         return SIZE_MAX;
     bytes += (size_t)in_kernel;
-    return bytes > 0 && socket->tcp->pipes != NULL ? bytes + TLS_RECORD_BYTES_MAX : bytes;
+    bool is_encrypted = socket->tcp->pipes != NULL && !socket->is_unix;
+    return bytes > 0 && is_encrypted ? bytes + TLS_RECORD_BYTES_MAX : bytes;
 }
 
 static bool is_flushed(void *self)
@@ -311,8 +332,12 @@ void client_tcp_close(struct client_tcp *tcp)
 {
     if (tcp == NULL)
         return;
-    for (unsigned i = 0; i < CLIENT_NET_LISTENERS_MAX; i++)
-        close_if_open(tcp->listeners[i].fd);
+    for (unsigned i = 0; i < CLIENT_NET_LISTENERS_MAX; i++) {
+        if (tcp->listeners[i].is_unix)
+            unix_listener_close(tcp->listeners[i].fd);
+        else
+            close_if_open(tcp->listeners[i].fd);
+    }
     io_threads_stop(tcp->threads);
     close_if_open(tcp->epoll);
     close_if_open(tcp->timer);
@@ -323,6 +348,7 @@ void client_tcp_close(struct client_tcp *tcp)
 struct client_net client_tcp_port(struct client_tcp *tcp)
 {
     static const struct client_net_ops ops = {.listen = open_listener,
+                                              .listen_unix = open_unix_listener,
                                               .set_refusing = set_refusing,
                                               .backlog = backlog,
                                               .accept = accept_socket,

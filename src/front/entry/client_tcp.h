@@ -1,4 +1,5 @@
-// Implements port/client_net.h with TCP sockets and epoll, and optionally TLS and I/O threads.
+// Implements port/client_net.h with TCP and Unix domain sockets on epoll, and optionally TLS and
+// I/O threads.
 #ifndef BRUSIO_FRONT_ENTRY_CLIENT_TCP_H
 #define BRUSIO_FRONT_ENTRY_CLIENT_TCP_H
 

@@ -46,6 +46,13 @@ bool ip_address_parse(struct slice text, union ip_address *out)
     return true;
 }
 
+bool ip_address_is_loopback(const union ip_address *address)
+{
+    if (address->any.sa_family == AF_INET)
+        return ntohl(address->four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    return address->any.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&address->six.sin6_addr);
+}
+
 struct slice ip_address_bytes(const union ip_address *address)
 {
     if (address->any.sa_family == AF_INET)

@@ -21,6 +21,8 @@ union ip_address ip_address_of(const struct sockaddr *address);
 // Parses "192.0.2.1", "2001:db8::1" or "[2001:db8::1]". Returns false for any other text.
 bool ip_address_parse(struct slice text, union ip_address *out);
 
+bool ip_address_is_loopback(const union ip_address *address);
+
 // Returns the 4 or 16 bytes in network order, or none for AF_UNSPEC. Borrows from `address`.
 struct slice ip_address_bytes(const union ip_address *address);
 

@@ -13,7 +13,9 @@ static void write_address(const struct sockaddr *address, char out[INET6_ADDRSTR
     const void *bytes = address->sa_family == AF_INET ? (const void *)&four->sin_addr
                                                       : (const void *)&six->sin6_addr;
     if (inet_ntop(address->sa_family, bytes, out, INET6_ADDRSTRLEN) == NULL)
-        snprintf(out, INET6_ADDRSTRLEN, "an unknown address");
+        snprintf(out, INET6_ADDRSTRLEN, "%s",
+                 address->sa_family == AF_UNIX ? "a client of the Unix socket"
+                                               : "an unknown address");
 }
 
 void refusals_log(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,

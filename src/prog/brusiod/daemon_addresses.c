@@ -45,9 +45,11 @@ void address_reach(const char *listen, const char *const *others, size_t count,
                    char out[NET_ADDRESS_TEXT_BYTES])
 {
     char whole[NET_ADDRESS_TEXT_BYTES];
+    char first[ADDRESS_BYTES_MAX + 1];
     struct net_address own;
     struct net_address other;
-    complete(ADDRESS_FOR_CLIENTS, listen, whole);
+    snprintf(first, sizeof first, "%.*s", (int)strcspn(listen, ","), listen);
+    complete(ADDRESS_FOR_CLIENTS, first, whole);
     CHECK(net_address_parse(whole, &own) == ERR_OK);
     for (size_t i = 0; i < count && net_address_is_wildcard(&own); i++) {
         if (others[i] == NULL)
@@ -59,36 +61,38 @@ void address_reach(const char *listen, const char *const *others, size_t count,
     net_address_write(&own, out);
 }
 
-static bool add_one(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
+static bool add_one(enum address_use use, const char *option, const char *text,
+                    char list[NET_SEEDS_BYTES_MAX])
 {
-    size_t length = strlen(seeds);
+    size_t length = strlen(list);
     unsigned count = length > 0;
-    if (!address_is_good(ADDRESS_OF_NODE, "--join", text))
+    if (!address_is_good(use, option, text))
         return false;
-    if (strcmp(strrchr(text, ':'), ":0") == 0)
-        return option_refuse("--join", "cannot connect to port 0");
-    for (const char *at = seeds; *at != '\0'; at++)
+    if (use == ADDRESS_OF_NODE && strcmp(strrchr(text, ':'), ":0") == 0)
+        return option_refuse(option, "cannot connect to port 0");
+    for (const char *at = list; *at != '\0'; at++)
         count += *at == ',';
     if (count == JOIN_ADDRESSES_MAX)
-        return option_refuse("--join", "too many addresses (the limit is 15)");
-    snprintf(seeds + length, NET_SEEDS_BYTES_MAX - length, "%s%s", length > 0 ? "," : "", text);
+        return option_refuse(option, "too many addresses (the limit is 15)");
+    snprintf(list + length, NET_SEEDS_BYTES_MAX - length, "%s%s", length > 0 ? "," : "", text);
     return true;
 }
 
-bool addresses_add(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
+bool addresses_add(enum address_use use, const char *option, const char *text,
+                   char list[NET_SEEDS_BYTES_MAX])
 {
     char one[ADDRESS_BYTES_MAX + 2]; // the extra byte detects an overlong address
     for (;; text++) {
         text += strspn(text, " \t");
         size_t length = strcspn(text, ", \t");
         snprintf(one, sizeof one, "%.*s", (int)length, text);
-        if (!add_one(seeds, one))
+        if (!add_one(use, option, one, list))
             return false;
         text += length;
         text += strspn(text, " \t");
         if (*text == '\0')
             return true;
         if (*text != ',')
-            return option_refuse("--join", "addresses must be separated by commas");
+            return option_refuse(option, "addresses must be separated by commas");
     }
 }

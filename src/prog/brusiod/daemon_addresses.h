@@ -19,14 +19,15 @@ bool option_refuse(const char *option, const char *why);
 
 bool address_is_good(enum address_use use, const char *option, const char *text);
 
-// Derives the address to advertise from `listen`, which must be a valid listen address. If its host
-// is a wildcard, such as 0.0.0.0, that host is replaced by the first non-wildcard host in `others`.
-// Entries of `others` may be NULL.
+// Derives the address to advertise from the first address in `listen`, a list of valid listen
+// addresses. If its host is a wildcard, such as 0.0.0.0, that host is replaced by the first
+// non-wildcard host in `others`. Entries of `others` may be NULL.
 void address_reach(const char *listen, const char *const *others, size_t count,
                    char out[NET_ADDRESS_TEXT_BYTES]);
 
-// Appends the comma-separated addresses of one --join to `seeds`. Returns false if an address is
+// Appends the comma-separated addresses in `text` to `list`. Returns false if an address is
 // invalid or there are too many.
-bool addresses_add(char seeds[NET_SEEDS_BYTES_MAX], const char *text);
+bool addresses_add(enum address_use use, const char *option, const char *text,
+                   char list[NET_SEEDS_BYTES_MAX]);
 
 #endif

@@ -12,9 +12,10 @@
 #include "base/text.h"
 #include "front/entry/io_threads.h"
 #include "front/resp/connection/client_limit.h"
-#include "front/resp/pubsub/topics.h"
+#include "front/resp/stats/slowlog.h"
 #include "front/resp/topology/sentinel.h"
 #include "prog/brusiod/daemon_addresses.h"
+#include "prog/brusiod/redis_options.h"
 #include "model/cluster_map.h"
 
 #include <errno.h>
@@ -40,6 +41,8 @@ enum {
     OPTION_DATA,
     OPTION_HTTP,
     OPTION_REDIS,
+    OPTION_REDIS_SOCKET,
+    OPTION_REDIS_SOCKET_MODE,
     OPTION_REDIS_CLUSTER,
     OPTION_SENTINEL,
     OPTION_SENTINEL_PUBLIC,
@@ -54,6 +57,11 @@ enum {
     OPTION_REDIS_MAX_CLIENTS,
     OPTION_REDIS_PASSWORD_FILE,
     OPTION_REDIS_NO_PASSWORD,
+    OPTION_REDIS_PROTECTED_MODE,
+    OPTION_REDIS_DISABLED_COMMANDS,
+    OPTION_REDIS_IDLE_TIMEOUT,
+    OPTION_REDIS_SLOWLOG_THRESHOLD,
+    OPTION_REDIS_SLOWLOG_LENGTH,
     OPTION_REDIS_MAXMEMORY,
     OPTION_REDIS_MAXMEMORY_POLICY,
     OPTION_REDIS_KEYSPACE_EVENTS,
@@ -107,9 +115,15 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_HTTP] = SPEC_TEXT("http", "HOST:PORT",
                               "listen address for HTTP clients; :PORT listens on all\n"
                               "interfaces"),
-    [OPTION_REDIS] = SPEC_TEXT("redis", "HOST:PORT",
-                               "listen address for Redis clients, which use a token\n"
+    [OPTION_REDIS] = SPEC_TEXT("redis", "HOST:PORT[,...]",
+                               "listen addresses for Redis clients, which use a token\n"
                                "as their password (default: disabled)"),
+    [OPTION_REDIS_SOCKET] = SPEC_TEXT("redis-socket", "PATH",
+                                      "Unix domain socket for Redis clients, with or without\n"
+                                      "--redis (default: disabled)"),
+    [OPTION_REDIS_SOCKET_MODE] = SPEC_TEXT("redis-socket-mode", "OCTAL",
+                                           "permissions of that socket, such as 770 (default:\n"
+                                           "those that the umask leaves)"),
     [OPTION_REDIS_CLUSTER] = SPEC_TEXT("redis-cluster", "HOST:PORT",
                                        "listen address for Redis Cluster clients, which route\n"
                                        "each key to its node (default: disabled)"),
@@ -144,6 +158,23 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_REDIS_NO_PASSWORD] =
         SPEC_FLAG("redis-no-password", "let Redis clients run data commands and scripts\n"
                                        "without a password; use only on a trusted network"),
+    [OPTION_REDIS_PROTECTED_MODE] =
+        SPEC_FLAG("redis-protected-mode", "limit --redis-no-password to clients on a loopback\n"
+                                          "address or on --redis-socket"),
+    [OPTION_REDIS_DISABLED_COMMANDS] =
+        SPEC_TEXT("redis-disabled-commands", "NAMES",
+                  "make these Redis commands unknown, also to scripts,\n"
+                  "such as FLUSHALL,KEYS; use the same on all nodes"),
+    [OPTION_REDIS_IDLE_TIMEOUT] =
+        SPEC_SECONDS("redis-idle-timeout-s", 0, INT32_MAX,
+                     "disconnect a Redis client that is idle for this long,\n"
+                     "unless it is blocked or subscribed (default 0: never)"),
+    [OPTION_REDIS_SLOWLOG_THRESHOLD] =
+        SPEC_TEXT("redis-slowlog-log-slower-than", "N",
+                  "the slow log's threshold in microseconds, or -1 to\n"
+                  "disable it (default 10000)"),
+    [OPTION_REDIS_SLOWLOG_LENGTH] = SPEC_NUMBER("redis-slowlog-max-len", "N", 0, SLOWLOG_LENGTH_MAX,
+                                                "entries that the slow log keeps (default 128)"),
     [OPTION_REDIS_MAXMEMORY] = SPEC_BYTES("redis-maxmemory", 0, SIZE_LIMIT_BYTES_MAX,
                                           "at each start, give this size limit to each of the\n"
                                           "Redis databases 0 to 15; 0 removes their limits"),
@@ -299,16 +330,16 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_VERSION] = SPEC_FLAG("version", "show the version"),
 };
 
-static const struct settings_table table = {.specs = specs,
-                                            .count = OPTION_COUNT,
-                                            .shared_count = OPTION_CONFIG,
-                                            .config = OPTION_CONFIG,
-                                            .alone = OPTION_HELP,
-                                            .lists = UINT64_C(1) << OPTION_JOIN |
-                                                     UINT64_C(1) << OPTION_TRUSTED_PROXY |
-                                                     UINT64_C(1) << OPTION_KEYSPACE,
-                                            .program = "brusiod",
-                                            .prefix = "BRUSIOD_"};
+static const struct settings_table table = {
+    .specs = specs,
+    .count = OPTION_COUNT,
+    .shared_count = OPTION_CONFIG,
+    .config = OPTION_CONFIG,
+    .alone = OPTION_HELP,
+    .lists = UINT64_C(1) << OPTION_JOIN | UINT64_C(1) << OPTION_REDIS_DISABLED_COMMANDS |
+             UINT64_C(1) << OPTION_TRUSTED_PROXY | UINT64_C(1) << OPTION_KEYSPACE,
+    .program = "brusiod",
+    .prefix = "BRUSIOD_"};
 
 static const char usage[] =
     "brusiod --data DIR --http HOST:PORT --listen HOST:PORT\n"
@@ -447,7 +478,9 @@ static bool take_addresses(size_t option, const char *text, struct daemon_option
     case OPTION_HTTP:
         return take_address(ADDRESS_FOR_CLIENTS, "--http", text, &out->http_listen);
     case OPTION_REDIS:
-        return take_address(ADDRESS_FOR_CLIENTS, "--redis", text, &out->redis_listen);
+        out->redis_listen = out->redis_addresses;
+        out->redis_addresses[0] = '\0';
+        return addresses_add(ADDRESS_FOR_CLIENTS, "--redis", text, out->redis_addresses);
     case OPTION_REDIS_CLUSTER:
         return take_address(ADDRESS_FOR_CLIENTS, "--redis-cluster", text,
                             &out->redis_cluster_listen);
@@ -459,7 +492,7 @@ static bool take_addresses(size_t option, const char *text, struct daemon_option
     case OPTION_ADVERTISE_GUEST:
         return take_address(ADDRESS_OF_NODE, "--advertise-guest", text, &out->guest_advertised);
     case OPTION_JOIN:
-        return addresses_add(out->join, text);
+        return addresses_add(ADDRESS_OF_NODE, "--join", text, out->join);
     case OPTION_BEACON_ADDRESS:
         out->beacon_address = text;
         return true;
@@ -479,26 +512,42 @@ static bool take_addresses(size_t option, const char *text, struct daemon_option
     }
 }
 
+// Returns false if `option` is not a number of the Redis server.
+static bool take_redis_number(size_t option, uint64_t number, struct daemon_options *out)
+{
+    switch (option) {
+    case OPTION_REDIS_MAX_CLIENTS:
+        out->redis_clients_max = (unsigned)number;
+        return true;
+    case OPTION_REDIS_IDLE_TIMEOUT:
+        out->redis.idle_timeout_s = (int64_t)number;
+        return true;
+    case OPTION_REDIS_SLOWLOG_LENGTH:
+        out->redis.has_slowlog_length = true;
+        out->redis.slowlog_length = (int64_t)number;
+        return true;
+    case OPTION_REDIS_MAXMEMORY:
+        out->redis.limits.size_limit_bytes = number;
+        out->redis.given_limits |= SETS_SIZE_LIMIT;
+        return true;
+    case OPTION_REDIS_MAXMEMORY_POLICY:
+        out->redis.limits.eviction = (enum eviction_policy)number;
+        out->redis.given_limits |= SETS_EVICTION;
+        return true;
+    case OPTION_POPS:
+        out->redis.limits.pops = (enum pop_mode)number;
+        out->redis.given_limits |= SETS_POPS;
+        return true;
+    default:
+        return false;
+    }
+}
+
 static void take_number(size_t option, uint64_t number, struct daemon_options *out)
 {
     switch (option) {
     case OPTION_STRATEGY:
         out->strategy = (enum strategy)number;
-        break;
-    case OPTION_REDIS_MAX_CLIENTS:
-        out->redis_clients_max = (unsigned)number;
-        break;
-    case OPTION_REDIS_MAXMEMORY:
-        out->redis.limits.size_limit_bytes = number;
-        out->redis.given_limits |= SETS_SIZE_LIMIT;
-        break;
-    case OPTION_REDIS_MAXMEMORY_POLICY:
-        out->redis.limits.eviction = (enum eviction_policy)number;
-        out->redis.given_limits |= SETS_EVICTION;
-        break;
-    case OPTION_POPS:
-        out->redis.limits.pops = (enum pop_mode)number;
-        out->redis.given_limits |= SETS_POPS;
         break;
     case OPTION_IO_THREADS:
         out->io_threads = (unsigned)number;
@@ -561,11 +610,15 @@ static bool take_text(size_t option, const char *text, struct daemon_options *ou
         out->redis.password = out->redis_password;
         return daemon_options_read_secret(text, out->redis_password);
     case OPTION_REDIS_KEYSPACE_EVENTS:
-        out->redis.keyspace_events = text;
-        return topics_are_notices(slice_of_text(text)) ||
-               option_refuse("--redis-keyspace-events takes the letters of Redis's "
-                             "notify-keyspace-events, such as Ex",
-                             text);
+        return redis_options_take_events(&out->redis, text);
+    case OPTION_REDIS_SOCKET:
+        return redis_options_take_socket(&out->redis, text);
+    case OPTION_REDIS_SOCKET_MODE:
+        return redis_options_take_socket_mode(&out->redis, text);
+    case OPTION_REDIS_DISABLED_COMMANDS:
+        return redis_options_take_disabled(&out->redis, text);
+    case OPTION_REDIS_SLOWLOG_THRESHOLD:
+        return redis_options_take_slowlog_threshold(&out->redis, text);
     case OPTION_KEY_FILE:
         return daemon_options_read_secret(text, out->key);
     case OPTION_HTTPS_CERTIFICATE:
@@ -599,6 +652,7 @@ static bool take(size_t option, const char *value, struct daemon_options *out)
     out->sentinel_public |= option == OPTION_SENTINEL_PUBLIC;
     out->reports_replica |= option == OPTION_REPORT_REPLICA;
     out->redis.needs_no_password |= option == OPTION_REDIS_NO_PASSWORD;
+    out->redis.is_protected |= option == OPTION_REDIS_PROTECTED_MODE;
     out->redis_tls |= option == OPTION_REDIS_TLS;
     if (specs[option].kind == OPTION_KIND_FLAG)
         return true;
@@ -608,7 +662,8 @@ static bool take(size_t option, const char *value, struct daemon_options *out)
         fprintf(stderr, "brusiod: %s; see brusiod --help\n", detail.text);
         return false;
     }
-    take_number(option, number, out);
+    if (!take_redis_number(option, number, out))
+        take_number(option, number, out);
     return true;
 }
 
@@ -661,10 +716,8 @@ static bool is_whole(const struct daemon_options *options)
     if (options->redis_tls && (options->https_certificate == NULL || !has_redis))
         return option_refuse("missing option",
                              "--redis-tls requires --redis and --https-certificate");
-    if (options->redis.needs_no_password && options->redis.password != NULL)
-        return option_refuse("conflicting options",
-                             "--redis-no-password would make the Redis password useless; remove "
-                             "one of them");
+    if (!redis_options_agree(&options->redis))
+        return false;
     if (options->init && options->rebuild)
         return option_refuse("conflicting options",
                              "--init and --rebuild; remove --init, or the line `init` of the "
@@ -688,7 +741,7 @@ static bool is_whole(const struct daemon_options *options)
         return option_refuse("missing option", "--sentinel and --report-replica require --redis");
     if (options->sentinel_public && options->sentinel_listen == NULL)
         return option_refuse("missing option", "--sentinel-public requires --sentinel");
-    if (options->roams && has_redis)
+    if (options->roams && daemon_options_serve_redis(options))
         return option_refuse("conflicting options", "--peer cannot be used with --redis, because a "
                                                     "non-member peer stores no strong keyspaces");
     if (options->roams && options->zone[0] != '\0')

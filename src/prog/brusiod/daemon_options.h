@@ -22,7 +22,8 @@ struct daemon_options {
     const char *https_certificate; // NULL: HTTP
     const char *https_key;
     struct trusted_proxies proxies;
-    const char *redis_listen;         // NULL: no Redis clients
+    const char *redis_listen;                  // NULL: no Redis clients
+    char redis_addresses[NET_SEEDS_BYTES_MAX]; // the text of redis_listen, separated by commas
     const char *redis_cluster_listen; // the same of those that find each key's node themselves
     bool redis_tls;
     unsigned redis_clients_max; // 0 for the default
@@ -83,6 +84,12 @@ struct daemon_options {
     struct guest_options guest; // derived from the fields above
     struct settings settings;   // what all this was read from
 };
+
+static inline bool daemon_options_serve_redis(const struct daemon_options *options)
+{
+    return options->redis_listen != NULL || options->redis_cluster_listen != NULL ||
+           options->redis.socket_path != NULL;
+}
 
 enum options_outcome { OPTIONS_RUN, OPTIONS_DONE, OPTIONS_BAD };
 

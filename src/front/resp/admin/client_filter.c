@@ -17,13 +17,13 @@ static void append_flags(struct buf *out, const struct client *client)
 {
     const struct tracking *tracking = client->tracking;
     size_t start = out->length;
-    buf_append_format(out, "%s%s%s%s%s%s%s%s", list_empty(&client->monitor_link) ? "" : "O",
+    buf_append_format(out, "%s%s%s%s%s%s%s%s%s", list_empty(&client->monitor_link) ? "" : "O",
                       list_empty(&client->subscriber->subscriptions) ? "" : "P",
                       client_queues(client) ? "x" : "", batch_is_blocked(client->batch) ? "b" : "",
                       tracking != NULL ? "t" : "",
                       tracking != NULL && tracking->receiver == NULL ? "R" : "",
                       tracking != NULL && tracking->options.is_broadcast ? "B" : "",
-                      client->reads_replicas ? "r" : "");
+                      client->is_unix ? "U" : "", client->reads_replicas ? "r" : "");
     if (out->length == start)
         buf_append_u8(out, 'N');
 }

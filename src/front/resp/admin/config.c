@@ -1,5 +1,7 @@
 // CONFIG, with the settings that Redis clients and tools ask for.
+#include "base/address.h"
 #include "base/byte_size.h"
+#include "base/check.h"
 #include "base/glob.h"
 #include "base/integer.h"
 #include "base/text.h"
@@ -14,71 +16,153 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <strings.h>
 
-enum { VALUE_BYTES = 32, CONFIG_QUOTED_BYTES_MAX = 128 };
+enum { SETTING_BYTES_MAX = 8 << 10, CONFIG_QUOTED_BYTES_MAX = 128 };
 
 enum setting {
     APPENDONLY,
+    BIND,
+    BUSY_REPLY_THRESHOLD,
     CLUSTER_ENABLED,
     DATABASES,
+    LUA_TIME_LIMIT,
     MAXCLIENTS,
     MAXMEMORY,
     MAXMEMORY_POLICY,
     NOTIFY_KEYSPACE_EVENTS,
+    TCP_PORT,
+    PROTECTED_MODE,
     PROTO_MAX_BULK_LEN,
     SAVE,
     SLOWLOG_THRESHOLD,
     SLOWLOG_LENGTH,
     TIMEOUT,
     TRACKED_KEYS,
+    UNIXSOCKET,
+    UNIXSOCKETPERM,
     SETTINGS
 };
 
 static const char *const names[SETTINGS] = {
     [APPENDONLY] = "appendonly",
+    [BIND] = "bind",
+    [BUSY_REPLY_THRESHOLD] = "busy-reply-threshold",
     [CLUSTER_ENABLED] = "cluster-enabled",
     [DATABASES] = "databases",
+    [LUA_TIME_LIMIT] = "lua-time-limit",
     [MAXCLIENTS] = "maxclients",
     [MAXMEMORY] = "maxmemory",
     [MAXMEMORY_POLICY] = "maxmemory-policy",
     [NOTIFY_KEYSPACE_EVENTS] = "notify-keyspace-events",
+    [TCP_PORT] = "port",
+    [PROTECTED_MODE] = "protected-mode",
     [PROTO_MAX_BULK_LEN] = "proto-max-bulk-len",
     [SAVE] = "save",
     [SLOWLOG_THRESHOLD] = "slowlog-log-slower-than",
     [SLOWLOG_LENGTH] = "slowlog-max-len",
     [TIMEOUT] = "timeout",
     [TRACKED_KEYS] = "tracking-table-max-keys",
+    [UNIXSOCKET] = "unixsocket",
+    [UNIXSOCKETPERM] = "unixsocketperm",
 };
 
-struct values {
-    char of[SETTINGS][VALUE_BYTES];
-};
+// --- the current values
 
-static struct values current_values(const struct client *client)
+// Appends the hosts of the comma-separated `addresses`, which may be NULL.
+static void append_bound_hosts(struct buf *out, const char *addresses)
+{
+    for (const char *at = addresses; at != NULL;) {
+        char address[ADDRESS_BYTES_MAX + 1];
+        size_t length = strcspn(at, ",");
+        snprintf(address, sizeof address, "%.*s", (int)length, at);
+        struct slice host = address_host(address);
+        if (at != addresses)
+            buf_append_u8(out, ' ');
+        buf_append_slice(out, host.length > 0 ? host : slice_of_text("*"));
+        at = at[length] == ',' ? at + length + 1 : NULL;
+    }
+}
+
+// Subscribers of notification channels get these events whatever the setting. Spring tries to
+// enable those that are not reported, and does not start if its token may not.
+static const char *reported_notices(const struct client *client)
+{
+    const char *notices = client->resp->topics->notices;
+    if (role_includes(client->access.permit.role, ROLE_ADMIN))
+        return notices;
+    return strchr(notices, 'n') != NULL ? "AKEn" : "AKE";
+}
+
+// Returns NULL if the value is not a fixed text.
+static const char *setting_text(const struct client *client, enum setting setting)
+{
+    const struct resp_settings *settings = &client->resp->settings;
+    switch (setting) {
+    case APPENDONLY:
+        return "yes";
+    case CLUSTER_ENABLED:
+        return client_finds_nodes(client) ? "yes" : "no";
+    case MAXMEMORY_POLICY:
+        return eviction_policy_names[database_limit_get(client).eviction];
+    case NOTIFY_KEYSPACE_EVENTS:
+        return reported_notices(client);
+    case PROTECTED_MODE:
+        return settings->is_protected ? "yes" : "no";
+    case SAVE:
+        return "";
+    case UNIXSOCKET:
+        return settings->socket_path != NULL ? settings->socket_path : "";
+    default:
+        return NULL;
+    }
+}
+
+static int64_t setting_number(const struct client *client, enum setting setting)
 {
     const struct resp *resp = client->resp;
     const struct cluster_map *map = host_map(resp->host);
-    struct values values = {.of = {[APPENDONLY] = "yes", [TIMEOUT] = "0"}};
-    const struct keyspace_options options = database_limit_get(client);
-    snprintf(values.of[MAXMEMORY], VALUE_BYTES, "%" PRIu64, options.size_limit_bytes);
-    snprintf(values.of[MAXMEMORY_POLICY], VALUE_BYTES, "%s",
-             eviction_policy_names[options.eviction]);
-    snprintf(values.of[CLUSTER_ENABLED], VALUE_BYTES, "%s",
-             client_finds_nodes(client) ? "yes" : "no");
-    snprintf(values.of[DATABASES], VALUE_BYTES, "%u",
-             map == NULL ? DATABASES_BUILT_IN : database_count(map));
-    snprintf(values.of[MAXCLIENTS], VALUE_BYTES, "%u", resp->clients_max);
-    // Subscribers of notification channels get these events whatever the setting. Spring tries to
-    // enable those that are not reported, and does not start if its token may not.
-    const char *delivered = strchr(resp->topics->notices, 'n') != NULL ? "AKEn" : "AKE";
-    snprintf(values.of[NOTIFY_KEYSPACE_EVENTS], VALUE_BYTES, "%s",
-             role_includes(client->access.permit.role, ROLE_ADMIN) ? resp->topics->notices
-                                                                   : delivered);
-    snprintf(values.of[PROTO_MAX_BULK_LEN], VALUE_BYTES, "%zu", client->reader.bytes_max);
-    snprintf(values.of[SLOWLOG_THRESHOLD], VALUE_BYTES, "%" PRId64, resp->slowlog->threshold_us);
-    snprintf(values.of[SLOWLOG_LENGTH], VALUE_BYTES, "%" PRId64, resp->slowlog->length_max);
-    snprintf(values.of[TRACKED_KEYS], VALUE_BYTES, "%" PRId64, resp->tracker->keys_max);
-    return values;
+    switch (setting) {
+    case BUSY_REPLY_THRESHOLD:
+    case LUA_TIME_LIMIT:
+        return map == NULL ? TIME_LIMIT_MS_DEFAULT : cluster_map_time_limit_ms(map);
+    case DATABASES:
+        return map == NULL ? DATABASES_BUILT_IN : database_count(map);
+    case MAXCLIENTS:
+        return resp->clients_max;
+    case MAXMEMORY:
+        return (int64_t)database_limit_get(client).size_limit_bytes;
+    case TCP_PORT:
+        return resp->ports[client->port].port;
+    case PROTO_MAX_BULK_LEN:
+        return (int64_t)client->reader.bytes_max;
+    case SLOWLOG_THRESHOLD:
+        return resp->slowlog->threshold_us;
+    case SLOWLOG_LENGTH:
+        return resp->slowlog->length_max;
+    case TIMEOUT:
+        return resp->settings.idle_timeout_s;
+    default:
+        CHECK(setting == TRACKED_KEYS);
+        return resp->tracker->keys_max;
+    }
+}
+
+// The caller releases the result.
+static struct buf format_setting(const struct client *client, enum setting setting)
+{
+    const char *text = setting_text(client, setting);
+    struct buf value;
+    buf_init(&value, SETTING_BYTES_MAX);
+    if (text != NULL)
+        buf_append_slice(&value, slice_of_text(text));
+    else if (setting == BIND)
+        append_bound_hosts(&value, client->resp->listen_addresses);
+    else if (setting == UNIXSOCKETPERM)
+        buf_append_format(&value, "%o", client->resp->settings.socket_mode);
+    else
+        buf_append_format(&value, "%" PRId64, setting_number(client, setting));
+    return value;
 }
 
 // --- CONFIG GET
@@ -99,17 +183,18 @@ static void find_matches(struct slice pattern, struct slice asked[SETTINGS])
 
 static void config_get(struct client *client)
 {
-    struct values values = current_values(client);
     struct slice asked[SETTINGS] = {0};
     size_t mark = writer_mark(&client->out);
     size_t count = 0;
     for (size_t i = 2; i < client_argument_count(client); i++)
         find_matches(client_argument(client, i), asked);
-    for (int i = 0; i < SETTINGS; i++) {
-        if (asked[i].length == 0)
+    for (enum setting setting = 0; setting < SETTINGS; setting++) {
+        if (asked[setting].length == 0)
             continue;
-        writer_bytes(&client->out, asked[i]);
-        writer_text(&client->out, values.of[i]);
+        struct buf value = format_setting(client, setting);
+        writer_bytes(&client->out, asked[setting]);
+        writer_bytes(&client->out, buf_slice(&value));
+        buf_release(&value);
         count++;
     }
     writer_map_at(&client->out, mark, count);
@@ -122,6 +207,7 @@ struct changes {
     int64_t slowlog_threshold_us;
     int64_t slowlog_length;
     int64_t clients_max;
+    int64_t idle_timeout_s;
     int64_t tracked_keys;
     struct slice notices;
     struct keyspace_options options; // of the selected database
@@ -165,10 +251,27 @@ static bool read_policy(struct client *client, struct slice value, enum eviction
     return false;
 }
 
+static bool check_unchanged(struct client *client, enum setting setting, struct slice value)
+{
+    struct buf current = format_setting(client, setting);
+    const char *text = current.length > 0 ? (const char *)current.bytes : "";
+    bool is_same =
+        value.length == current.length &&
+        (value.length == 0 || strncasecmp((const char *)value.bytes, text, value.length) == 0);
+    if (!is_same)
+        writer_error(&client->out,
+                     SET_FAILED "the value is always '%.*s'; only maxclients, maxmemory, "
+                                "maxmemory-policy, notify-keyspace-events, "
+                                "slowlog-log-slower-than, slowlog-max-len, timeout and "
+                                "tracking-table-max-keys can be changed",
+                     names[setting], (int)current.length, text);
+    buf_release(&current);
+    return is_same;
+}
+
 static bool read_value(struct client *client, enum setting setting, struct slice value,
                        struct changes *changes)
 {
-    struct values current = current_values(client);
     if (setting == MAXMEMORY)
         return read_size_limit(client, value, &changes->options.size_limit_bytes);
     if (setting == MAXMEMORY_POLICY)
@@ -180,6 +283,8 @@ static bool read_value(struct client *client, enum setting setting, struct slice
     if (setting == MAXCLIENTS)
         return read_number(client, setting, value, 1, client_limit_ceiling(client->resp),
                            &changes->clients_max);
+    if (setting == TIMEOUT)
+        return read_number(client, setting, value, 0, INT32_MAX, &changes->idle_timeout_s);
     if (setting == TRACKED_KEYS)
         return read_number(client, setting, value, 0, INT64_MAX, &changes->tracked_keys);
     if (setting == NOTIFY_KEYSPACE_EVENTS) {
@@ -191,14 +296,7 @@ static bool read_value(struct client *client, enum setting setting, struct slice
                      names[setting]);
         return false;
     }
-    if (argument_is(value, current.of[setting]))
-        return true;
-    writer_error(&client->out,
-                 SET_FAILED "the value is always '%s'; only maxclients, maxmemory, "
-                            "maxmemory-policy, notify-keyspace-events, slowlog-log-slower-than, "
-                            "slowlog-max-len and tracking-table-max-keys can be changed",
-                 names[setting], current.of[setting]);
-    return false;
+    return check_unchanged(client, setting, value);
 }
 
 static bool read_pair(struct client *client, size_t i, struct changes *changes)
@@ -249,6 +347,8 @@ static void set_node_settings(struct client *client)
     slowlog->threshold_us = changes.slowlog_threshold_us;
     slowlog->length_max = changes.slowlog_length;
     client->resp->clients_max = (unsigned)changes.clients_max;
+    if (changes.is_given[TIMEOUT])
+        client->resp->settings.idle_timeout_s = changes.idle_timeout_s;
     if (changes.is_given[TRACKED_KEYS])
         tracker_set_keys_max(client->resp->tracker, changes.tracked_keys);
     if (changes.is_given[NOTIFY_KEYSPACE_EVENTS])
@@ -287,7 +387,7 @@ static const struct command config_subcommands[] = {
      .summary = "Reset the command statistics and the counts of hits, misses and expired keys"},
     {"config|set", NULL, -4, ADMINISTERS, .serve = config_set,
      .syntax = "name value [name value ...]",
-     .summary = "Configure eviction, notifications, the slow log, tracking or the client limit"},
+     .summary = "Configure eviction, notifications, the slow log, tracking or client limits"},
     {0},
 };
 

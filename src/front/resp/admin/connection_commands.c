@@ -65,7 +65,7 @@ static bool authenticate(struct client *client, size_t user, size_t password)
     }
     if (wait_us == 0)
         client_add_failed_login(client, given);
-    if (!has_name && client_initial_access(client->resp, client->port).is_anonymous)
+    if (!has_name && client_initial_access(client).is_anonymous)
         return admit_anonymously(client, user != 0);
     if (wait_us > 0)
         writer_error(&client->out,
@@ -163,11 +163,10 @@ static void handle_hello(struct client *client)
         }
     }
     if (client_must_log_in(client)) {
-        client_report_no_password(client);
-        writer_error(&client->out,
-                     "NOAUTH HELLO must be called with the client already authenticated, otherwise "
-                     "the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the "
-                     "client and select the RESP protocol version at the same time");
+        client_demand_login(
+            client, "NOAUTH HELLO must be called with the client already authenticated, otherwise "
+                    "the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the "
+                    "client and select the RESP protocol version at the same time");
         return;
     }
     if (name > 0 && !take_name(client, name, "Client names", &client->profile.name))
@@ -187,7 +186,7 @@ static void handle_quit(struct client *client)
 static void handle_reset(struct client *client)
 {
     client->out.version = RESP2;
-    client->access = client_initial_access(client->resp, client->port);
+    client->access = client_initial_access(client);
     transaction_end(client);
     client->reads_replicas = false;
     client->reply_mode = REPLY_ON;

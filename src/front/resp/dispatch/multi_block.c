@@ -114,7 +114,7 @@ bool multi_block_add(struct client *client)
 {
     struct batch *batch = client->batch;
     struct block block;
-    if (!may_begin(client) || !place(client, &block))
+    if (!may_begin(client) || resolve(client) == NULL || !place(client, &block))
         return false;
     if (!look_ahead(client, &block) || !fits_batch(client, &block)) {
         parse_again(client);

@@ -46,12 +46,11 @@ const struct command *permission_find_command(struct client *client)
         const struct command *named = command_table_find(table, client_argument(client, 0));
         if (named != NULL && (named->flags & NO_AUTH) != 0)
             return command;
-        client_report_no_password(client);
         writer_rewind(out, mark);
-        writer_error(out, "NOAUTH Authentication required.%s",
-                     client_argument_is(client, 0, "sentinel")
-                         ? " Set the client's sentinel password to a token."
-                         : "");
+        client_demand_login(client, client_argument_is(client, 0, "sentinel")
+                                        ? "NOAUTH Authentication required. Set the client's "
+                                          "sentinel password to a token."
+                                        : "NOAUTH Authentication required.");
         return NULL;
     }
     for (size_t i = 0; command == NULL && i < sizeof unsupported / sizeof unsupported[0]; i++) {

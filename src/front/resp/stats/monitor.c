@@ -4,6 +4,7 @@
 #include "front/resp/connection/client_socket.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 static void append_quoted(struct buf *out, struct slice text)
 {
@@ -41,6 +42,8 @@ static void append_line(struct buf *out, const struct client *client, const stru
     size_t public_count = count_public(client, command);
     char address[CLIENT_ADDRESS_BYTES];
     client_address(client, true, address);
+    if (client->is_unix)
+        snprintf(address, sizeof address, "unix:%s", client->resp->settings.socket_path);
     buf_append_format(out, "+%" PRIu64 ".%03" PRIu64 "000 [%" PRIu32 " %s]", now_ms / 1000,
                       now_ms % 1000, client->database, address);
     for (size_t i = 0; i < client_argument_count(client); i++)

@@ -1,0 +1,26 @@
+// The node's settings that correspond to those of redis.conf.
+#ifndef BRUSIO_FRONT_RESP_CONNECTION_RESP_SETTINGS_H
+#define BRUSIO_FRONT_RESP_CONNECTION_RESP_SETTINGS_H
+
+#include "front/entry/disabled_commands.h"
+#include "model/keyspace_options.h"
+
+// A zeroed value has the defaults. The strings are borrowed until the server is closed.
+struct resp_settings {
+    const char *password; // NULL or empty, or a password with the rights of the root token
+    bool needs_no_password;
+    bool is_protected;       // `needs_no_password` applies only to clients on this machine
+    const char *socket_path; // of a Unix domain socket for standalone clients, or NULL
+    unsigned socket_mode;    // its permissions, or 0 for those that the umask leaves
+    int64_t idle_timeout_s;  // 0 for none; CONFIG SET can change it
+    struct disabled_commands disabled;
+    const char *keyspace_events; // NULL, or as for CONFIG SET notify-keyspace-events
+    bool has_slowlog_threshold;
+    int64_t slowlog_threshold_us;
+    bool has_slowlog_length;
+    int64_t slowlog_length;
+    struct keyspace_options limits; // for each built-in database
+    unsigned given_limits;          // the bits of the options in `limits` that apply
+};
+
+#endif
