@@ -59,6 +59,15 @@ enum {
     RDB_VERSION_VALKEY_9 = 80
 };
 
+// The size of a snapshot's header, such as "REDIS0011" or "VALKEY080".
+#define RDB_HEADER_BYTES 9
+
+// The checksum is CRC-64/Jones, reflected. Its initial value is 0.
+void rdb_checksum_make_table(uint64_t table[256]);
+uint64_t rdb_checksum_add(const uint64_t table[256], uint64_t sum, struct slice bytes);
+// Returns the checksum of two consecutive parts, given that of each part.
+uint64_t rdb_checksum_join(uint64_t first, uint64_t second, uint64_t second_length);
+
 struct rdb_reader {
     struct input input;
     uint64_t version;
@@ -96,6 +105,8 @@ uint64_t rdb_score_to_bits(uint64_t score);
 void rdb_append_little_endian(struct buf *out, uint64_t value, unsigned bytes);
 void rdb_append_length(struct buf *out, uint64_t length);
 void rdb_append_string(struct buf *out, struct slice string);
+// Appends a string that holds a number of at most INT64_MAX.
+void rdb_append_integer_string(struct buf *out, uint64_t number);
 
 // A DUMP payload is a type, a value, the RDB version and a checksum.
 #define RDB_PAYLOAD_TRAILER_BYTES 10u

@@ -284,3 +284,42 @@ void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type)
     buf_release(&stream.deliveries);
     buf_release(&stream.name);
 }
+
+// --- writing
+
+// Each entry lists its own field names instead of sharing them with the node's header.
+void rdb_stream_node_add(struct rdb_stream_node *node, uint64_t ms, uint64_t sequence,
+                         struct slice words)
+{
+    int64_t count = 0;
+    for (struct cursor in = cursor_of(words); cursor_left(&in) > 0; count++)
+        (void)cursor_counted(&in);
+    if (node->count++ == 0) {
+        node->base_ms = ms;
+        node->base_sequence = sequence;
+    }
+    listpack_append_integer(&node->entries, 0); // the flags
+    listpack_append_integer(&node->entries, (int64_t)(ms - node->base_ms));
+    listpack_append_integer(&node->entries, (int64_t)(sequence - node->base_sequence));
+    listpack_append_integer(&node->entries, count / 2);
+    for (struct cursor in = cursor_of(words); cursor_left(&in) > 0;)
+        listpack_append_string(&node->entries, cursor_counted(&in));
+    listpack_append_integer(&node->entries, count + 4);
+}
+
+void rdb_stream_node_write(struct rdb_stream_node *node, struct buf *out)
+{
+    struct buf elements;
+    buf_init(&elements, SIZE_MAX);
+    listpack_append_integer(&elements, (int64_t)node->count);
+    for (unsigned i = 0; i < 3; i++) // no deleted entries, no fields, and the header's end
+        listpack_append_integer(&elements, 0);
+    buf_append_slice(&elements, buf_slice(&node->entries));
+    rdb_append_length(out, RDB_STREAM_ID_BYTES);
+    append_key_id(out, (struct id){node->base_ms, node->base_sequence});
+    listpack_write(out, buf_slice(&elements));
+    out->overflown |= node->entries.overflown;
+    buf_release(&elements);
+    buf_clear(&node->entries);
+    node->count = 0;
+}

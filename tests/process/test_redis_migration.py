@@ -243,8 +243,7 @@ class MigrationTest(test_redis.RedisTest):
         self.assertRegex(self.cluster.command("export", self.url, "--replace").errors, "SET third.*OOM.*\n.*incomplete")
 
     def test_an_export_refuses_what_redis_could_not_load(self) -> None:
-        for name in ("dump.rdb", "all.AOF"):
-            self.assertIn("export to its URL", self.cluster.command("export", os.path.join(self.scratch, name)).errors)
+        self.assertIn("such as dump.rdb", self.cluster.command("export", os.path.join(self.scratch, "all.AOF")).errors)
         self.assertEqual(os.listdir(self.scratch), [])
         itself = f"redis://:{self.cluster.token}@127.0.0.1:{self.port(1)}"
         self.assertIn("is a Brusio node", self.cluster.command("export", itself, "--replace").errors)

@@ -47,12 +47,7 @@ static void warn(const struct contents *contents, bool has_signed_replicas)
                     "brusio: not included: the contents of signed keyspace '%s'; save them with a "
                     "backup of the whole cluster, or with 'brusio bundle export'\n",
                     contents->items[i].name);
-    if (!contents->one_moment)
-        fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "
-                        "be a few milliseconds apart\n");
-    if (!contents->converged)
-        fprintf(stderr, "brusio: could not confirm that all members agree on the optimistic "
-                        "keyspaces, so the most recent writes to them may be missing\n");
+    contents_warn(contents);
 }
 
 // --- backup

@@ -175,6 +175,14 @@ enum err contents_find_complete(struct contents *contents, struct session *sessi
     return error;
 }
 
+void contents_remove(struct contents *contents, size_t item)
+{
+    struct content *content = &contents->items[item];
+    free(content->name);
+    json_decref(content->settings);
+    memmove(content, content + 1, (--contents->count - item) * sizeof *content);
+}
+
 void contents_release(struct contents *contents)
 {
     for (size_t i = 0; i < contents->count; i++) {
@@ -368,4 +376,14 @@ enum err contents_walk(struct contents *contents, struct session *session, conte
         if (!contents->items[i].is_strong)
             error = walk_optimistic(&walk, session, i, detail);
     return error;
+}
+
+void contents_warn(const struct contents *contents)
+{
+    if (!contents->one_moment)
+        fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "
+                        "be a few milliseconds apart\n");
+    if (!contents->converged)
+        fprintf(stderr, "brusio: could not confirm that all members agree on the optimistic "
+                        "keyspaces, so the most recent writes to them may be missing\n");
 }

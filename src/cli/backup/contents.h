@@ -64,6 +64,9 @@ void contents_release(struct contents *contents);
 // Appends a keyspace or channel to `contents`. Copies `name` and `settings`.
 void contents_add(struct contents *contents, const char *name, const json_t *settings);
 
+// Removes an item, and keeps the order of the others.
+void contents_remove(struct contents *contents, size_t item);
+
 // Adds an entry to the digest of its keyspace or channel.
 void content_add_entry(struct content *content, const struct snapshot_entry *entry);
 
@@ -79,5 +82,8 @@ typedef enum err contents_visit(void *context, size_t item, const struct snapsho
 // key, with the number of unread hash slots as `left`.
 WARN_UNUSED enum err contents_walk(struct contents *contents, struct session *session,
                                    contents_visit *visit, void *context, struct errmsg *detail);
+
+// Prints a warning if the walk has not seen one point in time, or may have missed recent writes.
+void contents_warn(const struct contents *contents);
 
 #endif

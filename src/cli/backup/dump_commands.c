@@ -6,6 +6,7 @@
 #include "base/utf8.h"
 #include "cli/backup/convergence.h"
 #include "cli/backup/cut.h"
+#include "cli/backup/export_rdb.h"
 #include "cli/backup/export_server.h"
 #include "cli/client/kv.h"
 #include "cli/client/redis_url.h"
@@ -370,12 +371,15 @@ enum exit_code export_command(struct session *session)
         return session_usage(
             session,
             "--replace needs a URL such as redis://localhost:6379, and does not take --prefix");
+    if (redis_url_is_url(path) && options_have(&session->options, OPTION_RDB))
+        return session_usage(session, "--rdb needs the name of a file instead of a URL");
     if (redis_url_is_url(path))
         return export_server(session, write_commands);
-    if (key_file_is_redis_storage(path))
-        return session_usage(session,
-                             "cannot export to an RDB file or an append-only file; to move keys to "
-                             "Redis, export to its URL, such as redis://localhost:6379");
+    if (options_have(&session->options, OPTION_RDB) || key_file_has_extension(path, ".rdb"))
+        return export_rdb(session);
+    if (key_file_has_extension(path, ".aof"))
+        return session_usage(session, "cannot export to an append-only file; export to an RDB "
+                                      "file, such as dump.rdb, or to the URL of a Redis server");
     interrupt_init();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {

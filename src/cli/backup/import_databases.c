@@ -253,12 +253,15 @@ enum err import_databases_find(struct import_databases *databases, struct sessio
     for (size_t i = 0; only < 0 && i < list.count && error == ERR_OK; i++) {
         const struct keyspace_entry *entry = &list.entries[i];
         bool has_keys = false;
-        if (!entry->is_family && !keyspace_is_reserved(entry->name))
-            error = find_key(&session->client, entry->name, &has_keys, detail);
+        if (entry->is_family || keyspace_is_reserved(entry->name))
+            continue;
+        if (databases->includes_empty && assign_number(databases, session, &list, entry->name))
+            continue;
+        error = find_key(&session->client, entry->name, &has_keys, detail);
         if (has_keys && !assign_number(databases, session, &list, entry->name))
             omissions_add(
                 omissions,
-                "the keyspace '%s'; export it with --keyspace to a URL that has a database number",
+                "the keyspace '%s', which has no database number; export it with --keyspace",
                 entry->name);
     }
     keyspace_list_release(&list);

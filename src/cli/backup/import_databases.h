@@ -15,6 +15,7 @@ struct import_databases {
     char *keyspaces[RDB_DATABASES_MAX];   // owned; NULL for a database that is not imported
     bool is_replaced[RDB_DATABASES_MAX];  // the keyspace is emptied first
     bool has_old_keys[RDB_DATABASES_MAX]; // the keyspace has keys that stay
+    bool includes_empty;                  // may be set by the caller of import_databases_find
     bool takes_one;
     int64_t only;     // that one, after import_databases_prepare
     bool is_prepared; // a further snapshot of the same server keeps the keyspaces
@@ -44,8 +45,9 @@ WARN_UNUSED enum err import_databases_warn(const struct import_databases *databa
                                            struct session *session, struct key_report *report,
                                            struct errmsg *detail);
 
-// For an export: finds the keyspaces that have keys, or that of the database `only` unless that is
-// negative. Adds those that correspond to no database to `omissions` (cli/util/omissions.h).
+// For an export: finds the keyspaces of all databases, or that of the database `only` unless that
+// is negative. It skips empty ones unless `includes_empty` is set. Adds the keyspaces that have
+// keys, but correspond to no database, to `omissions` (cli/util/omissions.h).
 WARN_UNUSED enum err import_databases_find(struct import_databases *databases,
                                            struct session *session, int64_t only, json_t *omissions,
                                            struct errmsg *detail);

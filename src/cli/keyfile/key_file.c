@@ -8,20 +8,18 @@ static const struct key_format *const formats[] = {&key_format_json, &key_format
                                                    &key_format_csv, &key_format_tsv};
 enum { FORMATS = sizeof formats / sizeof formats[0] };
 
-const struct key_format *key_file_format(const char *path)
+bool key_file_has_extension(const char *path, const char *extension)
 {
-    const char *extension = strrchr(path, '.');
-    for (size_t i = 0; i < FORMATS && extension != NULL; i++)
-        if (strcasecmp(extension, formats[i]->extension) == 0)
-            return formats[i];
-    return &key_format_json;
+    const char *actual = strrchr(path, '.');
+    return actual != NULL && strcasecmp(actual, extension) == 0;
 }
 
-bool key_file_is_redis_storage(const char *path)
+const struct key_format *key_file_format(const char *path)
 {
-    const char *extension = strrchr(path, '.');
-    return extension != NULL &&
-           (strcasecmp(extension, ".rdb") == 0 || strcasecmp(extension, ".aof") == 0);
+    for (size_t i = 0; i < FORMATS; i++)
+        if (key_file_has_extension(path, formats[i]->extension))
+            return formats[i];
+    return &key_format_json;
 }
 
 // Returns NULL if no file format matches the leading bytes `start`.

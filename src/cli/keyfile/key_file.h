@@ -8,8 +8,8 @@
 // name means JSON Lines.
 const struct key_format *key_file_format(const char *path);
 
-// Returns true if the extension of `path` is that of a file from which Redis loads its data.
-bool key_file_is_redis_storage(const char *path);
+// Returns true if `path` ends with an extension such as ".rdb", ignoring case.
+bool key_file_has_extension(const char *path, const char *extension);
 
 // Reads all entries of the reader's input. The extension .csv, .tsv or .resp selects the format;
 // for other names, the format is detected from the content. On an error it sets `reader->problem`

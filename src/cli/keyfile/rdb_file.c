@@ -9,7 +9,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 
-enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5, END_MARK_BYTES = 40 };
+enum { FIRST_VERSION_WITH_CHECKSUM = 5, END_MARK_BYTES = 40 };
 
 struct rdb_parser {
     struct key_reader *reader;
@@ -30,16 +30,16 @@ static uint64_t version_of(struct slice header)
                 : slice_begins(header, slice_of_text("VALKEY")) ? strlen("VALKEY")
                                                                 : 0;
     uint64_t version = 0;
-    if (at == 0 || header.length < HEADER_BYTES)
+    if (at == 0 || header.length < RDB_HEADER_BYTES)
         return 0;
-    for (; at < HEADER_BYTES && text_is_digit(header.bytes[at]); at++)
+    for (; at < RDB_HEADER_BYTES && text_is_digit(header.bytes[at]); at++)
         version = version * 10 + (uint64_t)(header.bytes[at] - '0');
-    return at == HEADER_BYTES ? version : 0;
+    return at == RDB_HEADER_BYTES ? version : 0;
 }
 
 bool rdb_file_is_next(struct input *input)
 {
-    return version_of(input_peek(input, HEADER_BYTES)) != 0;
+    return version_of(input_peek(input, RDB_HEADER_BYTES)) != 0;
 }
 
 static void refuse(struct rdb_parser *parser, const char *problem)
@@ -257,7 +257,7 @@ static void read_snapshot(struct rdb_parser *parser, struct input input)
     parser->start += parser->rdb.offset;
     parser->chunker.entry.keyspace = 0;
     rdb_reader_init(&parser->rdb, input, parser->reader->now_ms);
-    parser->rdb.version = version_of(rdb_read_bytes(&parser->rdb, HEADER_BYTES));
+    parser->rdb.version = version_of(rdb_read_bytes(&parser->rdb, RDB_HEADER_BYTES));
     for (bool is_over = !rdb_require(&parser->rdb, parser->rdb.version != 0); !is_over;) {
         parser->opcode = rdb_read_little_endian(&parser->rdb, 1);
         read_record(parser);

@@ -186,6 +186,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
                                 "with --follow or --compare: accept these\n"
                                 "differences, such as too_large"),
+    [OPTION_RDB] = SPEC_CHOICE("rdb", "redis|valkey",
+                               "write an RDB file for this server, whatever\n"
+                               "its name (default for *.rdb: redis)"),
     [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all",
                                "export only the writes that PEER lacks;\n"
                                "'all' (default) exports every write"),

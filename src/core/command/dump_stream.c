@@ -3,9 +3,6 @@
 #include "core/tree/stream_group.h"
 #include "redis_format/rdb_stream.h"
 
-// The default of Redis' stream-node-max-entries.
-enum { NODE_ENTRIES = 100 };
-
 static void append_id(struct buf *out, struct stream_id id)
 {
     rdb_append_length(out, id.ms);
@@ -18,54 +15,22 @@ static void append_raw_id(struct buf *out, struct stream_id id)
     buf_append_u64_be(out, id.sequence);
 }
 
-static void append_entry(struct buf *node, struct stream_id base, const struct tree_cursor *at)
-{
-    struct stream_id id = stream_id_at(at);
-    struct slice value = tree_value(at);
-    int64_t words = 0;
-    for (struct cursor in = cursor_of(value); cursor_left(&in) > 0; words++)
-        (void)cursor_counted(&in);
-    listpack_append_integer(node, 0);
-    listpack_append_integer(node, (int64_t)(id.ms - base.ms));
-    listpack_append_integer(node, (int64_t)(id.sequence - base.sequence));
-    listpack_append_integer(node, words / 2);
-    for (struct cursor in = cursor_of(value); cursor_left(&in) > 0;)
-        listpack_append_string(node, cursor_counted(&in));
-    listpack_append_integer(node, words + 4);
-}
-
-// Appends the next `count` stream entries as one listpack node of Redis' RDB format. Each entry
-// lists its own field names instead of sharing them with the node's first entry.
-static void append_node(struct buf *out, struct tree_cursor *at, uint64_t count)
-{
-    struct stream_id base = stream_id_at(at);
-    struct buf node;
-    buf_init(&node, out->max);
-    listpack_append_integer(&node, (int64_t)count);
-    for (unsigned i = 0; i < 3; i++)
-        listpack_append_integer(&node, 0);
-    for (uint64_t i = 0; i < count && at->is_valid; i++) {
-        append_entry(&node, base, at);
-        (void)tree_next(at);
-    }
-    rdb_append_length(out, RDB_STREAM_ID_BYTES);
-    append_raw_id(out, base);
-    listpack_write(out, buf_slice(&node));
-    out->overflown |= node.overflown;
-    buf_release(&node);
-}
-
 static void append_entries(struct buf *out, struct stream *stream)
 {
+    struct rdb_stream_node node = {0};
     struct tree_cursor at;
-    uint64_t left = stream_length(stream);
-    rdb_append_length(out, (left + NODE_ENTRIES - 1) / NODE_ENTRIES);
+    buf_init(&node.entries, out->max);
+    rdb_append_length(out, (stream_length(stream) + RDB_STREAM_NODE_ENTRIES - 1) /
+                               RDB_STREAM_NODE_ENTRIES);
     for (bool more = tree_first(stream_tree(stream, STREAM_ENTRIES), &at);
-         more && left > 0 && !out->overflown; more = at.is_valid) {
-        uint64_t count = left < NODE_ENTRIES ? left : NODE_ENTRIES;
-        append_node(out, &at, count);
-        left -= count;
+         more && !out->overflown;) {
+        struct stream_id id = stream_id_at(&at);
+        rdb_stream_node_add(&node, id.ms, id.sequence, tree_value(&at));
+        more = tree_next(&at);
+        if (!more || node.count == RDB_STREAM_NODE_ENTRIES)
+            rdb_stream_node_write(&node, out);
     }
+    buf_release(&node.entries);
 }
 
 // Appends the IDs of a consumer's pending (unacknowledged) entries. If `consumer` is NULL, appends

@@ -200,16 +200,18 @@ static const struct command files[] = {
                "no particular order. If FILE ends in .csv or .tsv, writes a table instead. If\n"
                "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Every format holds\n"
                "keys of all types with their expiry times.\n"
-               "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
-               "'brusio backup' for a consistent copy.\n"
+               "These files are not snapshots: they may or may not contain concurrent writes.\n"
+               "If FILE ends in .rdb, writes a snapshot of all databases and the function\n"
+               "libraries that Redis and Valkey load. That needs an admin token.\n"
                "With the URL redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], it writes all\n"
                "databases, or that one, and the function libraries to a Redis server. --replace\n"
                "first empties that server or database. It exits with 4 if it omits anything.",
      .examples = "brusio export keys.jsonl\n"
+                 "brusio export dump.rdb\n"
                  "brusio export redis://localhost:6379 --replace\n"
                  "brusio export users.csv --prefix user:",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
-                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES),
+                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_RDB),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
