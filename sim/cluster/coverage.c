@@ -152,9 +152,6 @@ static bool message_is_spared(unsigned kind)
     // A simulated process never crashes within a step.
     if (kind == MESSAGE_CRASHED)
         return true;
-    // Only a cluster that is being upgraded sends these.
-    if (kind >= MESSAGE_HEALTH && kind <= MESSAGE_STATUS)
-        return true;
     // These need a catch-up during the fault that limits space, which is rare.
     if (kind == MESSAGE_COPY_SIZE_WANT || kind == MESSAGE_COPY_SIZE)
         return true;

@@ -112,13 +112,11 @@ bool fault_leave(struct faults *faults, const struct fault *fault, struct rng *r
 static struct change draw_options(struct rng *rng, const struct cluster_map *map, node_id node)
 {
     struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
-                            .sets_options = SETS_PREFERRED_NODE | SETS_PIPELINE_ORDER};
+                            .sets_options =
+                                SETS_PREFERRED_NODE | SETS_PIPELINE_ORDER | SETS_KEY_INDEX};
     change.options.preferred_node = rng_one_in(rng, 2) ? node : NODE_NONE;
     change.options.pipeline_order = (enum pipeline_order)rng_below(rng, 2);
-    if (cluster_map_speaks(map, LEVEL_0_6)) {
-        change.sets_options |= SETS_KEY_INDEX;
-        change.options.lacks_key_index = !map->keyspaces[0].keyspace.options.lacks_key_index;
-    }
+    change.options.lacks_key_index = !map->keyspaces[0].keyspace.options.lacks_key_index;
     return change;
 }
 

@@ -173,8 +173,7 @@ static void subscribe(struct workload *workload, struct pubsub_subscriber *subsc
                                                .on_push = on_push,
                                                .context = subscriber};
     const struct host *host = subscriber->client.node->host;
-    if (wants_events(subscriber) &&
-        (host == NULL || host_map(host) == NULL || !cluster_map_speaks(host_map(host), LEVEL_0_6)))
+    if (wants_events(subscriber) && (host == NULL || host_map(host) == NULL))
         return;
     redis_client_add(&subscriber->client, "psubscribe %s",
                      wants_events(subscriber) ? "__keyspace@0__:*feed*" : "feed*");

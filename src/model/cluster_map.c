@@ -292,10 +292,10 @@ static bool set_is_valid(const struct cluster_map *map, const struct replica_set
     node_set serving = set->in_sync & live;
     bool primary_fits =
         set->primary == NODE_NONE ? serving == 0 : node_set_has(serving, set->primary);
-    bool aside_fits = set->aside == 0
-                          ? set->aside_lag_limit == 0
-                          : cluster_map_speaks(map, LEVEL_0_6) && serving == 0 &&
-                                (set->aside & (set->in_sync | set->joining | ~members)) == 0;
+    bool aside_fits =
+        set->aside == 0
+            ? set->aside_lag_limit == 0
+            : serving == 0 && (set->aside & (set->in_sync | set->joining | ~members)) == 0;
     return aside_fits && set->in_sync != 0 && (named & ~members) == 0 &&
            (set->in_sync & set->joining) == 0 && (set->joining == 0) == (set->join_epoch == 0) &&
            set->join_epoch <= map->epoch && set->target_primary <= NODES_MAX && primary_fits &&

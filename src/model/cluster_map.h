@@ -59,7 +59,7 @@ enum down_reason {
     DOWN_BROKEN_LINK, // it could not exchange messages with another live node
     DOWN_SLOW_DISK,
     DOWN_SLOW_LINK,
-    DOWN_CANNOT_REPLICATE, // as a primary, it reached no majority; from LEVEL_0_6 on
+    DOWN_CANNOT_REPLICATE, // as a primary, it reached no majority
     DOWN_REASON_COUNT
 };
 

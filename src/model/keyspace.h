@@ -15,7 +15,7 @@
 // there are: then every node holds a copy until others come.
 #define REPLICATION_FACTOR_DEFAULT 3
 
-// As a setting, `min_in_sync` can also have this value (rule 92). It needs LEVEL_0_6.
+// As a setting, `min_in_sync` can also have this value (rule 92).
 #define MIN_IN_SYNC_AUTO UINT8_MAX
 
 // How replicas of its slots are chosen: every member, or `replication_factor` of them by consistent

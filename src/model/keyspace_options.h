@@ -57,8 +57,7 @@ enum keyspace_option {
     SETS_PREFERRED_ZONE = 1 << 4,
     SETS_KEY_INDEX = 1 << 5,
     SETS_POPS = 1 << 6,
-    SETS_ALL_OPTIONS = (1 << 7) - 1,
-    SETS_OPTIONS_OF_0_6 = SETS_KEY_INDEX | SETS_POPS // these require LEVEL_0_6
+    SETS_ALL_OPTIONS = (1 << 7) - 1
 };
 
 // The policies have the names of Redis, such as "allkeys-lru".

@@ -88,11 +88,8 @@ enum err request_check(const struct request *request)
 
 enum level request_level(const struct request *request)
 {
+    (void)request;
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    if (request->kind == REQUEST_CHANGE &&
-        (request->change->min_in_sync == MIN_IN_SYNC_AUTO ||
-         (request->change->sets_options & SETS_OPTIONS_OF_0_6) != 0))
-        return LEVEL_0_6;
     return LEVEL_OLDEST;
 }
 

@@ -19,7 +19,7 @@ import people
 import ports
 
 OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
-OLDER_CLUSTER_VERSION = 16
+OLDER_CLUSTER_VERSION = 17
 RUNS_FOR_A_BASELINE = 17
 UPGRADED = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05

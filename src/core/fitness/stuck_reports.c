@@ -112,13 +112,11 @@ struct stuck_verdict stuck_reports_choose(struct stuck_reports *reports,
                                           const struct cluster_map *map, uint64_t now_us)
 {
     node_set reporters = record(reports, stuck_by, cluster_map_paced_us(map, MEMORY_US), now_us);
-    enum down_reason blamed =
-        cluster_map_speaks(map, LEVEL_0_6) ? DOWN_CANNOT_REPLICATE : DOWN_STUCK;
     for (node_id id = node_set_first(reporters); id != NODE_NONE && RULE(BLAME_REPORTER);
          id = node_set_after(reporters, id))
         if (cannot_replicate(reports, health, map, id) &&
             may_choose(UNFIT_CANNOT_REPLICATE, map, id))
-            return (struct stuck_verdict){node_bit(id), blamed};
+            return (struct stuck_verdict){node_bit(id), DOWN_CANNOT_REPLICATE};
     node_id chosen = reporters != 0 ? most_reported(stuck_by, map) : NODE_NONE;
     return (struct stuck_verdict){with_same_reporters(stuck_by, map, chosen), DOWN_STUCK};
 }

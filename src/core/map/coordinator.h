@@ -78,7 +78,7 @@ void coordinator_on_wants(struct coordinator *coordinator, struct slice bytes);
 // The same of a roaming peer, which may wish for new optimistic keyspaces and nothing else.
 void coordinator_on_peer_wants(struct coordinator *coordinator, struct slice bytes);
 
-// A suspect tells what it has: `message` is SLOT_PREFIXES or PREFIX.
+// A suspect tells what it has: `message` is SLOT_PREFIXES.
 void coordinator_on_prefix(struct coordinator *coordinator, struct effects *effects, uint64_t peer,
                            const struct message *message);
 

@@ -483,9 +483,8 @@ static enum err check_keyspace_change(const struct cluster_map *map, const struc
     // A cluster that grows may be told the usual number before it has so many nodes.
     unsigned factor_max =
         map->node_count > REPLICATION_FACTOR_DEFAULT ? map->node_count : REPLICATION_FACTOR_DEFAULT;
-    bool minimum_fits = change->min_in_sync == MIN_IN_SYNC_AUTO
-                            ? cluster_map_speaks(map, LEVEL_0_6)
-                            : change->min_in_sync <= map->node_count;
+    bool minimum_fits =
+        change->min_in_sync == MIN_IN_SYNC_AUTO || change->min_in_sync <= map->node_count;
     if (change->replication_factor > factor_max || !minimum_fits)
         return ERR_INVALID;
     if (change->options.preferred_node != NODE_NONE &&

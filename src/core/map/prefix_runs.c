@@ -8,9 +8,6 @@
 // The flags of a run.
 enum { EXISTS = 1, IS_INTACT = 2, HAS_DIGEST = 4, IS_ESTIMATE = 8, FLAGS_END = 16 };
 
-// The first byte of a slot in a row. The lag limit is added to ROW_INTACT.
-enum { ROW_NONE, ROW_PRESENT, ROW_INTACT };
-
 void prefix_runs_release(struct prefix_runs *runs)
 {
     free(runs->runs);
@@ -112,34 +109,4 @@ enum err prefix_runs_decode(struct slice bytes, struct prefix_runs *out)
     if (error == ERR_OK)
         *out = runs;
     return error;
-}
-
-void prefix_encode_slot(struct buf *out, const struct prefix *prefix)
-{
-    if (prefix->is_intact)
-        buf_append_u8(out, (uint8_t)(ROW_INTACT + prefix->lag_limit));
-    else
-        buf_append_u8(out, prefix->exists ? ROW_PRESENT : ROW_NONE);
-    if (prefix->exists)
-        stamp_encode(out, prefix->greatest);
-}
-
-enum err prefix_runs_decode_row(struct slice bytes, struct prefix_runs *runs)
-{
-    struct prefix row[PREFIX_SLOTS];
-    struct cursor in = cursor_of(bytes);
-    for (unsigned i = 0; i < PREFIX_SLOTS; i++) {
-        uint8_t kind = cursor_u8(&in);
-        in.failed |= kind > ROW_INTACT + NODES_MAX;
-        row[i] =
-            (struct prefix){.greatest = kind != ROW_NONE ? stamp_decode(&in) : (struct stamp){0},
-                            .exists = kind != ROW_NONE,
-                            .is_intact = kind >= ROW_INTACT,
-                            .lag_limit = kind >= ROW_INTACT ? (uint8_t)(kind - ROW_INTACT) : 0};
-    }
-    if (cursor_finish(&in) != ERR_OK || prefix_runs_end(runs) + PREFIX_SLOTS > SLOTS)
-        return ERR_INVALID;
-    for (unsigned i = 0; i < PREFIX_SLOTS; i++)
-        prefix_runs_append(runs, &row[i], 1);
-    return ERR_OK;
 }

@@ -1,4 +1,4 @@
-// One replica's prefixes of the slots of a keyspace (rule 28), and their encodings.
+// One replica's prefixes of the slots of a keyspace (rule 28), and their encoding.
 //
 // Consecutive slots with equal prefixes form a run, so an empty keyspace costs a few bytes, and a
 // full one about 20 bytes per slot.
@@ -7,9 +7,6 @@
 
 #include "model/slot.h"
 #include "model/stamp.h"
-
-// The slots in one PREFIX message, which clusters below LEVEL_0_6 use.
-#define PREFIX_SLOTS 128u
 
 struct prefix {
     struct stamp greatest; // the slot has exactly the writes up to this version
@@ -50,9 +47,5 @@ const struct prefix_run *prefix_runs_find(const struct prefix_runs *runs, unsign
 // The encoding of SLOT_PREFIXES, which covers all slots. A failed decoding changes nothing.
 void prefix_runs_encode(struct buf *out, const struct prefix_runs *runs);
 WARN_UNUSED enum err prefix_runs_decode(struct slice bytes, struct prefix_runs *out);
-
-// The encoding of PREFIX, which has no digests. The decoder appends PREFIX_SLOTS slots, or none.
-void prefix_encode_slot(struct buf *out, const struct prefix *prefix);
-WARN_UNUSED enum err prefix_runs_decode_row(struct slice bytes, struct prefix_runs *runs);
 
 #endif

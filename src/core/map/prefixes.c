@@ -51,14 +51,17 @@ void prefixes_on_map(struct prefixes *prefixes, const struct cluster_map *map)
         prefixes->keyspace_ids[i] = map->keyspaces[i].keyspace.id;
 }
 
+static bool has_answer(const struct prefix_source *source, unsigned index)
+{
+    return prefix_runs_end(&source->keyspaces[index]) == SLOTS;
+}
+
 static void ask(const struct prefixes *prefixes, struct effects *effects,
                 const struct prefix_source *source, unsigned index)
 {
     struct message message = {.kind = MESSAGE_PREFIX_WANT,
-                              .prefix_want = {.keyspace = prefixes->keyspace_ids[index],
-                                              .slot = prefix_runs_end(&source->keyspaces[index])}};
-    if (message.prefix_want.slot < SLOTS)
-        effects_send(effects, source->store_id, source->incarnation, &message);
+                              .prefix_want.keyspace = prefixes->keyspace_ids[index]};
+    effects_send(effects, source->store_id, source->incarnation, &message);
 }
 
 // A large answer may take longer than ASK_AGAIN_US on a slow link.
@@ -90,7 +93,8 @@ void prefixes_pull(struct prefixes *prefixes, struct effects *effects,
         return;
     }
     for (unsigned i = 0; i < prefixes->keyspace_count; i++)
-        ask(prefixes, effects, source, i);
+        if (!has_answer(source, i))
+            ask(prefixes, effects, source, i);
     source->active_us = effects->now_us;
     effects_wake(effects, effects->now_us + ASK_AGAIN_US);
 }
@@ -113,31 +117,18 @@ static unsigned index_of(const struct prefixes *prefixes, uint64_t keyspace)
     return index;
 }
 
-static bool take(struct prefix_runs *runs, const struct message *message)
-{
-    if (prefix_runs_end(runs) == SLOTS)
-        return false;
-    if (message->kind == MESSAGE_SLOT_PREFIXES)
-        return prefix_runs_decode(message->slot_prefixes.runs, runs) == ERR_OK;
-    return message->prefix.slot == prefix_runs_end(runs) &&
-           prefix_runs_decode_row(message->prefix.greatest, runs) == ERR_OK;
-}
-
 bool prefixes_on_told(struct prefixes *prefixes, struct effects *effects, uint64_t peer,
                       const struct message *message)
 {
     node_id node = source_of(prefixes, peer, message->from_incarnation);
     struct prefix_source *source = &prefixes->sources[node];
-    unsigned index =
-        index_of(prefixes, message->kind == MESSAGE_SLOT_PREFIXES ? message->slot_prefixes.keyspace
-                                                                  : message->prefix.keyspace);
-    if (node == NODE_NONE || index == prefixes->keyspace_count ||
-        !take(&source->keyspaces[index], message))
+    unsigned index = index_of(prefixes, message->slot_prefixes.keyspace);
+    if (node == NODE_NONE || index == prefixes->keyspace_count || has_answer(source, index) ||
+        prefix_runs_decode(message->slot_prefixes.runs, &source->keyspaces[index]) != ERR_OK)
         return false;
     source->active_us = effects->now_us;
-    ask(prefixes, effects, source, index);
     for (unsigned i = 0; i < prefixes->keyspace_count; i++)
-        if (prefix_runs_end(&source->keyspaces[i]) < SLOTS)
+        if (!has_answer(source, i))
             return false;
     prefixes->told |= node_bit(node);
     return true;

@@ -42,8 +42,8 @@ void prefixes_on_map(struct prefixes *prefixes, const struct cluster_map *map);
 void prefixes_pull(struct prefixes *prefixes, struct effects *effects,
                    const struct cluster_map *map, node_id node, uint64_t incarnation);
 
-// Records a SLOT_PREFIXES or PREFIX message, and returns whether it completes its sender's answer.
-// An invalid or unexpected message is ignored.
+// Records a SLOT_PREFIXES message, and returns whether it completes its sender's answer. An invalid
+// or unexpected message is ignored.
 bool prefixes_on_told(struct prefixes *prefixes, struct effects *effects, uint64_t peer,
                       const struct message *message);
 
@@ -53,7 +53,7 @@ bool prefixes_has_told(const struct prefixes *prefixes, node_id node, uint64_t i
 // Returns the members that were first asked after `since_us`, and have not finished their answers.
 node_set prefixes_pending(const struct prefixes *prefixes, uint64_t since_us);
 
-// Returns a member's answer, which is borrowed and may be partial, or NULL.
+// Returns a member's answer, which is borrowed and is empty until it has arrived, or NULL.
 const struct prefix_runs *prefixes_find(const struct prefixes *prefixes, node_id node,
                                         uint32_t keyspace);
 

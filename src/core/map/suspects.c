@@ -116,8 +116,8 @@ static bool can_set_aside(const struct attempt *attempt, const struct replica_se
                           const struct prefix_verdict *verdict)
 {
     node_set others = set->in_sync & ~attempt->group;
-    return cluster_map_speaks(attempt->map, LEVEL_0_6) && RULE(SET_ASIDE) && others != 0 &&
-           (others & attempt->live) == 0 && (set->in_sync & attempt->group & ~verdict->intact) == 0;
+    return RULE(SET_ASIDE) && others != 0 && (others & attempt->live) == 0 &&
+           (set->in_sync & attempt->group & ~verdict->intact) == 0;
 }
 
 static void judge_without_holder(struct attempt *attempt, const struct replica_set *set,

@@ -111,9 +111,7 @@ node_set node_awaited_replicas(const struct node *node)
 
 static uint8_t default_min_in_sync(const struct node *node)
 {
-    if (node->min_in_sync != 0)
-        return node->min_in_sync;
-    return cluster_map_speaks(&node->agreement.map, LEVEL_0_6) ? MIN_IN_SYNC_AUTO : 1;
+    return node->min_in_sync != 0 ? node->min_in_sync : MIN_IN_SYNC_AUTO;
 }
 
 struct node_status node_status(const struct node *node)

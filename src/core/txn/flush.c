@@ -101,7 +101,7 @@ static void scan_keys_and_pops(struct txn *txn, struct slice first, struct colle
         first = store_key_slice(&system);
     }
     store_key_of(&end, txn->setting.keyspace, RECORD_SYSTEM, SLOTS, slice_of(NULL, 0));
-    if (!collection->has_more && txn->setting.level >= LEVEL_0_6)
+    if (!collection->has_more)
         txn_scan(txn, first, store_key_slice(&end), visit_flushed_key, collection);
 }
 

@@ -16,7 +16,7 @@ static int begin(void **state)
     cluster_map_init(&map);
     fixture_map(&map, 3, 3);
     fixture_add_keyspace(&map, &set);
-    map.level = LEVEL_0_6;
+    map.level = LEVEL_OLDEST;
     health = (struct health){0};
     health_on_map(&health, &map);
     reports = (struct stuck_reports){0};
@@ -57,8 +57,6 @@ TEST_WITH(test_stuck_reports__a_primary_that_reports_both_followers_is_replaced,
     struct stuck_verdict chosen = report(node_bit(2) | node_bit(3));
     assert_int_equal(chosen.nodes, node_bit(PRIMARY));
     assert_int_equal(chosen.reason, DOWN_CANNOT_REPLICATE);
-    map.level = LEVEL_OLDEST;
-    assert_int_equal(report(node_bit(2) | node_bit(3)).reason, DOWN_STUCK);
 }
 
 TEST_WITH(test_stuck_reports__a_report_counts_for_a_while_in_later_maps, begin, end)

@@ -26,15 +26,6 @@ static struct prefix prefix_of(const struct teller *teller, unsigned slot)
                            .is_estimate = teller->is_estimate};
 }
 
-void teller_row(const struct teller *teller, unsigned slot, struct buf *out)
-{
-    buf_init(out, 1 << 16);
-    for (unsigned i = slot; i < slot + PREFIX_SLOTS; i++) {
-        struct prefix prefix = prefix_of(teller, i);
-        prefix_encode_slot(out, &prefix);
-    }
-}
-
 void teller_runs(const struct teller *teller, struct buf *out)
 {
     struct prefix_runs runs = {0};
@@ -48,20 +39,13 @@ void teller_runs(const struct teller *teller, struct buf *out)
 }
 
 bool teller_tell(const struct teller *teller, struct prefixes *prefixes, struct effects *effects,
-                 const struct cluster_map *map, uint64_t store_id, uint64_t incarnation,
-                 uint32_t keyspace, unsigned slot)
+                 uint64_t store_id, uint64_t incarnation, uint32_t keyspace)
 {
     struct buf bytes;
-    struct message message = {.from_incarnation = incarnation};
-    if (cluster_map_speaks(map, LEVEL_0_6)) {
-        teller_runs(teller, &bytes);
-        message.kind = MESSAGE_SLOT_PREFIXES;
-        message.slot_prefixes = (struct message_slot_prefixes){keyspace, buf_slice(&bytes)};
-    } else {
-        teller_row(teller, slot, &bytes);
-        message.kind = MESSAGE_PREFIX;
-        message.prefix = (struct message_prefix){keyspace, slot, buf_slice(&bytes)};
-    }
+    teller_runs(teller, &bytes);
+    struct message message = {.kind = MESSAGE_SLOT_PREFIXES,
+                              .from_incarnation = incarnation,
+                              .slot_prefixes = {keyspace, buf_slice(&bytes)}};
     bool all = prefixes_on_told(prefixes, effects_at(effects, 0), store_id, &message);
     buf_release(&bytes);
     return all;
@@ -73,15 +57,12 @@ void teller_tell_all(const struct teller *teller, struct prefixes *prefixes,
     struct effects effects;
     effects_init(&effects);
     bool all = false;
-    unsigned step = cluster_map_speaks(map, LEVEL_0_6) ? SLOTS : PREFIX_SLOTS;
     prefixes_pull(prefixes, effects_at(&effects, 0), map, node, incarnation);
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned slot = 0; slot < SLOTS; slot += step) {
-            assert_false(all);
-            all =
-                teller_tell(teller, prefixes, &effects, map, cluster_map_node(map, node)->store_id,
-                            incarnation, map->keyspaces[i].keyspace.id, slot);
-        }
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        assert_false(all);
+        all = teller_tell(teller, prefixes, &effects, cluster_map_node(map, node)->store_id,
+                          incarnation, map->keyspaces[i].keyspace.id);
+    }
     assert_true(all);
     effects_release(&effects);
 }

@@ -17,15 +17,12 @@ struct teller {
 
 void teller_fill(struct teller *teller, uint64_t counter);
 
-// The bytes of the answer about the row of slots that begins with `slot`; to be released.
-void teller_row(const struct teller *teller, unsigned slot, struct buf *out);
-// The same for a whole keyspace, as from LEVEL_0_6 on.
+// Encodes the answer about one keyspace. The caller releases `out`.
 void teller_runs(const struct teller *teller, struct buf *out);
 
 // This process of a member gives one answer; what prefixes_on_told gives.
 bool teller_tell(const struct teller *teller, struct prefixes *prefixes, struct effects *effects,
-                 const struct cluster_map *map, uint64_t store_id, uint64_t incarnation,
-                 uint32_t keyspace, unsigned slot);
+                 uint64_t store_id, uint64_t incarnation, uint32_t keyspace);
 
 // It is asked, and tells everything, the same of each keyspace.
 void teller_tell_all(const struct teller *teller, struct prefixes *prefixes,

@@ -285,9 +285,8 @@ TEST_WITH(test_next_prefixes__a_quorum_ignores_a_partial_answer, scene_open, sce
     scene_start_again(scene, B, CLAIM_SUSPECT);
     teller_fill(&scene->teller, 30);
     prefixes_pull(&scene->prefixes, effects_at(&effects, 0), &scene->map, B, SCENE_AGAIN);
-    teller_tell(&scene->teller, &scene->prefixes, &effects, &scene->map,
-                scene->map.nodes[B - 1].store_id, SCENE_AGAIN, scene->map.keyspaces[0].keyspace.id,
-                0);
+    teller_tell(&scene->teller, &scene->prefixes, &effects, scene->map.nodes[B - 1].store_id,
+                SCENE_AGAIN, scene->map.keyspaces[0].keyspace.id);
     effects_release(&effects);
     assert_resumes_without_b(scene);
 }

@@ -9,11 +9,8 @@ enum { E = 5, LONE_SLOT = 9 };
 
 static void use_quorum(struct scene *scene)
 {
-    scene->map.level = LEVEL_0_6;
-    for (unsigned i = 0; i < scene->map.node_count; i++) {
-        scene->map.nodes[i].level = LEVEL_0_6;
+    for (unsigned i = 0; i < scene->map.node_count; i++)
         scene->map.nodes[i].uses_quorum = true;
-    }
 }
 
 static void tell_intact(struct scene *scene, node_id id, uint64_t counter, uint8_t lag_limit)

@@ -3,7 +3,7 @@
 #include "prefix_teller.h"
 #include "testing.h"
 
-enum { A = 1, B = 2, C = 3, FIRST = 0, SECOND = 1, NOW = 2, ROWS = SLOTS / PREFIX_SLOTS };
+enum { A = 1, B = 2, C = 3, FIRST = 0, SECOND = 1, NOW = 2, MIDDLE = SLOTS / 2 };
 
 #define START_US UINT64_C(5000000)
 #define AGAIN_US UINT64_C(300000)
@@ -55,7 +55,7 @@ static void pull(struct bench *bench, node_id node, uint64_t incarnation, uint64
 // Removes the questions since the last look. Returns whether there were `count`, and the first was
 // this one, to this process.
 static bool asked_first(struct bench *bench, node_id node, uint64_t incarnation, unsigned keyspace,
-                        unsigned slot, size_t count)
+                        size_t count)
 {
     struct message message;
     bool is_right = false;
@@ -66,27 +66,26 @@ static bool asked_first(struct bench *bench, node_id node, uint64_t incarnation,
         is_right = sent->peer == FIXTURE_STORE_ID(node) && message.kind == MESSAGE_PREFIX_WANT &&
                    message.to_incarnation == incarnation &&
                    message.prefix_want.keyspace == keyspace_of(bench, keyspace) &&
-                   message.prefix_want.slot == slot;
+                   message.prefix_want.slot == 0;
     }
     effects_clear(&bench->effects);
     return is_right;
 }
 
-static bool asked(struct bench *bench, node_id node, uint64_t incarnation, unsigned keyspace,
-                  unsigned slot)
+static bool asked(struct bench *bench, node_id node, uint64_t incarnation, unsigned keyspace)
 {
-    return asked_first(bench, node, incarnation, keyspace, slot, 1);
+    return asked_first(bench, node, incarnation, keyspace, 1);
 }
 
-static bool asked_both(struct bench *bench, node_id node, uint64_t incarnation, unsigned slot)
+static bool asked_both(struct bench *bench, node_id node, uint64_t incarnation)
 {
-    return asked_first(bench, node, incarnation, FIRST, slot, 2);
+    return asked_first(bench, node, incarnation, FIRST, 2);
 }
 
-static bool tell(struct bench *bench, node_id node, unsigned keyspace, unsigned slot)
+static bool tell(struct bench *bench, node_id node, unsigned keyspace)
 {
-    return teller_tell(&bench->teller, &bench->prefixes, &bench->effects, &bench->map,
-                       FIXTURE_STORE_ID(node), NOW, keyspace_of(bench, keyspace), slot);
+    return teller_tell(&bench->teller, &bench->prefixes, &bench->effects, FIXTURE_STORE_ID(node),
+                       NOW, keyspace_of(bench, keyspace));
 }
 
 static void tell_all(struct bench *bench, node_id node, uint64_t counter)
@@ -114,37 +113,16 @@ static bool knows_nothing(const struct bench *bench)
 
 // --- asking
 
-TEST_WITH(test_prefixes__asks_for_all_in_rows, open_bench, close_bench)
-{
-    struct bench *bench = *state;
-    pull(bench, B, NOW, START_US);
-    assert_true(asked_both(bench, B, NOW, 0));
-    for (unsigned row = 0; row < 2 * ROWS; row++) {
-        unsigned keyspace = row / ROWS;
-        unsigned slot = row % ROWS * PREFIX_SLOTS;
-        assert_true(slot == 0 || asked(bench, B, NOW, keyspace, slot));
-        assert_false(prefixes_has_told(&bench->prefixes, B, NOW));
-        assert_int_equal(tell(bench, B, keyspace, slot), row == 2 * ROWS - 1);
-    }
-    assert_int_equal(bench->effects.send_count, 0);
-    assert_true(prefixes_has_told(&bench->prefixes, B, NOW));
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        assert_int_equal(longest(bench, FIRST, slot), node_bit(B));
-        assert_int_equal(longest(bench, SECOND, slot), node_bit(B));
-    }
-}
-
 TEST_WITH(test_prefixes__take_one_round_trip_and_a_few_bytes_when_empty, open_bench, close_bench)
 {
     struct bench *bench = *state;
     struct buf bytes;
-    bench->map.level = LEVEL_0_6;
     pull(bench, B, NOW, START_US);
-    assert_true(asked_both(bench, B, NOW, 0));
+    assert_true(asked_both(bench, B, NOW));
     assert_int_equal(prefixes_pending(&bench->prefixes, START_US - 1), node_bit(B));
     assert_int_equal(prefixes_pending(&bench->prefixes, START_US), 0);
-    assert_false(tell(bench, B, SECOND, 0));
-    assert_true(tell(bench, B, FIRST, 0));
+    assert_false(tell(bench, B, SECOND));
+    assert_true(tell(bench, B, FIRST));
     assert_int_equal(bench->effects.send_count, 0);
     assert_int_equal(prefixes_pending(&bench->prefixes, 0), 0);
     teller_runs(&bench->teller, &bytes);
@@ -176,18 +154,17 @@ TEST_WITH(test_prefixes__asks_again_after_a_while, open_bench, close_bench)
     struct bench *bench = *state;
     pull(bench, A, NOW, START_US);
     assert_true(bench->effects.wake_us <= START_US + AGAIN_US);
-    assert_true(asked_both(bench, A, NOW, 0));
+    assert_true(asked_both(bench, A, NOW));
     pull(bench, A, NOW, START_US + AGAIN_US - 1);
     assert_int_equal(bench->effects.send_count, 0);
     pull(bench, A, NOW, START_US + AGAIN_US);
-    assert_true(asked_both(bench, A, NOW, 0));
+    assert_true(asked_both(bench, A, NOW));
     pull(bench, A, NOW, START_US + 2 * AGAIN_US - 1);
     assert_int_equal(bench->effects.send_count, 0);
-    // Where it is, not from the beginning.
-    tell(bench, A, FIRST, 0);
-    assert_true(asked(bench, A, NOW, FIRST, PREFIX_SLOTS));
+    // Only the missing answer is requested again.
+    tell(bench, A, FIRST);
     pull(bench, A, NOW, START_US + 3 * AGAIN_US);
-    assert_true(asked_both(bench, A, NOW, PREFIX_SLOTS));
+    assert_true(asked(bench, A, NOW, SECOND));
 }
 
 TEST_WITH(test_prefixes__asks_nobody_who_has_told_all, open_bench, close_bench)
@@ -202,13 +179,13 @@ TEST_WITH(test_prefixes__ask_each_on_its_own, open_bench, close_bench)
 {
     struct bench *bench = *state;
     pull(bench, A, NOW, START_US);
-    assert_true(asked_both(bench, A, NOW, 0));
-    tell(bench, A, FIRST, 0);
-    assert_true(asked(bench, A, NOW, FIRST, PREFIX_SLOTS));
+    assert_true(asked_both(bench, A, NOW));
+    assert_false(tell(bench, A, FIRST));
     pull(bench, B, NOW, START_US);
-    assert_true(asked_both(bench, B, NOW, 0));
-    tell(bench, A, FIRST, PREFIX_SLOTS);
-    assert_true(asked(bench, A, NOW, FIRST, 2 * PREFIX_SLOTS));
+    assert_true(asked_both(bench, B, NOW));
+    assert_false(tell(bench, B, SECOND));
+    assert_true(tell(bench, A, SECOND));
+    assert_int_equal(bench->prefixes.told, node_bit(A));
 }
 
 TEST_WITH(test_prefixes__have_nothing_to_ask_without_a_keyspace, open_bench, close_bench)
@@ -229,50 +206,44 @@ TEST_WITH(test_prefixes__have_nothing_to_ask_without_a_keyspace, open_bench, clo
 TEST_WITH(test_prefixes__ignore_who_was_not_asked, open_bench, close_bench)
 {
     struct bench *bench = *state;
-    assert_false(tell(bench, A, FIRST, 0));
+    assert_false(tell(bench, A, FIRST));
     pull(bench, A, NOW, START_US);
-    assert_true(asked_both(bench, A, NOW, 0));
-    assert_false(tell(bench, B, FIRST, 0));
+    assert_true(asked_both(bench, A, NOW));
+    assert_false(tell(bench, B, FIRST));
     for (uint64_t peer = 0; peer < 2; peer++)
-        teller_tell(&bench->teller, &bench->prefixes, &bench->effects, &bench->map, peer,
-                    peer == 0 ? 0 : NOW, keyspace_of(bench, FIRST), 0);
+        teller_tell(&bench->teller, &bench->prefixes, &bench->effects, peer, peer == 0 ? 0 : NOW,
+                    keyspace_of(bench, FIRST));
     // Of a process before it, and one after it.
     for (uint64_t incarnation = NOW - 1; incarnation <= NOW + 1; incarnation += 2)
-        assert_false(teller_tell(&bench->teller, &bench->prefixes, &bench->effects, &bench->map,
-                                 FIXTURE_STORE_ID(A), incarnation, keyspace_of(bench, FIRST), 0));
+        assert_false(teller_tell(&bench->teller, &bench->prefixes, &bench->effects,
+                                 FIXTURE_STORE_ID(A), incarnation, keyspace_of(bench, FIRST)));
     assert_int_equal(bench->effects.send_count, 0);
     assert_true(knows_nothing(bench));
 }
 
-TEST_WITH(test_prefixes__ignore_another_row_or_keyspace, open_bench, close_bench)
+TEST_WITH(test_prefixes__ignore_a_second_answer_and_another_keyspace, open_bench, close_bench)
 {
     struct bench *bench = *state;
     pull(bench, A, NOW, START_US);
-    assert_true(asked_both(bench, A, NOW, 0));
-    assert_false(tell(bench, A, FIRST, PREFIX_SLOTS));
-    assert_false(tell(bench, A, SECOND, PREFIX_SLOTS));
-    assert_false(teller_tell(&bench->teller, &bench->prefixes, &bench->effects, &bench->map,
-                             FIXTURE_STORE_ID(A), NOW, 7777, 0));
+    assert_true(asked_both(bench, A, NOW));
+    assert_false(teller_tell(&bench->teller, &bench->prefixes, &bench->effects, FIXTURE_STORE_ID(A),
+                             NOW, 7777));
     assert_true(knows_nothing(bench));
-    // The same answer twice: the second one is about a row that is done with.
-    tell(bench, A, FIRST, 0);
-    assert_true(asked(bench, A, NOW, FIRST, PREFIX_SLOTS));
+    tell(bench, A, FIRST);
     teller_fill(&bench->teller, 99);
-    tell(bench, A, FIRST, 0);
+    tell(bench, A, FIRST);
     assert_int_equal(bench->effects.send_count, 0);
-    assert_int_equal(longest(bench, FIRST, PREFIX_SLOTS), 0);
     teller_fill(&bench->teller, 50);
     pull(bench, B, NOW, START_US);
-    tell(bench, B, FIRST, 0);
+    tell(bench, B, FIRST);
     assert_int_equal(longest(bench, FIRST, 0), node_bit(B));
 }
 
 static void tell_bytes(struct bench *bench, struct slice bytes)
 {
-    struct message message = {
-        .kind = MESSAGE_PREFIX,
-        .from_incarnation = NOW,
-        .prefix = {.keyspace = keyspace_of(bench, FIRST), .slot = 0, .greatest = bytes}};
+    struct message message = {.kind = MESSAGE_SLOT_PREFIXES,
+                              .from_incarnation = NOW,
+                              .slot_prefixes = {keyspace_of(bench, FIRST), bytes}};
     assert_false(prefixes_on_told(&bench->prefixes, effects_at(&bench->effects, START_US),
                                   FIXTURE_STORE_ID(A), &message));
     assert_int_equal(bench->effects.send_count, 0);
@@ -281,29 +252,25 @@ static void tell_bytes(struct bench *bench, struct slice bytes)
 TEST_WITH(test_prefixes__take_nothing_of_bad_bytes, open_bench, close_bench)
 {
     struct bench *bench = *state;
-    struct buf row;
+    struct buf runs;
     pull(bench, A, NOW, START_US);
-    assert_true(asked_both(bench, A, NOW, 0));
-    teller_row(&bench->teller, 0, &row);
-    for (size_t length = 0; length < row.length; length++)
-        tell_bytes(bench, slice_of(row.bytes, length));
-    // The last slot's lag limit exceeds any cluster; all before it is fine.
-    size_t entry = row.length / PREFIX_SLOTS;
-    row.bytes[row.length - entry] = UINT8_MAX;
-    tell_bytes(bench, buf_slice(&row));
-    row.bytes[row.length - entry] = 1;
-    buf_append_u8(&row, 0);
-    tell_bytes(bench, buf_slice(&row));
-    buf_release(&row);
-    bench->teller.counters[PREFIX_SLOTS - 1] = TELLER_NO_PREFIX;
-    teller_row(&bench->teller, 0, &row);
-    row.bytes[row.length - 1] = 2;
-    tell_bytes(bench, buf_slice(&row));
+    assert_true(asked_both(bench, A, NOW));
+    bench->teller.lag_limit = 1;
+    teller_runs(&bench->teller, &runs);
+    for (size_t length = 0; length < runs.length; length++)
+        tell_bytes(bench, slice_of(runs.bytes, length));
+    // The last byte is the lag limit, which then exceeds any cluster.
+    runs.bytes[runs.length - 1] = UINT8_MAX;
+    tell_bytes(bench, buf_slice(&runs));
+    runs.bytes[runs.length - 1] = 1;
+    buf_append_u8(&runs, 0);
+    tell_bytes(bench, buf_slice(&runs));
     assert_true(knows_nothing(bench));
-    buf_release(&row);
-    tell(bench, A, FIRST, 0);
-    assert_int_equal(longest(bench, FIRST, PREFIX_SLOTS - 2), node_bit(A));
-    assert_int_equal(longest(bench, FIRST, PREFIX_SLOTS - 1), 0);
+    buf_release(&runs);
+    bench->teller.counters[MIDDLE - 1] = TELLER_NO_PREFIX;
+    tell(bench, A, FIRST);
+    assert_int_equal(longest(bench, FIRST, MIDDLE - 2), node_bit(A));
+    assert_int_equal(longest(bench, FIRST, MIDDLE - 1), 0);
 }
 
 // --- who has the longest
@@ -345,14 +312,14 @@ TEST_WITH(test_prefixes__each_slot_is_looked_at_alone, open_bench, close_bench)
     struct bench *bench = *state;
     tell_all(bench, A, 10);
     teller_fill(&bench->teller, 5);
-    bench->teller.counters[PREFIX_SLOTS - 1] = 11;
-    bench->teller.counters[PREFIX_SLOTS] = 10;
+    bench->teller.counters[MIDDLE - 1] = 11;
+    bench->teller.counters[MIDDLE] = 10;
     bench->teller.counters[SLOTS - 1] = TELLER_NO_PREFIX;
     teller_tell_all(&bench->teller, &bench->prefixes, &bench->map, B, NOW);
-    assert_int_equal(longest(bench, SECOND, PREFIX_SLOTS - 2), node_bit(A));
-    assert_int_equal(longest(bench, SECOND, PREFIX_SLOTS - 1), node_bit(B));
-    assert_int_equal(longest(bench, SECOND, PREFIX_SLOTS), node_bit(A) | node_bit(B));
-    assert_int_equal(longest(bench, SECOND, PREFIX_SLOTS + 1), node_bit(A));
+    assert_int_equal(longest(bench, SECOND, MIDDLE - 2), node_bit(A));
+    assert_int_equal(longest(bench, SECOND, MIDDLE - 1), node_bit(B));
+    assert_int_equal(longest(bench, SECOND, MIDDLE), node_bit(A) | node_bit(B));
+    assert_int_equal(longest(bench, SECOND, MIDDLE + 1), node_bit(A));
     assert_int_equal(longest(bench, SECOND, SLOTS - 1), node_bit(A));
     assert_null(prefixes_find(&bench->prefixes, A, 7777));
 }
@@ -390,7 +357,7 @@ TEST_WITH(test_prefixes__a_removal_discards_only_that_answer, open_bench, close_
     tell_all(bench, C, 20);
     bench->map.node_count--;
     prefixes_on_map(&bench->prefixes, &bench->map);
-    assert_false(tell(bench, C, FIRST, 0));
+    assert_false(tell(bench, C, FIRST));
     assert_int_equal(longest(bench, FIRST, 0), node_bit(A));
 }
 
@@ -402,7 +369,7 @@ TEST_WITH(test_prefixes__another_store_under_an_id_begins_anew, open_bench, clos
     prefixes_on_map(&bench->prefixes, &bench->map);
     assert_true(knows_nothing(bench));
     pull(bench, C, NOW, START_US);
-    assert_false(tell(bench, C, FIRST, 0));
+    assert_false(tell(bench, C, FIRST));
     assert_int_equal(longest(bench, FIRST, 0), 0);
 }
 
@@ -428,10 +395,10 @@ TEST_WITH(test_prefixes__a_restart_discards_only_that_answer, open_bench, close_
     assert_false(prefixes_has_told(&bench->prefixes, B, NOW + 1));
     assert_false(prefixes_has_told(&bench->prefixes, C, NOW));
     pull(bench, B, NOW + 1, START_US);
-    assert_true(asked_both(bench, B, NOW + 1, 0));
+    assert_true(asked_both(bench, B, NOW + 1));
     assert_int_equal(bench->prefixes.told, node_bit(A));
     // What the process before it says now is nothing.
-    assert_false(tell(bench, B, FIRST, 0));
+    assert_false(tell(bench, B, FIRST));
     assert_int_equal(longest(bench, FIRST, 0), node_bit(A));
 }
 
@@ -442,7 +409,7 @@ TEST_WITH(test_prefixes__are_usable_after_a_release, open_bench, close_bench)
     prefixes_release(&bench->prefixes);
     assert_true(knows_nothing(bench));
     assert_false(prefixes_has_told(&bench->prefixes, A, NOW));
-    assert_false(tell(bench, A, FIRST, 0));
+    assert_false(tell(bench, A, FIRST));
     prefixes_release(&bench->prefixes);
     tell_all(bench, A, 10);
     assert_int_equal(longest(bench, FIRST, 0), node_bit(A));

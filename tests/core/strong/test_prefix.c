@@ -9,9 +9,9 @@
 #define NO_PREFIX UINT64_MAX
 #define MARK_OF(last_id_byte) slice_of("prefix:\0\0\0" last_id_byte, 11)
 
-static void ask(struct strong_bench *bench, node_id id, unsigned slot)
+static void ask(struct strong_bench *bench, node_id id)
 {
-    scenario_ask_prefixes(bench, id, BENCH_KEYSPACE, slot - slot % PREFIX_SLOTS);
+    scenario_ask_prefixes(bench, id, BENCH_KEYSPACE, 0);
 }
 
 // Takes the node's answer. Returns the version counter at which its prefix of the slot ends, or
@@ -33,7 +33,7 @@ static uint64_t take_answer(struct strong_bench *bench, node_id id, unsigned slo
 static uint64_t prefix_end(struct strong_bench *bench, node_id id, const char *key)
 {
     unsigned slot = slot_of_key(slice_of_text(key));
-    ask(bench, id, slot);
+    ask(bench, id);
     return take_answer(bench, id, slot);
 }
 
@@ -209,7 +209,7 @@ TEST(test_prefix__a_large_slot_is_scanned_in_steps)
     struct strong_bench *bench = scenario_new_spread();
     unsigned slot = slot_of_key(slice_of_text(KEY));
     struct stamp last = scenario_store_many(bench, B, 5000);
-    ask(bench, B, slot);
+    ask(bench, B);
     assert_true(scenario_is_silent(bench, B, J));
     bench_pass(bench, 0);
     assert_int_equal(take_answer(bench, B, slot), last.counter);
@@ -259,7 +259,7 @@ TEST(test_prefix__a_failed_store_does_not_answer)
 {
     struct strong_bench *bench = scenario_new_spread();
     scenario_fail_store(bench, P);
-    ask(bench, P, 0);
+    ask(bench, P);
     assert_int_equal(bench_count(bench, P, J, MESSAGE_SLOT_PREFIXES), 0);
     bench_free(bench);
 }
@@ -267,12 +267,12 @@ TEST(test_prefix__a_failed_store_does_not_answer)
 TEST(test_prefix__invalid_questions_are_ignored)
 {
     struct strong_bench *bench = scenario_new_spread();
-    const uint64_t slots[] = {1, PREFIX_SLOTS + 1, SLOTS, UINT64_C(1) << 32, UINT64_MAX};
+    const uint64_t slots[] = {1, SLOTS, UINT64_C(1) << 32, UINT64_MAX};
     for (size_t i = 0; i < sizeof slots / sizeof slots[0]; i++)
         scenario_ask_prefixes(bench, P, BENCH_KEYSPACE, slots[i]);
     scenario_ask_prefixes(bench, P, (UINT64_C(1) << 32) + BENCH_KEYSPACE, 0);
     assert_true(scenario_is_silent(bench, P, J));
-    scenario_ask_prefixes(bench, P, BENCH_KEYSPACE, SLOTS - PREFIX_SLOTS);
+    scenario_ask_prefixes(bench, P, BENCH_KEYSPACE, 0);
     assert_int_equal(bench_count(bench, P, J, MESSAGE_SLOT_PREFIXES), 1);
     bench_free(bench);
 }

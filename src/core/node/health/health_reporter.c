@@ -1,7 +1,5 @@
 #include "core/node/health/health_reporter.h"
 
-#include "core/node/health/health_parts.h"
-
 // For one interval after a change, reports are sent this many times as often.
 enum { REPEATS = 5 };
 enum { BACKLOG_POLL_US = 5 * 1000 };
@@ -101,15 +99,12 @@ static void record_latency(struct health_reporter *reporter, const struct map_no
 void health_reporter_on_message(struct health_reporter *reporter, const struct map_node *from,
                                 const struct message *message, uint64_t now_us)
 {
-    struct message_health_report report = make_message(&reporter->health->members[from->id]);
-    if (message->kind == MESSAGE_HEALTH_REPORT)
-        report = message->health_report;
-    else
-        health_parts_merge(message, &report);
-    record_state(reporter->health, from->id, &report, now_us);
+    const struct message_health_report *report = &message->health_report;
+    record_state(reporter->health, from->id, report, now_us);
     // An echo is a time of the process that it is addressed to.
-    if (report.sent_us != 0 && message->to_incarnation == reporter->agreement->identity.incarnation)
-        record_latency(reporter, from, &report, now_us);
+    if (report->sent_us != 0 &&
+        message->to_incarnation == reporter->agreement->identity.incarnation)
+        record_latency(reporter, from, report, now_us);
 }
 
 static void update_latency(struct health_reporter *reporter, node_id self, uint64_t now_us)
@@ -139,10 +134,7 @@ static void send_report(struct health_reporter *reporter, struct effects *effect
         report->backlog = reporter->memory.backlog;
         report->receiver_ack_us = ack_time_us(&reporter->ack_times[to->id], effects->now_us);
         link_monitor_stamp(&reporter->links, to, effects->now_us, report);
-        if (cluster_map_speaks(map, LEVEL_0_6))
-            agreement_send(reporter->agreement, effects, to->id, &message);
-        else
-            health_parts_send(reporter->agreement, effects, to->id, report);
+        agreement_send(reporter->agreement, effects, to->id, &message);
     }
     reporter->sent_us = effects->now_us;
 }

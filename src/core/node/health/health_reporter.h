@@ -38,8 +38,7 @@ void health_reporter_init(struct health_reporter *reporter, const struct agreeme
                           struct health *health, const struct ack_time *ack_times,
                           const char *version);
 
-// Records a HEALTH_REPORT, or one of its parts (health_parts.h). The sender must be the process
-// that the cluster map lists as `from`.
+// Records a HEALTH_REPORT. The sender must be the process that the cluster map lists as `from`.
 void health_reporter_on_message(struct health_reporter *reporter, const struct map_node *from,
                                 const struct message *message, uint64_t now_us);
 

@@ -65,9 +65,8 @@ static void announce(struct throttle *throttle, struct effects *effects,
     const struct cluster_map *map = &local->agreement->map;
     struct message message = {.kind = MESSAGE_CONGESTION, .congestion.level = level};
     note(throttle, local->self, level, effects->now_us);
-    if (cluster_map_speaks(map, LEVEL_0_6))
-        agreement_send_all(local->agreement, effects,
-                           cluster_map_live(map) & ~node_bit(local->self), &message);
+    agreement_send_all(local->agreement, effects, cluster_map_live(map) & ~node_bit(local->self),
+                       &message);
 }
 
 static void forget_silent(struct throttle *throttle, uint64_t now_us)

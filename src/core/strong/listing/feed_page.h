@@ -40,7 +40,7 @@ uint64_t feed_layout(const struct cluster_map *map, const struct map_keyspace *k
 void feed_query_encode(struct buf *out, uint64_t after, struct slice prefix);
 
 // Encodes a query for the keyspace events after position `after`. The entries of its page are a log
-// (core/txn/key_events.h). Needs LEVEL_0_6.
+// (core/txn/key_events.h).
 void feed_query_encode_events(struct buf *out, uint64_t after);
 
 // Answers a REQUEST_FEED with one page of the change feed, and starts recording the feed if

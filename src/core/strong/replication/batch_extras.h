@@ -1,4 +1,4 @@
-// The field `receipts` of BATCH and TAIL, which from LEVEL_0_6 on can hold more than receipts.
+// The field `receipts` of BATCH and TAIL, which can hold more than receipts.
 //
 //   field:  receipt... | 0 (8 bytes), has events (1 byte), [events], step...
 //   step:   bytes, record

@@ -28,8 +28,7 @@ void notifications_follow(struct notifications *notifications);
 // Forgets deleted keyspaces.
 void notifications_on_map(struct notifications *notifications, const struct cluster_map *map);
 
-// Appends the events that a write implies if no other write has its key. They are all that a
-// release before LEVEL_0_6 sends.
+// Appends the events that a write implies if no other write has its key.
 void notifications_derive(struct key_events_writer *writer, const struct txn_write *write);
 
 // Appends `log` to `pending`, an uncommitted log. Beyond the limit, the events become unknown.

@@ -235,17 +235,16 @@ static bool see_swept(void *context, struct slice name, struct slice value)
     return true;
 }
 
-void prefix_read_swept(const struct storage *storage, uint32_t keyspace, unsigned first,
-                       unsigned end, struct stamp out[SLOTS])
+void prefix_read_swept(const struct storage *storage, uint32_t keyspace, struct stamp out[SLOTS])
 {
-    struct name first_name = swept_name(keyspace, (uint16_t)first);
-    struct name end_name = swept_name(keyspace, (uint16_t)end);
+    struct name first_name = swept_name(keyspace, 0);
+    struct name end_name = swept_name(keyspace, SLOTS);
     store_on_damaged(storage->data, scan_skip_damaged);
     enum err error =
         storage->data->ops->scan(storage->data->self, STORE_META, slice_of_name(&first_name),
                                  slice_of_name(&end_name), see_swept, out);
     store_on_damaged(storage->data, NULL);
     // A scan stops at a damaged page, but the notes on other pages can still be read.
-    for (unsigned slot = first; error != ERR_OK && slot < end; slot++)
+    for (unsigned slot = 0; error != ERR_OK && slot < SLOTS; slot++)
         out[slot] = swept_at(storage->data, keyspace, (uint16_t)slot);
 }

@@ -26,8 +26,7 @@ void prefix_forget_keyspace(struct effects *effects, uint32_t keyspace);
 // Reads the slots of which the store has a prefix. Leaves `out` empty after an error.
 WARN_UNUSED enum err prefix_read_mark(const struct storage *storage, uint32_t keyspace,
                                       struct slot_set *out);
-// Reads what prefix_on_swept has noted for a range of slots. `out` must be zeroed.
-void prefix_read_swept(const struct storage *storage, uint32_t keyspace, unsigned first,
-                       unsigned end, struct stamp out[SLOTS]);
+// Reads what prefix_on_swept has noted for each slot. `out` must be zeroed.
+void prefix_read_swept(const struct storage *storage, uint32_t keyspace, struct stamp out[SLOTS]);
 
 #endif

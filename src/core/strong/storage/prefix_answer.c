@@ -10,11 +10,9 @@ struct prefix_job {
     uint64_t peer;
     bool is_intact;
     uint32_t keyspace;
-    unsigned first_slot;
-    unsigned end_slot;
     struct slot_set scanned; // the slots whose newest version the digests do not have
     struct record_scan scan;
-    struct stamp newest[]; // from `first_slot` on
+    struct stamp newest[SLOTS];
 };
 
 // What the store has noted about the slots of a job.
@@ -26,16 +24,11 @@ struct notes {
     struct stamp swept[SLOTS];
 };
 
-static bool answers_in_rows(const struct storage *storage)
-{
-    return !cluster_map_speaks(&storage->local->agreement->map, LEVEL_0_6);
-}
-
 static bool see_record(void *context, struct slice name, const struct record *record,
                        struct slice bytes)
 {
     struct prefix_job *job = context;
-    struct stamp *newest = &job->newest[store_key_slot(name) - job->first_slot];
+    struct stamp *newest = &job->newest[store_key_slot(name)];
     (void)bytes;
     if (stamp_compare(record->stamp, *newest) > 0)
         *newest = record->stamp;
@@ -52,17 +45,21 @@ static void read_notes(const struct storage *storage, const struct prefix_job *j
     // mark, the store may have lost everything instead of being older than this keyspace.
     out->is_older = prefix_read_mark(storage, job->keyspace, &out->marked) == ERR_NOT_FOUND &&
                     prefix_read_mark(storage, 0, &default_marked) == ERR_OK;
-    prefix_read_swept(storage, job->keyspace, job->first_slot, job->end_slot, out->swept);
+    prefix_read_swept(storage, job->keyspace, out->swept);
 }
 
 static struct prefix prefix_of(const struct prefix_job *job, const struct notes *notes,
                                const struct digests *digests, unsigned slot)
 {
-    struct stamp newest = job->newest[slot - job->first_slot];
+    struct stamp newest = job->newest[slot];
     bool is_estimate = notes->swept[slot].counter > newest.counter;
     struct stamp greatest =
         stamp_compare(notes->swept[slot], newest) > 0 ? notes->swept[slot] : newest;
-    if (!slot_set_has(&notes->marked, slot) && !(notes->is_older && stamp_is_zero(greatest)))
+    // A copy has no gaps if it has served the slot, or if it has none of the slot's writes because
+    // it was last written before the keyspace existed.
+    bool has_served_slot = slot_set_has(&notes->marked, slot);
+    bool predates_keyspace = notes->is_older && stamp_is_zero(greatest);
+    if (!has_served_slot && !predates_keyspace)
         return (struct prefix){.exists = false};
     // The versions of one slot differ in their counters, unless they are from store format 2.
     if (!slot_set_has(&job->scanned, slot))
@@ -84,25 +81,18 @@ static void send_answer(const struct storage *storage, struct effects *effects,
     struct notes *notes = memory_zeroed(1, sizeof *notes);
     struct prefix_runs runs = {0};
     struct buf bytes;
-    bool is_row = job->end_slot - job->first_slot < SLOTS;
     buf_init(&bytes, MEMBER_MESSAGE_BYTES_MAX);
     read_notes(storage, job, notes);
-    for (unsigned slot = job->first_slot; slot < job->end_slot; slot++) {
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct prefix prefix = {.exists = false};
         if (is_readable || !slot_set_has(&job->scanned, slot))
             prefix = prefix_of(job, notes, digests, slot);
-        if (is_row)
-            prefix_encode_slot(&bytes, &prefix);
-        else
-            prefix_runs_append(&runs, &prefix, 1);
+        prefix_runs_append(&runs, &prefix, 1);
     }
-    if (!is_row)
-        prefix_runs_encode(&bytes, &runs);
-    struct message row = {.kind = MESSAGE_PREFIX,
-                          .prefix = {job->keyspace, job->first_slot, buf_slice(&bytes)}};
-    struct message all = {.kind = MESSAGE_SLOT_PREFIXES,
-                          .slot_prefixes = {job->keyspace, buf_slice(&bytes)}};
-    effects_send(effects, job->peer, 0, is_row ? &row : &all);
+    prefix_runs_encode(&bytes, &runs);
+    struct message answer = {.kind = MESSAGE_SLOT_PREFIXES,
+                             .slot_prefixes = {job->keyspace, buf_slice(&bytes)}};
+    effects_send(effects, job->peer, 0, &answer);
     buf_release(&bytes);
     prefix_runs_release(&runs);
     free(notes);
@@ -131,20 +121,16 @@ void prefix_answer_tick(struct storage *storage, struct effects *effects)
 void prefix_answer_begin(struct storage *storage, struct effects *effects, uint64_t peer,
                          const struct message_prefix_want *want, bool is_intact)
 {
-    if (want->keyspace > UINT32_MAX || want->slot >= SLOTS || want->slot % PREFIX_SLOTS != 0 ||
-        storage->prefix_job != NULL)
+    if (want->keyspace > UINT32_MAX || want->slot != 0 || storage->prefix_job != NULL)
         return;
-    unsigned count = answers_in_rows(storage) ? PREFIX_SLOTS : SLOTS;
-    struct prefix_job *job = memory_zeroed(1, sizeof *job + count * sizeof *job->newest);
+    struct prefix_job *job = memory_zeroed(1, sizeof *job);
     job->peer = peer;
     job->is_intact = is_intact;
     job->keyspace = (uint32_t)want->keyspace;
-    job->first_slot = count < SLOTS ? (unsigned)want->slot : 0;
-    job->end_slot = job->first_slot + count;
     const struct digests *digests = digests_find(storage, job->keyspace);
-    for (unsigned slot = job->first_slot; slot < job->end_slot; slot++) {
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
         if (digests != NULL && digests_know_newest(digests, slot))
-            job->newest[slot - job->first_slot].counter = digests->newest[slot];
+            job->newest[slot].counter = digests->newest[slot];
         else
             slot_set_add(&job->scanned, slot);
     }

@@ -102,13 +102,6 @@ bool option_fields_take(struct exchange *exchange, const json_t *fields,
                           field->expected);
             return false;
         }
-        if ((field->bit & SETS_OPTIONS_OF_0_6) != 0 && !cluster_map_speaks(map, LEVEL_0_6)) {
-            exchange_fail(
-                exchange, 503, err_name(ERR_NOT_YET),
-                "cannot set the field \"%s\": install the new release on every member first",
-                field->name);
-            return false;
-        }
         change->sets_options |= field->bit;
     }
     node_id preferred = change->options.preferred_node;

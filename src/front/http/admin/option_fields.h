@@ -11,7 +11,7 @@
 void option_fields_put(json_t *object, const struct keyspace_options *options);
 
 // Reads the options that `fields` contains into `change`. Answers the exchange and returns false if
-// one is invalid, or if the cluster's version does not support it yet.
+// one is invalid.
 bool option_fields_take(struct exchange *exchange, const json_t *fields,
                         const struct cluster_map *map, struct change *change);
 

@@ -76,11 +76,11 @@ void database_limit_apply_settings(struct resp *resp)
         !host_is_serving(resp->host))
         return;
     const struct cluster_map *map = host_map(resp->host);
-    unsigned given = database_limits_supported(limits, map);
+    unsigned given = limits->given;
     struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS, .sets_options = given};
     keyspace_options_set(&change.options, &limits->options, given);
     limits->retry_us = resp->run_us + RETRY_US;
-    limits->are_applied = given == limits->given;
+    limits->are_applied = true;
     for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
         const struct map_keyspace *held = database_keyspace(map, number, &change.keyspace)
                                               ? cluster_map_keyspace(map, change.keyspace)

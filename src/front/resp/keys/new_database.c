@@ -49,9 +49,8 @@ static struct change next_change(const struct resp *resp, uint32_t number)
     change.sets_options = keyspace_options_differences(&model->options, &change.options) &
                           ~(unsigned)(SETS_SIZE_LIMIT | SETS_EVICTION);
     keyspace_options_set(&change.options, &model->options, change.sets_options);
-    unsigned given = database_limits_supported(&resp->limits, map);
-    keyspace_options_set(&change.options, &resp->limits.options, given);
-    change.sets_options |= given;
+    keyspace_options_set(&change.options, &resp->limits.options, resp->limits.given);
+    change.sets_options |= resp->limits.given;
     struct slice name = database_keyspace_name(number);
     memcpy(change.name, name.bytes, name.length);
     return change;

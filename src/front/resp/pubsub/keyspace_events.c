@@ -98,8 +98,7 @@ static void choose_sources(struct resp *resp)
     events->remote.count = 0;
     for (unsigned i = 0; i < map->keyspace_count && RULE(POLL_EVENTS); i++) {
         uint32_t id = map->keyspaces[i].keyspace.id;
-        bool is_remote =
-            !strong_has_all(host_strong(resp->host), id) && cluster_map_speaks(map, LEVEL_0_6);
+        bool is_remote = !strong_has_all(host_strong(resp->host), id);
         if (!find_origin(resp, id, AUDIENCE_ALL, &origin))
             continue;
         if (is_remote != has_id(&former, id) && events->is_following)
