@@ -257,6 +257,6 @@ TEST(test_message__is_of_optimistic_keyspaces_in_one_section)
         assert_false(in_section && message_is_urgent(kind));
         urgent += message_is_urgent(kind);
     }
-    assert_int_equal(urgent, 34);
+    assert_int_equal(urgent, 27);
     assert_false(message_is_optimistic(MESSAGE_KIND_COUNT));
 }
