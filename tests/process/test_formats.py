@@ -22,6 +22,9 @@ its backup is in format 3. Another booking was still tentative when the nodes we
 34652fd2 (0.5.0) has three nodes with `--durability quorum`, which were killed with their lag notes. A first-wins
 transaction has moved Anna from seat 1A to 2B. Its device `van` has since moved Bruno from 3C to 4D offline, and has
 booked 6F, which Carla got after the backup.
+
+b76c10f0 (0.6.0) has two nodes with `--pops redeliver`. They were killed after the backup, while the pop of the large
+element of `jobs` was pending. Its device has since queued 20 sales, each of which depends on the previous one.
 """
 
 import os
@@ -370,6 +373,33 @@ class FifthRelease(ArchiveTest):
             self.await_seats(client, {"2B": b"Anna", "3C": None, "4D": b"Bruno", "6F": b"Carla"})
         outcome = device.own().ask("GET", f"/v1/writes/seats/6F?wait=25&version={self.REJECTED_VERSION}")
         self.assertEqual(outcome.json()["outcome"], "rejected")
+
+
+class SixthRelease(ArchiveTest):
+    JOBS = [b"x" * 100_000, b"waiting"]
+    SALES = 20
+
+    def expect_data(self, node: int) -> None:
+        self.expect_keys(node)
+        cluster.wait_for("both jobs are queued", lambda: self.connect(node).lrange("jobs", 0, -1) == self.JOBS)
+        self.assertEqual(self.nodes.client(node).ask("GET", "/v1/keyspaces/default").json()["keyspace"]["pops"],
+                         "redeliver")
+
+    def test_a_pending_pop_returns_and_a_device_uploads_its_queue(self) -> None:
+        device = self.open_with_guest("b76c10f0.tar.xz", "commit", 2)
+        for client in (*self.nodes.all_clients(), device.own()):
+            cluster.wait_for("the last sale is final",
+                             lambda: client.ask("GET", "/v1/kv/shop/stock?view=stable").body == b"0")
+            for sale in range(1, self.SALES + 1):
+                self.assertEqual(client.ask("GET", f"/v1/kv/shop/receipt{sale}?view=stable").body, b"paid")
+        for node in self.nodes.numbers():
+            self.expect_data(node)
+        self.expect_bundle("b76c10f0.bundle")
+
+    def test_a_backup_restores_whole(self) -> None:
+        self.restore("b76c10f0.backup")
+        self.expect_data(1)
+        self.assertEqual(self.nodes.client(1).ask("GET", "/v1/kv/shop/stock?view=stable").body, b"20")
 
 
 if __name__ == "__main__":
