@@ -1,10 +1,10 @@
 #include "store/lmdb/store_pager.h"
 
+#include "adapter/os/page_cache.h"
 #include "base/check.h"
 #include "store/lmdb/store_chunks.h"
 
 #include <stdlib.h>
-#include <sys/mman.h>
 
 // The numbers of pages that are not cached.
 struct window {
@@ -12,17 +12,16 @@ struct window {
     size_t count;
 };
 
-static void *address_of(const struct store_pages *pages, uint64_t number)
+static const uint8_t *address_of(const struct store_pages *pages, uint64_t number)
 {
-    return (void *)(uintptr_t)(pages->bytes + number * pages->page_bytes);
+    return pages->bytes + number * pages->page_bytes;
 }
 
 // An impossible page counts as cached, which leaves it to the cursor to report the damage.
 static bool is_cached(const struct store_pages *pages, uint64_t number)
 {
-    unsigned char state;
     return number < STORE_HEADER_PAGES || number >= pages->count ||
-           mincore(address_of(pages, number), 1, &state) != 0 || (state & 1) != 0;
+           page_cache_has(address_of(pages, number));
 }
 
 static void add_if_missing(struct window *window, const struct store_pages *pages, uint64_t number)
@@ -47,8 +46,8 @@ static void request(const struct store_pages *pages, struct window *window)
     for (size_t first = 0, end = 1; first < window->count; end++) {
         if (end < window->count && numbers[end] <= numbers[end - 1] + 1)
             continue;
-        (void)madvise(address_of(pages, numbers[first]),
-                      (numbers[end - 1] - numbers[first] + 1) * pages->page_bytes, MADV_WILLNEED);
+        page_cache_request(address_of(pages, numbers[first]),
+                           (numbers[end - 1] - numbers[first] + 1) * pages->page_bytes);
         first = end;
     }
 }
