@@ -199,13 +199,12 @@ class ConnectionsTest(cluster.ClusterTest):
                      "MULTI", "INCR miss:hit", "HLEN miss:c", "EXEC")
         self.assertEqual([listener.read()[-1] for _ in range(3)], [b"$miss:a", b"$miss:b", b"$miss:c"])
 
-    def test_memory_stats_and_lastsave(self):
+    def test_memory_stats(self):
         client = redis.Redis(port=self.port(1), password=self.cluster.token)
         self.addCleanup(client.close)
         stats = client.memory_stats()
         self.assertGreaterEqual(stats["peak.allocated"], stats["total.allocated"])
         self.assertGreater(stats["total.allocated"], stats["clients.normal"])
-        self.assertAlmostEqual(client.lastsave().timestamp(), client.time()[0], delta=10)
 
     def test_every_node_is_a_sentinel_for_the_same_master(self):
         login = {"password": self.create_token("application", "--prefix", "app:")}

@@ -22,8 +22,8 @@ from differential.grammar import Generator
 
 ROUND_COMMANDS = 60
 REPORTS_MAX = 5
-# These commands have no counterpart in Redis 7, or end the connection. Other suites test them.
-NOT_COMPARED = {"DELEX", "DELIFEQ", "IMPORT", "QUIT", "WAITAOF"}
+# These commands have no counterpart in Redis 7, write its files, or end the connection. Other suites test them.
+NOT_COMPARED = {"BGSAVE", "DELEX", "DELIFEQ", "IMPORT", "QUIT", "SAVE", "SHUTDOWN", "WAITAOF"}
 
 
 def seeds() -> range:

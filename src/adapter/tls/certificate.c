@@ -1,6 +1,8 @@
 #include "adapter/tls/certificate.h"
 
+#include "base/base64.h"
 #include "base/check.h"
+#include "base/sha256.h"
 
 #include <errno.h>
 #include <gnutls/abstract.h>
@@ -145,6 +147,21 @@ void certificate_release(void)
 int64_t certificate_expiry_s(void)
 {
     return current != NULL ? current->expiry_s : 0;
+}
+
+void certificate_append_pin(struct buf *out)
+{
+    gnutls_pubkey_t key;
+    gnutls_datum_t encoded;
+    // The certificate was parsed when it was loaded, so only memory can be lacking.
+    CHECK(gnutls_pubkey_init(&key) == 0);
+    CHECK(gnutls_pubkey_import_x509(key, current->chain[0], 0) == 0);
+    CHECK(gnutls_pubkey_export2(key, GNUTLS_X509_FMT_DER, &encoded) == 0);
+    struct sha256 hash = sha256_of(slice_of(encoded.data, encoded.size));
+    buf_append_format(out, "sha256//");
+    base64_append(out, slice_of(hash.bytes, sizeof hash.bytes));
+    gnutls_free(encoded.data);
+    gnutls_pubkey_deinit(key);
 }
 
 static bool copy_current(gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t *key)

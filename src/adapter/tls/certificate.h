@@ -10,7 +10,7 @@
 #ifndef BRUSIO_ADAPTER_TLS_CERTIFICATE_H
 #define BRUSIO_ADAPTER_TLS_CERTIFICATE_H
 
-#include "base/err.h"
+#include "base/buf.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -28,6 +28,8 @@ void certificate_release(void);
 bool certificate_has_changed_files(void);
 // Like certificate_load, with the paths of the loaded certificate.
 WARN_UNUSED enum err certificate_reload(struct errmsg *detail);
+// Appends the hash of the public key as curl's --pinnedpubkey takes it: "sha256//" and Base64.
+void certificate_append_pin(struct buf *out);
 
 // Returns the server certificate's expiry time in seconds since 1970, or 0 if no certificate is
 // loaded.

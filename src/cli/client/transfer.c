@@ -174,6 +174,13 @@ void transfer_set_transport(void *curl)
     const char *ca_file = getenv("BRUSIO_CA_FILE");
     if (ca_file != NULL && ca_file[0] != '\0')
         transfer_trust_only(curl, ca_file);
+    // A pinned key identifies the node by itself, whoever has signed its certificate.
+    const char *pin = getenv("BRUSIO_PINNED_KEY");
+    if (pin != NULL && pin[0] != '\0' &&
+        curl_easy_setopt(curl, CURLOPT_PINNEDPUBLICKEY, pin) == CURLE_OK) {
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    }
 }
 
 static void set_options(CURL *curl, const struct request *request, size_t endpoint_count,

@@ -12,6 +12,7 @@ static const char environment_help[] =
     "  BRUSIO_TOKEN       like --token\n"
     "  BRUSIO_DIR         like --dir\n"
     "  BRUSIO_CA_FILE     CA certificates for https:// endpoints (default: system)\n"
+    "  BRUSIO_PINNED_KEY  trust only this public key instead, as sha256//BASE64\n"
     "  BRUSIO_AMULE_PASSWORD\n"
     "                     aMule's password, for 'brusio amule sync'\n"
     "  BRUSIOD            path of brusiod for 'brusio cluster' (default: next to brusio)\n"

@@ -62,6 +62,8 @@ enum {
     OPTION_REDIS_IDLE_TIMEOUT,
     OPTION_REDIS_SLOWLOG_THRESHOLD,
     OPTION_REDIS_SLOWLOG_LENGTH,
+    OPTION_REDIS_SNAPSHOT_FILE,
+    OPTION_REDIS_SAVE,
     OPTION_REDIS_MAXMEMORY,
     OPTION_REDIS_MAXMEMORY_POLICY,
     OPTION_REDIS_KEYSPACE_EVENTS,
@@ -175,6 +177,14 @@ static const struct option_spec specs[OPTION_COUNT] = {
                   "disable it (default 10000)"),
     [OPTION_REDIS_SLOWLOG_LENGTH] = SPEC_NUMBER("redis-slowlog-max-len", "N", 0, SLOWLOG_LENGTH_MAX,
                                                 "entries that the slow log keeps (default 128)"),
+    [OPTION_REDIS_SNAPSHOT_FILE] =
+        SPEC_TEXT("redis-snapshot-file", "PATH",
+                  "on a single node: the RDB file, such as dump.rdb, that\n"
+                  "SAVE, BGSAVE and a clean shutdown write"),
+    [OPTION_REDIS_SAVE] = SPEC_TEXT("redis-save", "POINTS",
+                                    "also write it at these pairs of seconds and changes,\n"
+                                    "such as \"3600 1 300 100\". With `off` or no pair, a\n"
+                                    "shutdown does not write it either"),
     [OPTION_REDIS_MAXMEMORY] = SPEC_BYTES("redis-maxmemory", 0, SIZE_LIMIT_BYTES_MAX,
                                           "at each start, give this size limit to each of the\n"
                                           "Redis databases 0 to 15; 0 removes their limits"),
@@ -611,6 +621,10 @@ static bool take_text(size_t option, const char *text, struct daemon_options *ou
         return daemon_options_read_secret(text, out->redis_password);
     case OPTION_REDIS_KEYSPACE_EVENTS:
         return redis_options_take_events(&out->redis, text);
+    case OPTION_REDIS_SNAPSHOT_FILE:
+        return redis_options_take_snapshot_file(&out->redis, text, out->redis_snapshot_file);
+    case OPTION_REDIS_SAVE:
+        return redis_options_take_save(&out->redis, text);
     case OPTION_REDIS_SOCKET:
         return redis_options_take_socket(&out->redis, text);
     case OPTION_REDIS_SOCKET_MODE:
@@ -716,7 +730,7 @@ static bool is_whole(const struct daemon_options *options)
     if (options->redis_tls && (options->https_certificate == NULL || !has_redis))
         return option_refuse("missing option",
                              "--redis-tls requires --redis and --https-certificate");
-    if (!redis_options_agree(&options->redis))
+    if (!redis_options_agree(&options->redis, !options->roams && options->join[0] == '\0'))
         return false;
     if (options->init && options->rebuild)
         return option_refuse("conflicting options",

@@ -13,6 +13,8 @@
 #include "port/net.h"
 #include "port/store.h"
 
+#include <limits.h>
+
 #define SECRET_BYTES_MAX 1024
 #define DAEMON_KEYSPACES_MAX 256
 
@@ -29,6 +31,7 @@ struct daemon_options {
     unsigned redis_clients_max; // 0 for the default
     struct resp_settings redis;
     char redis_password[SECRET_BYTES_MAX + 1];
+    char redis_snapshot_file[PATH_MAX]; // the text of redis.snapshot_file
     unsigned io_threads;
     const char *peer_listen;
     bool roams;    // a roaming peer, no member

@@ -26,6 +26,8 @@ enum setting {
     BUSY_REPLY_THRESHOLD,
     CLUSTER_ENABLED,
     DATABASES,
+    DBFILENAME,
+    SNAPSHOT_DIRECTORY,
     LUA_TIME_LIMIT,
     MAXCLIENTS,
     MAXMEMORY,
@@ -50,6 +52,8 @@ static const char *const names[SETTINGS] = {
     [BUSY_REPLY_THRESHOLD] = "busy-reply-threshold",
     [CLUSTER_ENABLED] = "cluster-enabled",
     [DATABASES] = "databases",
+    [DBFILENAME] = "dbfilename",
+    [SNAPSHOT_DIRECTORY] = "dir",
     [LUA_TIME_LIMIT] = "lua-time-limit",
     [MAXCLIENTS] = "maxclients",
     [MAXMEMORY] = "maxmemory",
@@ -69,6 +73,12 @@ static const char *const names[SETTINGS] = {
 
 // --- the current values
 
+static bool has_setting(const struct client *client, enum setting setting)
+{
+    return client->resp->settings.snapshot_file != NULL ||
+           (setting != DBFILENAME && setting != SNAPSHOT_DIRECTORY);
+}
+
 // Appends the hosts of the comma-separated `addresses`, which may be NULL.
 static void append_bound_hosts(struct buf *out, const char *addresses)
 {
@@ -82,6 +92,12 @@ static void append_bound_hosts(struct buf *out, const char *addresses)
         buf_append_slice(out, host.length > 0 ? host : slice_of_text("*"));
         at = at[length] == ',' ? at + length + 1 : NULL;
     }
+}
+
+static void append_directory_of(struct buf *out, const char *absolute_path)
+{
+    size_t length = (size_t)(strrchr(absolute_path, '/') - absolute_path);
+    buf_append(out, absolute_path, length > 0 ? length : 1);
 }
 
 // Subscribers of notification channels get these events whatever the setting. Spring tries to
@@ -103,14 +119,14 @@ static const char *setting_text(const struct client *client, enum setting settin
         return "yes";
     case CLUSTER_ENABLED:
         return client_finds_nodes(client) ? "yes" : "no";
+    case DBFILENAME:
+        return strrchr(settings->snapshot_file, '/') + 1;
     case MAXMEMORY_POLICY:
         return eviction_policy_names[database_limit_get(client).eviction];
     case NOTIFY_KEYSPACE_EVENTS:
         return reported_notices(client);
     case PROTECTED_MODE:
         return settings->is_protected ? "yes" : "no";
-    case SAVE:
-        return "";
     case UNIXSOCKET:
         return settings->socket_path != NULL ? settings->socket_path : "";
     default:
@@ -158,6 +174,10 @@ static struct buf format_setting(const struct client *client, enum setting setti
         buf_append_slice(&value, slice_of_text(text));
     else if (setting == BIND)
         append_bound_hosts(&value, client->resp->listen_addresses);
+    else if (setting == SAVE)
+        save_points_append(&value, &client->resp->settings.save_points);
+    else if (setting == SNAPSHOT_DIRECTORY)
+        append_directory_of(&value, client->resp->settings.snapshot_file);
     else if (setting == UNIXSOCKETPERM)
         buf_append_format(&value, "%o", client->resp->settings.socket_mode);
     else
@@ -189,7 +209,7 @@ static void config_get(struct client *client)
     for (size_t i = 2; i < client_argument_count(client); i++)
         find_matches(client_argument(client, i), asked);
     for (enum setting setting = 0; setting < SETTINGS; setting++) {
-        if (asked[setting].length == 0)
+        if (asked[setting].length == 0 || !has_setting(client, setting))
             continue;
         struct buf value = format_setting(client, setting);
         writer_bytes(&client->out, asked[setting]);
@@ -210,6 +230,7 @@ struct changes {
     int64_t idle_timeout_s;
     int64_t tracked_keys;
     struct slice notices;
+    struct save_points save_points;
     struct keyspace_options options; // of the selected database
 };
 
@@ -251,6 +272,19 @@ static bool read_policy(struct client *client, struct slice value, enum eviction
     return false;
 }
 
+static bool read_save_points(struct client *client, struct slice value, struct save_points *out)
+{
+    if (!save_points_parse(value, out))
+        writer_error(&client->out, SET_FAILED "Invalid save parameters", names[SAVE]);
+    else if (out->count > 0 && client->resp->settings.snapshot_file == NULL)
+        writer_error(&client->out,
+                     SET_FAILED "the value is always '' without the setting redis-snapshot-file",
+                     names[SAVE]);
+    else
+        return true;
+    return false;
+}
+
 static bool check_unchanged(struct client *client, enum setting setting, struct slice value)
 {
     struct buf current = format_setting(client, setting);
@@ -261,7 +295,7 @@ static bool check_unchanged(struct client *client, enum setting setting, struct 
     if (!is_same)
         writer_error(&client->out,
                      SET_FAILED "the value is always '%.*s'; only maxclients, maxmemory, "
-                                "maxmemory-policy, notify-keyspace-events, "
+                                "maxmemory-policy, notify-keyspace-events, save, "
                                 "slowlog-log-slower-than, slowlog-max-len, timeout and "
                                 "tracking-table-max-keys can be changed",
                      names[setting], (int)current.length, text);
@@ -283,6 +317,8 @@ static bool read_value(struct client *client, enum setting setting, struct slice
     if (setting == MAXCLIENTS)
         return read_number(client, setting, value, 1, client_limit_ceiling(client->resp),
                            &changes->clients_max);
+    if (setting == SAVE)
+        return read_save_points(client, value, &changes->save_points);
     if (setting == TIMEOUT)
         return read_number(client, setting, value, 0, INT32_MAX, &changes->idle_timeout_s);
     if (setting == TRACKED_KEYS)
@@ -305,7 +341,7 @@ static bool read_pair(struct client *client, size_t i, struct changes *changes)
     enum setting setting = 0;
     while (setting < SETTINGS && !argument_is(name, names[setting]))
         setting++;
-    if (setting == SETTINGS) {
+    if (setting == SETTINGS || !has_setting(client, setting)) {
         writer_error(
             &client->out, "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'",
             (int)(name.length < CONFIG_QUOTED_BYTES_MAX ? name.length : CONFIG_QUOTED_BYTES_MAX),
@@ -347,6 +383,8 @@ static void set_node_settings(struct client *client)
     slowlog->threshold_us = changes.slowlog_threshold_us;
     slowlog->length_max = changes.slowlog_length;
     client->resp->clients_max = (unsigned)changes.clients_max;
+    if (changes.is_given[SAVE])
+        client->resp->settings.save_points = changes.save_points;
     if (changes.is_given[TIMEOUT])
         client->resp->settings.idle_timeout_s = changes.idle_timeout_s;
     if (changes.is_given[TRACKED_KEYS])

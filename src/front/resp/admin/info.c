@@ -7,6 +7,7 @@
 #include "core/command/script_call.h"
 #include "core/strong/storage/expiry.h"
 #include "front/resp/admin/database_limit.h"
+#include "front/resp/admin/saves.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/key_count.h"
 #include "front/resp/pubsub/topics.h"
@@ -109,12 +110,10 @@ static void info_memory(struct buf *out, const struct client *client)
 
 static void info_persistence(struct buf *out, const struct client *client)
 {
-    // As in LASTSAVE, a write counts as saved once it is in the write-ahead log.
-    buf_append_format(out,
-                      "loading:%d\r\nloading_eta_seconds:1\r\nrdb_changes_since_last_save:0\r\n"
-                      "rdb_bgsave_in_progress:0\r\nrdb_last_save_time:%" PRIu64
-                      "\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n",
-                      host_map(client->resp->host) == NULL, resp_utc_ms(client->resp) / 1000);
+    buf_append_format(out, "loading:%d\r\nloading_eta_seconds:1\r\n",
+                      host_map(client->resp->host) == NULL);
+    saves_append_info(out, client->resp);
+    buf_append_format(out, "aof_enabled:1\r\naof_rewrite_in_progress:0\r\n");
 }
 
 static void info_stats(struct buf *out, const struct client *client)

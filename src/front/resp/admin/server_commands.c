@@ -7,12 +7,6 @@ static void acl_whoami(struct client *client)
     writer_text(&client->out, access_name(&client->access));
 }
 
-// Every write goes to the write-ahead log, so the stored data is never older than the present.
-static void handle_lastsave(struct client *client)
-{
-    writer_integer(&client->out, (int64_t)(resp_utc_ms(client->resp) / 1000));
-}
-
 // --- features that brusio lacks, which report empty results
 
 static void answer_none(struct client *client)
@@ -54,8 +48,6 @@ const struct command node_commands[] = {
     {"acl", NULL, -2, 0, .syntax = "WHOAMI",
      .summary = "Identify the connection's token; use `brusio tokens` to manage tokens",
      .subcommands = acl_subcommands},
-    {"lastsave", NULL, 1, 0, .serve = handle_lastsave, .syntax = "",
-     .summary = "Return the current time, because every write is stored"},
     {"latency", NULL, -2, 0, .syntax = "LATEST|HISTORY event|RESET",
      .summary = "Accepted for compatibility; no latency events are recorded",
      .subcommands = latency_subcommands},

@@ -3,6 +3,7 @@
 #define BRUSIO_FRONT_RESP_CONNECTION_RESP_SETTINGS_H
 
 #include "front/entry/disabled_commands.h"
+#include "front/resp/connection/save_points.h"
 #include "model/keyspace_options.h"
 
 // A zeroed value has the defaults. The strings are borrowed until the server is closed.
@@ -19,6 +20,8 @@ struct resp_settings {
     int64_t slowlog_threshold_us;
     bool has_slowlog_length;
     int64_t slowlog_length;
+    const char *snapshot_file;      // an absolute path (admin/saves.h), or NULL
+    struct save_points save_points; // CONFIG SET can change them
     struct keyspace_options limits; // for each built-in database
     unsigned given_limits;          // the bits of the options in `limits` that apply
 };

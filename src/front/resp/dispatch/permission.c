@@ -8,8 +8,6 @@
 
 enum { REFUSAL_BYTES = 128 };
 
-#define ALWAYS_SAVED "every write is already stored; `brusio backup` makes a copy"
-
 // Redis commands that Brusio does not support, with the reason for each. Libraries probe for
 // optional commands, and fall back only after "unknown command".
 static const struct unsupported {
@@ -18,10 +16,7 @@ static const struct unsupported {
     const char *why;
 } unsupported[] = {
     {"bgrewriteaof", true, "the write-ahead log is truncated automatically"},
-    {"bgsave", true, ALWAYS_SAVED},
     {"move", false, "commands cannot span databases"},
-    {"save", true, ALWAYS_SAVED},
-    {"shutdown", true, "stop brusiod with SIGTERM or its service manager"},
     {"swapdb", false, "commands cannot span databases"},
 };
 

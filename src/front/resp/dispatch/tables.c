@@ -14,6 +14,7 @@ extern const struct command monitor_commands[];
 extern const struct command node_commands[];
 extern const struct command pubsub_commands[];
 extern const struct command random_key_commands[];
+extern const struct command save_commands[];
 extern const struct command script_gateway_commands[];
 extern const struct command sentinel_commands[];
 extern const struct command slowlog_commands[];
@@ -33,6 +34,7 @@ const struct command_family front_families[] = {
     {"server", node_commands},
     {"pubsub", pubsub_commands},
     {"generic", random_key_commands},
+    {"server", save_commands},
     {"scripting", script_gateway_commands},
     {"sentinel", sentinel_commands},
     {"server", slowlog_commands},

@@ -146,7 +146,8 @@ bool withdrawal_holds_command(struct client *client)
         client_dismiss(client); // it may have written through another node since (rule 37)
         return true;
     }
-    if (!(is_briefly_absent(resp) || subscribes_too_early(client, held_us)) ||
+    if (!(resp->holds_commands || is_briefly_absent(resp) ||
+          subscribes_too_early(client, held_us)) ||
         !needs_cluster(client))
         return false;
     client->task.held_us = held_us != 0 ? held_us : resp->run_us;
