@@ -7,9 +7,9 @@
 static void check_translation(struct redis_config *config)
 {
     struct redis_service service;
-    redis_service_translate(config, &service);
+    redis_service_translate(config, "/data", &service);
     for (size_t i = 0; i < service.option_count; i++)
-        CHECK(strncmp(service.options[i], "--", 2) == 0 && strchr(service.options[i], '=') != NULL);
+        CHECK(strncmp(service.options[i], "--", 2) == 0);
     CHECK(service.password == NULL || service.password[0] != '\0');
     redis_service_release(&service);
     redis_config_release(config);

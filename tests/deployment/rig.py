@@ -66,10 +66,12 @@ def start_docker(*options: str) -> None:
 
 def build_image() -> None:
     """The packages replace the Containerfile's build stage, which `make test-image` runs."""
-    _, build, final = doc_pages.read("packaging/Containerfile").split("\nFROM ")
+    _, build, final = doc_pages.read("packaging/Containerfile").split("\nFROM ", 2)
     (STATE / "Containerfile").write_text(f"FROM scratch AS build\nCOPY . /source/build/deb/\nFROM {final}")
     run(f"tar -C /systems/base -c . | docker import - {build.split()[0]}\n"
-        f"DOCKER_BUILDKIT=0 docker build --network none --tag brusio --file - /source/build/deb <{STATE}/Containerfile")
+        "for options in '--tag brusio' '--target redis --tag brusio:redis'; do\n"
+        f"    DOCKER_BUILDKIT=0 docker build --network none $options --file - /source/build/deb <{STATE}/Containerfile\n"
+        "done")
 
 
 class Test(unittest.TestCase):

@@ -186,10 +186,12 @@ class Packages(unittest.TestCase):
         self.assertFalse(os.path.exists(self.path("run/timer-active")))
 
     def test_the_container_serves(self) -> None:
-        """Runs the final stage of packaging/Containerfile and its entry point, without a container engine."""
+        """Runs the default target of packaging/Containerfile and its entry point, without a container engine."""
         with open(os.path.join(ROOT, "packaging/Containerfile"), encoding="utf-8") as stream:
-            stage = stream.read().replace("\\\n", "").rsplit("\nFROM ", 1)[1]
-        steps = {words[0]: words[1] for words in (line.split(" ", 1) for line in stage.splitlines()[1:] if line)}
+            _, _, shared, _, last = stream.read().replace("\\\n", "").split("\nFROM ")
+        steps: dict[str, str] = {}
+        for name, _, rest in (line.partition(" ") for line in (shared + last).splitlines()):
+            steps[name] = f"{steps.get(name, '')} {rest}".strip()
         os.makedirs(self.path("packages"), exist_ok=True)
         for package in self.packages:
             shutil.copy(package, self.path("packages"))

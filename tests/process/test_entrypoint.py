@@ -20,15 +20,18 @@ import redis_servers
 
 SCRIPT = pathlib.Path(cluster.ROOT, "packaging", "container-entrypoint")
 OPEN = {"BRUSIOD_REDIS_NO_PASSWORD": "yes"}
+TAG = {"BRUSIO_REPLACES_REDIS": "yes", "BRUSIOD_HTTP": ""}
 REDIS_CONF = "\ufeff# A cache and a queue\r\nmaxmemory 0\r\ninclude policy.*\r\n"
 # The kinds of Redis service in the Compose files of popular applications: the command, the container's variables,
 # whether /data is a volume, the client's password, and settings that must be in effect.
 SERVICES: dict[str, tuple[str, dict[str, str], bool, str, dict[str, str]]] = {
-    "only the image (Outline, Immich)": ("", OPEN, False, "", {}),
-    "a volume (Mastodon, Paperless-ngx)": ("", OPEN, True, "", {}),
+    "only the image (Outline, Immich)": ("", TAG, False, "", {}),
+    "a volume (Mastodon, Paperless-ngx)": ("", TAG, True, "", {}),
     "an append-only file (NetBox)": ("redis-server --appendonly yes", OPEN, True, "", {"appendonly": "yes"}),
-    "options without the program (authentik)": ("--save 60 1 --loglevel warning", OPEN, True, "", {}),
-    "no persistence (SearXNG)": ("redis-server --save '' --appendonly no", OPEN, False, "", {}),
+    "options without the program (authentik)": ("--save 60 1 --timeout 300", TAG, True, "", {"timeout": "300"}),
+    "no persistence (SearXNG)": ("redis-server --save '' --appendonly no", TAG, False, "", {}),
+    "the variables of Bitnami's image": ("", {**TAG, "REDIS_PASSWORD": "secret", "REDIS_EXTRA_FLAGS": "--maxclients 99"},
+                                         True, "secret", {"maxclients": "99"}),
     "a password through a shell (Chatwoot)":
         ("""sh -c 'redis-server --requirepass "$SECRET"' """, {"SECRET": "two words"}, True, "two words", {}),
     "a password and a policy (Langfuse)":
@@ -56,7 +59,8 @@ class Entrypoint(unittest.TestCase):
         self.own, self.data, self.volume = (self.root / name for name in ("own", "data", "volume"))
         for directory in self.own, self.volume, self.root / "bin":
             directory.mkdir()
-        script = SCRIPT.read_text().replace("/var/lib/brusio /data", f"{self.own} {self.data}")
+        script = re.sub(r"(?m)^redis=.*", f"redis={self.root}/data:{self.root}/other", SCRIPT.read_text())
+        script = script.replace("/var/lib/brusio", str(self.own))
         for name in "entrypoint", "redis-server":
             (self.root / "bin" / name).write_text(script)
             (self.root / "bin" / name).chmod(0o755)
@@ -69,7 +73,8 @@ class Entrypoint(unittest.TestCase):
     def spawn(self, command: str, variables: dict[str, str], has_volume: bool = True) -> None:
         mounts = f"mount --bind {self.own_source} {self.own}"
         if has_volume:
-            mounts += f" && mkdir -p {self.data} && mount --bind {self.volume} {self.data} && cd {self.data}"
+            mounts += f" && mkdir -p {self.data} && mount --bind {self.volume} {self.data}"
+            mounts += f" && cd {self.data}" * (self.data.name == "data")
         elif self.data.exists():
             self.data.rmdir()
         environment = {**os.environ, "PATH": f"{self.root}/bin:{cluster.BUILD}:{os.environ['PATH']}",
@@ -79,7 +84,8 @@ class Entrypoint(unittest.TestCase):
         words = [*self.network.prefixes()[0], "unshare", "--pid", "--mount-proc", "--kill-child", "sh", "-c",
                  f'{mounts} && exec setpriv --bounding-set -setgid entrypoint "$@"', "-", *shlex.split(command)]
         with (self.root / "log").open("wb") as log:
-            self.container = subprocess.Popen(words, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.container = subprocess.Popen(words, env=environment, cwd="/", stdin=subprocess.DEVNULL, stdout=log,
+                                              stderr=log)
         self.addCleanup(self.container.wait)
         self.addCleanup(self.container.kill)
 
@@ -99,6 +105,16 @@ class Entrypoint(unittest.TestCase):
                 return False
         cluster.wait_for("the node serves", serves)
         return client
+
+    def run_inside(self, *words: str) -> str:
+        return subprocess.run([*self.network.prefixes()[0], *words], capture_output=True, text=True, check=True).stdout
+
+    def start_locked(self, command: str, variables: dict[str, str]) -> None:
+        """Starts a node that must refuse a client from another machine that has no password."""
+        self.spawn(command, variables)
+        cluster.wait_for("the node serves", lambda: " serves" in self.log() or self.container.poll() is not None)
+        with redis.Redis(self.network.hosts()[0]) as client, self.assertRaisesRegex(redis.RedisError, "(?i)auth|DENIED"):
+            client.set("key", "value")
 
     def stop(self, number: int = signal.SIGTERM) -> int:
         os.kill(cluster.children_of(self.container.pid)[0], number)
@@ -175,22 +191,98 @@ class Entrypoint(unittest.TestCase):
                              (is_anonymous, not is_anonymous))
             self.stop()
 
-    def test_a_snapshot_is_imported_once_and_before_clients_connect(self) -> None:
-        snapshot = self.save_snapshot(30000)
+    def test_a_snapshot_is_imported_once_and_clients_get_loading_meanwhile(self) -> None:
+        snapshot = self.save_snapshot(3000)
+        shim = self.root / "bin" / "brusio"
+        shim.write_text(f'#!/bin/sh\ncase "$*" in *" import "*) touch {shim}.waits; sleep 999 ;; esac\n'
+                        f'exec {cluster.BUILD}/brusio "$@"\n')
+        shim.chmod(0o755)
         self.spawn("", OPEN)
-        cluster.wait_for("the import begins", (self.volume / "brusio/node.import/node-1/data").exists)
+        cluster.wait_for("the import begins", shim.with_suffix(".waits").exists)
+        with redis.Redis(self.network.hosts()[0], password="any", db=2) as client:
+            self.assertEqual(client.info()["loading"], 1)
+            self.assertRaises(redis.BusyLoadingError, client.get, "key0")
         self.assertEqual(self.stop(), 128 + signal.SIGTERM)
+        shim.unlink()
         client = self.start(db=2)
-        self.assertEqual(client.dbsize(), 30000)
+        self.assertEqual(client.dbsize(), 3000)
         client.delete("key0")
         self.stop()
-        self.assertEqual(self.start(db=2).dbsize(), 29999)
-        self.assertNotIn("Redis has written", self.log())
+        self.assertEqual(self.start(db=2).dbsize(), 2999)
         self.assertEqual((self.volume / "dump.rdb").read_bytes(), snapshot)
+
+    def test_later_writes_of_redis_stop_the_start_until_a_remedy_is_followed(self) -> None:
+        self.save_snapshot(10)
+        self.start(db=2).set("brusio", 1)
         self.stop()
-        os.utime(self.volume / "brusio/node/author.key", (1, 1))
-        self.start()
-        self.assertIn("Redis has written its files since", self.log())
+        os.utime(self.volume / "dump.rdb")  # as a copy of the volume does
+        self.assertEqual(self.start(db=2).dbsize(), 11)
+        self.stop()
+        snapshot = self.save_snapshot(20)
+        self.expect_refusal("", f"Redis has written.*remove {self.data}/brusio/node.*remove dump.rdb")
+        (self.volume / "dump.rdb").unlink()
+        self.assertEqual(self.start(db=2).dbsize(), 11)
+        self.stop()
+        (self.volume / "dump.rdb").write_bytes(snapshot)
+        shutil.rmtree(self.volume / "brusio/node")
+        self.assertEqual(self.start(db=2).dbsize(), 20)
+
+    def test_a_node_without_a_record_compares_the_times_and_keeps_the_snapshot(self) -> None:
+        self.start().set("order", "paid")
+        self.stop()
+        (self.volume / "brusio/redis-files").unlink()
+        snapshot = self.save_snapshot(10)
+        for shift in -60, 60:
+            for path in (self.volume / "brusio/node").rglob("*"):
+                os.utime(path, (time.time() + shift,) * 2)
+            if shift < 0:
+                self.expect_refusal("", "Redis has written")
+        self.assertEqual(self.start().get("order"), b"paid")
+        self.assertEqual((self.volume / "dump.rdb.not-imported").read_bytes(), snapshot)
+
+    def test_imported_keys_must_fit_into_maxmemory(self) -> None:
+        self.save_snapshot(20000)
+        self.expect_refusal("--maxmemory 1mb --maxmemory-policy allkeys-lru", "Raise maxmemory to at least 2mb")
+        self.assertEqual(self.start("--maxmemory 2mb --maxmemory-policy allkeys-lru", db=2).dbsize(), 20000)
+
+    def test_the_volume_of_another_image_is_used_or_named(self) -> None:
+        self.save_snapshot(10)
+        self.data = self.root / "unknown"
+        self.expect_refusal("", f"To import them, pass '--dir {self.data}'", TAG)
+        self.data = self.root / "other"
+        self.assertEqual(self.start("", TAG, db=2).dbsize(), 10)
+
+    def test_the_tag_opens_no_node_that_was_locked(self) -> None:
+        self.start("", TAG)
+        self.stop()
+        for variables in {}, TAG:
+            self.start_locked("", variables)
+            self.stop()
+        self.assertIn("has required a password or a token before", self.log())
+        self.start("", {**TAG, **OPEN})
+
+    def test_the_tag_stays_locked_beside_a_password_that_it_cannot_translate(self) -> None:
+        self.start_locked("", {**TAG, "REDIS_HOST_PASSWORD": "secret"})
+        self.assertIn("REDIS_HOST_PASSWORD may hold", self.log())
+        self.assertNotIn("secret", self.log())
+
+    def test_protected_mode_admits_local_clients_unless_the_variable_overrides_it(self) -> None:
+        self.start_locked("--protected-mode yes --unixsocket redis.sock", TAG)
+        for address in ("-h", "127.0.0.1"), ("-s", f"{self.volume}/redis.sock"):
+            self.assertEqual(self.run_inside("redis-cli", *address, "set", "key", "value"), "OK\n")
+        self.stop()
+        self.start("--protected-mode yes", {**TAG, **OPEN})
+        self.assertIn("overrides 'protected-mode yes'", self.log())
+
+    def test_the_tag_keeps_its_other_ports_private_and_follows_the_settings(self) -> None:
+        self.start("--save '' --logfile redis.log --lua-time-limit 30000", TAG)
+        ports = {line.split()[3] for line in self.run_inside("ss", "-Hltn").splitlines()}
+        self.assertEqual(len([port for port in ports if re.fullmatch(r"127\.0\.0\.1:\d{5}", port)]), len(ports) - 1, ports)
+        self.assertIn("durability 'interval'", self.log())
+        command = ("env", f"BRUSIOD_CONFIG={self.own_source}/address.conf", f"BRUSIOD_TOKEN_FILE={self.volume}/brusio/token",
+                   f"{cluster.BUILD}/brusio", "time-limit")
+        cluster.wait_for("the time limit applies", lambda: "30" in self.run_inside(*command))
+        self.assertIn(" serves", (self.volume / "redis.log").read_text())
 
     def test_a_snapshot_that_may_lack_writes_stops_the_start(self) -> None:
         log = self.volume / "appendonlydir" / "appendonly.aof.1.incr.aof"

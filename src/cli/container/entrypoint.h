@@ -6,15 +6,17 @@
 //  - another program, which runs unchanged.
 //
 // A node whose settings name no other node forms a cluster of its own, and serves Redis clients.
+//
+// The tag `redis` sets BRUSIO_REPLACES_REDIS. Such a single node then also admits the clients that
+// Redis would, keeps its other ports private, and persists as Redis is configured to.
 #ifndef BRUSIO_CLI_CONTAINER_ENTRYPOINT_H
 #define BRUSIO_CLI_CONTAINER_ENTRYPOINT_H
 
-#include "cli/util/exit_code.h"
-
 #include <stddef.h>
 
-// `arguments` are the image's volume, the volume of Redis and the container's command, and end with
-// NULL. Replaces the process with brusiod, and returns only after an error.
-enum exit_code entrypoint_run(size_t count, char **arguments);
+// `arguments` are the image's volume, the usual directories of Redis separated by ':', and the
+// container's command, and end with NULL. Replaces the process with brusiod, or runs that as a
+// child. Returns the exit status.
+int entrypoint_run(size_t count, char **arguments);
 
 #endif

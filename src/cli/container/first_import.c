@@ -147,6 +147,31 @@ static bool is_complete(const json_t *result)
     return has_all;
 }
 
+// Keys count more against the limit than in Redis, whose small collections are compact.
+static enum err check_size_limit(const struct first_import *import, const char *cluster,
+                                 struct errmsg *detail)
+{
+    const char *const list[] = {"brusio", "--json", "--dir", cluster, "keyspaces", NULL};
+    json_t *result = run_brusio(list, STDIN_FILENO);
+    const json_t *keyspaces = json_object_get(result, "keyspaces");
+    bool is_measured = json_array_size(keyspaces) > 0;
+    uint64_t largest = 0;
+    for (size_t i = 0; i < json_array_size(keyspaces); i++) {
+        uint64_t bytes = members_number(json_array_get(keyspaces, i), "size_bytes");
+        largest = bytes > largest ? bytes : largest;
+    }
+    json_decref(result);
+    if (!is_measured)
+        return errmsg_set(detail, ERR_UNAVAILABLE, "cannot measure the imported keys");
+    return largest <= import->limit_bytes
+               ? ERR_OK
+               : errmsg_set(detail, ERR_INVALID,
+                            "the keys in %.200s exceed maxmemory, because Brusio counts their size "
+                            "on disk. Raise maxmemory to at least %" PRIu64 "mb. To start a cache "
+                            "without its keys, remove Redis's files",
+                            import->path, (largest >> 20) + 1);
+}
+
 static enum err fill_cluster(const struct first_import *import, const char *cluster,
                              struct errmsg *detail)
 {
@@ -159,9 +184,11 @@ static enum err fill_cluster(const struct first_import *import, const char *clus
     json_t *result = run_brusio(load, import->snapshot);
     bool has_all = is_complete(result);
     json_decref(result);
+    enum err error =
+        has_all && import->limit_bytes > 0 ? check_size_limit(import, cluster, detail) : ERR_OK;
     if (!control_cluster(stop))
         return errmsg_set(detail, ERR_UNAVAILABLE, "cannot stop the temporary node of the import");
-    return has_all ? ERR_OK
+    return has_all ? error
                    : errmsg_set(detail, ERR_INVALID,
                                 "cannot import all of %.200s, for the reasons above. To start "
                                 "without it, rename the file; 'brusio import FILE' then copies the "
@@ -174,7 +201,8 @@ static enum err import_snapshot(const struct first_import *import, const char *n
 {
     char cluster[FILE_PATH_BYTES_MAX];
     char filled[FILE_PATH_BYTES_MAX];
-    log_line(LOG_INFO, "importing %s; clients can connect afterwards", import->path);
+    struct loading_server *loading = loading_server_start(&import->loading);
+    log_line(LOG_INFO, "importing %s; Redis clients get LOADING meanwhile", import->path);
     enum err error = file_path(cluster, detail, "%s.import", node);
     if (error == ERR_OK)
         error = file_path(filled, detail, "%s/node-1", cluster);
@@ -185,31 +213,16 @@ static enum err import_snapshot(const struct first_import *import, const char *n
     if (error == ERR_OK)
         error = file_rename_durably(filled, node, detail);
     (void)!file_remove_tree(cluster, NULL); // the next import tries again
+    loading_server_stop(loading);
     return error;
-}
-
-// A user who has gone back to Redis for a while would otherwise be served the older keys silently.
-// The author key dates from the node's first start.
-static void warn_if_newer(const struct first_import *import, const struct volumes *volumes)
-{
-    char path[FILE_PATH_BYTES_MAX];
-    struct stat key;
-    if (file_path(path, NULL, "%s/author.key", volumes->node) == ERR_OK && stat(path, &key) == 0 &&
-        (snapshot_time_s(import->snapshot) > key.st_mtime || import->log_written_s > key.st_mtime))
-        log_line(LOG_WARNING,
-                 "Redis has written its files since this node was created, and they are not "
-                 "imported. To discard the node and import %s, remove %s",
-                 import->path, volumes->home);
 }
 
 enum err first_import_run(const struct first_import *import, const struct volumes *volumes,
                           bool is_alone, struct errmsg *detail)
 {
     bool has_snapshot = import->open_errno != ENOENT && import->open_errno != ENOTDIR;
-    if (volumes_is_used(volumes->node)) {
-        warn_if_newer(import, volumes);
+    if (volumes_is_used(volumes->node))
         return ERR_OK;
-    }
     if (has_snapshot && import->snapshot < 0)
         return errmsg_set(detail, ERR_DENIED, "user %u cannot read %.300s: %s", (unsigned)geteuid(),
                           import->path, strerror(import->open_errno));

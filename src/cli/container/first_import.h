@@ -5,9 +5,11 @@
 //     part of them, and an interrupted import starts again.
 //  2. Nothing is imported if an append-only file may have later writes.
 //  3. The files of Redis are only read.
+//  4. The node starts with no more keys than its size limit allows, so it evicts none of them.
 #ifndef BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
 #define BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
 
+#include "cli/container/loading_server.h"
 #include "cli/container/redis_service.h"
 #include "cli/container/volumes.h"
 
@@ -18,6 +20,10 @@ struct first_import {
     int snapshot;                   // its descriptor, or -1
     int open_errno;                 // why it could not be opened
     time_t log_written_s;           // the last write to an append-only file, or 0
+
+    // The caller sets these from the node's settings, before first_import_run.
+    struct loading_config loading;
+    uint64_t limit_bytes; // of each database, or 0
 };
 
 // Looks at the files in `directory`. Call it before volumes_prepare, while the process may still be

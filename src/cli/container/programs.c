@@ -1,6 +1,7 @@
 #include "cli/container/programs.h"
 
 #include "base/check.h"
+#include "base/log.h"
 
 #include <errno.h>
 #include <spawn.h>
@@ -30,4 +31,11 @@ int programs_run(const char *const *arguments, const struct program_setup *setup
         if ((ended = wait(&status)) < 0 && errno != EINTR)
             return -1;
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+enum exit_code programs_replace_process(char *const *arguments)
+{
+    execvp(arguments[0], arguments);
+    log_line(LOG_ERROR, "cannot run %s: %s", arguments[0], strerror(errno));
+    return EXIT_CODE_FAILED;
 }

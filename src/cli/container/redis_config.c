@@ -118,6 +118,9 @@ static enum err add_directive(struct redis_config *config, struct redis_directiv
         return ERR_OK;
     if (strcmp(directive->name, "include") == 0 && directive->count == 1)
         return add_matching_files(config, directive->values[0], detail);
+    if (strcmp(directive->name, "aclfile") == 0 && directive->count == 1 &&
+        directive->values[0][0] != '\0')
+        return add_file(config, directive->values[0], detail);
     if (config->count == REDIS_DIRECTIVES_MAX)
         return errmsg_set(detail, ERR_TOO_LARGE, "there are more than %d directives",
                           REDIS_DIRECTIVES_MAX);

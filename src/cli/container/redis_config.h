@@ -1,7 +1,7 @@
 // Reads the directives of a redis-server command line and of the files that it names.
 //
 // The syntax is that of Redis 7: an optional file comes first, and each further directive starts
-// with "--". This module interprets no directive but `include`.
+// with "--". This module interprets only `include` and `aclfile`, whose lines are directives too.
 #ifndef BRUSIO_CLI_CONTAINER_REDIS_CONFIG_H
 #define BRUSIO_CLI_CONTAINER_REDIS_CONFIG_H
 

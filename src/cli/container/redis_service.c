@@ -12,17 +12,54 @@
 #include <stdio.h>
 #include <strings.h>
 
-enum { HOST_BYTES = 256, PORT_DEFAULT = 6379, PASSWORD_BYTES_MAX = 1000 };
-
-struct translation {
-    struct redis_service *service;
-    char host[HOST_BYTES]; // empty for all interfaces
-    uint64_t port;
-    bool sets_address;
+enum {
+    PORT_DEFAULT = 6379,
+    PASSWORD_BYTES_MAX = 1000,
+    TIME_LIMIT_MS_USUAL = 10 * 1000,
+    TIME_LIMIT_MS_LONGEST = 10 * 60 * 1000
 };
 
-// Returns NULL, or why the value is refused.
+#define USE_TOKENS "use named tokens instead; see 'brusio tokens --help'"
+
+struct translation {
+    const struct redis_config *config;
+    struct redis_service *service;
+    uint64_t port;
+    uint64_t tls_port;
+    bool sets_address;
+    bool syncs_rarely;
+    const char *user_password; // of the ACL user `default`
+    struct buf disabled;       // command names, separated by commas
+};
+
+// These return NULL, or why the directive is refused.
 typedef const char *value_taker(struct translation *translation, const char *value);
+typedef const char *directive_taker(struct translation *translation,
+                                    const struct redis_directive *directive);
+
+static bool is_one_of(struct slice word, const char *choices)
+{
+    for (const char *at = choices;; at++) {
+        size_t length = strcspn(at, "|");
+        if (length == word.length &&
+            (length == 0 || strncasecmp(at, (const char *)word.bytes, length) == 0))
+            return true;
+        if (*(at += length) == '\0')
+            return false;
+    }
+}
+
+static bool is_choice(const char *value, const char *choices)
+{
+    return is_one_of(slice_of_text(value), choices);
+}
+
+// Returns the value in effect of a directive that has a single one, or NULL.
+static const char *find_value(const struct translation *translation, const char *name)
+{
+    const struct redis_directive *directive = redis_config_find(translation->config, name);
+    return directive != NULL && directive->count == 1 ? directive->values[0] : NULL;
+}
 
 __attribute__((format(printf, 2, 3))) static const char *add_option(struct translation *translation,
                                                                     const char *format, ...)
@@ -37,40 +74,102 @@ __attribute__((format(printf, 2, 3))) static const char *add_option(struct trans
     return length < REDIS_OPTION_BYTES ? NULL : "the value is too long";
 }
 
-// --- the directives that take effect
+static const char *add_path_option(struct translation *translation, const char *option,
+                                   const char *path)
+{
+    return path[0] == '/' ? add_option(translation, "%s=%s", option, path)
+                          : add_option(translation, "%s=%s/%s", option,
+                                       translation->service->files.directory, path);
+}
+
+static const char *take_switch(const char *value, bool *out)
+{
+    *out = is_choice(value, "yes");
+    return is_choice(value, "yes|no") ? NULL : "the value must be yes or no";
+}
+
+// --- who is admitted
 
 // brusiod reads the password from a file, and must get exactly these bytes from it.
-static const char *take_password(struct translation *translation, const char *value)
+static const char *check_password(const char *value)
 {
     struct buf converted;
     struct slice read;
-    if (value[0] == '\0')
-        return NULL;
     buf_init(&converted, SIZE_MAX);
     bool is_exact = strlen(value) <= PASSWORD_BYTES_MAX &&
                     secret_file_parse(slice_of_text(value), &converted, &read, NULL) == ERR_OK &&
                     slice_equal(read, slice_of_text(value));
     buf_release(&converted);
-    translation->service->password = value;
     return is_exact ? NULL
                     : "the password must be one line of up to 1000 bytes of UTF-8, without blanks "
                       "at its ends, and must not look like a comment";
 }
 
-static const char *take_port(struct translation *translation, const char *value)
+static const char *take_password(struct translation *translation, const char *value)
 {
-    translation->sets_address = true;
-    return number_parse(value, 1, UINT16_MAX, &translation->port) ? NULL
-                                                                  : "the port must be 1 to 65535";
+    if (value[0] == '\0')
+        return NULL;
+    translation->service->password = value;
+    return check_password(value);
 }
+
+// An unrestricted user `default` is the same as `requirepass`.
+static const char *take_user(struct translation *translation,
+                             const struct redis_directive *directive)
+{
+    static const char refusal[] = "only an unrestricted user 'default' with one password in clear "
+                                  "text, or with none, is supported; " USE_TOKENS;
+    bool is_enabled = false;
+    bool has_keys = false;
+    bool has_commands = false;
+    size_t logins = 0;
+    if (directive->count == 0 || strcmp(directive->values[0], "default") != 0)
+        return refusal;
+    for (size_t i = 1; i < directive->count; i++) {
+        const char *word = directive->values[i];
+        if (word[0] == '>')
+            translation->user_password = word + 1;
+        else if (!is_choice(word, "on|nopass|~*|allkeys|+@all|allcommands|&*|allchannels|"
+                                  "sanitize-payload|skip-sanitize-payload"))
+            return refusal;
+        logins += word[0] == '>' || is_choice(word, "nopass");
+        is_enabled |= is_choice(word, "on");
+        has_keys |= is_choice(word, "~*|allkeys");
+        has_commands |= is_choice(word, "+@all|allcommands");
+    }
+    if (!is_enabled || !has_keys || !has_commands || logins != 1)
+        return refusal;
+    return translation->user_password != NULL ? check_password(translation->user_password) : NULL;
+}
+
+static const char *take_protection(struct translation *translation, const char *value)
+{
+    return take_switch(value, &translation->service->is_protected);
+}
+
+static const char *take_rename(struct translation *translation,
+                               const struct redis_directive *directive)
+{
+    struct buf *disabled = &translation->disabled;
+    // An unquoted variable in a shell leaves the quotes in the value.
+    if (directive->count != 2 || !is_choice(directive->values[1], "|\"\"|''"))
+        return "a command can only be disabled, with the new name \"\"; otherwise, " USE_TOKENS;
+    buf_append_format(disabled, "%s%s", disabled->length > 0 ? "," : "", directive->values[0]);
+    return NULL;
+}
+
+// --- limits and logs
 
 static const char *take_limit(struct translation *translation, const char *value)
 {
     uint64_t bytes;
     translation->service->sets_limit = true;
-    return byte_size_parse(slice_of_text(value), &bytes) && bytes <= SIZE_LIMIT_BYTES_MAX
-               ? add_option(translation, "--redis-maxmemory=%" PRIu64, bytes)
-               : "the value must be a size, such as 256mb";
+    if (!byte_size_parse(slice_of_text(value), &bytes) || bytes > SIZE_LIMIT_BYTES_MAX)
+        return "the value must be a size, such as 256mb";
+    if (bytes > 0)
+        buf_append_format(&translation->service->warnings,
+                          "maxmemory limits the size of each database, and not their sum\n");
+    return add_option(translation, "--redis-maxmemory=%" PRIu64, bytes);
 }
 
 static const char *take_policy(struct translation *translation, const char *value)
@@ -101,6 +200,49 @@ static const char *take_log_level(struct translation *translation, const char *v
     return "the levels are debug, verbose, notice, warning and nothing";
 }
 
+static const char *take_log_file(struct translation *translation, const char *value)
+{
+    translation->service->log_file = value;
+    return NULL;
+}
+
+static const char *take_timeout(struct translation *translation, const char *value)
+{
+    uint64_t seconds;
+    return number_parse(value, 1, INT32_MAX, &seconds)
+               ? add_option(translation, "--redis-idle-timeout-s=%" PRIu64, seconds)
+               : "the value must be a number of seconds";
+}
+
+static const char *take_slow_threshold(struct translation *translation, const char *value)
+{
+    // Every negative threshold turns the slow log off.
+    return add_option(translation, "--redis-slowlog-log-slower-than=%s",
+                      value[0] == '-' ? "-1" : value);
+}
+
+static const char *take_slow_length(struct translation *translation, const char *value)
+{
+    return add_option(translation, "--redis-slowlog-max-len=%s", value);
+}
+
+// After this time, Redis lets a script continue, whereas Brusio stops it. The node's limit is
+// therefore raised, but never lowered.
+static const char *take_script_time(struct translation *translation, const char *value)
+{
+    uint64_t limit_ms;
+    if (!number_parse(value, 0, UINT64_MAX, &limit_ms))
+        return "the value must be a number of milliseconds";
+    if (limit_ms == 0 || limit_ms > TIME_LIMIT_MS_LONGEST) {
+        buf_append_format(&translation->service->warnings,
+                          "a script is stopped after 10 minutes\n");
+        translation->service->time_limit = "10m";
+    } else if (limit_ms > TIME_LIMIT_MS_USUAL) {
+        translation->service->time_limit = value;
+    }
+    return NULL;
+}
+
 static const char *take_clients(struct translation *translation, const char *value)
 {
     return add_option(translation, "--redis-max-clients=%s", value);
@@ -124,9 +266,13 @@ static const char *take_databases(struct translation *translation, const char *v
                : "databases 0 to 15 exist; create further ones with 'brusio keyspaces create'";
 }
 
+// --- files
+
+// The caller has already resolved the directory.
 static const char *take_directory(struct translation *translation, const char *value)
 {
-    translation->service->files.directory = value;
+    (void)translation;
+    (void)value;
     return NULL;
 }
 
@@ -148,123 +294,239 @@ static const char *take_log_directory(struct translation *translation, const cha
     return NULL;
 }
 
-static bool is_one_of(struct slice word, const char *choices)
+static const char *take_append_only(struct translation *translation, const char *value)
 {
-    for (const char *at = choices;; at++) {
-        size_t length = strcspn(at, "|");
-        if (length == word.length &&
-            (length == 0 || strncasecmp(at, (const char *)word.bytes, length) == 0))
-            return true;
-        if (*(at += length) == '\0')
-            return false;
-    }
+    return take_switch(value, &translation->service->files.is_append_only);
 }
 
-// brusiod listens on one address, or on all. An address with a '-' is optional. One value may hold
-// several addresses.
+static const char *take_sync_policy(struct translation *translation, const char *value)
+{
+    translation->syncs_rarely = is_choice(value, "everysec|no");
+    return is_choice(value, "always|everysec|no") ? NULL : "the values are always, everysec and no";
+}
+
+// Each directive adds save points, and an empty one removes all. A value may hold several numbers.
+static const char *take_save_points(struct translation *translation,
+                                    const struct redis_directive *directive)
+{
+    static const char refusal[] = "it takes pairs of seconds and changes, or \"\"";
+    struct buf *points = &translation->service->save_points;
+    size_t count = 0;
+    translation->service->sets_save_points = true;
+    for (size_t i = 0; i < directive->count; i++) {
+        for (const char *at = directive->values[i]; *(at += strspn(at, " \"'")) != '\0'; count++) {
+            size_t digits = strspn(at, "0123456789");
+            if (digits == 0)
+                return refusal;
+            buf_append_format(points, "%s%.*s", points->length > 0 ? " " : "", (int)digits, at);
+            at += digits;
+        }
+    }
+    if (count == 0)
+        buf_clear(points);
+    return count % 2 == 0 ? NULL : refusal;
+}
+
+// --- addresses
+
+static const char *take_port(struct translation *translation, const char *value)
+{
+    translation->sets_address = true;
+    return number_parse(value, 0, UINT16_MAX, &translation->port) ? NULL
+                                                                  : "the port must be 0 to 65535";
+}
+
+static const char *take_socket(struct translation *translation, const char *value)
+{
+    return add_path_option(translation, "--redis-socket", value);
+}
+
+static bool has_socket(const struct translation *translation)
+{
+    const char *path = find_value(translation, "unixsocket");
+    return path != NULL && path[0] != '\0';
+}
+
+static const char *take_socket_mode(struct translation *translation, const char *value)
+{
+    return has_socket(translation) ? add_option(translation, "--redis-socket-mode=%s", value)
+                                   : NULL;
+}
+
+static const char *take_tls_port(struct translation *translation, const char *value)
+{
+    const char *port = find_value(translation, "port");
+    const char *verifies = find_value(translation, "tls-auth-clients");
+    const char *certificate = find_value(translation, "tls-cert-file");
+    const char *key = find_value(translation, "tls-key-file");
+    if (!number_parse(value, 1, UINT16_MAX, &translation->tls_port))
+        return "the port must be 0 to 65535";
+    if (port == NULL || strcmp(port, "0") != 0)
+        return "the node cannot also have a port without TLS; set 'port 0'";
+    if (verifies == NULL || !is_choice(verifies, "no"))
+        return "the node does not verify client certificates; set 'tls-auth-clients no' and a "
+               "password";
+    if (certificate == NULL || key == NULL)
+        return "it needs 'tls-cert-file' and 'tls-key-file'";
+    const char *refusal = add_path_option(translation, "--https-certificate", certificate);
+    if (refusal == NULL)
+        refusal = add_path_option(translation, "--https-key", key);
+    return refusal == NULL ? add_option(translation, "--redis-tls") : refusal;
+}
+
+// Returns whether a directive configures TLS although that is turned off.
+static bool is_unused_tls(const struct translation *translation, const char *name)
+{
+    const char *port = find_value(translation, "tls-port");
+    return slice_begins(slice_of_text(name), slice_of_text("tls-")) &&
+           strcmp(name, "tls-port") != 0 && (port == NULL || strcmp(port, "0") == 0);
+}
+
+// `bind` needs the port, so list_addresses reads it later.
 static const char *take_addresses(struct translation *translation,
                                   const struct redis_directive *directive)
 {
-    struct slice chosen = slice_of_text("");
-    size_t required = 0;
-    bool has_wildcard[2] = {false, false}; // for IPv4 and for IPv6
-    for (size_t i = 0; i < directive->count; i++) {
-        for (const char *at = directive->values[i]; *(at += strspn(at, " ")) != '\0';) {
-            bool is_optional = *at == '-';
-            at += is_optional;
-            struct slice address = slice_of(at, strcspn(at, " "));
-            at += address.length;
-            has_wildcard[0] |= is_one_of(address, "*|0.0.0.0");
-            has_wildcard[1] |= is_one_of(address, "::*|::|::0");
-            if (!is_optional || chosen.length == 0)
-                chosen = address;
-            required += !is_optional;
+    translation->sets_address = true;
+    return directive->count > 0 ? NULL : "it needs an address";
+}
+
+// Appends the hosts of `bind` with the port. A wildcard covers the other hosts, so it replaces
+// them. One value may hold several hosts.
+static void list_addresses(const struct redis_directive *bind, uint64_t port, struct buf *out)
+{
+    bool has_wildcard_v4 = false;
+    bool has_wildcard_v6 = bind == NULL;
+    for (size_t i = 0; bind != NULL && i < bind->count; i++) {
+        for (const char *at = bind->values[i]; *(at += strspn(at, " ")) != '\0';) {
+            const char *mark = *at == '-' ? "-" : "";
+            at += strlen(mark);
+            struct slice host = slice_of(at, strcspn(at, " "));
+            bool is_v6 = memchr(host.bytes, ':', host.length) != NULL;
+            has_wildcard_v4 |= is_one_of(host, "*|0.0.0.0");
+            has_wildcard_v6 |= is_one_of(host, "::*|::|::0");
+            buf_append_format(out, "%s%s%s%.*s%s:%" PRIu64, out->length > 0 ? "," : "", mark,
+                              is_v6 ? "[" : "", (int)host.length, at, is_v6 ? "]" : "", port);
+            at += host.length;
         }
     }
-    translation->sets_address = true;
-    if (has_wildcard[0] || has_wildcard[1])
-        chosen = slice_of_text(has_wildcard[1] ? "" : "0.0.0.0");
-    else if (required > 1 || chosen.length == 0 || chosen.length > HOST_BYTES - sizeof "[]")
-        return "the node listens on one address or on all; name one, or remove the directive";
-    bool is_six = memchr(chosen.bytes, ':', chosen.length) != NULL;
-    snprintf(translation->host, sizeof translation->host, "%s%.*s%s", is_six ? "[" : "",
-             (int)chosen.length, (const char *)chosen.bytes, is_six ? "]" : "");
-    return NULL;
+    if (has_wildcard_v4 || has_wildcard_v6) {
+        buf_clear(out);
+        buf_append_format(out, "%s:%" PRIu64, has_wildcard_v6 ? "" : "0.0.0.0", port);
+    }
+}
+
+static const char *set_addresses(struct translation *translation, uint64_t port)
+{
+    struct buf list;
+    buf_init(&list, REDIS_OPTION_BYTES - 1);
+    list_addresses(redis_config_find(translation->config, "bind"), port, &list);
+    bool fits = list.length > 0 && !list.overflown;
+    if (fits)
+        memcpy(translation->service->addresses, list.bytes, list.length);
+    buf_release(&list);
+    return fits ? NULL : "it needs 1 to 15 addresses";
 }
 
 // --- the table
 
-#define AT_RUN_TIME "set it at run time with CONFIG SET"
 #define NO_FAILOVER "the nodes of a cluster replicate and fail over by themselves"
-#define USE_TOKENS "use named tokens instead; see 'brusio tokens --help'"
+#define USE_SLOW_LOG "use the slow log or the metrics"
+#define USE_REQUEST_MEMORY "the limit follows from BRUSIOD_REQUEST_MEMORY"
 
-// A rule has either `take` or `refusal`.
+// The first rule that matches applies. It has one of `take`, `take_all` and `refusal`, or none if
+// take_tls_port reads the directive.
 static const struct rule {
     const char *pattern;
     value_taker *take;
+    directive_taker *take_all;
     const char *refusal;
-    const char *accepted; // the values, separated by '|', for which the refusal does not apply
+    const char *usual; // the values, separated by '|', with which the node complies anyway
+    bool accumulates;  // otherwise only the last directive of this name counts
 } rules[] = {
     {"requirepass", .take = take_password},
-    {"port", .take = take_port},
+    {"user", .take_all = take_user, .accumulates = true},
+    {"protected-mode", .take = take_protection},
+    {"rename-command", .take_all = take_rename, .accumulates = true},
+
     {"maxmemory", .take = take_limit},
     {"maxmemory-policy", .take = take_policy},
     {"notify-keyspace-events", .take = take_events},
     {"loglevel", .take = take_log_level},
+    {"logfile", .take = take_log_file, .usual = "|/dev/stdout|/dev/stderr|stdout"},
+    {"timeout", .take = take_timeout, .usual = "0"},
+    {"slowlog-log-slower-than", .take = take_slow_threshold, .usual = "10000"},
+    {"commandlog-execution-slower-than", .take = take_slow_threshold, .usual = "10000"},
+    {"slowlog-max-len", .take = take_slow_length, .usual = "128"},
+    {"commandlog-slow-execution-max-len", .take = take_slow_length, .usual = "128"},
+    {"lua-time-limit", .take = take_script_time},
+    {"busy-reply-threshold", .take = take_script_time},
     {"maxclients", .take = take_clients},
     {"io-threads", .take = take_threads},
     {"databases", .take = take_databases},
+
     {"dir", .take = take_directory},
     {"dbfilename", .take = take_snapshot},
     {"appendfilename", .take = take_log},
     {"appenddirname", .take = take_log_directory},
+    {"appendonly", .take = take_append_only},
+    {"appendfsync", .take = take_sync_policy},
+    {"save", .take_all = take_save_points, .accumulates = true},
 
-    {"daemonize", .refusal = "the node must stay in the foreground", .accepted = "no"},
-    {"logfile", .refusal = "the node logs to standard error",
-     .accepted = "|/dev/stdout|/dev/stderr|stdout"},
-    {"syslog-enabled", .refusal = "the node logs to standard error", .accepted = "no"},
-    {"timeout", .refusal = "the node closes dead connections, but not idle ones", .accepted = "0"},
-    {"slowlog-log-slower-than", .refusal = AT_RUN_TIME, .accepted = "10000"},
-    {"slowlog-max-len", .refusal = AT_RUN_TIME, .accepted = "128"},
-    {"tracking-table-max-keys", .refusal = AT_RUN_TIME},
-    {"latency-monitor-threshold", .refusal = "use the slow log or the metrics", .accepted = "0"},
-    {"lua-time-limit", .refusal = "use 'brusio time-limit'", .accepted = "5000"},
-    {"busy-reply-threshold", .refusal = "use 'brusio time-limit'", .accepted = "5000"},
-    {"oom-score-adj", .refusal = "set the container's oom_score_adj", .accepted = "no"},
-    {"cluster-enabled", .refusal = "set BRUSIOD_REDIS_CLUSTER instead", .accepted = "no"},
+    {"port", .take = take_port},
+    {"bind", .take_all = take_addresses},
+    {"unixsocket", .take = take_socket, .usual = ""},
+    {"unixsocketperm", .take = take_socket_mode, .usual = "0"},
+    {"tls-port", .take = take_tls_port, .usual = "0"},
+    {.pattern = "tls-cert-file"},
+    {.pattern = "tls-key-file"},
+    {.pattern = "tls-auth-clients"},
+    {.pattern = "tls-ca-cert-*"}, // only verifies clients and other servers
+    {"tls-protocols", .refusal = "the node accepts TLS 1.2 and 1.3", .usual = "TLSv1.2 TLSv1.3"},
+    {"tls-*", .refusal = "of the TLS settings, only the certificate and its key can be chosen"},
+
+    {"daemonize", .refusal = "the node must stay in the foreground", .usual = "no"},
+    {"syslog-enabled", .refusal = "the node logs to standard error or to a file", .usual = "no"},
+    {"latency-monitor-threshold", .refusal = USE_SLOW_LOG, .usual = "0"},
+    {"latency-tracking", .refusal = USE_SLOW_LOG, .usual = "yes"},
+    {"latency-tracking-info-percentiles", .refusal = USE_SLOW_LOG, .usual = "50 99 99.9"},
+    {"maxmemory-clients", .refusal = USE_REQUEST_MEMORY, .usual = "0"},
+    {"proto-max-bulk-len", .refusal = USE_REQUEST_MEMORY, .usual = "512mb|536870912"},
+    {"client-query-buffer-limit", .refusal = USE_REQUEST_MEMORY, .usual = "1gb|1073741824"},
+    // These are the defaults of Redis 6 and 7. Neither affects the user `default`.
+    {"acl-pubsub-default", .refusal = USE_TOKENS, .usual = "allchannels|resetchannels"},
+    {"tracking-table-max-keys", .refusal = "set it with CONFIG SET", .usual = "1000000"},
+    {"oom-score-adj", .refusal = "set the container's oom_score_adj", .usual = "no"},
+    {"cluster-enabled", .refusal = "set BRUSIOD_REDIS_CLUSTER instead", .usual = "no"},
     {"sentinel", .refusal = "set BRUSIOD_SENTINEL on the nodes instead"},
     {"replicaof", .refusal = NO_FAILOVER},
     {"slaveof", .refusal = NO_FAILOVER},
-    {"min-*-to-write", .refusal = "set BRUSIOD_MIN_IN_SYNC instead", .accepted = "0"},
-    {"tls-*", .refusal = "set BRUSIOD_REDIS_TLS, BRUSIOD_HTTPS_CERTIFICATE and BRUSIOD_HTTPS_KEY"},
-    {"unixsocket*", .refusal = "clients must connect over TCP"},
-    {"user", .refusal = USE_TOKENS},
-    {"aclfile", .refusal = USE_TOKENS},
-    {"rename-command", .refusal = USE_TOKENS},
+    {"min-*-to-write", .refusal = "set BRUSIOD_MIN_IN_SYNC instead", .usual = "0"},
+    {"aclfile", .refusal = USE_TOKENS, .usual = ""}, // redis_config.h reads a file
     {"loadmodule", .refusal = "modules are not supported"},
-    {"enable-*", .refusal = "DEBUG, modules and protected settings do not exist", .accepted = "no"},
+    {"enable-*", .refusal = "DEBUG, modules and protected settings do not exist", .usual = "no"},
 };
 
-// The patterns of the needless directives that no rule matches, separated by blanks.
-static const char needless_patterns[] =
-    // Every write is on disk before it is acknowledged.
-    "save appendonly appendfsync no-appendfsync-on-rewrite aof-* auto-aof-* rdb* shutdown-* "
-    "stop-writes-on-bgsave-error "
-    // A client needs a password wherever it connects from, and dead connections are detected.
-    "protected-mode tcp-keepalive tcp-backlog "
-    // These apply to features whose use the rules refuse.
-    "repl-* replica-* slave-* min-*-max-lag masterauth masteruser primaryauth dual-channel-* "
-    "cluster-* acllog-* oom-score-adj-values syslog-* "
+// The patterns of the ignored directives that no rule matches, separated by blanks.
+static const char ignored_patterns[] =
+    // The node's own store has every write, and dead connections are detected.
+    "no-appendfsync-on-rewrite aof-* auto-aof-* rdb* shutdown-* stop-writes-on-bgsave-error "
+    "sanitize-dump-payload tcp-keepalive tcp-backlog "
+    // These apply to features that do not exist, or whose use the rules refuse.
+    "repl-* replica-* slave-* min-*-max-lag masterauth masteruser primaryauth primaryuser "
+    "dual-channel-* cluster-* acllog-* oom-score-adj-values syslog-* array-* stream-idmp-* "
+    "commandlog-* "
     // These tune the memory and the process of Redis.
     "*-max-listpack-* *-max-ziplist-* set-max-intset-entries list-compress-depth "
     "hll-sparse-max-bytes stream-node-max-* lazyfree-* active* lfu-* maxmemory-samples "
     "maxmemory-eviction-tenacity client-output-buffer-limit io-threads-do-reads hz dynamic-hz "
     "jemalloc-bg-thread disable-thp always-show-logo set-proc-title proc-title-template pidfile "
-    "supervised locale-collate ignore-warnings hide-user-data-from-log ";
+    "supervised locale-collate ignore-warnings hide-user-data-from-log crash-* *cpulist "
+    "max-new-*-per-cycle prefetch-batch-max-size log-timestamp-format "
+    "extended-redis-compatibility ";
 
-static bool is_needless(struct slice name)
+static bool is_ignored(struct slice name)
 {
-    for (const char *at = needless_patterns; *at != '\0'; at += strcspn(at, " ") + 1)
+    for (const char *at = ignored_patterns; *at != '\0'; at += strcspn(at, " ") + 1)
         if (glob_matches(slice_of(at, strcspn(at, " ")), name))
             return true;
     return false;
@@ -283,59 +545,116 @@ bool redis_service_owns_option(const char *argument)
     if (strncmp(argument, "--", 2) != 0)
         return false;
     struct slice name = slice_of(argument + 2, strcspn(argument + 2, " ="));
-    return (find_rule(name) != NULL || is_needless(name) || is_one_of(name, "bind|include")) &&
+    return (find_rule(name) != NULL || is_ignored(name) || is_one_of(name, "include")) &&
            !is_one_of(name, "sentinel|io-threads");
+}
+
+static bool has_usual_value(const struct rule *rule, const struct redis_directive *directive)
+{
+    struct buf values;
+    buf_init(&values, SIZE_MAX);
+    for (size_t i = 0; i < directive->count; i++)
+        buf_append_format(&values, "%s%s", i > 0 ? " " : "", directive->values[i]);
+    bool is_usual =
+        rule->usual != NULL && directive->count > 0 && is_one_of(buf_slice(&values), rule->usual);
+    buf_release(&values);
+    return is_usual;
+}
+
+// Further words may be a directive that was meant for a line of its own, such as `requirepass`.
+static const char *ignore_directive(struct translation *translation,
+                                    const struct redis_directive *directive)
+{
+    struct buf *ignored = &translation->service->ignored;
+    if (directive->count != 1 &&
+        !is_choice(directive->name,
+                   "client-output-buffer-limit|oom-score-adj-values|ignore-warnings|"
+                   "shutdown-on-sigint|shutdown-on-sigterm|tls-protocols|"
+                   "latency-tracking-info-percentiles"))
+        return "it needs exactly one value";
+    buf_append_format(ignored, "%s%s", ignored->length > 0 ? ", " : "", directive->name);
+    return NULL;
 }
 
 // Returns NULL, or why the directive is refused.
 static const char *take_directive(struct translation *translation,
                                   const struct redis_directive *directive)
 {
-    const struct rule *rule = find_rule(slice_of_text(directive->name));
-    struct buf *needless = &translation->service->needless;
-    if (strcmp(directive->name, "bind") == 0)
-        return take_addresses(translation, directive);
-    if (rule == NULL && !is_needless(slice_of_text(directive->name)))
+    struct slice name = slice_of_text(directive->name);
+    const struct rule *rule = find_rule(name);
+    bool is_overridden = redis_config_find(translation->config, directive->name) != directive;
+    if (is_overridden && (rule == NULL || !rule->accumulates))
+        return NULL;
+    if (rule == NULL && !is_ignored(name))
         return "it is unknown or has no equivalent; a setting of brusiod needs its variable, "
                "such as BRUSIOD_DURABILITY";
-    if (rule == NULL) {
-        buf_append_format(needless, "%s%s", needless->length > 0 ? ", " : "", directive->name);
-        return NULL;
-    }
-    if (rule->take != NULL)
-        return directive->count == 1 ? rule->take(translation, directive->values[0])
-                                     : "it needs exactly one value";
-    bool is_accepted = rule->accepted != NULL && directive->count == 1 &&
-                       is_one_of(slice_of_text(directive->values[0]), rule->accepted);
-    return is_accepted ? NULL : rule->refusal;
+    if (rule == NULL || is_unused_tls(translation, directive->name))
+        return ignore_directive(translation, directive);
+    if (has_usual_value(rule, directive))
+        return rule->refusal != NULL ? ignore_directive(translation, directive) : NULL;
+    if (rule->take_all != NULL)
+        return rule->take_all(translation, directive);
+    if (rule->refusal != NULL)
+        return rule->refusal;
+    if (directive->count != 1)
+        return "it needs exactly one value";
+    return rule->take != NULL ? rule->take(translation, directive->values[0]) : NULL;
 }
 
-void redis_service_translate(const struct redis_config *config, struct redis_service *out)
+static void note_refusal(struct redis_service *service, const char *name, const char *refusal)
 {
-    struct translation translation = {.service = out, .port = PORT_DEFAULT};
-    *out = (struct redis_service){.files = {.snapshot = "dump.rdb",
+    // In "--requirepass=secret", which Redis refuses too, the name holds a password.
+    int shown = (int)strcspn(name, "=");
+    if (refusal != NULL)
+        buf_append_format(&service->refusals, "cannot use the Redis setting '%.*s': %s\n", shown,
+                          name, name[shown] == '=' ? "write a blank instead of the '='" : refusal);
+}
+
+// Applies what depends on several directives.
+static void combine_directives(struct translation *translation)
+{
+    struct redis_service *service = translation->service;
+    const struct buf *disabled = &translation->disabled;
+    uint64_t port = translation->tls_port != 0 ? translation->tls_port : translation->port;
+    bool never_saves = service->sets_save_points && service->save_points.length == 0;
+    service->accepts_lost_second =
+        translation->syncs_rarely || (never_saves && !service->files.is_append_only);
+    if (translation->user_password != NULL)
+        service->password = translation->user_password;
+    service->has_no_port = port == 0;
+    if (service->has_no_port && !has_socket(translation))
+        note_refusal(service, "port", "port 0 needs 'unixsocket' or 'tls-port'");
+    if (!service->has_no_port && translation->sets_address)
+        note_refusal(service, "bind", set_addresses(translation, port));
+    if (disabled->length > 0)
+        note_refusal(service, "rename-command",
+                     add_option(translation, "--redis-disabled-commands=%.*s",
+                                (int)disabled->length, (const char *)disabled->bytes));
+}
+
+void redis_service_translate(const struct redis_config *config, const char *directory,
+                             struct redis_service *out)
+{
+    struct translation translation = {.config = config, .service = out, .port = PORT_DEFAULT};
+    *out = (struct redis_service){.files = {.directory = directory,
+                                            .snapshot = "dump.rdb",
                                             .log = "appendonly.aof",
                                             .log_directory = "appendonlydir"}};
-    buf_init(&out->needless, SIZE_MAX);
+    buf_init(&out->save_points, SIZE_MAX);
+    buf_init(&out->ignored, SIZE_MAX);
+    buf_init(&out->warnings, SIZE_MAX);
     buf_init(&out->refusals, SIZE_MAX);
-    for (size_t i = 0; i < config->count; i++) {
-        const struct redis_directive *directive = &config->items[i];
-        if (redis_config_find(config, directive->name) != directive)
-            continue;
-        const char *refusal = take_directive(&translation, directive);
-        // In "--requirepass=secret", which Redis refuses too, the name holds a password.
-        int shown = (int)strcspn(directive->name, "=");
-        if (refusal != NULL)
-            buf_append_format(
-                &out->refusals, "cannot use the Redis setting '%.*s': %s\n", shown, directive->name,
-                directive->name[shown] == '=' ? "write a blank instead of the '='" : refusal);
-    }
-    if (translation.sets_address)
-        add_option(&translation, "--redis=%s:%" PRIu64, translation.host, translation.port);
+    buf_init(&translation.disabled, SIZE_MAX);
+    for (size_t i = 0; i < config->count; i++)
+        note_refusal(out, config->items[i].name, take_directive(&translation, &config->items[i]));
+    combine_directives(&translation);
+    buf_release(&translation.disabled);
 }
 
 void redis_service_release(struct redis_service *service)
 {
-    buf_release(&service->needless);
+    buf_release(&service->save_points);
+    buf_release(&service->ignored);
+    buf_release(&service->warnings);
     buf_release(&service->refusals);
 }

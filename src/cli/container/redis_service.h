@@ -1,6 +1,6 @@
 // Translates the configuration of a Redis server into settings of brusiod.
 //
-// Each directive takes effect, is needless, or is refused by name. A directive is needless if
+// Each directive takes effect, is ignored, or is refused by name. A directive is ignored if
 // Brusio's guarantees exceed it, or if it only tunes the internals of Redis. An unknown directive
 // is refused.
 #ifndef BRUSIO_CLI_CONTAINER_REDIS_SERVICE_H
@@ -8,29 +8,42 @@
 
 #include "cli/container/redis_config.h"
 
-enum { REDIS_OPTIONS_MAX = 8, REDIS_OPTION_BYTES = 320 };
+enum { REDIS_OPTIONS_MAX = 20, REDIS_OPTION_BYTES = 1024 };
 
 // The names of Redis's files.
 struct redis_files {
-    const char *directory; // NULL for the default
+    const char *directory;
     const char *snapshot;
     const char *log;           // the append-only file of Redis 6 and earlier
     const char *log_directory; // that of later releases
+    bool is_append_only;       // Redis loads its append-only file instead of its snapshot
 };
 
 // The pointers are borrowed from the configuration.
 struct redis_service {
     char options[REDIS_OPTIONS_MAX][REDIS_OPTION_BYTES]; // for brusiod, such as "--redis=:6380"
     size_t option_count;
-    const char *password; // NULL if there is none
-    bool sets_limit;      // maxmemory or its policy is given
+    // For --redis, or empty if none is given. An address that starts with '-' is optional.
+    char addresses[REDIS_OPTION_BYTES];
+    const char *time_limit;   // for `brusio time-limit`, or NULL
+    const char *password;     // NULL if there is none
+    const char *log_file;     // NULL for standard error
+    bool sets_limit;          // maxmemory or its policy is given
+    bool has_no_port;         // clients use only the Unix socket
+    bool is_protected;        // without a password, Redis admits only local clients
+    bool accepts_lost_second; // the directives ask for no more than one fsync per second
+    bool sets_save_points;
+    struct buf save_points; // such as "900 1 300 10"
     struct redis_files files;
-    struct buf needless; // the names of such directives, separated by commas
+    struct buf ignored;  // the names of such directives, separated by commas
+    struct buf warnings; // one line for each directive that takes effect with a difference
     struct buf refusals; // one line for each refused directive
 };
 
-// The configuration is acceptable if `out->refusals` is empty. Release `out` in any case.
-void redis_service_translate(const struct redis_config *config, struct redis_service *out);
+// `directory` is the working directory of Redis, and is borrowed. The configuration is acceptable
+// if `out->refusals` is empty. Release `out` in any case.
+void redis_service_translate(const struct redis_config *config, const char *directory,
+                             struct redis_service *out);
 void redis_service_release(struct redis_service *service);
 
 // Returns whether an argument such as "--appendonly" is an option of Redis and not of brusiod.

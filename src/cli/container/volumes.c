@@ -51,15 +51,22 @@ enum mount_kind volumes_find_mount(const char *mountinfo, const char *path)
     return kind;
 }
 
+// Leaves an empty string if the file cannot be read. The caller releases `out`.
+static void read_mountinfo(struct buf *out)
+{
+    buf_init(out, MOUNTINFO_BYTES_MAX);
+    if (file_read(out, "/proc/self/mountinfo", NULL) != ERR_OK)
+        buf_clear(out);
+    buf_append_u8(out, 0);
+}
+
 static enum mount_kind mount_of(const char *directory)
 {
     struct buf text;
     char *path = realpath(directory, NULL);
-    buf_init(&text, MOUNTINFO_BYTES_MAX);
-    bool is_known = path != NULL && file_read(&text, "/proc/self/mountinfo", NULL) == ERR_OK;
-    buf_append_u8(&text, 0);
+    read_mountinfo(&text);
     enum mount_kind kind =
-        is_known ? volumes_find_mount((const char *)text.bytes, path) : MOUNT_NONE;
+        path != NULL ? volumes_find_mount((const char *)text.bytes, path) : MOUNT_NONE;
     buf_release(&text);
     free(path);
     return kind;
@@ -70,6 +77,53 @@ static bool is_writable_mount(const char *directory)
     struct statvfs system;
     return mount_of(directory) != MOUNT_NONE && statvfs(directory, &system) == 0 &&
            (system.f_flag & ST_RDONLY) == 0;
+}
+
+// --- finding the directory of Redis
+
+static bool has_entry(const char *directory, const char *name)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    return file_path(path, NULL, "%s/%s", directory, name) == ERR_OK && access(path, F_OK) == 0;
+}
+
+void volumes_find_redis(const char *candidates, char out[FILE_PATH_BYTES_MAX])
+{
+    int best_rank = -1;
+    for (const char *at = candidates; *at != '\0'; at += *at == ':') {
+        char directory[FILE_PATH_BYTES_MAX];
+        int length = (int)strcspn(at, ":");
+        snprintf(directory, sizeof directory, "%.*s", length, at);
+        at += length;
+        // A volume that the user has mounted counts more than a node in an anonymous one.
+        int rank = mount_of(directory) != MOUNT_CHOSEN ? 0 : has_entry(directory, "brusio") ? 2 : 1;
+        if (rank > best_rank) {
+            best_rank = rank;
+            memcpy(out, directory, sizeof directory);
+        }
+    }
+}
+
+static bool has_redis_files(const char *directory, const struct redis_files *files)
+{
+    return has_entry(directory, files->snapshot) || has_entry(directory, files->log) ||
+           has_entry(directory, files->log_directory);
+}
+
+bool volumes_find_stray_files(const struct volumes *volumes, char out[FILE_PATH_BYTES_MAX])
+{
+    struct buf text;
+    bool is_found = false;
+    if (volumes_is_used(volumes->node) || mount_of(volumes->home) == MOUNT_CHOSEN ||
+        has_redis_files(volumes->redis, volumes->files))
+        return false;
+    read_mountinfo(&text);
+    const char *line = (const char *)text.bytes;
+    for (; !is_found && line != NULL && sscanf(line, "%*s %*s %*s %*s %4095s", out) == 1;
+         line = strchr(line + 1, '\n'))
+        is_found = has_redis_files(out, volumes->files);
+    buf_release(&text);
+    return is_found;
 }
 
 // --- choosing the home
@@ -124,6 +178,9 @@ static enum err choose_home(struct volumes *volumes, struct errmsg *detail)
     if (error != ERR_OK || strcmp(volumes->node, own_node) != 0 ||
         !is_writable_mount(volumes->redis))
         return error;
+    if (mount_of(volumes->own) == MOUNT_CHOSEN && mount_of(volumes->redis) == MOUNT_ANONYMOUS &&
+        !has_entry(volumes->redis, "brusio"))
+        return ERR_OK;
     if (is_used && mount_of(volumes->own) != MOUNT_ANONYMOUS) {
         log_line(LOG_WARNING, "the node stays in %s, and does not use the volume at %s",
                  volumes->own, volumes->redis);
@@ -150,7 +207,7 @@ static bool choose_owner(const struct volumes *volumes, uid_t *user, gid_t *grou
             return true;
         }
     }
-    const struct passwd *entry = getpwnam("brusio");
+    const struct passwd *entry = getpwnam(volumes->user);
     if (entry == NULL)
         return false;
     *user = entry->pw_uid;
@@ -158,7 +215,8 @@ static bool choose_owner(const struct volumes *volumes, uid_t *user, gid_t *grou
     return true;
 }
 
-// Tries as the user first, because a container may lack the capability to change an owner.
+// Root may lack the capabilities to change an owner or to enter the user's directories, so these
+// two act as the user.
 static void make_directory(const char *path, uid_t user, gid_t group)
 {
     setfsgid(group);
@@ -170,23 +228,52 @@ static void make_directory(const char *path, uid_t user, gid_t group)
         (void)mkdir(path, S_IRWXU);
 }
 
-// A directory that only root can enter is handed over too, but not the files in it.
-static bool hand_over(const struct volumes *volumes, uid_t user, gid_t group)
+static bool is_owned_by(const char *path, uid_t user)
+{
+    struct stat status;
+    setfsuid(user);
+    bool is_owned = stat(path, &status) == 0 && status.st_uid == user;
+    setfsuid(0);
+    return is_owned;
+}
+
+// Secrets and files of Redis can be read-only mounts, whose owners cannot change.
+static void change_owner(const char *directory, const char *name, uid_t user, gid_t group)
 {
     char owner[sizeof "4294967295:4294967295"];
-    struct stat status;
+    char path[FILE_PATH_BYTES_MAX];
     snprintf(owner, sizeof owner, "%u:%u", (unsigned)user, (unsigned)group);
-    if (strcmp(volumes->home, volumes->own) != 0 && stat(volumes->redis, &status) == 0 &&
-        status.st_uid != user && (status.st_mode & S_IXOTH) == 0 &&
-        chown(volumes->redis, user, group) != 0)
-        return false;
+    if (file_path(path, NULL, "%s/%s", directory, name) == ERR_OK && access(path, F_OK) == 0)
+        (void)programs_run((const char *const[]){"chown", "-Rhf", owner, path, NULL}, NULL);
+}
+
+// The node must enter the directory of Redis, and replace the snapshot there. The image of Redis
+// also takes over a directory of root.
+static void hand_over_redis_files(const struct volumes *volumes, uid_t user, gid_t group)
+{
+    const struct redis_files *files = volumes->files;
+    const char *const names[] = {files->snapshot, files->log, files->log_directory};
+    struct stat status;
+    if (stat(volumes->redis, &status) != 0)
+        return;
+    bool is_open = (status.st_mode & (S_IWOTH | S_IXOTH)) == (S_IWOTH | S_IXOTH);
+    bool may_take = status.st_uid == 0 || (status.st_mode & S_IXOTH) == 0;
+    if (status.st_uid != user && !is_open && (!may_take || chown(volumes->redis, user, group) != 0))
+        return;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        change_owner(volumes->redis, names[i], user, group);
+}
+
+static bool hand_over(const struct volumes *volumes, uid_t user, gid_t group)
+{
+    const char *const directories[] = {volumes->own, volumes->home, volumes->node};
+    if (volumes->replaces_redis)
+        hand_over_redis_files(volumes, user, group);
     make_directory(volumes->home, user, group);
     make_directory(volumes->node, user, group);
-    // Secrets can be read-only mounts, whose owners cannot change.
-    (void)programs_run((const char *const[]){"chown", "-Rhf", owner, volumes->own, volumes->home,
-                                             volumes->node, NULL},
-                       NULL);
-    return stat(volumes->node, &status) == 0 && status.st_uid == user;
+    for (size_t i = 0; i < sizeof directories / sizeof *directories; i++)
+        change_owner(directories[i], ".", user, group);
+    return is_owned_by(volumes->node, user);
 }
 
 // Keeps the groups that the container was given with --group-add.
@@ -264,6 +351,7 @@ static enum err refuse_unwritable(const char *directory, struct errmsg *detail)
 enum err volumes_prepare(struct volumes *volumes, struct errmsg *detail)
 {
     enum err error = choose_home(volumes, detail);
+    volumes->replaces_redis |= strcmp(volumes->home, volumes->own) != 0;
     if (error == ERR_OK && geteuid() == 0)
         error = give_up_root(volumes, detail);
     if (error == ERR_OK && mkdir(volumes->home, S_IRWXU) != 0 && errno != EEXIST)

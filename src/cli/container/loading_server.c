@@ -1,0 +1,166 @@
+#include "cli/container/loading_server.h"
+
+#include "base/check.h"
+#include "base/thread.h"
+#include "cli/container/listeners.h"
+#include "redis_format/resp.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { LOADING_CLIENTS_MAX = 256, LOADING_INPUT_BYTES_MAX = 1 << 20, LOADING_READ_BYTES = 4096 };
+// The descriptors that the thread polls.
+enum { SLOT_STOP, SLOT_SOCKET, SLOT_PORTS, SLOT_CLIENTS = SLOT_PORTS + 16 };
+enum { SLOT_COUNT = SLOT_CLIENTS + LOADING_CLIENTS_MAX };
+
+struct loading_server {
+    struct loading_config config;
+    pthread_t thread;
+    struct pollfd slots[SLOT_COUNT]; // a free one has the descriptor -1
+    struct buf input[SLOT_COUNT];
+    size_t accepted;
+};
+
+static bool is_command(struct slice word, const char *name)
+{
+    return word.length == strlen(name) &&
+           strncasecmp((const char *)word.bytes, name, word.length) == 0;
+}
+
+// Clients send a few commands on connecting, and some then wait until INFO reports the end of the
+// loading. AUTH accepts any password, because it grants nothing, and so reveals nothing.
+static const char *choose_reply(struct slice command)
+{
+    if (is_command(command, "auth") || is_command(command, "select") || is_command(command, "quit"))
+        return "+OK\r\n";
+    if (is_command(command, "info"))
+        return "$26\r\n# Persistence\r\nloading:1\r\n\r\n";
+    return "-LOADING Redis is loading the dataset in memory\r\n";
+}
+
+// Cuts the next command from `input`, and sets `name` to its first word.
+static enum resp_state cut_command(struct slice *input, struct slice *name)
+{
+    if (input->length == 0)
+        return RESP_PARTIAL;
+    if (input->bytes[0] == RESP_ARRAY) {
+        struct slice command;
+        enum resp_state state = resp_read_value(input, &command);
+        if (state == RESP_COMPLETE) {
+            (void)resp_next(&command);
+            *name = resp_next(&command).text;
+        }
+        return state;
+    }
+    const uint8_t *end = memchr(input->bytes, '\n', input->length);
+    if (end == NULL)
+        return RESP_PARTIAL;
+    *name = slice_of(input->bytes, 0);
+    while (input->bytes[name->length] > ' ')
+        name->length++;
+    *input = slice_of(end + 1, input->length - (size_t)(end + 1 - input->bytes));
+    return RESP_COMPLETE;
+}
+
+// Returns false if the client has left, is malformed or does not read its replies.
+static bool answer_client(int client, struct buf *input)
+{
+    uint8_t bytes[LOADING_READ_BYTES];
+    struct slice name;
+    enum resp_state state;
+    ssize_t length = recv(client, bytes, sizeof bytes, 0);
+    if (length <= 0)
+        return length < 0 && errno == EAGAIN;
+    buf_append(input, bytes, (size_t)length);
+    struct slice rest = buf_slice(input);
+    while ((state = cut_command(&rest, &name)) == RESP_COMPLETE) {
+        const char *reply = choose_reply(name);
+        if (name.length > 0 &&
+            send(client, reply, strlen(reply), MSG_NOSIGNAL) != (ssize_t)strlen(reply))
+            return false;
+    }
+    buf_consume(input, input->length - rest.length);
+    return state == RESP_PARTIAL && !input->overflown;
+}
+
+static void free_slot(struct loading_server *server, size_t slot)
+{
+    if (server->slots[slot].fd >= 0)
+        close(server->slots[slot].fd);
+    server->slots[slot] = (struct pollfd){.fd = -1, .events = POLLIN};
+    buf_release(&server->input[slot]);
+    buf_init(&server->input[slot], LOADING_INPUT_BYTES_MAX);
+}
+
+// A new client takes the slot of the oldest one, so waiting clients cannot lock a probe out.
+static void accept_client(struct loading_server *server, int listener)
+{
+    int client = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (client < 0)
+        return;
+    size_t slot = SLOT_CLIENTS + server->accepted++ % LOADING_CLIENTS_MAX;
+    free_slot(server, slot);
+    server->slots[slot].fd = client;
+}
+
+static void *serve_until_stopped(void *argument)
+{
+    struct loading_server *server = argument;
+    struct pollfd *slots = server->slots;
+    while (slots[SLOT_STOP].revents == 0) {
+        if (poll(slots, SLOT_COUNT, -1) < 0)
+            continue;
+        for (size_t slot = SLOT_SOCKET; slot < SLOT_COUNT; slot++) {
+            if (slots[slot].revents == 0)
+                continue;
+            if (slot < SLOT_CLIENTS)
+                accept_client(server, slots[slot].fd);
+            else if (!answer_client(slots[slot].fd, &server->input[slot]))
+                free_slot(server, slot);
+        }
+    }
+    return NULL;
+}
+
+// An address that is unusable stops the node later, with a message of its own.
+static void open_listeners(struct loading_server *server)
+{
+    const char *addresses = server->config.addresses != NULL ? server->config.addresses : "";
+    for (size_t slot = SLOT_PORTS; slot < SLOT_CLIENTS && *addresses != '\0'; slot++)
+        server->slots[slot].fd = listeners_open_port(listeners_next_address(&addresses));
+    if (server->config.socket != NULL)
+        server->slots[SLOT_SOCKET].fd = listeners_open_path(server->config.socket);
+    // Anyone may connect, because the replies reveal nothing.
+    if (server->slots[SLOT_SOCKET].fd >= 0)
+        (void)chmod(server->config.socket, ACCESSPERMS);
+}
+
+struct loading_server *loading_server_start(const struct loading_config *config)
+{
+    struct loading_server *server = memory_zeroed(1, sizeof *server);
+    server->config = *config;
+    for (size_t slot = 0; slot < SLOT_COUNT; slot++)
+        server->slots[slot] = (struct pollfd){.fd = -1, .events = POLLIN};
+    server->slots[SLOT_STOP].fd = eventfd(0, EFD_CLOEXEC);
+    CHECK(server->slots[SLOT_STOP].fd >= 0);
+    open_listeners(server);
+    CHECK(thread_start(serve_until_stopped, server, &server->thread) == 0);
+    return server;
+}
+
+void loading_server_stop(struct loading_server *server)
+{
+    CHECK(eventfd_write(server->slots[SLOT_STOP].fd, 1) == 0);
+    CHECK(pthread_join(server->thread, NULL) == 0);
+    if (server->slots[SLOT_SOCKET].fd >= 0)
+        (void)unlink(server->config.socket);
+    for (size_t slot = 0; slot < SLOT_COUNT; slot++)
+        free_slot(server, slot);
+    free(server);
+}
