@@ -138,8 +138,8 @@ static bool is_complete(const json_t *result)
         const json_t *warning = json_array_get(warnings, i);
         const char *code = json_string_value(json_object_get(warning, "code"));
         struct slice message = members_slice(warning, "message");
-        uint64_t kinds;
-        has_all &= code != NULL && !key_warning_parse_differences(code, &kinds);
+        uint64_t kinds = 0;
+        has_all &= code != NULL && (!key_warning_parse_differences(code, &kinds) || kinds == 0);
         log_line(LOG_WARNING, "%.*s", (int)message.length, (const char *)message.bytes);
     }
     if (has_all)

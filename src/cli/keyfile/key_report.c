@@ -84,14 +84,14 @@ void key_report_merge(struct key_report *report, const struct key_report *from)
 _Static_assert(KEY_WARNING_KINDS <= 64, "a set of kinds has 64 bits");
 
 static const bool is_difference[KEY_WARNING_KINDS] = {
-    [KEY_WARNING_TOO_LARGE] = true,       [KEY_WARNING_LONG_KEY] = true,
-    [KEY_WARNING_MODULE_VALUE] = true,    [KEY_WARNING_MODULE_DATA] = true,
-    [KEY_WARNING_ARRAY] = true,           [KEY_WARNING_PRODUCERS] = true,
-    [KEY_WARNING_MISSING_SLOTS] = true,   [KEY_WARNING_UNKNOWN_SHARDS] = true,
-    [KEY_WARNING_UNUSED_KEYSPACE] = true, [KEY_WARNING_MISSING] = true,
-    [KEY_WARNING_EXTRA] = true,           [KEY_WARNING_DIFFERENT] = true,
-    [KEY_WARNING_FUNCTION] = true,        [KEY_WARNING_REFUSED_FUNCTION] = true,
-    [KEY_WARNING_EXTRA_FUNCTION] = true,  [KEY_WARNING_UNKNOWN_FUNCTIONS] = true};
+    [KEY_WARNING_TOO_LARGE] = true,        [KEY_WARNING_LONG_KEY] = true,
+    [KEY_WARNING_MODULE_VALUE] = true,     [KEY_WARNING_ARRAY] = true,
+    [KEY_WARNING_PRODUCERS] = true,        [KEY_WARNING_MISSING_SLOTS] = true,
+    [KEY_WARNING_UNKNOWN_SHARDS] = true,   [KEY_WARNING_UNUSED_KEYSPACE] = true,
+    [KEY_WARNING_MISSING] = true,          [KEY_WARNING_EXTRA] = true,
+    [KEY_WARNING_DIFFERENT] = true,        [KEY_WARNING_FUNCTION] = true,
+    [KEY_WARNING_REFUSED_FUNCTION] = true, [KEY_WARNING_EXTRA_FUNCTION] = true,
+    [KEY_WARNING_UNKNOWN_FUNCTIONS] = true};
 
 bool key_warning_parse_differences(const char *codes, uint64_t *kinds)
 {
@@ -101,7 +101,7 @@ bool key_warning_parse_differences(const char *codes, uint64_t *kinds)
         for (unsigned kind = 0; kind < KEY_WARNING_KINDS; kind++)
             if (is_difference[kind] && slice_equal(code, slice_of_text(texts[kind].code)))
                 named |= UINT64_C(1) << kind;
-        if (named == 0)
+        if (named == 0 && !slice_equal(code, slice_of_text(texts[KEY_WARNING_MODULE_DATA].code)))
             return false;
         *kinds |= named;
         codes += code.length + (codes[code.length] == ',');

@@ -68,7 +68,7 @@
     X(COMMAND, "unsupported_command", "the Redis server has run it, but Brusio does not have it")  \
     X(MAXMEMORY, "maxmemory",                                                                      \
       "not copied; after the move, pass it to CONFIG SET in each database that needs a limit")     \
-    X(MODULE_DATA, "module_data", "skipped because a Redis module's own data is not supported")
+    X(MODULE_DATA, "module_data", "skipped as the auxiliary data of a Redis module")
 
 enum key_warning_kind {
 #define X(name, code, message) KEY_WARNING_##name,
@@ -111,7 +111,7 @@ void key_report_key(struct key_report *report, enum key_warning_kind kind, struc
 void key_report_merge(struct key_report *report, const struct key_report *from);
 
 // Parses a list of codes such as "too_large,extra" into a set with one bit for each kind. Returns
-// false if one is not the code of a difference.
+// false if one is not the code of a difference. "module_data" was one until 0.6.0, and adds no bit.
 bool key_warning_parse_differences(const char *codes, uint64_t *kinds);
 // Counts what a copy of Redis lacks or has in addition, except for the kinds in `ignored`.
 uint64_t key_warning_differences(const struct key_warning *warning, uint64_t ignored);
