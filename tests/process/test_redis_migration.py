@@ -163,7 +163,7 @@ class MigrationTest(test_redis.RedisTest):
         self.source.mset({"a": "value", "b": "other"})
         saved = pathlib.Path(self.save()).read_bytes()
         for damaged, message in ((saved[:-12], "truncated"), (saved.replace(b"value", b"valve"), "checksum"),
-                                 (saved + b"*1\r\n", "append-only file")):
+                                 (saved + b"junk", "other data follows")):
             ran = self.cluster.command("import", "-", standard_input=damaged)
             self.assertEqual((ran.status != 0, message in ran.errors, self.target.dbsize()), (True, True, 0), ran)
 

@@ -1,6 +1,5 @@
-"""The places from which `brusio import` takes the data of Redis: clusters, pipes, TLS and append-only files."""
+"""The places from which `brusio import` takes the data of Redis: clusters, pipes and TLS."""
 
-import glob
 import os
 import pathlib
 import shutil
@@ -144,18 +143,3 @@ class SourceTest(test_redis.RedisTest):
         self.assert_refused(url, "ssl_certfile")
         self.assert_refused(url.removesuffix(certificate), "CA cert")
         self.assertEqual(self.imported(f"{url}&ssl_certfile={certificate}&ssl_keyfile={key.replace(' ', '%20')}"), [])
-
-    def test_an_append_only_file_is_refused_with_advice_that_works(self) -> None:
-        server = self.start_filled("--appendonly", "yes", "--appendfsync", "always")
-        server.process.kill()
-        server.process.wait()
-        directory = os.path.join(self.scratch, "appendonlydir")
-        parts = glob.glob(directory + "/*")
-        self.assertEqual(len(parts), 3)
-        for path in (directory, *parts):
-            self.assert_refused(path, "redis-server --appendonly yes")
-        base = pathlib.Path(next(path for path in parts if path.endswith(".rdb"))).read_bytes()
-        self.assert_refused("-", "redis-server --appendonly yes", standard_input=base)
-        server = redis_servers.start(self, self.scratch, "--appendonly", "yes")
-        cluster.wait_for("Redis has loaded the file", lambda: self.connect(server).info()["loading"] == 0)
-        self.assertEqual(self.imported(f"redis://127.0.0.1:{server.port}"), [])

@@ -90,7 +90,7 @@ enum err follow_target_begin(struct follow_target *target, struct client *client
     enum err error = send_patiently(target, client, "BEGIN", NULL, &reason);
     return error == ERR_OK
                ? ERR_OK
-               : errmsg_set(detail, error, "cannot follow into the keyspace '%.64s': %.400s",
+               : errmsg_set(detail, error, "cannot import into the keyspace '%.64s': %.400s",
                             keyspace, reason.text);
 }
 

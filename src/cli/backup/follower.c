@@ -3,21 +3,12 @@
 #include "base/check.h"
 #include "base/integer.h"
 #include "cli/util/interrupt.h"
-#include "redis_format/resp.h"
 
 #include <stdlib.h>
-#include <strings.h>
 
 enum {
     BATCH_COMMANDS = 512, // keeps a transaction on the primary within a few milliseconds
     PENDING_BYTES_MAX = 1 << 30,
-    WORDS_MAX = 6, // enough for COPY with all options
-};
-
-// The first words of a command. The missing ones are empty.
-struct stream_command {
-    struct slice encoded;
-    struct slice words[WORDS_MAX];
 };
 
 // --- the keyspaces
@@ -87,21 +78,6 @@ static enum err add_database(struct follower *follower, unsigned number, struct 
 
 // --- the commands
 
-static bool word_is(const struct stream_command *command, size_t i, const char *name)
-{
-    struct slice word = command->words[i];
-    return word.length == strlen(name) &&
-           strncasecmp((const char *)word.bytes, name, word.length) == 0;
-}
-
-// `names` ends with NULL.
-static bool is_among(const struct stream_command *command, const char *const *names)
-{
-    while (*names != NULL && !word_is(command, 0, *names))
-        names++;
-    return *names != NULL;
-}
-
 static bool names_imported(const struct follower *follower, struct slice word)
 {
     uint64_t number = 0;
@@ -110,24 +86,21 @@ static bool names_imported(const struct follower *follower, struct slice word)
 }
 
 // Returns whether the command moves keys between two databases, and changes one that is imported.
-static bool spans_databases(const struct follower *follower, const struct stream_command *command)
+static bool spans_databases(const struct follower *follower, const struct source_command *command)
 {
     const struct slice *words = command->words;
-    if (word_is(command, 0, "swapdb"))
+    if (source_command_is(command, "swapdb"))
         return names_imported(follower, words[1]) || names_imported(follower, words[2]);
-    if (word_is(command, 0, "move"))
+    if (source_command_is(command, "move"))
         return import_databases_include(follower->databases, follower->selected) ||
                names_imported(follower, words[2]);
-    for (size_t i = 3; i + 1 < WORDS_MAX && word_is(command, 0, "copy"); i++) {
-        uint64_t number = 0;
-        if (word_is(command, i, "db") && integer_read_unsigned(words[i + 1], &number))
-            return number != follower->selected && names_imported(follower, words[i + 1]);
-    }
-    return false;
+    uint64_t destination = 0;
+    return source_command_copies_across(command, follower->selected, &destination) &&
+           import_databases_include(follower->databases, destination);
 }
 
 // Applies everything before the command, so that the copy ends exactly there.
-static enum err refuse(struct follower *follower, const struct stream_command *command,
+static enum err refuse(struct follower *follower, const struct source_command *command,
                        const char *reason, struct errmsg *detail)
 {
     enum err error = follower_apply(follower, detail);
@@ -135,7 +108,7 @@ static enum err refuse(struct follower *follower, const struct stream_command *c
                            : follow_refuse_command(command->encoded, ERR_INVALID, reason, detail);
 }
 
-static enum err take_write(struct follower *follower, const struct stream_command *command,
+static enum err take_write(struct follower *follower, const struct source_command *command,
                            struct errmsg *detail)
 {
     static const char *const expiries[] = {"del", "unlink", "hdel", NULL};
@@ -150,7 +123,7 @@ static enum err take_write(struct follower *follower, const struct stream_comman
     struct follow_target *target = follower->targets[number];
     follow_target_queue(target, command->encoded);
     follower->commands++;
-    follower->writes += !is_among(command, expiries);
+    follower->writes += !source_command_is_among(command, expiries);
     return target->queued_count < BATCH_COMMANDS
                ? ERR_OK
                : follow_target_apply(target, &follower->session->client, detail);
@@ -166,7 +139,7 @@ static void flush_all(struct follower *follower)
             follow_target_queue_flush(follower->targets[number]);
 }
 
-static enum err take_function(struct follower *follower, const struct stream_command *command,
+static enum err take_function(struct follower *follower, const struct source_command *command,
                               struct errmsg *detail)
 {
     struct client *client = &follower->session->client;
@@ -184,44 +157,27 @@ static enum err take_function(struct follower *follower, const struct stream_com
     }
 }
 
-static enum err take_command(struct follower *follower, const struct stream_command *command,
-                             struct errmsg *detail)
+enum err follower_take(struct follower *follower, const struct source_command *command,
+                       struct errmsg *detail)
 {
-    static const char *const without_data[] = {"multi",   "exec",     "ping",   "replconf",
-                                               "publish", "spublish", "script", NULL};
-    if (is_among(command, without_data))
+    if (!source_command_has_data(command))
         return ERR_OK;
-    if (word_is(command, 0, "select"))
+    if (source_command_is(command, "select"))
         return integer_read_unsigned(command->words[1], &follower->selected)
                    ? ERR_OK
                    : refuse(follower, command, "it is malformed", detail);
     if (spans_databases(follower, command))
         return refuse(follower, command, "commands cannot span databases", detail);
-    if (word_is(command, 0, "function"))
+    if (source_command_is(command, "function"))
         return take_function(follower, command, detail);
-    if (word_is(command, 0, "flushall"))
+    if (source_command_is(command, "flushall"))
         flush_all(follower);
     else if (!import_databases_include(follower->databases, follower->selected) ||
-             word_is(command, 0, "swapdb"))
+             source_command_is(command, "swapdb"))
         key_report_add(follower->report, KEY_WARNING_OTHER_DATABASE, 0, 1);
     else
         return take_write(follower, command, detail);
     return ERR_OK;
-}
-
-static enum resp_state read_command(struct slice *in, struct stream_command *out)
-{
-    struct resp_item item;
-    *out = (struct stream_command){0};
-    enum resp_state state = resp_read_value(in, &out->encoded);
-    struct slice words = out->encoded;
-    if (state != RESP_COMPLETE)
-        return state;
-    if (resp_read_item(&words, &item) != RESP_COMPLETE || item.count == 0)
-        return RESP_MALFORMED;
-    for (size_t i = 0; i < WORDS_MAX && resp_read_item(&words, &item) == RESP_COMPLETE; i++)
-        out->words[i] = item.text;
-    return RESP_COMPLETE;
 }
 
 enum err follower_step(struct follower *follower, struct errmsg *detail)
@@ -229,9 +185,9 @@ enum err follower_step(struct follower *follower, struct errmsg *detail)
     enum err error = redis_replica_read(follower->replica, &follower->pending, detail);
     struct slice in = buf_slice(&follower->pending);
     enum resp_state state = RESP_COMPLETE;
-    for (struct stream_command command;
-         error == ERR_OK && (state = read_command(&in, &command)) == RESP_COMPLETE;)
-        error = take_command(follower, &command, detail);
+    for (struct source_command command;
+         error == ERR_OK && (state = source_command_read(&in, &command)) == RESP_COMPLETE;)
+        error = follower_take(follower, &command, detail);
     if (error == ERR_OK)
         error = follower_apply(follower, detail);
     if (error != ERR_OK)

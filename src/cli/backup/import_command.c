@@ -1,16 +1,18 @@
 // `brusio import`. It reads the file twice: the first pass checks every row and finds the repeated
 // keys, and the second pass writes. A file with an error therefore changes nothing. The snapshots
 // of a Redis server or cluster are first downloaded to a temporary file. With --compare, the
-// second pass only reads. With --follow, the server's replication stream comes after it.
+// second pass only reads. With --follow, the server's replication stream comes after it, and the
+// commands of an append-only file take the same path.
 #include "cli/backup/dump_commands.h"
 
 #include "base/check.h"
 #include "cli/backup/follow_loop.h"
 #include "cli/backup/import_compare.h"
+#include "cli/backup/import_replay.h"
 #include "cli/backup/import_survey.h"
 #include "cli/backup/sorted_batch.h"
 #include "cli/client/redis_url.h"
-#include "cli/keyfile/append_only.h"
+#include "cli/keyfile/aof_reader.h"
 #include "cli/keyfile/key_file.h"
 #include "cli/keyfile/repeated_keys.h"
 #include "cli/session/batch.h"
@@ -27,7 +29,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MESSAGE_BYTES_MAX = 512 };
+enum { MESSAGE_BYTES_MAX = 512, INPUT_STEP_BYTES = 64 << 10 };
 
 // What an import keeps when it starts over.
 struct lasting_state {
@@ -54,9 +56,12 @@ struct import {
     struct import_databases *databases; // borrowed
     struct import_functions *functions; // borrowed
     struct follower follower;
+    struct append_only log; // if it has parts, the first one owns `file`
+    uint64_t logged_commands;
     // An already expired entry for the file's first collection, empty key or long key. Writing it
     // tests whether the keyspace supports such keys, without storing anything (check_keyspace).
     struct buf probe;
+    bool has_collections;
 
     struct key_report early_warnings; // are printed before the second pass, and begin its report
     struct key_reader reader;         // reinitialized for each pass
@@ -69,13 +74,31 @@ struct import {
     _Atomic uint64_t existing; // existing keys that --if-absent left unchanged
     struct import_compare *compare;
     uint64_t ignored;
-    bool is_refused; // --follow has not begun, because it would have left differences
+    bool ignores_in_vain; // --ignore is given, but the input turns out not to need it
+    bool is_refused;      // the import has not begun, because it would have left differences
 };
 
-// A key that is overdue in a snapshot may have its TTL extended by the replication stream.
+static bool is_append_only(const struct import *import)
+{
+    return import->log.count > 0;
+}
+
+static bool applies_commands(const struct import *import)
+{
+    return import->follows || is_append_only(import);
+}
+
+// A command for a key that was skipped would create only a part of its value. An import that
+// applies commands therefore counts its differences from Redis, as a comparison does.
+static bool counts_differences(const struct import *import)
+{
+    return applies_commands(import) || import->compares;
+}
+
+// A key that is overdue in a snapshot may have its TTL extended by a later command.
 static uint64_t reading_time_ms(const struct import *import)
 {
-    return import->follows ? 0 : interrupt_wall_clock_ms();
+    return applies_commands(import) ? 0 : interrupt_wall_clock_ms();
 }
 
 // --- the input
@@ -101,8 +124,13 @@ static enum err open_input(struct import *import, struct errmsg *detail)
     struct stat status;
     if (import->follows || (redis_url_is_url(import->path) && access(import->path, F_OK) != 0))
         return download_input(import, detail);
-    if (append_only_is_path(import->path))
-        return append_only_refuse(detail);
+    if (append_only_is_multipart(import->path)) {
+        enum err error = append_only_open(&import->log, import->path, detail);
+        import->file = is_append_only(import) ? import->log.parts[0].file : NULL;
+        return error;
+    }
+    if (append_only_is_part(import->path))
+        return append_only_refuse_part(detail);
     import->file = strcmp(import->path, "-") == 0 ? stdin : fopen(import->path, "re");
     if (import->file == NULL || fstat(fileno(import->file), &status) != 0)
         return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", import->path, strerror(errno));
@@ -126,6 +154,8 @@ static enum err read_input(struct import *import)
 {
     struct key_reader *reader = &import->reader;
     import->is_snapshot = rdb_file_is_next(&reader->input);
+    if (!import->is_snapshot && is_append_only(import))
+        return ERR_OK;
     if (import->is_snapshot && import->if_absent)
         return errmsg_set(&reader->problem, ERR_INVALID,
                           "--if-absent is not supported for Redis snapshots");
@@ -161,6 +191,7 @@ static enum err note_imported_key(void *context, struct key_reader *reader,
             reader->database = import->source.database = entry->keyspace;
         return ERR_OK;
     }
+    import->has_collections |= entry->type != VALUE_STRING;
     bool is_special = entry->type != VALUE_STRING || !key_is_valid(entry->key);
     enum err error = is_special ? note_special_key(import, entry) : ERR_OK;
     if (error != ERR_OK || !snapshot_entry_chunk(entry).is_last)
@@ -170,6 +201,82 @@ static enum err note_imported_key(void *context, struct key_reader *reader,
     return errmsg_set(&reader->problem, ERR_FULL,
                       "not enough memory to track repeated keys; split the file, and import the "
                       "parts in order");
+}
+
+// Replaces a pipe with its complete copy.
+static enum err finish_copy(struct import *import)
+{
+    struct input *input = &import->reader.input;
+    while (input->stream != NULL)
+        input_skip(input, input_peek(input, INPUT_STEP_BYTES).length);
+    if (input->error != ERR_OK)
+        return errmsg_set(&import->reader.problem, input->error, "%s", input->problem.text);
+    if (import->file != stdin)
+        fclose(import->file);
+    import->file = import->copy;
+    import->copy = NULL;
+    return ERR_OK;
+}
+
+// Treats the input as an append-only file of one part, and forgets its reading as text.
+static enum err switch_to_append_only(struct import *import)
+{
+    struct key_reader *reader = &import->reader;
+    if (!import->is_snapshot) {
+        reader->report = (struct key_report){0};
+        reader->line = 0;
+        buf_clear(&import->probe);
+    }
+    enum err error = import->copy != NULL ? finish_copy(import) : ERR_OK;
+    if (error == ERR_OK)
+        append_only_add(&import->log,
+                        strcmp(import->path, "-") == 0 ? "standard input" : import->path,
+                        import->file, (uint64_t)import->start);
+    return error;
+}
+
+// Reads the input for the first time, and finds out whether it is an append-only file. One that
+// only sets strings stays a text file, which needs no empty keyspace.
+static enum err classify_input(struct import *import)
+{
+    struct key_reader *reader = &import->reader;
+    bool may_be_log =
+        key_file_has_extension(import->path, ".aof") ||
+        (aof_reader_recognizes(&reader->input) && !key_file_has_extension(import->path, ".resp"));
+    // It is not known yet whether commands follow, and may extend a TTL.
+    if (rdb_file_is_next(&reader->input))
+        reader->now_ms = 0;
+    enum err error = read_input(import);
+    if (is_append_only(import) || import->follows || reader->input.error != ERR_OK)
+        return error;
+    if (!import->is_snapshot) {
+        bool is_plain = error == ERR_OK && !import->has_collections &&
+                        !options_have(&import->session->options, OPTION_IGNORE);
+        return may_be_log && !is_plain ? switch_to_append_only(import) : error;
+    }
+    if (error == ERR_OK && reader->commands_offset > 0)
+        return switch_to_append_only(import);
+    return error == ERR_OK && reader->is_aof_base ? append_only_refuse_part(&reader->problem)
+                                                  : error;
+}
+
+static enum err check_commands(struct import *import)
+{
+    struct key_reader *reader = &import->reader;
+    if (import->if_absent || import->compares)
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "--if-absent and --compare are not supported for append-only files");
+    struct append_only_part *first = &import->log.parts[0];
+    if (import->is_snapshot)
+        first->start += reader->commands_offset > 0 ? reader->commands_offset : import->bytes;
+    // Other applications may use the same cluster.
+    import->ignored |= UINT64_C(1) << KEY_WARNING_UNUSED_KEYSPACE;
+    enum err error =
+        import_replay_check(&import->log, import->session, import->databases,
+                            &import->source.database, &import->logged_commands, &reader->problem);
+    key_report_add(&import->early_warnings, KEY_WARNING_TRUNCATED, 0, import->log.dropped_bytes);
+    import->early_warnings.is_of_snapshot = true;
+    return error;
 }
 
 static enum err check_file(struct import *import, struct errmsg *detail)
@@ -182,9 +289,16 @@ static enum err check_file(struct import *import, struct errmsg *detail)
     reader->input.copy = import->copy;
     reader->database = import->source.database;
     reader->libraries = import->functions->wanted;
-    enum err error = read_input(import);
+    enum err error = classify_input(import);
     import->bytes = reader->input.bytes_read;
     key_reader_release(reader);
+    if (error != ERR_OK && is_append_only(import)) {
+        const struct errmsg reason = reader->problem;
+        errmsg_set(&reader->problem, error, "%.160s: %.300s", import->log.parts[0].path,
+                   reason.text);
+    }
+    if (error == ERR_OK && is_append_only(import))
+        error = check_commands(import);
     return error == ERR_OK ? ERR_OK
                            : describe_problem(import, error, "No keys were imported.", detail);
 }
@@ -301,7 +415,7 @@ static enum err import_entry(void *context, struct key_reader *reader,
                        snapshot_entry_chunk(entry).is_last);
     else if (interrupt_seen() || !submit_import_batch(import, entry))
         return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
-    return import->follows ? follower_apply(&import->follower, &reader->problem) : ERR_OK;
+    return applies_commands(import) ? follower_apply(&import->follower, &reader->problem) : ERR_OK;
 }
 
 static enum err read_again(struct import *import, key_visit *visit)
@@ -324,10 +438,10 @@ static enum err read_again(struct import *import, key_visit *visit)
 static enum err write_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
-    worker_task *work = import->dry_run     ? check_absent
-                        : import->if_absent ? write_if_absent
-                        : import->follows   ? load_batch
-                                            : write_import_batch;
+    worker_task *work = import->dry_run            ? check_absent
+                        : import->if_absent        ? write_if_absent
+                        : applies_commands(import) ? load_batch
+                                                   : write_import_batch;
     enum err error = worker_pool_start(import->session, work, import, &import->pool, detail);
     if (error != ERR_OK)
         return error;
@@ -348,7 +462,7 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     }
     if (error == ERR_OK)
         return ERR_OK;
-    if (import->follows)
+    if (applies_commands(import) && !import->dry_run)
         return errmsg_set(detail, error, "%s", reader->problem.text);
     char outcome[sizeof problem.text / 4] = "No keys were imported.";
     if (!import->dry_run)
@@ -389,11 +503,10 @@ static enum err compare_file(struct import *import, struct errmsg *detail)
 
 // --- the report
 
-// Only --follow and --compare promise that both sides are equal.
 static uint64_t count_differences(const struct import *import, const struct key_report *report)
 {
     uint64_t count = 0;
-    for (size_t i = 0; i < report->count && (import->follows || import->compares); i++)
+    for (size_t i = 0; i < report->count && counts_differences(import); i++)
         count += key_warning_differences(&report->warnings[i], import->ignored);
     return count;
 }
@@ -424,11 +537,11 @@ static void print_import_json(const struct import *import, const char *status, s
     members_put_number(object, "existing", import->existing);
     members_put(object, "dry_run", json_boolean(import->dry_run));
     members_put(object, "warnings", warnings);
-    if (import->is_snapshot)
+    if (import->is_snapshot || is_append_only(import))
         members_put(object, "databases", import_databases_json(import->databases));
-    if (import->follows)
+    if (applies_commands(import))
         members_put_number(object, "commands", import->follower.commands);
-    if (import->compares || import->follows)
+    if (counts_differences(import))
         members_put_number(object, "differences", count_differences(import, report));
     output_json(object);
 }
@@ -443,7 +556,7 @@ static void print_warnings(const struct import *import, const struct key_report 
         const struct key_warning *warning = &report->warnings[i];
         buf_clear(&message);
         key_warning_append(&message, report, warning);
-        if ((import->follows || import->compares) && key_warning_differences(warning, 0) > 0)
+        if (counts_differences(import) && key_warning_differences(warning, 0) > 0)
             buf_append_format(&message, " [%s]", key_warning_code(warning));
         fputs("brusio: warning: ", stderr);
         output_printable(stderr, buf_slice(&message));
@@ -478,8 +591,8 @@ static void print_import_text(const struct import *import)
     if (import->compares || differences > 0)
         printf(", and found %" PRIu64 " difference%s", differences, differences == 1 ? "" : "s");
     if (import->follower.commands > 0)
-        printf(", and applied %" PRIu64 " command%s", import->follower.commands,
-               import->follower.commands == 1 ? "" : "s");
+        printf(", and %s %" PRIu64 " command%s", import->dry_run ? "apply" : "applied",
+               import->follower.commands, import->follower.commands == 1 ? "" : "s");
     putchar('\n');
 }
 
@@ -531,9 +644,9 @@ static enum err warn_of_source(struct import *import, struct errmsg *detail)
 // prolong the time for which the application is stopped.
 static bool would_differ(const struct import *import)
 {
-    return import->follows && count_differences(import, &import->early_warnings) +
-                                      count_differences(import, &import->reader.report) >
-                                  0;
+    return applies_commands(import) && count_differences(import, &import->early_warnings) +
+                                               count_differences(import, &import->reader.report) >
+                                           0;
 }
 
 static enum err prepare_functions(struct import *import, struct errmsg *detail)
@@ -541,7 +654,8 @@ static enum err prepare_functions(struct import *import, struct errmsg *detail)
     struct client *client = &import->session->client;
     bool wants_equal = import->compares || import->follows ||
                        options_have(&import->session->options, OPTION_REPLACE);
-    bool knows_all = !import->databases->takes_one && !import->source.hides_functions;
+    bool knows_all =
+        !import->databases->takes_one && !import->source.hides_functions && !is_append_only(import);
     unsigned checks = (import->compares ? FUNCTIONS_MISSING : 0u) |
                       (wants_equal && knows_all ? FUNCTIONS_EXTRA : 0u);
     enum err error = import_functions_compare(import->functions, client, checks,
@@ -554,6 +668,7 @@ static enum err prepare_functions(struct import *import, struct errmsg *detail)
 static enum err prepare_databases(struct import *import, struct errmsg *detail)
 {
     struct errmsg reason = {""};
+    import->databases->gets_commands = applies_commands(import);
     enum err error = import_databases_prepare(import->databases, import->session,
                                               import->source.database, &reason);
     if (error == ERR_OK)
@@ -565,14 +680,33 @@ static enum err prepare_databases(struct import *import, struct errmsg *detail)
         error = prepare_functions(import, &reason);
     if (error == ERR_OK)
         print_warnings(import, &import->early_warnings, 0);
-    if (error == ERR_OK && !import->dry_run && !import->follows)
+    if (error == ERR_OK && !import->dry_run && !applies_commands(import))
         error = import_databases_flush(import->databases, &import->session->client, &reason);
     return error == ERR_OK
                ? ERR_OK
                : errmsg_set(detail, error, "%.480s\nNo keys were imported.", reason.text);
 }
 
-static enum err follow(struct import *import, struct errmsg *detail)
+static enum err follow_server(struct import *import, struct errmsg *detail)
+{
+    fclose(import->file);
+    import->file = NULL;
+    import->written = import->submitted;
+    print_report(import, "loaded");
+    return follow_loop_run(&import->follower, detail);
+}
+
+static enum err replay_log(struct import *import, struct errmsg *detail)
+{
+    enum err error = import_replay_apply(&import->log, &import->follower, detail);
+    if (error == ERR_OK)
+        error = import_replay_count_keys(&import->follower, &import->submitted, detail);
+    import->written = import->submitted;
+    return error;
+}
+
+// Loads the snapshot and applies the commands after it, while expiry is suspended.
+static enum err write_and_apply(struct import *import, struct errmsg *detail)
 {
     struct follower *follower = &import->follower;
     struct errmsg reason = {""};
@@ -583,19 +717,14 @@ static enum err follow(struct import *import, struct errmsg *detail)
     enum err error = follower_begin(follower, &reason);
     if (error == ERR_OK)
         error = write_file(import, &reason);
-    if (error == ERR_OK) {
-        fclose(import->file);
-        import->file = NULL;
-        import->written = import->submitted;
-        print_report(import, "loaded");
-        error = follow_loop_run(follower, &reason);
-    }
+    if (error == ERR_OK)
+        error = import->follows ? follow_server(import, &reason) : replay_log(import, &reason);
     interrupt_end();
     // A keyspace that cannot be reached after an error resumes its expiry by itself.
     enum err end_error = follower_end(follower, error == ERR_OK, error == ERR_OK ? &reason : NULL);
     error = error != ERR_OK ? error : end_error;
     return errmsg_set(detail, error, "%.440s\n%s", reason.text,
-                      error == ERR_MISMATCH
+                      import->follows && error == ERR_MISMATCH
                           ? "Starting over with a new snapshot."
                           : "The copy is incomplete. To start over, use --replace.");
 }
@@ -615,9 +744,14 @@ static enum err run(struct import *import, struct errmsg *detail)
         error = check_keyspace(import->session, slice_of_text(""), detail);
     if (error == ERR_OK)
         error = check_file(import, detail);
+    import->ignores_in_vain = error == ERR_OK &&
+                              options_have(&import->session->options, OPTION_IGNORE) &&
+                              !counts_differences(import);
+    if (import->ignores_in_vain)
+        return ERR_INVALID;
     if (error == ERR_OK && import->probe.length > 0)
         error = check_keyspace(import->session, buf_slice(&import->probe), detail);
-    if (error == ERR_OK && import->is_snapshot)
+    if (error == ERR_OK && (import->is_snapshot || is_append_only(import)))
         error = prepare_databases(import, detail);
     if (error == ERR_OK && would_differ(import))
         refuse_to_follow(import);
@@ -626,7 +760,10 @@ static enum err run(struct import *import, struct errmsg *detail)
     if (import->compares)
         return compare_file(import, detail);
     interrupt_init();
-    return import->follows ? follow(import, detail) : write_file(import, detail);
+    if (import->dry_run)
+        import->follower.commands = import->logged_commands;
+    return applies_commands(import) && !import->dry_run ? write_and_apply(import, detail)
+                                                        : write_file(import, detail);
 }
 
 // Returns false if the import must start over.
@@ -653,13 +790,17 @@ static bool import_once(struct session *session, struct lasting_state *state, en
     buf_release(&import.source.info);
     if (import.copy != NULL)
         fclose(import.copy);
-    if (import.file != NULL && import.file != stdin)
+    if (import.file != NULL && import.file != stdin && !is_append_only(&import))
         fclose(import.file);
     if (error == ERR_OK)
         print_report(&import, import.is_refused ? "refused" : "success");
-    *code = error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
+    if (import.ignores_in_vain)
+        *code = session_usage(session, "--ignore needs --follow, --compare or an append-only file");
+    else
+        *code = error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
     if (*code == EXIT_CODE_OK && count_differences(&import, &import.reader.report) > 0)
         *code = EXIT_CODE_CONDITION;
+    append_only_release(&import.log);
     return !import.follows || error != ERR_MISMATCH;
 }
 
@@ -676,8 +817,6 @@ enum exit_code import_command(struct session *session)
         return session_usage(session, "--compare changes nothing, so it does not take --replace");
     if (follows && !redis_url_is_url(session->words[0]))
         return session_usage(session, "--follow needs a URL such as redis://localhost:6379");
-    if (options_have(options, OPTION_IGNORE) && !follows && !compares)
-        return session_usage(session, "--ignore needs --follow or --compare");
     if (options_have(options, OPTION_IGNORE) &&
         !key_warning_parse_differences(options->text[OPTION_IGNORE], &state.ignored))
         return session_usage(session, "--ignore takes the codes that the warnings show in "

@@ -74,19 +74,19 @@ static enum err refuse_eviction(const struct keyspace_entry *entry, struct errms
 {
     if (entry->size_limit_bytes == 0 || strcmp(entry->eviction, "noeviction") == 0)
         return ERR_OK;
-    return errmsg_set(detail, ERR_INVALID,
-                      "cannot follow into a keyspace that evicts keys: run 'brusio keyspaces "
-                      "change %.64s --size-limit 0', and set the limit again after the import",
-                      entry->name);
+    return errmsg_set(
+        detail, ERR_INVALID,
+        "cannot replay commands in a keyspace that evicts keys: run 'brusio keyspaces "
+        "change %.64s --size-limit 0', and set the limit again after the import",
+        entry->name);
 }
 
 static enum err choose(struct import_databases *databases, struct session *session, unsigned number,
                        struct errmsg *detail)
 {
     struct keyspace_list list;
-    bool follows = options_have(&session->options, OPTION_FOLLOW);
     keyspace_list_init(&list);
-    enum err error = is_given(session, number) && !follows
+    enum err error = is_given(session, number) && !databases->gets_commands
                          ? ERR_OK
                          : keyspace_list_fetch(&list, &session->client, detail);
     free(databases->keyspaces[number]);
@@ -94,7 +94,7 @@ static enum err choose(struct import_databases *databases, struct session *sessi
     const struct keyspace_entry *entry = keyspace_list_find(&list, name);
     if (error == ERR_OK && entry == NULL && !is_given(session, number) && writes(session))
         error = create(&session->client, &list, name, detail);
-    if (error == ERR_OK && entry != NULL && follows)
+    if (error == ERR_OK && entry != NULL && databases->gets_commands)
         error = refuse_eviction(entry, detail);
     keyspace_list_release(&list);
     return error;
@@ -125,9 +125,9 @@ enum err import_databases_add(struct import_databases *databases, struct session
         return error;
     error = find_key(&session->client, databases->keyspaces[number],
                      &databases->has_old_keys[number], detail);
-    if (error == ERR_OK && databases->has_old_keys[number] && options_have(options, OPTION_FOLLOW))
+    if (error == ERR_OK && databases->has_old_keys[number] && databases->gets_commands)
         return errmsg_set(detail, ERR_EXISTS,
-                          "cannot follow database %u: the keyspace '%.64s' is not empty; "
+                          "cannot import database %u: the keyspace '%.64s' is not empty; "
                           "--replace deletes its keys",
                           number, databases->keyspaces[number]);
     return error;

@@ -15,6 +15,7 @@ struct import_databases {
     char *keyspaces[RDB_DATABASES_MAX];   // owned; NULL for a database that is not imported
     bool is_replaced[RDB_DATABASES_MAX];  // the keyspace is emptied first
     bool has_old_keys[RDB_DATABASES_MAX]; // the keyspace has keys that stay
+    bool gets_commands;                   // set by the caller if commands follow the snapshot
     bool includes_empty;                  // may be set by the caller of import_databases_find
     bool takes_one;
     int64_t only;     // that one, after import_databases_prepare
@@ -28,7 +29,7 @@ WARN_UNUSED enum err import_databases_prepare(struct import_databases *databases
                                               struct errmsg *detail);
 
 // Chooses the keyspace of a database, and creates it unless the import writes nothing. With
-// --follow but without --replace, the keyspace must be empty.
+// `gets_commands` but without --replace, the keyspace must be empty.
 WARN_UNUSED enum err import_databases_add(struct import_databases *databases,
                                           struct session *session, unsigned number,
                                           struct errmsg *detail);

@@ -67,6 +67,9 @@ struct key_reader {
     // The caller may set these for an RDB file.
     int64_t database;  // the only one to read, or -1
     json_t *libraries; // receives the functions (libraries.h); borrowed, or NULL
+    // Reading an RDB file sets these.
+    bool is_aof_base;         // Redis wrote it as the first part of an append-only file
+    uint64_t commands_offset; // where commands follow it, or 0
 
     uint64_t line;        // where the current row starts; 0 for a problem with the whole file
     uint64_t entry_count; // keys visited before the current one

@@ -137,6 +137,9 @@ static void append_subject(struct buf *out, const struct key_report *report,
         buf_append_format(out, "%s \"%s\": ", key_warning_noun(warning), warning->field);
     else if (warning->kind == KEY_WARNING_MISSING_SLOTS)
         buf_append_format(out, "%" PRIu64 " of the hash slots: ", warning->count);
+    else if (warning->kind == KEY_WARNING_TRUNCATED)
+        buf_append_format(out,
+                          "the last %" PRIu64 " bytes of the append-only file: ", warning->count);
     else if (warning->first_line == 0)
         buf_append_format(out, "%" PRIu64 " %s%s: ", warning->count,
                           report->is_of_snapshot ? "record" : "row",

@@ -68,7 +68,8 @@
     X(COMMAND, "unsupported_command", "the Redis server has run it, but Brusio does not have it")  \
     X(MAXMEMORY, "maxmemory",                                                                      \
       "not copied; after the move, pass it to CONFIG SET in each database that needs a limit")     \
-    X(MODULE_DATA, "module_data", "skipped as the auxiliary data of a Redis module")
+    X(MODULE_DATA, "module_data", "skipped as the auxiliary data of a Redis module")               \
+    X(TRUNCATED, "truncated", "skipped as an incomplete command or transaction")
 
 enum key_warning_kind {
 #define X(name, code, message) KEY_WARNING_##name,

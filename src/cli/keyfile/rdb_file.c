@@ -1,7 +1,6 @@
 #include "cli/keyfile/rdb_file.h"
 
 #include "base/text.h"
-#include "cli/keyfile/append_only.h"
 #include "cli/keyfile/libraries.h"
 #include "redis_format/rdb_value.h"
 #include "model/request.h"
@@ -50,11 +49,12 @@ static void refuse(struct rdb_parser *parser, const char *problem)
     parser->has_problem = true;
 }
 
-static void refuse_append_only(struct rdb_parser *parser)
+static void refuse_damage(struct rdb_parser *parser, const char *symptom)
 {
-    struct errmsg problem;
-    (void)append_only_refuse(&problem);
-    refuse(parser, problem.text);
+    char problem[ERRMSG_BYTES_MAX];
+    snprintf(problem, sizeof problem, "the RDB file is damaged at or before byte %" PRIu64 ": %s",
+             parser->rdb.offset, symptom);
+    refuse(parser, problem);
 }
 
 // --- keys
@@ -156,7 +156,7 @@ static void read_end(struct rdb_parser *parser)
         rdb->version >= FIRST_VERSION_WITH_CHECKSUM ? rdb_read_little_endian(rdb, 8) : 0;
     // Redis writes a checksum of 0 when checksums are disabled.
     if (stored != 0 && stored != expected)
-        refuse(parser, "the RDB file is damaged: its checksum is wrong");
+        refuse_damage(parser, "its checksum is wrong");
 }
 
 // `redis-cli --rdb -` copies the random hexadecimal mark that ends a diskless transfer, and any
@@ -166,16 +166,18 @@ static void read_trailer(struct rdb_parser *parser)
     struct input *input = &parser->rdb.input;
     struct slice rest = input_peek(input, END_MARK_BYTES);
     size_t digits = 0;
+    if (rest.length > 0 && (rest.bytes[0] == '*' || rest.bytes[0] == '#')) {
+        parser->reader->commands_offset = parser->start + parser->rdb.offset;
+        return;
+    }
     while (digits < rest.length && digits < END_MARK_BYTES && isxdigit(rest.bytes[digits]))
         digits++;
     if (digits == END_MARK_BYTES)
         input_skip(input, digits);
     while ((rest = input_peek(input, 1)).length > 0 && rest.bytes[0] == '\n')
         input_skip(input, 1);
-    if (rest.length > 0 && rest.bytes[0] == '*')
-        refuse_append_only(parser);
-    else if (rest.length > 0)
-        refuse(parser, "the RDB file is damaged: other data follows the snapshot");
+    if (rest.length > 0)
+        refuse_damage(parser, "other data follows the snapshot");
 }
 
 static void read_property(struct rdb_parser *parser)
@@ -184,7 +186,7 @@ static void read_property(struct rdb_parser *parser)
     bool is_about_aof = slice_equal(buf_slice(&parser->key), slice_of_text("aof-base"));
     rdb_read_string(&parser->rdb, &parser->key);
     if (is_about_aof && slice_equal(buf_slice(&parser->key), slice_of_text("1")))
-        refuse_append_only(parser);
+        parser->reader->is_aof_base = true;
 }
 
 static void read_record(struct rdb_parser *parser)

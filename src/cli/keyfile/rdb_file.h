@@ -19,7 +19,8 @@ bool rdb_file_is_next(struct input *input);
 
 // Reads an input that rdb_file_is_next has accepted, and that consists of `count` snapshots, such
 // as one for each shard of a Redis Cluster. On an error, sets `reader->problem`. A snapshot's
-// checksum is verified only after its last entry has been visited.
+// checksum is verified only after its last entry has been visited. The commands of an append-only
+// file may follow the snapshots, and are left unread.
 WARN_UNUSED enum err rdb_file_read(struct key_reader *reader, size_t count);
 
 #endif

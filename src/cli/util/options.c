@@ -184,8 +184,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_FOLLOW] = SPEC_FLAG("follow", "keep copying the writes of the Redis server"),
     [OPTION_COMPARE] = SPEC_FLAG("compare", "report the differences, and change nothing"),
     [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
-                                "with --follow or --compare: accept these\n"
-                                "differences, such as too_large"),
+                                "accept these differences, such as too_large,\n"
+                                "in --follow, --compare or an append-only file"),
     [OPTION_RDB] = SPEC_CHOICE("rdb", "redis|valkey",
                                "write an RDB file for this server, whatever\n"
                                "its name (default for *.rdb: redis)"),

@@ -229,6 +229,7 @@ static const struct command files[] = {
                "It also reads a Redis snapshot: an RDB file, or the running server at the URL\n"
                "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. Each database keeps its\n"
                "number. With --keyspace, only the first database is imported.\n"
+               "An append-only file, or its directory, is replayed into empty keyspaces.\n"
                "--replace first empties each keyspace that receives a database. --follow then\n"
                "applies the server's writes and shows the lag. After Enter or SIGUSR1, it\n"
                "finishes as soon as the writes have stopped. Name all nodes as endpoints, so\n"
@@ -236,6 +237,7 @@ static const struct command files[] = {
                "that differ. Both exit with 4 if anything is skipped, left over or different,\n"
                "unless --ignore accepts it.",
      .examples = "brusio import dump.rdb\n"
+                 "brusio import appendonlydir\n"
                  "brusio import redis://localhost:6379 --follow --replace\n"
                  "brusio import keys.csv --dry-run\n"
                  "brusio import keys.jsonl --if-absent\n"
