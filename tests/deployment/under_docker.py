@@ -6,16 +6,17 @@ import tempfile
 
 import rig
 
-AUTH = "REDISCLI_AUTH=secret"
 FEW_CAPABILITIES = "--cap-add SETUID --cap-add SETGID --cap-add DAC_OVERRIDE"
 # The command line, as a user on the Docker host has it.
 HOST_PROGRAM = """#!/bin/sh
 libraries=$(echo /systems/base/usr/lib/*-linux-gnu)
 exec "$libraries"/ld-linux-*.so.? --library-path "$libraries" /state/host/usr/bin/brusio "$@"
 """
-# The program of redis-tools is a Redis server under this name.
+# The program of redis-tools is a Redis server under this name. The official image turns protected mode off.
 REDIS_IMAGE = """FROM brusio
-RUN ln -sf /usr/bin/redis-check-rdb /usr/local/bin/redis-server && chown 999:999 /data && chmod 755 /data
+RUN rm /usr/local/bin/redis-server \\
+    && printf '#!/bin/bash\\nexec -a redis-server redis-check-rdb --protected-mode no "$@"' >/usr/local/bin/redis-server \\
+    && chmod +x /usr/local/bin/redis-server && chown 999:999 /data && chmod 755 /data
 USER 999:999
 ENTRYPOINT []
 """
@@ -72,20 +73,35 @@ class Docker(rig.Test):
 
     def test_replacing_a_redis_service(self) -> None:
         service = rig.blocks("containers.md", "Replacing a Redis service", "yaml")[0]
-        cli = f"docker compose exec -T -e {AUTH} redis redis-cli"
+        cli = "docker compose exec -T redis redis-cli -h redis"
 
         def switch_to(image: str) -> None:
-            pathlib.Path("compose.yaml").write_text(service.replace("image: brusio", f"image: {image}"))
+            pathlib.Path("compose.yaml").write_text(service.replace("image: brusio:redis", f"image: {image}"))
             rig.run("docker compose up --detach --wait")
+            rig.await_success(f"{cli} -e dbsize")
 
         switch_to("redis")
-        rig.run(f"{cli} set order paid; sleep 2")
-        switch_to("brusio")
+        rig.run(f"{cli} set order paid")
+        switch_to("brusio:redis")
         self.assert_prints(f"{cli} get order; {cli} set order shipped", "paid\nOK")
-        rig.run("docker compose down; docker compose up --detach --wait")
+        rig.run("docker compose down")
+        switch_to("brusio:redis")
         self.assert_prints(f"{cli} get order; docker compose exec -T redis brusio get order", "shipped\nshipped")
         switch_to("redis")
-        self.assert_prints(f"{cli} get order", "paid")
+        self.assert_prints(f"{cli} getset order returned", "shipped")
+        rig.run("docker compose down; sed -i 's/image: redis/image: brusio:redis/' compose.yaml")
+        self.assertIn("Redis has written", rig.attempt("docker compose run --rm redis 2>&1").output)
+
+    def test_the_tag_takes_the_users_and_the_shell_of_other_images(self) -> None:
+        for arguments in ("--user redis brusio:redis", "--user valkey --read-only brusio:redis",
+                          "--cap-drop ALL --cap-add SETUID --cap-add SETGID brusio:redis",
+                          "--volume ./harbor:/var/lib/redis brusio:redis",
+                          "--entrypoint sh brusio:redis -c 'redis-server --save 60 1'"):
+            with self.subTest(arguments):
+                self.start(arguments)
+                self.assert_prints("docker exec node stat -c %u /proc/1; docker exec node redis-cli save", "999\nOK")
+                rig.run("docker stop node")
+                self.assert_prints("docker inspect --format {{.State.ExitCode}} node", "0")
 
     def test_the_advice_after_a_crash_of_redis(self) -> None:
         redis = "docker rm --force old; docker run --detach --name old -v aof:/data redis redis-server --appendonly yes"

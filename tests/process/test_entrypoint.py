@@ -1,5 +1,6 @@
 """The image's entry point, in namespaces that stand in for a container. tests/deployment uses a real engine."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -41,6 +42,18 @@ SERVICES: dict[str, tuple[str, dict[str, str], bool, str, dict[str, str]]] = {
     "a configuration file (Sentry)": ("redis-server redis.conf", OPEN, True, "", {"maxmemory-policy": "volatile-lru"}),
     "the flags of Valkey's image": ("valkey-server", {"VALKEY_EXTRA_FLAGS": "--requirepass secret --maxclients 99"},
                                     True, "secret", {"maxclients": "99"})}
+
+
+def kill_container(container: subprocess.Popen[bytes]) -> None:
+    """unshare outlives the processes inside only if it is not killed itself. The next test needs their ports."""
+    def has_ended() -> bool:
+        if container.poll() is not None:
+            return True
+        for child in cluster.children_of(container.pid):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(child, signal.SIGKILL)
+        return False
+    cluster.wait_for("the container ends", has_ended)
 
 
 class Entrypoint(unittest.TestCase):
@@ -86,8 +99,7 @@ class Entrypoint(unittest.TestCase):
         with (self.root / "log").open("wb") as log:
             self.container = subprocess.Popen(words, env=environment, cwd="/", stdin=subprocess.DEVNULL, stdout=log,
                                               stderr=log)
-        self.addCleanup(self.container.wait)
-        self.addCleanup(self.container.kill)
+        self.addCleanup(kill_container, self.container)
 
     def log(self) -> str:
         return (self.root / "log").read_text()
@@ -226,6 +238,46 @@ class Entrypoint(unittest.TestCase):
         (self.volume / "dump.rdb").write_bytes(snapshot)
         shutil.rmtree(self.volume / "brusio/node")
         self.assertEqual(self.start(db=2).dbsize(), 20)
+
+    def test_an_older_snapshot_of_the_node_stops_the_start_until_it_is_imported(self) -> None:
+        client = self.start("", TAG)
+        client.set("order", "paid")
+        client.save()
+        backup = (self.volume / "dump.rdb").read_bytes()
+        saved = int(time.time())
+        cluster.wait_for("the next second begins", lambda: int(time.time()) > saved)
+        client.set("order", "deleted by mistake")
+        self.assertEqual(self.stop(), 0)
+        (self.volume / "dump.rdb").write_bytes(backup)
+        self.expect_refusal("", "an older snapshot has replaced", TAG)
+        shutil.rmtree(self.volume / "brusio/node")
+        self.assertEqual(self.start("", TAG).get("order"), b"paid")
+
+    def test_redis_gets_the_keys_back_with_or_without_an_append_only_file(self) -> None:
+        for append_only, single_file in ("no", False), ("yes", False), ("yes", True):
+            with self.subTest(append_only=append_only, single_file=single_file):
+                self.setUp()
+                if single_file:
+                    (self.volume / "appendonly.aof").touch()
+                for state in "paid", "shipped":
+                    self.start(f"--appendonly {append_only}", TAG).set("order", state)
+                    self.assertEqual(self.stop(), 0)
+                server = redis_servers.start(self, str(self.volume), "--appendonly", append_only)
+                with redis.Redis("127.0.0.1", server.port) as client:
+                    cluster.wait_for("Redis has loaded", lambda: not client.info()["loading"])
+                    self.assertEqual(client.getset("order", "returned"), b"shipped")
+                    client.shutdown(save=append_only == "no")
+                server.process.wait()
+                self.expect_refusal(f"--appendonly {append_only}", "Redis has written", TAG)
+
+    def test_an_interrupted_first_start_is_repeated(self) -> None:
+        for secret in "token", "key":
+            (self.own_source / secret).write_text(secret * 8)
+        self.expect_refusal("env brusiod --listen 127.0.0.1:5100", "there is no node in this directory")
+        self.assertTrue((self.own_source / "node/voter/data.mdb").exists())
+        for _ in range(2):
+            self.start("--init")
+            self.stop()
 
     def test_a_node_without_a_record_compares_the_times_and_keeps_the_snapshot(self) -> None:
         self.start().set("order", "paid")

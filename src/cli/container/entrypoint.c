@@ -19,12 +19,14 @@
 #include <unistd.h>
 
 #define PEER_ADDRESS_ALONE "127.0.0.1:5100"
+#define SAVE_POINTS_OF_REDIS "3600 1 300 100 60 10000"
 
 enum { ADDED_WORDS_MAX = REDIS_OPTIONS_MAX + 32 };
 
 struct entrypoint {
     bool has_redis_tag;
     const char *redis_candidates;
+    cluster_probe *lacks_cluster;
     char redis_directory[FILE_PATH_BYTES_MAX];
     struct volumes volumes;
     struct redis_config config; // empty unless the command is one of Redis
@@ -46,6 +48,20 @@ static void add_setting(struct entrypoint *entry, const char *name, const char *
 {
     add_word(entry, name);
     add_word(entry, value);
+}
+
+static void remove_word(struct entrypoint *entry, const char *word)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < entry->daemon_count; i++) {
+        char *found = entry->daemon[i];
+        entry->daemon[i] = NULL;
+        if (strcmp(found, word) == 0)
+            free(found);
+        else
+            entry->daemon[kept++] = found;
+    }
+    entry->daemon_count = kept;
 }
 
 // --- the container's command
@@ -201,6 +217,23 @@ static enum err publish_http_address(const struct entrypoint *entry,
     return error;
 }
 
+// With --join, a node ignores --init if it has a cluster. A node that keeps a snapshot file cannot
+// have --join, so it gets --init only while it needs it.
+static void add_own_cluster(struct entrypoint *entry, const struct settings *settings,
+                            const char *peer)
+{
+    add_setting(entry, "--listen", peer);
+    if (!entry->is_supervised) {
+        add_setting(entry, "--join", peer);
+        if (!settings_mention(settings, NODE_INIT))
+            add_word(entry, "--init");
+        return;
+    }
+    remove_word(entry, "--init");
+    CHECK(setenv("BRUSIOD_INIT", entry->lacks_cluster(entry->volumes.node) ? "yes" : "no", true) ==
+          0);
+}
+
 // Redis has no further ports, so under the tag the node's must be neither reachable nor in the way
 // of a program that shares the network.
 static enum err add_addresses(struct entrypoint *entry, const struct settings *settings,
@@ -216,12 +249,8 @@ static enum err add_addresses(struct entrypoint *entry, const struct settings *s
             publish_http_address(entry, settings, chosen_http != NULL ? chosen_http : http, detail);
     if (redis != NULL && !settings_mention(settings, NODE_REDIS))
         add_setting(entry, "--redis", redis);
-    if (entry->is_alone) {
-        add_setting(entry, "--listen", peer);
-        add_setting(entry, "--join", peer);
-    }
-    if (entry->is_alone && !settings_mention(settings, NODE_INIT))
-        add_word(entry, "--init");
+    if (entry->is_alone)
+        add_own_cluster(entry, settings, peer);
     return error;
 }
 
@@ -233,6 +262,36 @@ static void add_durability(struct entrypoint *entry, const struct settings *sett
     add_setting(entry, "--durability", "interval");
     log_line(LOG_INFO, "the Redis settings select the durability 'interval': keys survive a "
                        "restart, but a power loss can lose the writes of the last second");
+}
+
+// With `appendonly yes`, the snapshots stand in for that file, so the tag always writes them.
+static void add_save_points(struct entrypoint *entry)
+{
+    struct redis_service *service = &entry->service;
+    bool needs_defaults =
+        is_under_tag(entry) && (!service->sets_save_points || service->files.is_append_only);
+    if (service->save_points.length == 0)
+        buf_append_format(&service->save_points, needs_defaults ? SAVE_POINTS_OF_REDIS : "off");
+    buf_append_u8(&service->save_points, 0);
+    add_setting(entry, "--redis-save", (const char *)service->save_points.bytes);
+}
+
+static enum err add_snapshots(struct entrypoint *entry, const struct settings *settings,
+                              struct errmsg *detail)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    enum err error =
+        file_path(path, detail, "%s/%s", entry->redis_directory, entry->service.files.snapshot);
+    if (error != ERR_OK || settings_mention(settings, NODE_REDIS_SNAPSHOT_FILE))
+        return error;
+    if (access(entry->redis_directory, W_OK) != 0) {
+        log_line(LOG_WARNING, "cannot write %s, so SAVE is disabled: %s", path, strerror(errno));
+        return ERR_OK;
+    }
+    add_setting(entry, "--redis-snapshot-file", path);
+    if (!settings_mention(settings, NODE_REDIS_SAVE))
+        add_save_points(entry);
+    return ERR_OK;
 }
 
 static enum err add_password(struct entrypoint *entry, struct errmsg *detail)
@@ -371,6 +430,8 @@ static enum err prepare_with_settings(struct entrypoint *entry, const struct set
         error = prepare_files(entry, settings, detail);
     if (error == ERR_OK)
         error = reset_dropped_limits(entry, detail);
+    if (error == ERR_OK && entry->is_supervised)
+        error = add_snapshots(entry, settings, detail);
     if (error == ERR_OK)
         error = add_addresses(entry, settings, detail);
     if (error != ERR_OK)
@@ -435,12 +496,13 @@ static int run_node(struct entrypoint *entry, size_t count, char *const *command
                : (int)programs_replace_process(entry->daemon);
 }
 
-int entrypoint_run(size_t count, char **arguments)
+int entrypoint_run(size_t count, char **arguments, cluster_probe *lacks_cluster)
 {
     CHECK(count >= 2);
     const char *tag = getenv("BRUSIO_REPLACES_REDIS");
     struct entrypoint entry = {.has_redis_tag = tag != NULL && strcmp(tag, "yes") == 0,
-                               .redis_candidates = arguments[1]};
+                               .redis_candidates = arguments[1],
+                               .lacks_cluster = lacks_cluster};
     char **command = arguments + 2;
     count -= 2;
     if (count > 0 && command[0][0] != '-' && strcmp(command[0], "brusiod") != 0 &&

@@ -12,11 +12,15 @@
 #ifndef BRUSIO_CLI_CONTAINER_ENTRYPOINT_H
 #define BRUSIO_CLI_CONTAINER_ENTRYPOINT_H
 
+#include <stdbool.h>
 #include <stddef.h>
+
+// Returns whether a data directory holds no cluster yet. This layer cannot read a store.
+typedef bool cluster_probe(const char *data_directory);
 
 // `arguments` are the image's volume, the usual directories of Redis separated by ':', and the
 // container's command, and end with NULL. Replaces the process with brusiod, or runs that as a
 // child. Returns the exit status.
-int entrypoint_run(size_t count, char **arguments);
+int entrypoint_run(size_t count, char **arguments, cluster_probe *lacks_cluster);
 
 #endif

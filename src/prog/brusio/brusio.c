@@ -9,6 +9,7 @@
 #include "cli/container/entrypoint.h"
 #include "prog/brusio/command_table.h"
 #include "prog/brusio/help.h"
+#include "prog/offline/offline_voter.h"
 
 #include <stdlib.h>
 
@@ -96,7 +97,7 @@ int main(int argc, char **argv)
 {
     // Only the container image runs this, with arguments that are not options of this program.
     if (argc >= 4 && strcmp(argv[1], "container-entrypoint") == 0)
-        return entrypoint_run((size_t)argc - 2, argv + 2);
+        return entrypoint_run((size_t)argc - 2, argv + 2, offline_voter_lacks_cluster);
     struct session *session = memory_zeroed(1, sizeof *session);
     struct errmsg detail = {0};
     enum err e = options_parse(&session->options, &annotate_options, argc > 0 ? argc - 1 : 0,

@@ -151,6 +151,17 @@ enum err offline_voter_write(struct offline_voter *voter, const struct cluster_m
                       voter->path, err_sentence(voter->outcome));
 }
 
+bool offline_voter_lacks_cluster(const char *data_directory)
+{
+    struct offline_voter *voter = NULL;
+    struct identity identity = {0};
+    enum err error = offline_voter_open(data_directory, &voter, NULL);
+    if (error == ERR_OK)
+        error = offline_voter_identity(voter, &identity, NULL);
+    offline_voter_close(voter);
+    return error == ERR_NOT_FOUND || (error == ERR_OK && cluster_id_is_zero(identity.cluster));
+}
+
 void offline_voter_close(struct offline_voter *voter)
 {
     if (voter == NULL)

@@ -29,6 +29,10 @@ WARN_UNUSED enum err offline_voter_read(struct offline_voter *voter, struct reco
 WARN_UNUSED enum err offline_voter_write(struct offline_voter *voter, const struct cluster_map *map,
                                          struct errmsg *detail);
 
+// Whether the directory is known to hold no cluster yet: it has no store, or the node's first start
+// was interrupted. Returns false if the store cannot be read.
+bool offline_voter_lacks_cluster(const char *data_directory);
+
 // NULL is fine.
 void offline_voter_close(struct offline_voter *voter);
 
