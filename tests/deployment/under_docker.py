@@ -103,14 +103,12 @@ class Docker(rig.Test):
                 rig.run("docker stop node")
                 self.assert_prints("docker inspect --format {{.State.ExitCode}} node", "0")
 
-    def test_the_advice_after_a_crash_of_redis(self) -> None:
-        redis = "docker rm --force old; docker run --detach --name old -v aof:/data redis redis-server --appendonly yes"
-        rig.run(redis)
+    def test_the_append_only_file_is_imported_after_a_crash_of_redis(self) -> None:
+        rig.run("docker rm --force old; docker run --detach --name old -v aof:/data redis redis-server --appendonly yes")
         rig.await_success("docker exec old redis-cli -e save")
         rig.run("docker exec old redis-cli set order paid; docker kill old")
-        self.assertIn("redis-cli shutdown save", rig.attempt("docker run -v aof:/data brusio").errors)
-        rig.run(f"{redis}; sleep 2; docker exec old redis-cli shutdown save || true; docker wait old")
-        self.start("-v aof:/data -e BRUSIOD_REDIS_NO_PASSWORD=yes brusio")
+        self.assertIn("--appendonly yes", rig.attempt("docker run -v aof:/data brusio").errors)
+        self.start("-v aof:/data -e BRUSIOD_REDIS_NO_PASSWORD=yes brusio --appendonly yes")
         self.assert_prints("docker exec node redis-cli get order", "paid")
 
     def test_a_volume_that_is_added_later_gets_the_node(self) -> None:

@@ -336,22 +336,36 @@ class Entrypoint(unittest.TestCase):
         cluster.wait_for("the time limit applies", lambda: "30" in self.run_inside(*command))
         self.assertIn(" serves", (self.volume / "redis.log").read_text())
 
-    def test_a_snapshot_that_may_lack_writes_stops_the_start(self) -> None:
-        log = self.volume / "appendonlydir" / "appendonly.aof.1.incr.aof"
+    def test_an_append_only_file_is_imported_in_place_of_the_snapshot(self) -> None:
+        for release in "redis-6.2.6", "redis-8.8.0":
+            with self.subTest(release):
+                self.setUp()
+                shutil.copytree(pathlib.Path(cluster.ROOT, "tests/formats/aof", release), self.volume, dirs_exist_ok=True)
+                log = max(self.volume.glob("**/appendonly*.aof"))
+                with log.open("ab") as file:
+                    file.write(b"*2\r\n$6\r\nSELECT\r\n$1\r\n2\r\n*2\r\n$4\r\nINCR\r\n$6\r\nscript\r\n")
+                complete = log.read_bytes()
+                log.write_bytes(complete + b"damage")
+                self.expect_refusal("--appendonly yes", f"(?s)byte {len(complete)}.*cannot import all of")
+                log.write_bytes(complete + b"*2\r\n$4\r\nIN")
+                self.expect_refusal("", "add '--appendonly yes'")
+                self.assertEqual(self.start("--appendonly yes", db=2).get("script"), b"2")
+                self.assertIn("incomplete command", self.log())
+                self.stop()
+
+    def test_a_file_that_cannot_be_imported_whole_stops_the_start(self) -> None:
         snapshot = self.save_snapshot(10)
-        log.parent.mkdir()
-        log.write_text("later writes")
-        self.expect_refusal("", "redis-cli shutdown save")
-        os.utime(log, (time.time() - 3600,) * 2)
         (self.volume / "dump.rdb").write_bytes(snapshot[:-20])
         self.expect_refusal("", "cannot import all of")
-        log.unlink()
         shutil.copy(pathlib.Path(cluster.ROOT, "tests/formats/rdb/redis-8.8.0.rdb"), self.volume / "dump.rdb")
         self.expect_refusal("", "(?s)arrays are not supported.*cannot import all of")
-        log.write_text("earlier writes")
-        os.utime(log, (time.time() - 3600,) * 2)
-        (self.volume / "dump.rdb").unlink()
-        self.expect_refusal("", "redis-cli shutdown save")
+        parts = self.volume / "appendonlydir"
+        parts.mkdir()
+        (self.volume / "dump.rdb").rename(parts / "base.rdb")
+        self.expect_refusal("--appendonly yes", "(?s)appendonly.aof.manifest.*cannot import all of")
+        (parts / "appendonly.aof.manifest").write_text("file base.rdb seq 1 type b\n")
+        self.expect_refusal("--appendonly yes", "(?s)arrays are not supported.*cannot import all of")
+        shutil.rmtree(parts)
         (self.volume / "old.rdb").write_bytes(snapshot)
         self.expect_refusal("--dbfilename old.rdb", "only a single node", {"BRUSIOD_JOIN": "127.0.0.1:5101"})
         self.assertEqual(self.start("--dbfilename old.rdb", db=2).dbsize(), 10)

@@ -6,7 +6,6 @@
 #include "cli/keyfile/key_report.h"
 #include "json/members.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -14,72 +13,58 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { HEADER_BYTES = 512 };
-
 // --- the files of Redis
 
-static void note_log(struct first_import *import, int directory, const char *name)
+static bool is_absent(int open_errno)
 {
-    struct stat status;
-    if (fstatat(directory, name, &status, 0) == 0 && S_ISREG(status.st_mode) &&
-        status.st_size > 0 && status.st_mtime >= import->log_written_s)
-        import->log_written_s = status.st_mtime > 0 ? status.st_mtime : 1;
+    return open_errno == ENOENT || open_errno == ENOTDIR;
 }
 
-static enum err find_logs(struct first_import *import, const char *directory,
-                          const struct redis_files *files, struct errmsg *detail)
+// Returns false if the file does not exist. One that cannot be read may exist.
+static bool open_redis_file(struct first_import *import, const char *path)
 {
-    char path[FILE_PATH_BYTES_MAX];
-    enum err error = file_path(path, detail, "%s/%s", directory, files->log);
-    if (error != ERR_OK)
-        return error;
-    note_log(import, AT_FDCWD, path);
-    error = file_path(path, detail, "%s/%s", directory, files->log_directory);
-    DIR *parts = error == ERR_OK ? opendir(path) : NULL;
-    if (parts == NULL) {
-        if (error == ERR_OK && errno == EACCES && access(path, F_OK) == 0)
-            import->log_written_s = time(NULL); // it cannot be ruled out
-        return error;
-    }
-    for (const struct dirent *entry; (entry = readdir(parts)) != NULL;)
-        note_log(import, dirfd(parts), entry->d_name);
-    closedir(parts);
-    return ERR_OK;
+    import->file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    import->open_errno = import->file < 0 ? errno : 0;
+    return !is_absent(import->open_errno);
 }
 
+// Like Redis, this prefers a manifest to the single file of Redis 6.
 enum err first_import_open(struct first_import *import, const char *directory,
                            const struct redis_files *files, struct errmsg *detail)
 {
-    *import = (struct first_import){.snapshot = -1};
-    enum err error = file_path(import->path, detail, "%s/%s", directory, files->snapshot);
+    *import = (struct first_import){
+        .file = -1, .is_append_only = true, .is_expected = files->is_append_only};
+    enum err error = file_path(import->path, detail, "%s/%s", directory, files->log_directory);
+    if (error == ERR_OK)
+        error = file_path(import->manifest, detail, "%s/%s.manifest", import->path, files->log);
+    if (error != ERR_OK || open_redis_file(import, import->manifest))
+        return error;
+    // Without its manifest, the directory is damaged, and `brusio import` says so.
+    if (import->open_errno == ENOENT && volumes_is_used(import->path)) {
+        import->open_errno = 0;
+        return ERR_OK;
+    }
+    import->manifest[0] = '\0';
+    error = file_path(import->path, detail, "%s/%s", directory, files->log);
     if (error != ERR_OK)
         return error;
-    import->snapshot = open(import->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    import->open_errno = import->snapshot < 0 ? errno : 0;
-    return find_logs(import, directory, files, detail);
+    // Redis 6 creates an empty file at its start.
+    struct stat status;
+    bool is_empty = stat(import->path, &status) == 0 && status.st_size == 0;
+    if (!is_empty && open_redis_file(import, import->path))
+        return ERR_OK;
+    import->is_append_only = false;
+    import->is_expected = true;
+    error = file_path(import->path, detail, "%s/%s", directory, files->snapshot);
+    if (error == ERR_OK)
+        (void)open_redis_file(import, import->path);
+    return error;
 }
 
 void first_import_release(struct first_import *import)
 {
-    if (import->snapshot >= 0)
-        close(import->snapshot);
-}
-
-// Returns the time at which Redis began the snapshot, or 0 if it is unknown. The file's own time is
-// later, and clients may have written in between. The field is an auxiliary one near the start,
-// whose value is a 32-bit integer.
-static time_t snapshot_time_s(int snapshot)
-{
-    static const char field[] = "\xfa\x05"
-                                "ctime\xc2";
-    uint8_t header[HEADER_BYTES];
-    ssize_t length = pread(snapshot, header, sizeof header, 0);
-    const uint8_t *at =
-        length > 4 ? memmem(header, (size_t)length - 4, field, sizeof field - 1) : NULL;
-    if (at == NULL)
-        return 0;
-    at += sizeof field - 1;
-    return (time_t)at[0] | (time_t)at[1] << 8 | (time_t)at[2] << 16 | (time_t)at[3] << 24;
+    if (import->file >= 0)
+        close(import->file);
 }
 
 // --- importing
@@ -114,7 +99,10 @@ static json_t *run_brusio(const char *const *arguments, int input)
         return NULL;
     char **environment = temporary_environment();
     const struct program_setup setup = {input, fileno(output), environment};
-    if (programs_run(arguments, &setup) == 0 && fseek(output, 0, SEEK_SET) == 0)
+    int status = programs_run(arguments, &setup);
+    // An import that refuses to skip keys has a result too, which names them.
+    if ((status == EXIT_CODE_OK || status == EXIT_CODE_CONDITION) &&
+        fseek(output, 0, SEEK_SET) == 0)
         result = json_loadf(output, JSON_ALLOW_NUL, NULL);
     free(environment);
     fclose(output);
@@ -172,32 +160,47 @@ static enum err check_size_limit(const struct first_import *import, const char *
                             import->path, (largest >> 20) + 1);
 }
 
+static enum err load_keys(const struct first_import *import, const char *cluster,
+                          struct errmsg *detail)
+{
+    bool has_parts = import->manifest[0] != '\0';
+    const char *source = has_parts ? import->manifest : "-";
+    const char *const load[] = {"brusio", "--json", "--dir", cluster, "import", source, NULL};
+    json_t *result = run_brusio(load, has_parts ? STDIN_FILENO : import->file);
+    bool has_all = is_complete(result);
+    json_decref(result);
+    if (has_all)
+        return ERR_OK;
+    if (import->is_append_only)
+        return errmsg_set(detail, ERR_INVALID,
+                          "cannot import all of %.200s, for the reasons above. To start without "
+                          "keys, rename it and the snapshot; 'brusio import --ignore' can then "
+                          "skip the keys that Brusio does not support",
+                          import->path);
+    return errmsg_set(detail, ERR_INVALID,
+                      "cannot import all of %.200s, for the reasons above. To start without it, "
+                      "rename the file; 'brusio import FILE' then copies the keys that it can",
+                      import->path);
+}
+
 static enum err fill_cluster(const struct first_import *import, const char *cluster,
                              struct errmsg *detail)
 {
     const char *const start[] = {"brusio", "--json",    "--dir",         cluster, "cluster",
                                  "start",  "--nodes=1", "--http-port=0", NULL};
-    const char *const load[] = {"brusio", "--json", "--dir", cluster, "import", "-", NULL};
     const char *const stop[] = {"brusio", "--json", "--dir", cluster, "cluster", "stop", NULL};
     if (!control_cluster(start))
         return errmsg_set(detail, ERR_UNAVAILABLE, "cannot start a temporary node for the import");
-    json_t *result = run_brusio(load, import->snapshot);
-    bool has_all = is_complete(result);
-    json_decref(result);
-    enum err error =
-        has_all && import->limit_bytes > 0 ? check_size_limit(import, cluster, detail) : ERR_OK;
+    enum err error = load_keys(import, cluster, detail);
+    if (error == ERR_OK && import->limit_bytes > 0)
+        error = check_size_limit(import, cluster, detail);
     if (!control_cluster(stop))
         return errmsg_set(detail, ERR_UNAVAILABLE, "cannot stop the temporary node of the import");
-    return has_all ? error
-                   : errmsg_set(detail, ERR_INVALID,
-                                "cannot import all of %.200s, for the reasons above. To start "
-                                "without it, rename the file; 'brusio import FILE' then copies the "
-                                "keys that it can",
-                                import->path);
+    return error;
 }
 
-static enum err import_snapshot(const struct first_import *import, const char *node,
-                                struct errmsg *detail)
+static enum err import_redis_file(const struct first_import *import, const char *node,
+                                  struct errmsg *detail)
 {
     char cluster[FILE_PATH_BYTES_MAX];
     char filled[FILE_PATH_BYTES_MAX];
@@ -220,23 +223,21 @@ static enum err import_snapshot(const struct first_import *import, const char *n
 enum err first_import_run(const struct first_import *import, const struct volumes *volumes,
                           bool is_alone, struct errmsg *detail)
 {
-    bool has_snapshot = import->open_errno != ENOENT && import->open_errno != ENOTDIR;
-    if (volumes_is_used(volumes->node))
+    if (volumes_is_used(volumes->node) || is_absent(import->open_errno))
         return ERR_OK;
-    if (has_snapshot && import->snapshot < 0)
+    if (import->open_errno != 0)
         return errmsg_set(detail, ERR_DENIED, "user %u cannot read %.300s: %s", (unsigned)geteuid(),
                           import->path, strerror(import->open_errno));
-    if (import->log_written_s != 0 && import->log_written_s >= snapshot_time_s(import->snapshot))
-        return errmsg_set(
-            detail, ERR_INVALID,
-            "the append-only file of Redis may have writes that are not in %.150s. Start Redis on "
-            "this volume once more, stop its clients, wait two seconds, run 'redis-cli shutdown "
-            "save', and then start this image again. To start without keys, remove Redis's files",
-            import->path);
-    if (has_snapshot && !is_alone)
+    if (!is_alone)
         return errmsg_set(detail, ERR_INVALID,
-                          "only a single node imports %.300s by itself; rename the file, and run "
+                          "only a single node imports %.300s by itself; rename it, and run "
                           "'brusio import FILE' once the cluster has formed",
                           import->path);
-    return has_snapshot ? import_snapshot(import, volumes->node, detail) : ERR_OK;
+    // The file may be a leftover, or the command may have changed together with the image.
+    if (!import->is_expected)
+        return errmsg_set(detail, ERR_INVALID,
+                          "%.300s is an append-only file, but the command does not enable it. To "
+                          "import it, add '--appendonly yes'. If it is outdated, remove it",
+                          import->path);
+    return import_redis_file(import, volumes->node, detail);
 }

@@ -1,9 +1,9 @@
-// Fills a new node with the snapshot that Redis has left in its directory.
+// Fills a new node with the snapshot or the append-only file that Redis has left in its directory.
 //
 // Invariants
-//  1. The node's directory appears only when it has all keys of the snapshot. No client sees a
+//  1. The node's directory appears only when it has all keys of that file. No client sees a
 //     part of them, and an interrupted import starts again.
-//  2. Nothing is imported if an append-only file may have later writes.
+//  2. A snapshot is never imported in place of an append-only file, which may have later writes.
 //  3. The files of Redis are only read.
 //  4. The node starts with no more keys than its size limit allows, so it evicts none of them.
 #ifndef BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
@@ -13,13 +13,13 @@
 #include "cli/container/redis_service.h"
 #include "cli/container/volumes.h"
 
-#include <time.h>
-
 struct first_import {
-    char path[FILE_PATH_BYTES_MAX]; // of the snapshot
-    int snapshot;                   // its descriptor, or -1
-    int open_errno;                 // why it could not be opened
-    time_t log_written_s;           // the last write to an append-only file, or 0
+    char path[FILE_PATH_BYTES_MAX];     // of the file or directory to import
+    char manifest[FILE_PATH_BYTES_MAX]; // in that directory, or empty
+    bool is_append_only;                // it is an append-only file
+    bool is_expected;                   // Redis would have loaded it
+    int file;                           // its descriptor or that of the manifest, or -1
+    int open_errno;                     // why that could not be opened
 
     // The caller sets these from the node's settings, before first_import_run.
     struct loading_config loading;
@@ -32,7 +32,7 @@ WARN_UNUSED enum err first_import_open(struct first_import *import, const char *
                                        const struct redis_files *files, struct errmsg *detail);
 void first_import_release(struct first_import *import);
 
-// Imports the snapshot if there is one and the node is new. A node that is not `alone`, but will
+// Imports the file if there is one and the node is new. A node that is not `alone`, but will
 // join others, cannot import.
 WARN_UNUSED enum err first_import_run(const struct first_import *import,
                                       const struct volumes *volumes, bool is_alone,
