@@ -335,6 +335,10 @@ class Entrypoint(unittest.TestCase):
                    f"{cluster.BUILD}/brusio", "time-limit")
         cluster.wait_for("the time limit applies", lambda: "30" in self.run_inside(*command))
         self.assertIn(" serves", (self.volume / "redis.log").read_text())
+        peer_address = (self.volume / "brusio/peer-address").read_text()
+        self.stop()
+        self.start("", TAG)
+        self.assertIn(peer_address, self.run_inside("ss", "-Hltn"))
 
     def test_an_append_only_file_is_imported_in_place_of_the_snapshot(self) -> None:
         for release in "redis-6.2.6", "redis-8.8.0":

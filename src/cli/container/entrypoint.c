@@ -1,5 +1,6 @@
 #include "cli/container/entrypoint.h"
 
+#include "base/address.h"
 #include "base/byte_size.h"
 #include "base/check.h"
 #include "base/log.h"
@@ -235,7 +236,24 @@ static void add_own_cluster(struct entrypoint *entry, const struct settings *set
 }
 
 // Redis has no further ports, so under the tag the node's must be neither reachable nor in the way
-// of a program that shares the network.
+// of a program that shares the network. A new peer address delays the start by a change of the
+// cluster map, so the last one is preferred.
+static enum err choose_private_ports(const struct entrypoint *entry,
+                                     char http[LOOPBACK_ADDRESS_BYTES],
+                                     char peer[LOOPBACK_ADDRESS_BYTES], struct errmsg *detail)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    char last[SECRET_BYTES_MAX];
+    enum err error = file_path(path, detail, "%s/peer-address", entry->volumes.home);
+    if (error != ERR_OK)
+        return error;
+    uint16_t last_port = file_read_secret(last, path, NULL) == ERR_OK ? address_port(last) : 0;
+    error = listeners_find_free_pair(last_port, http, peer, detail);
+    return error == ERR_OK && address_port(peer) != last_port
+               ? file_write(path, slice_of_text(peer), S_IRUSR | S_IWUSR, detail)
+               : error;
+}
+
 static enum err add_addresses(struct entrypoint *entry, const struct settings *settings,
                               struct errmsg *detail)
 {
@@ -243,7 +261,7 @@ static enum err add_addresses(struct entrypoint *entry, const struct settings *s
     const char *chosen_http = settings_value(settings, NODE_HTTP);
     char http[LOOPBACK_ADDRESS_BYTES] = ":5000";
     char peer[LOOPBACK_ADDRESS_BYTES] = PEER_ADDRESS_ALONE;
-    enum err error = is_under_tag(entry) ? listeners_find_free_pair(http, peer, detail) : ERR_OK;
+    enum err error = is_under_tag(entry) ? choose_private_ports(entry, http, peer, detail) : ERR_OK;
     if (error == ERR_OK && entry->has_redis_tag)
         error =
             publish_http_address(entry, settings, chosen_http != NULL ? chosen_http : http, detail);

@@ -87,11 +87,13 @@ void listeners_select(const char *list, struct buf *out)
 }
 
 // Returns the listener that occupies the port, or -1.
-static int occupy_free_port(char out[LOOPBACK_ADDRESS_BYTES])
+static int occupy_free_port(uint16_t preferred_port, char out[LOOPBACK_ADDRESS_BYTES])
 {
     struct sockaddr_in address = {0};
     socklen_t length = sizeof address;
-    int listener = listen_on_host("127.0.0.1", 0);
+    int listener = listen_on_host("127.0.0.1", preferred_port);
+    if (listener < 0)
+        listener = listen_on_host("127.0.0.1", 0);
     if (listener >= 0 && getsockname(listener, (struct sockaddr *)&address, &length) != 0) {
         close(listener);
         return -1;
@@ -100,11 +102,11 @@ static int occupy_free_port(char out[LOOPBACK_ADDRESS_BYTES])
     return listener;
 }
 
-enum err listeners_find_free_pair(char first[LOOPBACK_ADDRESS_BYTES],
+enum err listeners_find_free_pair(uint16_t preferred_port, char first[LOOPBACK_ADDRESS_BYTES],
                                   char second[LOOPBACK_ADDRESS_BYTES], struct errmsg *detail)
 {
-    int held = occupy_free_port(first);
-    int other = held >= 0 ? occupy_free_port(second) : -1;
+    int held = occupy_free_port(preferred_port, second);
+    int other = held >= 0 ? occupy_free_port(0, first) : -1;
     enum err error = other >= 0 ? ERR_OK
                                 : errmsg_set(detail, ERR_NETWORK, "cannot listen on 127.0.0.1: %s",
                                              strerror(errno));

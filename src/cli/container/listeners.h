@@ -18,8 +18,10 @@ struct slice listeners_next_address(const char **list);
 // left out if this machine cannot listen on it.
 void listeners_select(const char *list, struct buf *out);
 
-// Finds two loopback addresses whose ports are free now.
-WARN_UNUSED enum err listeners_find_free_pair(char first[LOOPBACK_ADDRESS_BYTES],
+// Finds two loopback addresses whose ports are free now. `second` gets `preferred_port` if that is
+// free.
+WARN_UNUSED enum err listeners_find_free_pair(uint16_t preferred_port,
+                                              char first[LOOPBACK_ADDRESS_BYTES],
                                               char second[LOOPBACK_ADDRESS_BYTES],
                                               struct errmsg *detail);
 
