@@ -31,8 +31,8 @@ SERVICES: dict[str, tuple[str, dict[str, str], bool, str, dict[str, str]]] = {
     "an append-only file (NetBox)": ("redis-server --appendonly yes", OPEN, True, "", {"appendonly": "yes"}),
     "options without the program (authentik)": ("--save 60 1 --timeout 300", TAG, True, "", {"timeout": "300"}),
     "no persistence (SearXNG)": ("redis-server --save '' --appendonly no", TAG, False, "", {}),
-    "the variables of Bitnami's image": ("", {**TAG, "REDIS_PASSWORD": "secret", "REDIS_EXTRA_FLAGS": "--maxclients 99"},
-                                         True, "secret", {"maxclients": "99"}),
+    "the variables of Bitnami's image":
+        ("", {**TAG, "REDIS_PASSWORD": "secret", "REDIS_EXTRA_FLAGS": "--maxclients 99"}, True, "secret", {"maxclients": "99"}),
     "a password through a shell (Chatwoot)":
         ("""sh -c 'redis-server --requirepass "$SECRET"' """, {"SECRET": "two words"}, True, "two words", {}),
     "a password and a policy (Langfuse)":
@@ -125,8 +125,8 @@ class Entrypoint(unittest.TestCase):
         """Starts a node that must refuse a client from another machine that has no password."""
         self.spawn(command, variables)
         cluster.wait_for("the node serves", lambda: " serves" in self.log() or self.container.poll() is not None)
-        with redis.Redis(self.network.hosts()[0]) as client, self.assertRaisesRegex(redis.RedisError, "(?i)auth|DENIED"):
-            client.set("key", "value")
+        with redis.Redis(self.network.hosts()[0]) as client:
+            self.assertRaisesRegex(redis.RedisError, "(?i)auth|DENIED", client.set, "key", "value")
 
     def stop(self, number: int = signal.SIGTERM) -> int:
         os.kill(cluster.children_of(self.container.pid)[0], number)
@@ -163,6 +163,8 @@ class Entrypoint(unittest.TestCase):
     def test_a_removed_password_or_limit_no_longer_applies(self) -> None:
         client = self.start("--requirepass secret --maxmemory 1mb --port 7000", {}, password="secret", port=7000)
         cluster.wait_for("the limit applies", lambda: client.config_get("maxmemory")["maxmemory"] != "0")
+        supervisor = cluster.children_of(self.container.pid)[0]
+        self.assertNotIn("secret", pathlib.Path(f"/proc/{supervisor}/cmdline").read_text())
         self.assertEqual(self.stop(), 0)
         client = self.start(variables={}, password=(self.volume / "brusio" / "token").read_text())
         cluster.wait_for("the limit is gone", lambda: client.config_get("maxmemory")["maxmemory"] == "0")
@@ -270,6 +272,24 @@ class Entrypoint(unittest.TestCase):
                 server.process.wait()
                 self.expect_refusal(f"--appendonly {append_only}", "Redis has written", TAG)
 
+    def test_redis_does_not_replay_its_former_append_only_file_after_going_back(self) -> None:
+        def count_in_redis() -> int:
+            server = redis_servers.start(self, str(self.volume), "--appendonly", "yes")
+            with redis.Redis("127.0.0.1", server.port) as client:
+                cluster.wait_for("Redis has loaded", lambda: not client.info()["loading"])
+                count = client.incr("count")
+                client.shutdown(nosave=True)
+            server.process.wait()
+            return int(count)
+
+        self.assertEqual(count_in_redis(), 1)
+        for count in 2, 5:
+            shutil.rmtree(self.volume / "brusio/node", ignore_errors=True)
+            self.assertEqual(self.start("--appendonly yes", TAG).incr("count"), count)
+            self.stop()
+            self.assertEqual((count_in_redis(), count_in_redis()), (count + 1, count + 2))
+        self.assertEqual(len(list(self.volume.glob("appendonlydir/brusio.*"))), 2)
+
     def test_an_interrupted_first_start_is_repeated(self) -> None:
         for secret in "token", "key":
             (self.own_source / secret).write_text(secret * 8)
@@ -329,10 +349,11 @@ class Entrypoint(unittest.TestCase):
     def test_the_tag_keeps_its_other_ports_private_and_follows_the_settings(self) -> None:
         self.start("--save '' --logfile redis.log --lua-time-limit 30000", TAG)
         ports = {line.split()[3] for line in self.run_inside("ss", "-Hltn").splitlines()}
-        self.assertEqual(len([port for port in ports if re.fullmatch(r"127\.0\.0\.1:\d{5}", port)]), len(ports) - 1, ports)
+        public = [port for port in ports if not re.fullmatch(r"127\.0\.0\.1:\d{5}", port)]
+        self.assertEqual([port.rpartition(":")[2] for port in public], ["6379"])
         self.assertIn("durability 'interval'", self.log())
-        command = ("env", f"BRUSIOD_CONFIG={self.own_source}/address.conf", f"BRUSIOD_TOKEN_FILE={self.volume}/brusio/token",
-                   f"{cluster.BUILD}/brusio", "time-limit")
+        command = ("env", f"BRUSIOD_CONFIG={self.own_source}/address.conf",
+                   f"BRUSIOD_TOKEN_FILE={self.volume}/brusio/token", f"{cluster.BUILD}/brusio", "time-limit")
         cluster.wait_for("the time limit applies", lambda: "30" in self.run_inside(*command))
         self.assertIn(" serves", (self.volume / "redis.log").read_text())
         peer_address = (self.volume / "brusio/peer-address").read_text()

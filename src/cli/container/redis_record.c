@@ -284,7 +284,7 @@ void redis_record_follow(struct redis_record *record)
         keep_file(files, files->snapshot);
         return;
     }
-    if (files->is_append_only && way_back_replace_log(files, &why) != ERR_OK)
+    if (files->is_append_only && way_back_replace_log(files, snapshot.fingerprint, &why) != ERR_OK)
         log_line(LOG_WARNING, "Redis would not load the new snapshot: %s", why.text);
     note_snapshot(record, snapshot);
     if (save_record(record, &why) != ERR_OK)

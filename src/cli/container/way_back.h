@@ -8,8 +8,10 @@
 
 #include "cli/container/redis_service.h"
 
-// The former parts of a multi-part file stay in its directory, but the manifest omits them.
-WARN_UNUSED enum err way_back_replace_log(const struct redis_files *files, struct errmsg *detail);
+// `id` must differ from that of the previous snapshot. The parts that Redis has named stay in the
+// directory of a multi-part file, but the manifest omits them.
+WARN_UNUSED enum err way_back_replace_log(const struct redis_files *files, uint64_t id,
+                                          struct errmsg *detail);
 
 // Replaces `to` with a hard link to `from`, or with a copy if the file system has no such links.
 WARN_UNUSED enum err way_back_link(const char *from, const char *to, struct errmsg *detail);
