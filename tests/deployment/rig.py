@@ -70,8 +70,8 @@ def build_image() -> None:
     (STATE / "Containerfile").write_text(f"FROM scratch AS build\nCOPY . /source/build/deb/\nFROM {final}")
     run(f"tar -C /systems/base -c . | docker import - {build.split()[0]}\n"
         "for options in '--tag brusio' '--target redis --tag brusio:redis'; do\n"
-        f"    DOCKER_BUILDKIT=0 docker build --network none $options --file - /source/build/deb <{STATE}/Containerfile\n"
-        "done")
+        "    DOCKER_BUILDKIT=0 docker build --network none $options --file - /source/build/deb "
+        f"<{STATE}/Containerfile\ndone")
 
 
 class Test(unittest.TestCase):

@@ -15,7 +15,8 @@ exec "$libraries"/ld-linux-*.so.? --library-path "$libraries" /state/host/usr/bi
 # The program of redis-tools is a Redis server under this name. The official image turns protected mode off.
 REDIS_IMAGE = """FROM brusio
 RUN rm /usr/local/bin/redis-server \\
-    && printf '#!/bin/bash\\nexec -a redis-server redis-check-rdb --protected-mode no "$@"' >/usr/local/bin/redis-server \\
+    && printf '#!/bin/bash\\nexec -a redis-server redis-check-rdb --protected-mode no "$@"' \\
+        >/usr/local/bin/redis-server \\
     && chmod +x /usr/local/bin/redis-server && chown 999:999 /data && chmod 755 /data
 USER 999:999
 ENTRYPOINT []

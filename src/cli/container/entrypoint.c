@@ -509,9 +509,12 @@ static int run_node(struct entrypoint *entry, size_t count, char *const *command
         log_line(LOG_ERROR, "cannot start: %s", detail.text);
         return error == ERR_INVALID ? EXIT_CODE_USAGE : EXIT_CODE_FAILED;
     }
-    return entry->is_supervised
-               ? supervisor_run(entry->daemon, &entry->record, entry->service.time_limit)
-               : (int)programs_replace_process(entry->daemon);
+    if (!entry->is_supervised)
+        return (int)programs_replace_process(entry->daemon);
+    // The command may have a password, which `ps` would show for as long as this process runs.
+    for (size_t i = 0; i < count; i++)
+        explicit_bzero(command[i], strlen(command[i]));
+    return supervisor_run(entry->daemon, &entry->record, entry->service.time_limit);
 }
 
 int entrypoint_run(size_t count, char **arguments, cluster_probe *lacks_cluster)

@@ -134,8 +134,9 @@ static void open_listeners(struct loading_server *server)
     const char *addresses = server->config.addresses != NULL ? server->config.addresses : "";
     for (size_t slot = SLOT_PORTS; slot < SLOT_CLIENTS && *addresses != '\0'; slot++)
         server->slots[slot].fd = listeners_open_port(listeners_next_address(&addresses));
-    if (server->config.socket != NULL)
-        server->slots[SLOT_SOCKET].fd = listeners_open_path(server->config.socket);
+    if (server->config.socket == NULL)
+        return;
+    server->slots[SLOT_SOCKET].fd = listeners_open_path(server->config.socket);
     // Anyone may connect, because the replies reveal nothing.
     if (server->slots[SLOT_SOCKET].fd >= 0)
         (void)chmod(server->config.socket, ACCESSPERMS);
