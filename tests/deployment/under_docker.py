@@ -105,7 +105,8 @@ class Docker(rig.Test):
                 self.assert_prints("docker inspect --format {{.State.ExitCode}} node", "0")
 
     def test_the_append_only_file_is_imported_after_a_crash_of_redis(self) -> None:
-        rig.run("docker rm --force old; docker run --detach --name old -v aof:/data redis redis-server --appendonly yes")
+        rig.run("docker rm --force old")
+        rig.run("docker run --detach --name old -v aof:/data redis redis-server --appendonly yes")
         rig.await_success("docker exec old redis-cli -e save")
         rig.run("docker exec old redis-cli set order paid; docker kill old")
         self.assertIn("--appendonly yes", rig.attempt("docker run -v aof:/data brusio").errors)

@@ -25,8 +25,9 @@ YEARS_S = 50 * 365 * 86400
 NEWER_COMMANDS = [
     f"SET volatile 1 EX {YEARS_S}", "SET volatile 2 KEEPTTL GET", f"MSETEX 2 m 1 n 2 EX {YEARS_S}", "DELEX m IFEQ 1",
     "DELIFEQ n 2", f"HEXPIRE hash {YEARS_S} NX FIELDS 2 1 2", f"HSETEX hash EX {YEARS_S} FIELDS 1 new 1",
-    "HGETEX hash PERSIST FIELDS 1 2", "HGETDEL hash FIELDS 1 3", "HINCRBYFLOAT hash new 0.5", "HPEXPIRE hash 0 FIELDS 1 4",
-    "XREADGROUP GROUP idle three COUNT 4 STREAMS stream >", "XACKDEL stream idle IDS 1 1-1", "XDELEX stream IDS 1 5-2",
+    "HGETEX hash PERSIST FIELDS 1 2", "HGETDEL hash FIELDS 1 3", "HINCRBYFLOAT hash new 0.5",
+    "HPEXPIRE hash 0 FIELDS 1 4", "XREADGROUP GROUP idle three COUNT 4 STREAMS stream >",
+    "XACKDEL stream idle IDS 1 1-1", "XDELEX stream IDS 1 5-2",
     "XAUTOCLAIM stream idle four 0 0 COUNT 2", "XADD stream MAXLEN ~ 5 * a b", "BLMPOP 0 1 list LEFT COUNT 2",
     "ZMPOP 1 zset MAX", "SPOP set 3", "PFADD visitors a b", "PFCOUNT visitors",
     "EVAL redis.call('incr','script');redis.call('select',2);redis.call('incr','script') 0"]
@@ -77,7 +78,8 @@ class AppendOnlyTest(test_redis.RedisTest):
         self.assertEqual((ran.status, self.target.dbsize()), (1, 0), ran)
 
     def test_a_directory_is_replayed_with_either_kind_of_base(self) -> None:
-        port = redis_servers.start(self, str(self.scratch), "--appendonly", "yes", "--aof-timestamp-enabled", "yes").port
+        options = ("--appendonly", "yes", "--aof-timestamp-enabled", "yes")
+        port = redis_servers.start(self, str(self.scratch), *options).port
         source, directory = self.connect(port), self.scratch / "appendonlydir"
         for preamble, path in (("yes", directory), ("no", directory / "appendonly.aof.manifest")):
             source.config_set("aof-use-rdb-preamble", preamble)
@@ -135,7 +137,8 @@ class AppendOnlyTest(test_redis.RedisTest):
     def test_an_incomplete_tail_is_dropped(self) -> None:
         complete, transaction = commands("MULTI", "INCR a", "EXEC"), commands("MULTI", "INCR a", "INCR a", "EXEC")
         for tail in (b"*", commands("INCR a")[:-1], transaction[:-14], transaction[:-3], b"#TS:1"):
-            report = self.cluster.succeed("--json", "import", self.write_parts(b"", complete + tail), "--replace").json()
+            directory = self.write_parts(b"", complete + tail)
+            report = self.cluster.succeed("--json", "import", directory, "--replace").json()
             self.assertEqual([(each["code"], each["count"]) for each in report["warnings"]], [("truncated", len(tail))])
             self.assertEqual(self.target.get("a"), b"1")
 

@@ -365,7 +365,7 @@ class Entrypoint(unittest.TestCase):
         for release in "redis-6.2.6", "redis-8.8.0":
             with self.subTest(release):
                 self.setUp()
-                shutil.copytree(pathlib.Path(cluster.ROOT, "tests/formats/aof", release), self.volume, dirs_exist_ok=True)
+                shutil.copytree(f"{cluster.ROOT}/tests/formats/aof/{release}", self.volume, dirs_exist_ok=True)
                 log = max(self.volume.glob("**/appendonly*.aof"))
                 with log.open("ab") as file:
                     file.write(b"*2\r\n$6\r\nSELECT\r\n$1\r\n2\r\n*2\r\n$4\r\nINCR\r\n$6\r\nscript\r\n")
