@@ -67,6 +67,7 @@ enum {
     OPTION_REDIS_MAXMEMORY,
     OPTION_REDIS_MAXMEMORY_POLICY,
     OPTION_REDIS_KEYSPACE_EVENTS,
+    OPTION_REDIS_OUTAGE,
     OPTION_POPS,
     OPTION_IO_THREADS,
     OPTION_TRUSTED_PROXY,
@@ -196,6 +197,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
                     "the Redis databases 0 to 15"),
     [OPTION_REDIS_KEYSPACE_EVENTS] = SPEC_TEXT("redis-keyspace-events", "LETTERS",
                                                "the initial value of notify-keyspace-events"),
+    [OPTION_REDIS_OUTAGE] = SPEC_CHOICE("redis-outage", "error|close",
+        "what a Redis command gets in a lasting outage: an error\n"
+        "such as CLUSTERDOWN (default), or a closed connection,\n"
+        "which job queue workers survive"),
     [OPTION_POPS] = SPEC_CHOICE("pops", "once|redeliver",
                                 "redeliver puts back a popped element whose reply is\n"
                                 "lost. It applies to new keyspaces, and at each start\n"
@@ -543,6 +548,9 @@ static bool take_redis_number(size_t option, uint64_t number, struct daemon_opti
     case OPTION_REDIS_MAXMEMORY_POLICY:
         out->redis.limits.eviction = (enum eviction_policy)number;
         out->redis.given_limits |= SETS_EVICTION;
+        return true;
+    case OPTION_REDIS_OUTAGE:
+        out->redis.closes_in_outage = number != 0;
         return true;
     case OPTION_POPS:
         out->redis.limits.pops = (enum pop_mode)number;

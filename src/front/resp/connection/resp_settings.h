@@ -14,6 +14,7 @@ struct resp_settings {
     const char *socket_path; // of a Unix domain socket for standalone clients, or NULL
     unsigned socket_mode;    // its permissions, or 0 for those that the umask leaves
     int64_t idle_timeout_s;  // 0 for none; CONFIG SET can change it
+    bool closes_in_outage; // a lasting outage closes connections too, instead of causing errors
     struct disabled_commands disabled;
     const char *keyspace_events; // NULL, or as for CONFIG SET notify-keyspace-events
     bool has_slowlog_threshold;
