@@ -88,6 +88,27 @@ class RedisSettings(cluster.ClusterTest):
         self.assertEqual(self.connect(password=self.nodes.token).config_get("notify-*"),
                          {"notify-keyspace-events": "xE"})
 
+    def test_a_default_never_overrides_the_choice_for_a_database(self) -> None:
+        def options(limit: str) -> tuple[str, ...]:
+            return "--redis-no-password", "--pops", "redeliver", "--redis-maxmemory", limit
+
+        def settings() -> dict[str, tuple[int, str]]:
+            listed = self.nodes.client(1).ask("GET", "/v1/keyspaces").json()["keyspaces"]
+            return {each["name"]: (each["size_limit_bytes"] >> 20, each["pops"]) for each in listed}
+        self.start(*options("1mb"))
+        self.connect(db=1).set("key", 1)
+        cluster.wait_for("the node has applied its settings", lambda: os.path.exists(self.nodes.path("node-1/applied-defaults")))
+        self.expect(self.nodes.client(1).ask("PATCH", "/v1/keyspaces/db1", b'{"pops": "once", "size_limit_bytes": 0}'), 200)
+        self.restart(*options("1mb"))
+        self.restart(*options("2mb"))
+        cluster.wait_for("the node names the database", lambda: "database 1 keeps its own value" in self.nodes.log(1))
+        self.assertEqual(settings(), {"default": (2, "redeliver"), "db1": (0, "once")})
+        self.nodes.add_place()
+        self.nodes.redis_ports = ()
+        self.nodes.restart(2)
+        cluster.wait_for("the new node names it", lambda: "database 1 keeps its own value" in self.nodes.log(2))
+        self.assertEqual(settings(), {"default": (2, "redeliver"), "db1": (0, "once")})
+
     def test_a_replaced_token_file_is_loaded_without_a_signal(self) -> None:
         self.start()
         pathlib.Path(self.nodes.path("token")).write_text("")

@@ -187,24 +187,23 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                     "such as \"3600 1 300 100\". With `off` or no pair, a\n"
                                     "shutdown does not write it either"),
     [OPTION_REDIS_MAXMEMORY] = SPEC_BYTES("redis-maxmemory", 0, SIZE_LIMIT_BYTES_MAX,
-                                          "at each start, give this size limit to each of the\n"
-                                          "Redis databases 0 to 15; 0 removes their limits"),
+                                          "the default size limit of each of the Redis databases\n"
+                                          "0 to 15; 0 for none"),
     [OPTION_REDIS_MAXMEMORY_POLICY] =
         SPEC_CHOICE("redis-maxmemory-policy",
                     "noeviction|allkeys-lru|volatile-lru|allkeys-lfu|volatile-lfu|"
                     "allkeys-random|volatile-random|volatile-ttl",
-                    "at each start, give this eviction policy to each of\n"
-                    "the Redis databases 0 to 15"),
+                    "their default eviction policy"),
     [OPTION_REDIS_KEYSPACE_EVENTS] = SPEC_TEXT("redis-keyspace-events", "LETTERS",
                                                "the initial value of notify-keyspace-events"),
     [OPTION_REDIS_OUTAGE] = SPEC_CHOICE("redis-outage", "error|close",
-        "what a Redis command gets in a lasting outage: an error\n"
-        "such as CLUSTERDOWN (default), or a closed connection,\n"
-        "which job queue workers survive"),
+                                        "what a Redis command gets in a lasting outage: an error\n"
+                                        "such as CLUSTERDOWN (default), or a closed connection,\n"
+                                        "which job queue workers survive"),
     [OPTION_POPS] = SPEC_CHOICE("pops", "once|redeliver",
                                 "redeliver puts back a popped element whose reply is\n"
-                                "lost. It applies to new keyspaces, and at each start\n"
-                                "to the Redis databases 0 to 15"),
+                                "lost. This is the default of new keyspaces and of the\n"
+                                "Redis databases 0 to 15"),
     [OPTION_IO_THREADS] = SPEC_NUMBER("io-threads", "N", 0, IO_THREADS_MAX,
                                       "extra threads for the sockets and TLS of Redis\n"
                                       "clients; each needs a spare core (default 0)"),

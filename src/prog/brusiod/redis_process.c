@@ -3,6 +3,7 @@
 #include "adapter/tls/certificate.h"
 #include "base/address.h"
 #include "base/check.h"
+#include "prog/brusiod/defaults_note.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -182,6 +183,12 @@ static uint64_t snapshot_file_time_s(void *self)
     return stat(process->options->redis.snapshot_file, &file) == 0 ? (uint64_t)file.st_mtime : 0;
 }
 
+static void keep_applied_defaults(void *self, const struct applied_defaults *applied)
+{
+    const struct redis_process *process = self;
+    defaults_note_write(process->options->data_directory, applied);
+}
+
 static void send_own_sigterm(void *self)
 {
     (void)self;
@@ -193,6 +200,7 @@ struct resp_process redis_process_port(struct redis_process *process)
     static const struct resp_process_ops ops = {.start_save = start_exporter,
                                                 .poll_save = poll_exporter,
                                                 .snapshot_time_s = snapshot_file_time_s,
+                                                .keep_defaults = keep_applied_defaults,
                                                 .request_stop = send_own_sigterm};
     return (struct resp_process){&ops, process};
 }

@@ -1,7 +1,9 @@
 #include "front/resp/admin/database_limit.h"
 
 #include "base/check.h"
+#include "base/log.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 enum { RETRY_US = 200 * 1000 };
@@ -69,26 +71,85 @@ void database_limit_set(struct client *client, const struct keyspace_options *op
                respond_change);
 }
 
+// --- the node's settings
+
+void database_limit_init(struct resp *resp)
+{
+    const struct resp_settings *settings = &resp->settings;
+    unsigned changed = keyspace_options_differences(&settings->limits, &settings->applied.options) |
+                       ~settings->applied.given;
+    resp->limits = (struct database_limits){.options = settings->limits,
+                                            .given = settings->given_limits,
+                                            .pending = settings->given_limits & changed};
+}
+
+// Returns the database's keyspace if that is strong, or NULL.
+static const struct map_keyspace *find_built_in(const struct cluster_map *map, uint32_t number)
+{
+    uint32_t id = 0;
+    return database_keyspace(map, number, &id) ? cluster_map_keyspace(map, id) : NULL;
+}
+
+// Returns whether any database still has the previous value of a pending option.
+static bool request_defaults(struct resp *resp)
+{
+    bool has_requested = false;
+    for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
+        const struct map_keyspace *found = find_built_in(host_map(resp->host), number);
+        if (found == NULL)
+            continue;
+        const struct keyspace_options *current = &found->keyspace.options;
+        unsigned chosen = keyspace_options_differences(current, &resp->settings.applied.options);
+        unsigned outdated = keyspace_options_differences(current, &resp->limits.options);
+        struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
+                                .keyspace = found->keyspace.id,
+                                .sets_options = resp->limits.pending & outdated & ~chosen};
+        if (change.sets_options == 0)
+            continue;
+        keyspace_options_set(&change.options, &resp->limits.options, change.sets_options);
+        resp_send(resp, &(struct request){.kind = REQUEST_CHANGE, .change = &change});
+        has_requested = true;
+    }
+    return has_requested;
+}
+
+static void report_kept_choices(const struct resp *resp)
+{
+    for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
+        const struct map_keyspace *found = find_built_in(host_map(resp->host), number);
+        if (found == NULL)
+            continue;
+        unsigned kept = resp->limits.pending & keyspace_options_differences(
+                                                   &found->keyspace.options, &resp->limits.options);
+        if (kept != 0)
+            log_line(LOG_WARNING,
+                     "database %" PRIu32 " keeps its own value instead of this node's setting of"
+                     "%s%s%s; change it with `brusio keyspaces change %s`",
+                     number, (kept & SETS_SIZE_LIMIT) != 0 ? " --redis-maxmemory" : "",
+                     (kept & SETS_EVICTION) != 0 ? " --redis-maxmemory-policy" : "",
+                     (kept & SETS_POPS) != 0 ? " --pops" : "", found->keyspace.name);
+    }
+}
+
+// A node that joins cannot tell a built-in default from a choice. The founder has the lowest ID.
+static bool has_just_joined(const struct resp *resp)
+{
+    return resp->settings.is_new_node && resp_live_id(resp) != host_map(resp->host)->nodes[0].id;
+}
+
 void database_limit_apply_settings(struct resp *resp)
 {
     struct database_limits *limits = &resp->limits;
-    if (limits->given == 0 || limits->are_applied || resp->run_us < limits->retry_us ||
-        !host_is_serving(resp->host))
+    struct applied_defaults *applied = &resp->settings.applied;
+    if (limits->pending == 0 || resp->run_us < limits->retry_us || !host_is_serving(resp->host))
         return;
-    const struct cluster_map *map = host_map(resp->host);
-    unsigned given = limits->given;
-    struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS, .sets_options = given};
-    keyspace_options_set(&change.options, &limits->options, given);
     limits->retry_us = resp->run_us + RETRY_US;
-    limits->are_applied = true;
-    for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
-        const struct map_keyspace *held = database_keyspace(map, number, &change.keyspace)
-                                              ? cluster_map_keyspace(map, change.keyspace)
-                                              : NULL;
-        if (held == NULL ||
-            (keyspace_options_differences(&held->keyspace.options, &limits->options) & given) == 0)
-            continue;
-        limits->are_applied = false;
-        resp_send(resp, &(struct request){.kind = REQUEST_CHANGE, .change = &change});
-    }
+    if (!has_just_joined(resp) && request_defaults(resp))
+        return;
+    report_kept_choices(resp);
+    applied->given |= limits->pending;
+    keyspace_options_set(&applied->options, &limits->options, limits->pending);
+    limits->pending = 0;
+    if (resp->process.ops != NULL)
+        resp->process.ops->keep_defaults(resp->process.self, applied);
 }

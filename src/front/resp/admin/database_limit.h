@@ -16,7 +16,11 @@ bool database_limit_parse_policy(struct slice name, enum eviction_policy *out);
 void database_limit_set(struct client *client, const struct keyspace_options *options,
                         unsigned which, client_step *succeed);
 
-// Gives `resp->limits` to the databases that exist when the node starts. Call it periodically.
+// Sets `resp->limits` from the node's settings.
+void database_limit_init(struct resp *resp);
+// Gives the existing databases those of `resp->limits` that have changed since the node's last run.
+// A database keeps a value that differs from the previous setting, because an operator has chosen
+// it. Call it periodically.
 void database_limit_apply_settings(struct resp *resp);
 
 #endif

@@ -2,9 +2,7 @@
 #ifndef BRUSIO_FRONT_RESP_CONNECTION_RESP_PROCESS_H
 #define BRUSIO_FRONT_RESP_CONNECTION_RESP_PROCESS_H
 
-#include "base/err.h"
-
-#include <stdint.h>
+#include "front/resp/connection/resp_settings.h"
 
 struct resp_process_ops {
     // Begins to replace the snapshot file with one that has every write acknowledged so far.
@@ -13,6 +11,8 @@ struct resp_process_ops {
     enum err (*poll_save)(void *self, struct errmsg *detail);
     // Returns the Unix time at which the snapshot file was written, or 0 if there is none.
     uint64_t (*snapshot_time_s)(void *self);
+    // Stores `applied` for the settings of the next start, or logs why it cannot.
+    void (*keep_defaults)(void *self, const struct applied_defaults *applied);
     // Makes the node stop as after SIGTERM, once control has returned to the event loop.
     void (*request_stop)(void *self);
 };

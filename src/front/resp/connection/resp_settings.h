@@ -6,6 +6,12 @@
 #include "front/resp/connection/save_points.h"
 #include "model/keyspace_options.h"
 
+// The keyspace options that a node's settings have given to the built-in databases.
+struct applied_defaults {
+    struct keyspace_options options; // those that were never given have the built-in defaults
+    unsigned given;                  // the bits of enum keyspace_option
+};
+
 // A zeroed value has the defaults. The strings are borrowed until the server is closed.
 struct resp_settings {
     const char *password; // NULL or empty, or a password with the rights of the root token
@@ -14,17 +20,19 @@ struct resp_settings {
     const char *socket_path; // of a Unix domain socket for standalone clients, or NULL
     unsigned socket_mode;    // its permissions, or 0 for those that the umask leaves
     int64_t idle_timeout_s;  // 0 for none; CONFIG SET can change it
-    bool closes_in_outage; // a lasting outage closes connections too, instead of causing errors
+    bool closes_in_outage;   // a lasting outage closes connections too, instead of causing errors
     struct disabled_commands disabled;
     const char *keyspace_events; // NULL, or as for CONFIG SET notify-keyspace-events
     bool has_slowlog_threshold;
     int64_t slowlog_threshold_us;
     bool has_slowlog_length;
     int64_t slowlog_length;
-    const char *snapshot_file;      // an absolute path (admin/saves.h), or NULL
-    struct save_points save_points; // CONFIG SET can change them
-    struct keyspace_options limits; // for each built-in database
-    unsigned given_limits;          // the bits of the options in `limits` that apply
+    const char *snapshot_file;       // an absolute path (admin/saves.h), or NULL
+    struct save_points save_points;  // CONFIG SET can change them
+    struct keyspace_options limits;  // for each built-in database
+    unsigned given_limits;           // the bits of the options in `limits` that apply
+    struct applied_defaults applied; // by the node's earlier runs
+    bool is_new_node;                // it has started with an empty data directory
 };
 
 #endif
