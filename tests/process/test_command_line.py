@@ -192,6 +192,8 @@ class CommandLine(cluster.ClusterTest):
                          "--primaries", "one")
         made = {entry["name"]: entry for entry in self.run_json("keyspaces")["keyspaces"]}["made"]
         self.assertEqual((made["strategy"], made["min_in_sync"], made["primaries"]), ("full", 2, "one"))
+        self.run_command(OK, "keyspaces", "change", "made", "--min-in-sync", "auto")
+        self.assertTrue(self.cluster.client(1).ask("GET", "/v1/keyspaces/made").json()["keyspace"]["min_in_sync_auto"])
         self.assertIn("made", self.run_command(OK, "keyspaces").output)
         self.run_command(USAGE, "keyspaces", "change", "made")
         error = self.fail_json(FAILED, "keyspaces", "change", "absent", "--min-in-sync", "1")

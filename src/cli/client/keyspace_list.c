@@ -155,6 +155,8 @@ static json_t *encode_settings(const struct keyspace_settings *settings)
         if (numbers[i].value > 0)
             json_object_set_new(body, numbers[i].name, json_integer((json_int_t)numbers[i].value));
     }
+    if (settings->min_in_sync == MIN_IN_SYNC_AUTO)
+        json_object_set_new(body, "min_in_sync", json_string("auto"));
     return body;
 }
 

@@ -1,6 +1,6 @@
 #include "cli/util/options.h"
 
-#include "model/keyspace_options.h"
+#include "model/keyspace.h"
 
 #include <string.h>
 
@@ -55,9 +55,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                               "number of copies of each key with the\n"
                                               "strategy 'consistent' (default 3, or the\n"
                                               "current number of copies if that is higher)"),
-    [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "COUNT", 1, 255,
+    [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "COUNT|auto", 1, MIN_IN_SYNC_AUTO - 1,
                                        "reject writes while fewer than COUNT\n"
-                                       "replicas are in sync (default: 2 with full\n"
+                                       "replicas are in sync (default auto: 2 with full\n"
                                        "replication on three nodes or more, else 1)"),
     [OPTION_PRIMARIES] = SPEC_CHOICE("primaries", "one|spread",
                                      "one: a single node orders all writes, so a\n"
@@ -225,7 +225,11 @@ static enum err take_value(struct options *options, unsigned id, const char *val
     } else if (options_have(options, id)) {
         return errmsg_set(detail, ERR_INVALID, "--%s is given twice", spec->name);
     }
-    enum err error = option_spec_take(spec, value, &options->number[id], detail);
+    enum err error = ERR_OK;
+    if (id == OPTION_MIN_IN_SYNC && strcmp(value, "auto") == 0)
+        options->number[id] = MIN_IN_SYNC_AUTO;
+    else
+        error = option_spec_take(spec, value, &options->number[id], detail);
     if (error != ERR_OK)
         return error;
     options->text[id] = value;

@@ -291,11 +291,11 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, NODES_MAX,
                                   "with --init: replicas per key if --strategy is\n"
                                   "`consistent`, capped by the cluster size (default 3)"),
-    [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "N", 1, NODES_MAX,
+    [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "N|auto", 1, NODES_MAX,
                                        "copies that a write needs, in the strong keyspaces\n"
                                        "that this node creates. With --init, these include\n"
-                                       "`default` (default: 2 with full replication on three\n"
-                                       "nodes or more, else 1)"),
+                                       "`default` (default auto: 2 with full replication on\n"
+                                       "three nodes or more, else 1)"),
     [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval|quorum",
                                       "commit (default): fsync before acknowledging a write;\n"
                                       "interval: fsync once per second;\n"
@@ -679,6 +679,10 @@ static bool take(size_t option, const char *value, struct daemon_options *out)
         return true;
     if (specs[option].kind == OPTION_KIND_TEXT)
         return take_text(option, value, out);
+    if (option == OPTION_MIN_IN_SYNC && value != NULL && strcmp(value, "auto") == 0) {
+        out->min_in_sync = 0;
+        return true;
+    }
     if (value != NULL && option_spec_take(&specs[option], value, &number, &detail) != ERR_OK) {
         fprintf(stderr, "brusiod: %s; see brusiod --help\n", detail.text);
         return false;
