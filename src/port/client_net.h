@@ -65,6 +65,9 @@ struct client_net_ops {
     bool (*is_established)(const void *socket);
     struct socket_transfer (*receive)(void *socket, void *into, size_t room);
     struct socket_transfer (*send)(void *socket, struct slice bytes);
+    // Like `send`, but makes the client's machine acknowledge the bytes as soon as the client reads
+    // them. It costs a further segment. NULL if acknowledgments are never delayed.
+    struct socket_transfer (*send_for_ack)(void *socket, struct slice bytes);
     // Returns the number of bytes that have arrived and were not received, before decryption.
     size_t (*unread)(const void *socket);
     // Returns an upper bound on the last bytes that `send` has accepted and that the client's

@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import socket
+import struct
 
 import redis  # type: ignore[import]
 
@@ -55,6 +56,15 @@ class Redelivery(cluster.ClusterTest):
         self.pop_unread("quit", element=b"small", lines="LPOP {}\nQUIT")
         self.pop_unread("muted", element=b"small", lines="CLIENT REPLY OFF\nLPOP {}\nQUIT")
         self.pop_unread("slow")
+        client.rpush("reset", *range(20))
+        for number in range(20):  # Jedis closes with a reset, which discards a delayed acknowledgment
+            with socket.create_connection(("127.0.0.1", self.ports[0]), cluster.ANSWER_SECONDS) as connection:
+                connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                for line, reply in ((f"AUTH {self.nodes.token}", "+OK"), ("PING", "+PONG"),
+                                    ("LPOP reset", f"${len(str(number))}\r\n{number}")):
+                    connection.sendall(f"{line}\n".encode())
+                    with connection.makefile("rb") as replies:
+                        self.assertEqual(replies.read(len(reply) + 2), f"{reply}\r\n".encode())
         self.await_timeouts()
         self.assertEqual(client.keys(), [])
         self.assertIn(b"\nbrusio_redis_returned_elements_total 1\n", self.nodes.client(1).ask("GET", "/metrics").body)

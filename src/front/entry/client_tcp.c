@@ -224,8 +224,17 @@ static struct socket_transfer receive(void *self, void *into, size_t room)
 static struct socket_transfer send_bytes(void *self, struct slice bytes)
 {
     const struct tcp_socket *socket = self;
-    return socket->threaded != NULL ? io_socket_send(socket->threaded, bytes)
+    return socket->threaded != NULL ? io_socket_send(socket->threaded, bytes, false)
                                     : tcp_stream_send(&socket->stream, bytes);
+}
+
+static struct socket_transfer send_for_ack(void *self, struct slice bytes)
+{
+    const struct tcp_socket *socket = self;
+    if (socket->is_unix)
+        return send_bytes(self, bytes);
+    return socket->threaded != NULL ? io_socket_send(socket->threaded, bytes, true)
+                                    : tcp_stream_send_for_ack(&socket->stream, bytes);
 }
 
 static size_t unread(const void *self)
@@ -358,6 +367,7 @@ struct client_net client_tcp_port(struct client_tcp *tcp)
                                               .is_established = is_established,
                                               .receive = receive,
                                               .send = send_bytes,
+                                              .send_for_ack = send_for_ack,
                                               .unread = unread,
                                               .unacknowledged = unacknowledged,
                                               .flush = flush,

@@ -17,6 +17,7 @@ struct shared_state {
     size_t sending_bytes; // that the thread has taken from `output`
     size_t held_bytes;    // of the output that waits for a slow client
     bool awaits_output;   // the loop wants a report when the output has advanced
+    bool is_for_ack;      // `output` is to go through tcp_stream_send_for_ack
     bool has_send_failed;
     bool is_established;
     bool is_requested;
@@ -28,6 +29,7 @@ struct thread_state {
     struct tcp_stream stream;
     struct buf sending;
     size_t sent; // of `sending`
+    bool is_for_ack;
     bool has_started;
     bool is_readable;
     bool is_writable;
@@ -115,7 +117,7 @@ struct socket_transfer io_socket_receive(struct io_socket *socket, void *into, s
     return transfer;
 }
 
-struct socket_transfer io_socket_send(struct io_socket *socket, struct slice bytes)
+struct socket_transfer io_socket_send(struct io_socket *socket, struct slice bytes, bool is_for_ack)
 {
     struct shared_state *shared = lock(socket);
     size_t room = IO_SOCKET_OUTPUT_BYTES_MAX - shared->output.length;
@@ -127,6 +129,7 @@ struct socket_transfer io_socket_send(struct io_socket *socket, struct slice byt
     shared->awaits_output |= transfer.status == SOCKET_BLOCKED;
     if (transfer.bytes > 0) {
         buf_append(&shared->output, bytes.bytes, transfer.bytes);
+        shared->is_for_ack |= is_for_ack;
         request_work(socket);
     }
     unlock(socket);
@@ -248,9 +251,12 @@ static enum socket_status send_taken(struct thread_state *thread)
     struct buf *sending = &thread->sending;
     struct socket_transfer gone = {.status = thread->is_writable ? SOCKET_READY : SOCKET_BLOCKED};
     for (; gone.status == SOCKET_READY && thread->sent < sending->length;
-         thread->sent += gone.bytes)
-        gone = tcp_stream_send(&thread->stream, slice_of(sending->bytes + thread->sent,
-                                                         sending->length - thread->sent));
+         thread->sent += gone.bytes) {
+        struct slice unsent =
+            slice_of(sending->bytes + thread->sent, sending->length - thread->sent);
+        gone = thread->is_for_ack ? tcp_stream_send_for_ack(&thread->stream, unsent)
+                                  : tcp_stream_send(&thread->stream, unsent);
+    }
     thread->is_writable = gone.status == SOCKET_READY;
     if (thread->is_writable) {
         consume(sending, thread->sent);
@@ -266,6 +272,8 @@ static void take_output(struct io_socket *socket)
     socket->thread.sending = shared->output;
     shared->sending_bytes = shared->output.length;
     shared->output = empty;
+    socket->thread.is_for_ack = shared->is_for_ack;
+    shared->is_for_ack = false;
     unlock(socket);
 }
 

@@ -38,7 +38,8 @@ struct io_socket *io_socket_new(struct io_group *group, struct tcp_stream stream
 // These implement the operations of the same names in port/client_net.h.
 bool io_socket_is_established(struct io_socket *socket);
 struct socket_transfer io_socket_receive(struct io_socket *socket, void *into, size_t room);
-struct socket_transfer io_socket_send(struct io_socket *socket, struct slice bytes);
+struct socket_transfer io_socket_send(struct io_socket *socket, struct slice bytes,
+                                      bool is_for_ack);
 size_t io_socket_unread(struct io_socket *socket);
 // Returns the bytes that the kernel does not have yet, or SIZE_MAX after a failure.
 size_t io_socket_unsent(struct io_socket *socket);

@@ -26,6 +26,7 @@ bool tcp_stream_start(struct tcp_stream *stream);
 bool tcp_stream_is_established(const struct tcp_stream *stream);
 struct socket_transfer tcp_stream_receive(const struct tcp_stream *stream, void *into, size_t room);
 struct socket_transfer tcp_stream_send(const struct tcp_stream *stream, struct slice bytes);
+struct socket_transfer tcp_stream_send_for_ack(const struct tcp_stream *stream, struct slice bytes);
 size_t tcp_stream_unread(const struct tcp_stream *stream); // on any thread
 void tcp_stream_close(struct tcp_stream *stream);
 
