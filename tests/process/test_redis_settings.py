@@ -3,6 +3,7 @@
 import os
 import pathlib
 import socket
+import time
 import unittest
 from typing import Any
 
@@ -108,6 +109,20 @@ class RedisSettings(cluster.ClusterTest):
         self.nodes.restart(2)
         cluster.wait_for("the new node names it", lambda: "database 1 keeps its own value" in self.nodes.log(2))
         self.assertEqual(settings(), {"default": (2, "redeliver"), "db1": (0, "once")})
+
+    def test_a_lasting_outage_can_close_connections_instead_of_failing_commands(self) -> None:
+        self.port, *others = ports.free(3)
+        nodes = daemons.Daemons(3, "--redis-no-password", "--redis-outage", "close", redis_ports=[self.port, *others],
+                                lease_ms=cluster.DEFAULT_LEASE_MS)
+        self.own_clusters = [nodes]
+        self.addCleanup(nodes.end)
+        nodes.start()
+        nodes.kill_silently(2, 3)
+        cluster.wait_for("the node has lost its lease", lambda: not nodes.serves(1))
+        lasting = time.monotonic() + 5
+        cluster.wait_for("the outage has lasted", lambda: time.monotonic() > lasting)
+        for command in b"GET key", b"BRPOP jobs 1", b"PUBLISH news 1", b"EVAL return 0", b"FLUSHALL":
+            self.assertEqual(self.exchange(b"PING\r\n%s\r\nPING\r\n" % command), b"+PONG\r\n")
 
     def test_a_replaced_token_file_is_loaded_without_a_signal(self) -> None:
         self.start()
