@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import shutil
 import socket
 import ssl
 import stat
@@ -48,9 +49,10 @@ class RedisListeners(cluster.ClusterTest):
 
     def refusal(self, *options: str) -> str:
         """Starts a second node, which must fail, and returns its output."""
-        ran = cluster.run_program(cluster.BRUSIOD, "--data", self.nodes.path("other"), "--http", "127.0.0.1:0", "--listen",
-                                  "127.0.0.1:0", "--token-file", self.nodes.path("token"), "--key-file",
-                                  self.nodes.path("key"), "--init", "--join", "127.0.0.1:1", *options)
+        ran = cluster.run_program(cluster.BRUSIOD, "--data", self.nodes.path("other"), "--http", "127.0.0.1:0",
+                                  "--listen", "127.0.0.1:0", "--token-file", self.nodes.path("token"),
+                                  "--key-file", self.nodes.path("key"), "--init", *options)
+        shutil.rmtree(self.nodes.path("other"), ignore_errors=True)
         self.assertNotEqual(ran.status, 0)
         return ran.errors
 
@@ -68,7 +70,8 @@ class RedisListeners(cluster.ClusterTest):
         self.assertIn("another process listens on it", self.refusal("--redis-socket", self.path))
         self.nodes.kill(1)
         self.nodes.restart(1)
-        self.assertEqual(self.connect(unix_socket_path=self.path, password=self.nodes.token).lindex("jobs", -1), b"kept")
+        client = self.connect(unix_socket_path=self.path, password=self.nodes.token)
+        self.assertEqual(client.lindex("jobs", -1), b"kept")
         self.assertLess(self.nodes.stop_node(1), 5)
         self.assertFalse(os.path.exists(self.path))
 

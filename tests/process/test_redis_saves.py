@@ -58,7 +58,8 @@ class RedisSaves(cluster.ClusterTest):
         os.utime(self.file, (1000, 1000))
         client = self.start()
         self.assertEqual(client.lastsave().timestamp(), 1000)
-        self.assertEqual(client.config_get("d*"), {"dir": str(self.file.parent), "dbfilename": "dump.rdb", "databases": "16"})
+        self.assertEqual(client.config_get("d*"),
+                         {"dir": str(self.file.parent), "dbfilename": "dump.rdb", "databases": "16"})
         self.connect(db=3).set("key", 1)
         self.assertEqual(client.info("persistence")["rdb_changes_since_last_save"], 1)
         self.assertTrue(client.bgsave())
@@ -139,8 +140,9 @@ class RedisSaves(cluster.ClusterTest):
                         "-keyout", key, "-out", certificate, "-subj", "/CN=cache"], check=True, capture_output=True)
         client = self.start("--https-certificate", certificate, "--https-key", key)
         self.assertEqual((client.set("key", 1), client.save(), self.saved("key")), (True, True, b"1"))
-        ran = cluster.run_program(cluster.BRUSIO, "--endpoint", f"https://127.0.0.1:{self.nodes.http_port(1)}", "--token",
-                                  self.nodes.token, "get", "key", environment={"BRUSIO_PINNED_KEY": f"sha256//{'A' * 43}="})
+        ran = cluster.run_program(cluster.BRUSIO, "get", "key", environment={
+            "BRUSIO_ENDPOINT": f"https://127.0.0.1:{self.nodes.http_port(1)}", "BRUSIO_TOKEN": self.nodes.token,
+            "BRUSIO_PINNED_KEY": f"sha256//{'A' * 43}="})
         self.assertRegex(ran.errors, "public key")
 
     def test_without_the_file_nothing_looks_saved(self) -> None:
@@ -157,7 +159,7 @@ class RedisSaves(cluster.ClusterTest):
         for options, message in ((("--redis-save", "60 1"), "requires --redis-snapshot-file"),
                                  (("--redis-save", "60"), "pairs of seconds and changes"),
                                  (("--redis-snapshot-file", "data/"), "path of a file"),
-                                 (("--redis-snapshot-file", "dump.rdb", "--join", "127.0.0.1:1"), "single node")):
+                                 (("--redis-snapshot-file", "dump.rdb", "--join", f"127.0.0.1:{self.port}"), "single node")):
             ran = cluster.run_program(*self.nodes.processes[1].args, "--check-config", *options)
             self.assertIn(message, ran.errors)
 

@@ -98,8 +98,10 @@ class RedisSettings(cluster.ClusterTest):
             return {each["name"]: (each["size_limit_bytes"] >> 20, each["pops"]) for each in listed}
         self.start(*options("1mb"))
         self.connect(db=1).set("key", 1)
-        cluster.wait_for("the node has applied its settings", lambda: os.path.exists(self.nodes.path("node-1/applied-defaults")))
-        self.expect(self.nodes.client(1).ask("PATCH", "/v1/keyspaces/db1", b'{"pops": "once", "size_limit_bytes": 0}'), 200)
+        cluster.wait_for("the node has applied its settings",
+                         lambda: os.path.exists(self.nodes.path("node-1/applied-defaults")))
+        choice = b'{"pops": "once", "size_limit_bytes": 0}'
+        self.expect(self.nodes.client(1).ask("PATCH", "/v1/keyspaces/db1", choice), 200)
         self.restart(*options("1mb"))
         self.restart(*options("2mb"))
         cluster.wait_for("the node names the database", lambda: "database 1 keeps its own value" in self.nodes.log(1))
