@@ -159,7 +159,8 @@ class RedisSaves(cluster.ClusterTest):
         for options, message in ((("--redis-save", "60 1"), "requires --redis-snapshot-file"),
                                  (("--redis-save", "60"), "pairs of seconds and changes"),
                                  (("--redis-snapshot-file", "data/"), "path of a file"),
-                                 (("--redis-snapshot-file", "dump.rdb", "--join", f"127.0.0.1:{self.port}"), "single node")):
+                                 (("--redis-snapshot-file", "dump.rdb", "--join", f"127.0.0.1:{self.port}"),
+                                  "single node")):
             ran = cluster.run_program(*self.nodes.processes[1].args, "--check-config", *options)
             self.assertIn(message, ran.errors)
 

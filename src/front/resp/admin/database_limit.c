@@ -91,9 +91,9 @@ static const struct map_keyspace *find_built_in(const struct cluster_map *map, u
 }
 
 // Returns whether any database still has the previous value of a pending option.
-static bool request_defaults(struct resp *resp)
+static bool request_defaults(struct resp *resp, bool may_request)
 {
-    bool has_requested = false;
+    bool is_unfinished = false;
     for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
         const struct map_keyspace *found = find_built_in(host_map(resp->host), number);
         if (found == NULL)
@@ -104,13 +104,13 @@ static bool request_defaults(struct resp *resp)
         struct change change = {.kind = CHANGE_KEYSPACE_OPTIONS,
                                 .keyspace = found->keyspace.id,
                                 .sets_options = resp->limits.pending & outdated & ~chosen};
-        if (change.sets_options == 0)
+        is_unfinished |= change.sets_options != 0;
+        if (change.sets_options == 0 || !may_request)
             continue;
         keyspace_options_set(&change.options, &resp->limits.options, change.sets_options);
         resp_send(resp, &(struct request){.kind = REQUEST_CHANGE, .change = &change});
-        has_requested = true;
     }
-    return has_requested;
+    return is_unfinished;
 }
 
 static void report_kept_choices(const struct resp *resp)
@@ -141,10 +141,13 @@ void database_limit_apply_settings(struct resp *resp)
 {
     struct database_limits *limits = &resp->limits;
     struct applied_defaults *applied = &resp->settings.applied;
-    if (limits->pending == 0 || resp->run_us < limits->retry_us || !host_is_serving(resp->host))
+    if (limits->pending == 0 || !host_is_serving(resp->host))
         return;
-    limits->retry_us = resp->run_us + RETRY_US;
-    if (!has_just_joined(resp) && request_defaults(resp))
+    // The end is noticed with the map that brings it, so that a prompt stop does not miss it.
+    bool may_request = resp->run_us >= limits->retry_us;
+    if (may_request)
+        limits->retry_us = resp->run_us + RETRY_US;
+    if (!has_just_joined(resp) && request_defaults(resp, may_request))
         return;
     report_kept_choices(resp);
     applied->given |= limits->pending;
