@@ -119,12 +119,14 @@ class RedisSettings(cluster.ClusterTest):
         self.own_clusters = [nodes]
         self.addCleanup(nodes.end)
         nodes.start()
+        idle = self.enterContext(socket.create_connection(("127.0.0.1", self.port), cluster.ANSWER_SECONDS))
         nodes.kill_silently(2, 3)
         cluster.wait_for("the node has lost its lease", lambda: not nodes.serves(1))
         lasting = time.monotonic() + 5
         cluster.wait_for("the outage has lasted", lambda: time.monotonic() > lasting)
         for command in b"GET key", b"BRPOP jobs 1", b"PUBLISH news 1", b"EVAL return 0", b"FLUSHALL":
             self.assertEqual(self.exchange(b"PING\r\n%s\r\nPING\r\n" % command), b"+PONG\r\n")
+        self.assertEqual(idle.recv(1), b"")
 
     def test_a_replaced_token_file_is_loaded_without_a_signal(self) -> None:
         self.start()
