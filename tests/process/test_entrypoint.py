@@ -32,7 +32,8 @@ SERVICES: dict[str, tuple[str, dict[str, str], bool, str, dict[str, str]]] = {
     "options without the program (authentik)": ("--save 60 1 --timeout 300", TAG, True, "", {"timeout": "300"}),
     "no persistence (SearXNG)": ("redis-server --save '' --appendonly no", TAG, False, "", {}),
     "the variables of Bitnami's image":
-        ("", {**TAG, "REDIS_PASSWORD": "secret", "REDIS_EXTRA_FLAGS": "--maxclients 99"}, True, "secret", {"maxclients": "99"}),
+        ("", {**TAG, "REDIS_PASSWORD": "secret", "REDIS_EXTRA_FLAGS": "--maxclients 99"},
+         True, "secret", {"maxclients": "99"}),
     "a password through a shell (Chatwoot)":
         ("""sh -c 'redis-server --requirepass "$SECRET"' """, {"SECRET": "two words"}, True, "two words", {}),
     "a password and a policy (Langfuse)":
@@ -358,8 +359,11 @@ class Entrypoint(unittest.TestCase):
         self.assertIn(" serves", (self.volume / "redis.log").read_text())
         peer_address = (self.volume / "brusio/peer-address").read_text()
         self.stop()
-        self.start("", TAG)
+        self.start("--appendfsync everysec", TAG)
         self.assertIn(peer_address, self.run_inside("ss", "-Hltn"))
+        node = cluster.children_of(cluster.children_of(self.container.pid)[0])[0]
+        self.assertIn("--durability interval --redis-outage close",
+                      pathlib.Path(f"/proc/{node}/cmdline").read_text().replace("\0", " "))
 
     def test_an_append_only_file_is_imported_in_place_of_the_snapshot(self) -> None:
         for release in "redis-6.2.6", "redis-8.8.0":

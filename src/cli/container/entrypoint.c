@@ -456,6 +456,9 @@ static enum err prepare_with_settings(struct entrypoint *entry, const struct set
         return error;
     add_setting(entry, "--data", volumes->node);
     add_durability(entry, settings);
+    // Clients of a single Redis know an outage only as a closed connection.
+    if (is_under_tag(entry) && !settings_mention(settings, NODE_REDIS_OUTAGE))
+        add_setting(entry, "--redis-outage", "close");
     return entry->service.log_file != NULL ? redirect_log(entry, detail) : ERR_OK;
 }
 

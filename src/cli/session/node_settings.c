@@ -23,6 +23,7 @@ static const struct option_spec specs[NODE_SETTING_COUNT] = {
     [NODE_REDIS_MAXMEMORY] = SPEC_TEXT("redis-maxmemory", "SIZE", ""),
     [NODE_REDIS_SNAPSHOT_FILE] = SPEC_TEXT("redis-snapshot-file", "PATH", ""),
     [NODE_REDIS_SAVE] = SPEC_TEXT("redis-save", "POINTS", ""),
+    [NODE_REDIS_OUTAGE] = SPEC_TEXT("redis-outage", "MODE", ""),
     [NODE_DURABILITY] = SPEC_TEXT("durability", "MODE", ""),
     [NODE_LISTEN] = SPEC_TEXT("listen", "HOST:PORT", ""),
     [NODE_ADVERTISE_PEER] = SPEC_TEXT("advertise-peer", "HOST:PORT", ""),
