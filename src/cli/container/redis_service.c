@@ -127,7 +127,7 @@ static const char *take_user(struct translation *translation,
         return refusal;
     for (size_t i = 1; i < directive->count; i++) {
         const char *word = directive->values[i];
-        if (word[0] == '>')
+        if (word[0] == '>' && word[1] != '\0')
             translation->user_password = word + 1;
         else if (!is_choice(word, "on|nopass|~*|allkeys|+@all|allcommands|&*|allchannels|"
                                   "sanitize-payload|skip-sanitize-payload"))

@@ -152,6 +152,7 @@ TEST(test_redis_service__a_setting_without_an_equivalent_is_refused_by_name)
                                         "user default on nopass",
                                         "user default on >secret ~cache:* +@all",
                                         "user default on #5e88 ~* +@all",
+                                        "user default on > ~* +@all",
                                         "user other on >secret ~* +@all",
                                         "tls-port 6379",
                                         "tls-port 6379\nport 0\ntls-cert-file a\ntls-key-file b",
@@ -180,6 +181,7 @@ TEST(test_redis_service__a_setting_without_an_equivalent_is_refused_by_name)
         buf_append_u8(&service.refusals, 0);
         assert_non_null(strstr((const char *)service.refusals.bytes, name));
         assert_null(strstr((const char *)service.refusals.bytes, "secret"));
+        assert_true(service.password == NULL || service.password[0] != '\0');
         redis_service_release(&service);
         redis_config_release(&config);
     }
