@@ -62,8 +62,10 @@
     X(BUSY, "busy")                 /* timeouts wait for a member that sends BUSY */               \
     X(WRITE_STALL, "write-stall")   /* timeouts wait for a flush that advances */                  \
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
-    X(READ_SNAPSHOT, "read-snapshot")   /* a suspended read continues on a snapshot */             \
-    X(YIELD_BALLOT, "yield-ballot")     /* a voter lets another proposer finish its ballot */      \
+    X(DIRECT_LEASE, "direct-lease")         /* a direct read needs a lease */                      \
+    X(DIRECT_COMMITTED, "direct-committed") /* and sees only committed records */                  \
+    X(READ_SNAPSHOT, "read-snapshot")       /* a suspended read continues on a snapshot */         \
+    X(YIELD_BALLOT, "yield-ballot")         /* a voter lets another proposer finish its ballot */  \
     X(SYNC_FIRST_MAP, "sync-first-map") /* a new cluster serves once its first map is durable */   \
     X(COUNT_LOSSES, "count-losses")     /* other shards do not hide a batch that never arrives */  \
     X(BLAME_REPORTER, "blame-reporter") /* a primary that reaches no majority is replaced */       \

@@ -107,6 +107,11 @@ void executor_set_time_limit(const struct executor *executor, const struct clust
     context->scripts.time_limit_ms = context->time_limit_ms;
 }
 
+struct command_context *executor_context(const struct executor *executor)
+{
+    return executor->context;
+}
+
 struct scripts *executor_scripts(const struct executor *executor)
 {
     struct command_context *context = executor->context;

@@ -13,6 +13,9 @@ void executor_close(struct executor *executor);
 // Sets the time limits of transactions and scripts from the cluster map (rule 57).
 void executor_set_time_limit(const struct executor *executor, const struct cluster_map *map);
 
+// Returns the context in which the executor's commands run, which is borrowed.
+struct command_context *executor_context(const struct executor *executor);
+
 // Returns the executor's scripting state. The caller uses it to set the script engine.
 struct scripts *executor_scripts(const struct executor *executor);
 // Returns the counts of subscribers that scripts see. The caller must empty them before

@@ -263,12 +263,6 @@ void strong_request(struct strong *strong, struct effects *effects, uint64_t han
     wake_if_needed(strong, effects);
 }
 
-void strong_expect_reads(const struct strong *strong, uint32_t keyspace, const struct slice *keys,
-                         size_t count)
-{
-    record_store_expect(strong->storage.data, keyspace, keys, count);
-}
-
 bool strong_read_now(const struct strong *strong, const struct request *request,
                      struct reply *reply)
 {

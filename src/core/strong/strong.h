@@ -103,11 +103,6 @@ size_t strong_in_flight(const struct strong *strong);
 // Returns whether every write that this node has ordered as a primary is committed.
 bool strong_has_finished_writes(const struct strong *strong);
 
-// Announces that these keys, at most STORE_EXPECTED_MAX, are probably read next. Each has at most
-// KEY_BYTES_MAX bytes. The store fetches their memory into the CPU's cache together.
-void strong_expect_reads(const struct strong *strong, uint32_t keyspace, const struct slice *keys,
-                         size_t count);
-
 // A read that can be answered on the spot: true, and the answer in `reply`, whose slices borrow
 // from the store.
 bool strong_read_now(const struct strong *strong, const struct request *request,

@@ -31,6 +31,8 @@ static inline uint8_t key_stored_type(const struct key *key)
 
 // Reads a key and returns whether it exists.
 bool key_open(struct txn *txn, struct slice text, struct key *key);
+// Like key_open, but the value of a string is valid only until the transaction is next used.
+bool key_open_transient(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but does not copy a large string: only `key->value.length` is valid.
 bool key_stat(struct txn *txn, struct slice text, struct key *key);
 // Like key_stat, for a key that is about to be overwritten or deleted. The other functions fail the

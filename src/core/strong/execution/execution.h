@@ -67,4 +67,11 @@ static inline bool execution_is_due(const struct execution *execution, uint64_t 
     return expiry_ms != 0 && expiry_ms <= execution->time.now_ms;
 }
 
+// Returns whether the simulator ends a read's turn at this unit of work.
+static inline bool execution_yields_at_random(struct execution *execution)
+{
+    unsigned one_in = execution->reads.yield_one_in;
+    return one_in != 0 && rng_one_in(&execution->rng, one_in);
+}
+
 #endif

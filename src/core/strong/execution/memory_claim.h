@@ -27,6 +27,9 @@ void memory_claim_end(struct shard_view *view);
 // turns, and the requests of one gateway keep their order.
 struct queued_request *memory_claim_next(struct execution *execution);
 
+// Returns whether other requests hold memory or wait for it.
+bool memory_claim_is_contended(const struct execution *execution);
+
 // Returns whether a large value must be read in a transaction, which can wait for memory.
 bool memory_claim_forbids_fast_read(const struct execution *execution,
                                     const struct request *request);

@@ -72,7 +72,7 @@ static bool has_used_turn(struct read *read)
     struct execution *execution = read->view.execution;
     if (execution->reads.yield_one_in != 0) {
         read->progress.credit = 0;
-        return rng_one_in(&execution->rng, execution->reads.yield_one_in);
+        return execution_yields_at_random(execution);
     }
     return read->progress.work_us >= read->resumed_work_us + SLICE_MIN_US &&
            progress_has_used_share(execution->local->progress);

@@ -4,10 +4,10 @@
 
 #include "front/resp/connection/client.h"
 
-// Starts the client's current command, or replies with an error. Returns true if the command has
-// opened a new batch (pipelined commands that are submitted together). The batch then has its own
-// copy of the arguments.
-bool dispatch_command(struct client *client);
+// Starts the client's current command, or replies with an error. `command` is the result of
+// permission_find_command. Returns true if the command has opened a new batch (pipelined commands
+// that are submitted together). The batch then has its own copy of the arguments.
+bool dispatch_command(struct client *client, const struct command *command);
 
 // Adds the client's current command to its batch of pipelined commands. Returns false, without any
 // effect, if the command must wait until that batch has been answered.
