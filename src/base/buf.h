@@ -14,6 +14,8 @@
 #include "base/err.h"
 #include "base/slice.h"
 
+#include <endian.h>
+
 struct buf {
     uint8_t *bytes;
     size_t length;
@@ -35,8 +37,8 @@ void buf_clear_and_trim(struct buf *buf);
 // Writes the lowest `length` bytes of `value`, at most 8, in big-endian order.
 static inline void put_be(uint8_t *out, unsigned length, uint64_t value)
 {
-    for (unsigned i = 0; i < length; i++)
-        out[i] = (uint8_t)(value >> (8 * (length - 1 - i)));
+    uint64_t swapped = htobe64(value);
+    memcpy(out, (const uint8_t *)&swapped + sizeof swapped - length, length);
 }
 
 void buf_append(struct buf *buf, const void *bytes, size_t length);
@@ -71,19 +73,33 @@ struct cursor {
 };
 
 struct cursor cursor_of(struct slice slice);
-uint8_t cursor_u8(struct cursor *cursor);
 uint16_t cursor_u16_be(struct cursor *cursor);
 uint32_t cursor_u32_be(struct cursor *cursor);
 uint64_t cursor_u64_be(struct cursor *cursor);
 uint64_t cursor_varint(struct cursor *cursor);
 // A varint of at most `max`; a greater one fails.
 uint64_t cursor_varint_max(struct cursor *cursor, uint64_t max);
-struct slice cursor_bytes(struct cursor *cursor, size_t length);
 struct slice cursor_counted(struct cursor *cursor);
 
 static inline size_t cursor_left(const struct cursor *cursor)
 {
     return cursor->failed ? 0 : (size_t)(cursor->end - cursor->next);
+}
+
+static inline struct slice cursor_bytes(struct cursor *cursor, size_t length)
+{
+    if (cursor->failed || length > (size_t)(cursor->end - cursor->next)) {
+        cursor->failed = true;
+        return slice_of(NULL, 0);
+    }
+    cursor->next += length;
+    return slice_of(cursor->next - length, length);
+}
+
+static inline uint8_t cursor_u8(struct cursor *cursor)
+{
+    struct slice taken = cursor_bytes(cursor, 1);
+    return taken.length == 1 ? taken.bytes[0] : 0;
 }
 
 // ERR_OK when nothing failed and nothing is left, otherwise ERR_INVALID.

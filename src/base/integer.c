@@ -22,17 +22,17 @@ bool integer_read(struct slice text, int64_t *out)
 
 size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
 {
-    char digits[INTEGER_TEXT_BYTES_MAX];
-    size_t count = 0;
-    size_t length = 0;
-    uint64_t left = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
+    uint64_t magnitude = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
+    size_t length = value < 0 ? 2 : 1;
+    // The bound cannot overflow, because the magnitude is below 10^19.
+    for (uint64_t bound = 10; magnitude >= bound; bound *= 10)
+        length++;
+    char *at = out + length;
     do
-        digits[count++] = (char)('0' + left % 10);
-    while ((left /= 10) > 0 && count < sizeof digits - 1); // the bound is for the compiler
+        *--at = (char)('0' + magnitude % 10);
+    while ((magnitude /= 10) > 0);
     if (value < 0)
-        out[length++] = '-';
-    while (count > 0)
-        out[length++] = digits[--count];
+        out[0] = '-';
     return length;
 }
 

@@ -9,6 +9,7 @@
 
 static inline void prefetch(const void *bytes, size_t length)
 {
+#pragma GCC unroll 4
     for (size_t at = 0; at < length; at += CACHE_LINE_BYTES)
         __builtin_prefetch((const void *)((uintptr_t)bytes + at));
 }
