@@ -61,8 +61,6 @@ static const struct {
     {CHOICE_CRASHES, SCRIPTS | HARDWARE},
     {CHOICE_LIVENESS, SCRIPTS | HARDWARE | BIT(ZONES)},
     {CHOICE_SINGLE_FAULTS, SCRIPTS | HARDWARE},
-    // A keyspace from before the upgrade has an explicit minimum, and cannot redeliver at first.
-    {CHOICE_UPGRADE, BIT(AUTO_MINIMUM) | BIT(REDELIVERY)},
     // FLUSHDB would delete the keys of these workloads.
     {CHOICE_COMMANDS, CHECKED_KEYS | BIT(COUNTERS) | BIT(RENAMES)},
     // Their keys with a TTL must live until they expire.

@@ -1,6 +1,6 @@
-// Pipelines of INCR, and clients that cache the counters. Some counters are hot, and others rarely
-// change. A counter never exceeds its attempts or falls below an acknowledged value, and no cache
-// stays stale.
+// Pipelines of INCR and of reads, and clients that cache the counters. Some counters are hot, and
+// others rarely change. A counter never exceeds its attempts, or falls below a value that was
+// acknowledged or read. No cache stays stale.
 #include "base/check.h"
 #include "sim/workloads/workload.h"
 
@@ -36,6 +36,7 @@ struct counters {
     uint64_t attempts[COUNTERS_KEYS]; // that may have taken effect
     struct increment acknowledged[WORKLOAD_ACTS_MAX * PIPELINE_ITEMS_MAX];
     unsigned acknowledged_count;
+    struct increment greatest_read[COUNTERS_KEYS]; // with the time of the reply that showed it
     struct cache caches[CACHES];
 };
 
@@ -81,17 +82,75 @@ static void on_increments(const struct pipeline *pipeline, struct cursor replies
     }
 }
 
+// The first counters are the hot ones.
+static unsigned draw_counter(struct workload *workload)
+{
+    return workload_draw(workload, 1 + workload_draw(workload, COUNTERS_KEYS));
+}
+
 static void increment(struct workload *workload)
 {
     struct counters *counters = workload->state;
     struct pipeline *pipeline = workload_open_pipeline(workload, on_increments);
     for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++) {
-        unsigned key = workload_draw(workload, 1 + workload_draw(workload, COUNTERS_KEYS));
+        unsigned key = draw_counter(workload);
         pipeline->items[i] = key;
         counters->attempts[key]++;
         redis_client_add(pipeline->client, "incr " COUNTERS_NAME, COUNTERS_NAME_OF(key));
     }
     redis_client_send(pipeline->client);
+}
+
+static void check_read(struct workload *workload, unsigned key, uint64_t value, uint64_t sent_us)
+{
+    struct increment *known = &((struct counters *)workload->state)->greatest_read[key];
+    check_value(workload, key, value, sent_us);
+    // The reader does not know when the value was written.
+    if (known->acknowledged_us < sent_us && value < known->value &&
+        !ledger_excuses_write(&workload->cluster->ledger,
+                              workload_key(workload, COUNTERS_NAME, COUNTERS_NAME_OF(key)), 0,
+                              known->acknowledged_us))
+        cluster_sim_loss(workload->cluster,
+                         "a read is stale: " COUNTERS_NAME " was read as %" PRIu64
+                         ", and then as %" PRIu64,
+                         COUNTERS_NAME_OF(key), known->value, value);
+    if (value > known->value)
+        *known = (struct increment){key, value, 0, workload_now_us(workload)};
+}
+
+static void on_last_reads(const struct pipeline *pipeline, struct cursor replies)
+{
+    for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++) {
+        struct slice reply = redis_reply_next(&replies);
+        if (redis_reply_error(reply) == ERR_OK)
+            check_read(pipeline->workload, pipeline->items[i], redis_reply_number(reply),
+                       pipeline->sent_us);
+    }
+}
+
+static void send_reads(struct pipeline *pipeline)
+{
+    for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++)
+        redis_client_add(pipeline->client, "get " COUNTERS_NAME,
+                         COUNTERS_NAME_OF(pipeline->items[i]));
+    redis_client_send(pipeline->client);
+}
+
+// A value that was read before its commit is probably still missing on another node.
+static void on_first_reads(const struct pipeline *pipeline, struct cursor replies)
+{
+    on_last_reads(pipeline, replies);
+    struct pipeline *again = workload_open_pipeline(pipeline->workload, on_last_reads);
+    memcpy(again->items, pipeline->items, sizeof again->items);
+    send_reads(again);
+}
+
+static void read_twice(struct workload *workload)
+{
+    struct pipeline *pipeline = workload_open_pipeline(workload, on_first_reads);
+    for (unsigned i = 0; i < PIPELINE_ITEMS_MAX; i++)
+        pipeline->items[i] = draw_counter(workload);
+    send_reads(pipeline);
 }
 
 static void on_cached(void *context, struct cursor replies)
@@ -167,6 +226,8 @@ static void counters_act(struct workload *workload)
 {
     if (workload_draw(workload, 2) == 0)
         increment(workload);
+    if (workload_draw(workload, 2) == 0)
+        read_twice(workload);
     use_cache(workload);
     use_cache(workload);
 }

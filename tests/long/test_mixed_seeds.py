@@ -51,6 +51,12 @@ class Seeds(Mixed):
             self.assertIn(f"\n| {row}", manual)
 
 
+@seeds.needs_mutants
+class BrokenRules(Mixed):
+    def test_a_direct_read_of_an_uncommitted_record(self) -> None:
+        self.assert_found("direct-committed", "a read is stale", "--with", "counters")
+
+
 class Choices(Mixed):
     def choices(self, seed: int, *options: str) -> set[str]:
         plan = self.simulate(seeds.FAST, "--seeds", str(seed), "--plan", *options).stdout
