@@ -64,6 +64,7 @@
     X(RESUME, "resume") /* after a long turn, messages are read before timeouts are checked */     \
     X(DIRECT_LEASE, "direct-lease")         /* a direct read needs a lease */                      \
     X(DIRECT_COMMITTED, "direct-committed") /* and sees only committed records */                  \
+    X(GROUP_RESULTS, "group-results")       /* each member of a group gets its own results */      \
     X(READ_SNAPSHOT, "read-snapshot")       /* a suspended read continues on a snapshot */         \
     X(YIELD_BALLOT, "yield-ballot")         /* a voter lets another proposer finish its ballot */  \
     X(SYNC_FIRST_MAP, "sync-first-map") /* a new cluster serves once its first map is durable */   \

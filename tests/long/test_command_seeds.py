@@ -44,6 +44,9 @@ class BrokenRules(Commands):
     def test_replies_that_do_not_wait_for_what_they_read(self) -> None:
         self.expect_anomaly("hold-reads", "(is a stale read|saw a state that never committed)")
 
+    def test_a_group_member_that_gets_the_results_of_others(self) -> None:
+        self.expect_anomaly("group-results", "took effect twice")
+
     def test_takeover_left_out(self) -> None:
         self.expect_anomaly("takeover", "(is a stale read|precedes a transaction)")
 

@@ -547,6 +547,15 @@ bool strong_is_primary(const struct strong *strong, uint32_t keyspace, uint16_t 
     return local_slot(&strong->local, keyspace, slot)->primary == strong->local.self;
 }
 
+bool strong_takes_groups(const struct strong *strong, uint32_t keyspace, uint16_t slot)
+{
+    const struct shard *shard = shard_find(&strong->replication, keyspace, slot);
+    // A single write waits for its own fetch, but a long request may read on the event loop.
+    return shard != NULL && shard_takes_writes(shard) &&
+           !throttle_is_active(&strong->execution.throttle, shard) &&
+           !store_may_miss(strong->storage.data);
+}
+
 bool strong_takes_writes(const struct strong *strong)
 {
     return strong->local.live && !strong->replication.draining;

@@ -149,6 +149,9 @@ bool strong_serves(const struct strong *strong, uint32_t keyspace, uint16_t slot
 // Whether this node is in sync in all slots of a keyspace, by the newest map.
 bool strong_has_all(const struct strong *strong, uint32_t keyspace);
 
+// Returns whether the writes of several clients may share a request for this slot now (rule 100).
+bool strong_takes_groups(const struct strong *strong, uint32_t keyspace, uint16_t slot);
+
 // Returns whether the newest map makes this process the slot's primary. The slot must exist.
 bool strong_is_primary(const struct strong *strong, uint32_t keyspace, uint16_t slot);
 // Returns whether this node is up and is not about to stop.

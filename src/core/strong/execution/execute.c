@@ -97,6 +97,14 @@ static bool is_blocking(const struct request *request)
     return request->kind == REQUEST_RUN && request->run.wait_since_ms != 0;
 }
 
+// Returns whether the request's clients can submit their writes again, one by one (rule 100). After
+// an attempt that may have run, its gateway would turn a refusal into an unknown outcome.
+static bool can_dissolve(const struct request *request)
+{
+    return request->kind == REQUEST_RUN && request->run.is_group &&
+           request->identity.first_epoch == 0;
+}
+
 static size_t share_of(const struct execution *execution, enum memory_share share)
 {
     return execution->local->memory->shares[share];
@@ -159,6 +167,8 @@ static enum outcome run_on_primary(const struct call *call)
     const struct shard_view view = run(call, !call->needs_confirmation, &reply);
     if (reply.error == ERR_RETRY && call->needs_confirmation)
         return offer(call);
+    if (reply.error == ERR_BUSY && can_dissolve(call->request))
+        return refuse(call, ERR_BUSY);
     if (reply.error == ERR_BUSY)
         return view.claim.is_refused ? starve(call, &view) : PARKED;
     if (txn->waits.length > 0 && reply.error == ERR_OK)
@@ -262,6 +272,8 @@ static enum outcome try_write(const struct call *call)
         return answer(call, &(struct reply){.error = ERR_UNAVAILABLE,
                                             .awaited = (set->in_sync | set->target) & ~live});
     }
+    if (can_dissolve(request) && throttle_is_active(&execution->throttle, call->shard))
+        return refuse(call, ERR_BUSY);
     error = check_capacity(call);
     if (error == ERR_OK && (awaits_eviction(call) || is_throttled(call)))
         return PARKED;

@@ -27,6 +27,11 @@ static uint64_t delay_us_per_byte(const struct throttle *throttle, const struct 
                : 0;
 }
 
+bool throttle_is_active(const struct throttle *throttle, const struct shard *shard)
+{
+    return delay_us_per_byte(throttle, shard) != 0;
+}
+
 bool throttle_delays(struct throttle *throttle, struct effects *effects, const struct shard *shard,
                      const struct request *request, uint64_t waited_us)
 {

@@ -28,6 +28,9 @@ static inline bool throttle_is_congested(const struct throttle *throttle, const 
     return (throttle->congested & shard->set->in_sync) != 0;
 }
 
+// Returns whether the shard's large writes are delayed now.
+bool throttle_is_active(const struct throttle *throttle, const struct shard *shard);
+
 // Returns whether a write that arrived `waited_us` ago must wait longer.
 bool throttle_delays(struct throttle *throttle, struct effects *effects, const struct shard *shard,
                      const struct request *request, uint64_t waited_us);
