@@ -182,16 +182,19 @@ test-arm64: test-programs ## under QEMU, run the arm64 unit tests, a cluster of 
 build/arm64/initrd: tools/arm64-system tools/install-deps
 	@tools/arm64-system $(@D)
 
+# A second invocation for the same commit continues with the step that failed.
+release_step = tools/once-per-commit $(1) $(MAKE) --no-print-directory $(1) $(2)
+
 .PHONY: test-release
 test-release: ## before a release: run all tests, thousands of fresh seeds, and more fuzzing and static analysis
-	@CI=true $(MAKE) --no-print-directory test
-	@CI=true $(MAKE) --no-print-directory test-long DEEP=yes
-	@CI=true $(MAKE) --no-print-directory test-threads
-	@CI=true $(MAKE) --no-print-directory test-clients
-	@CI=true $(MAKE) --no-print-directory test-arm64
-	@tools/smoke
-	@$(MAKE) --no-print-directory test-image
-	@$(MAKE) --no-print-directory test-deployment
+	@CI=true $(call release_step,test)
+	@CI=true $(call release_step,test-long,DEEP=yes)
+	@CI=true $(call release_step,test-threads)
+	@CI=true $(call release_step,test-clients)
+	@CI=true $(call release_step,test-arm64)
+	@tools/once-per-commit smoke tools/smoke
+	@$(call release_step,test-image)
+	@$(call release_step,test-deployment)
 
 .PHONY: test-image
 test-image: ## build the container image and serve a Redis client from it; uses sudo
