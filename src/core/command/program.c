@@ -119,6 +119,15 @@ bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count)
     return true;
 }
 
+bool program_peek_command(struct cursor in, struct slice *name, struct slice *first)
+{
+    if (cursor_varint(&in) < 2)
+        return false;
+    *name = cursor_counted(&in);
+    *first = cursor_counted(&in);
+    return !in.failed;
+}
+
 bool program_next_command(struct cursor *in, struct argument_list *list, struct arguments *out)
 {
     struct slice watches;

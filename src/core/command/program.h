@@ -53,6 +53,9 @@ bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count)
 // Decodes the next command. The result points into `list` and the input. It has no arguments if the
 // input is malformed.
 struct arguments program_read_command(struct cursor *in, struct argument_list *list);
+// Returns whether the next transaction is a single command with at least one argument, and if so
+// its name and that argument.
+bool program_peek_command(struct cursor in, struct slice *name, struct slice *first);
 // Decodes the next command of any transaction. Returns false at the end.
 bool program_next_command(struct cursor *in, struct argument_list *list, struct arguments *out);
 

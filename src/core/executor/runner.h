@@ -1,5 +1,5 @@
 // Executes the Redis commands that are encoded in one request (program.h), one transaction at a
-// time.
+// time. Consecutive commands that change the same key are committed together (rule 101).
 #ifndef BRUSIO_CORE_EXECUTOR_RUNNER_H
 #define BRUSIO_CORE_EXECUTOR_RUNNER_H
 

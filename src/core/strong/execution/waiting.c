@@ -212,6 +212,11 @@ static void make_ready(struct waiting *waiting, struct wait_queue *queue, unsign
         list_append(&waiting->ready, &queue->ready_link);
 }
 
+bool waiting_awaits_key(const struct waiting *waiting, struct slice name)
+{
+    return find_queue(waiting, name) != NULL;
+}
+
 void waiting_on_write(struct waiting *waiting, struct slice name)
 {
     struct wait_queue *queue = waiting->queues.count > 0 ? find_queue(waiting, name) : NULL;

@@ -111,6 +111,8 @@ struct queued_request *waiting_find(const struct waiting *waiting, uint64_t hand
 
 // Called for each write. If blocking commands wait for the key, marks their queue as ready to run.
 void waiting_on_write(struct waiting *waiting, struct slice name);
+// Returns whether a blocking command waits for the store key `name`.
+bool waiting_awaits_key(const struct waiting *waiting, struct slice name);
 // Marks all queues as ready to run.
 void waiting_wake_all(struct waiting *waiting);
 // Returns the queue of blocking commands for the next key that was written, or NULL. The caller
