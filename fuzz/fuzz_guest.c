@@ -15,7 +15,10 @@
 static void try_lost_list(struct slice bytes)
 {
     struct knowledge seen;
+    struct lost_piece piece;
     struct buf again;
+    if (lost_list_decode_piece(bytes, &piece))
+        CHECK(piece.bytes.length > 0 && piece.offset + piece.bytes.length <= piece.list_bytes);
     if (!lost_list_is_valid(bytes))
         return;
     struct cursor in = lost_list_open(bytes, &seen);

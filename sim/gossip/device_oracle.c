@@ -18,8 +18,8 @@ struct space *device_oracle_space(const struct guest_machine *machine, const cha
 bool device_oracle_is_downloading(const struct guest_machine *machine, const char *keyspace)
 {
     const struct replica *replica = guest_machine_replica(machine, keyspace, "");
-    return replica == NULL || guest_request_copy_state(host_gossip(machine->host), replica) ==
-                                  SUBSCRIPTION_DOWNLOADING;
+    return replica == NULL || subscription_is_incomplete(
+                                  guest_request_copy_state(host_gossip(machine->host), replica));
 }
 
 // --- reads and writes

@@ -35,6 +35,26 @@ void device_resume_observe(struct device_resume *resume, const struct device_ora
     knowledge_release(&decisions);
 }
 
+enum device_recovery_stage device_resume_stage(const struct guest_machine *device)
+{
+    const struct list *formers = &device->formers.channels;
+    const struct replica *seats = guest_machine_replica(device, DEVICE_SEATS, "");
+    if (device->former_data == NULL || device->has_earlier_formers || seats == NULL)
+        return DEVICE_RECOVERY_NONE;
+    for (const struct list *at = formers->next; at != formers; at = at->next) {
+        const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
+        if (former->space != seats->space.id)
+            continue;
+        if (former->list.length > 0)
+            return DEVICE_RECOVERY_UPLOADING;
+        if (former->is_finished || former->was_recovered)
+            return device_oracle_is_downloading(device, DEVICE_SEATS) ? DEVICE_RECOVERY_WAITING
+                                                                      : DEVICE_RECOVERY_NONE;
+        return former->successor != 0 ? DEVICE_RECOVERY_MOVING : DEVICE_RECOVERY_DOWNLOADING;
+    }
+    return DEVICE_RECOVERY_NONE;
+}
+
 static struct lost_replay open_replay(const struct guest_machine *member)
 {
     const struct replica *seats = guest_machine_replica(member, DEVICE_SEATS, "");
@@ -43,10 +63,17 @@ static struct lost_replay open_replay(const struct guest_machine *member)
     return replay;
 }
 
-uint32_t device_resume_count_lists(const struct guest_machine *member)
+uint32_t device_resume_count_devices(const struct guest_machine *member)
 {
     struct lost_replay replay = open_replay(member);
-    uint32_t count = replay.merge.count;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < replay.merge.count; i++) {
+        uint32_t first = 0;
+        while (replay.merge.sources[first].device != replay.merge.sources[i].device)
+            first++;
+        if (first == i)
+            count++;
+    }
     lost_replay_release(&replay);
     return count;
 }

@@ -16,8 +16,18 @@ struct device_resume {
 void device_resume_observe(struct device_resume *resume, const struct device_oracle *oracle,
                            const struct guest_machine *device);
 
-// Returns the number of lists that the member has.
-uint32_t device_resume_count_lists(const struct guest_machine *member);
+enum device_recovery_stage {
+    DEVICE_RECOVERY_NONE,
+    DEVICE_RECOVERY_DOWNLOADING,
+    DEVICE_RECOVERY_MOVING,    // its own writes
+    DEVICE_RECOVERY_UPLOADING, // its list
+    DEVICE_RECOVERY_WAITING    // for the operator
+};
+
+enum device_recovery_stage device_resume_stage(const struct guest_machine *device);
+
+// Returns the number of devices whose lists the member has.
+uint32_t device_resume_count_devices(const struct guest_machine *member);
 
 // Applies the lists on a member, but gives up after `steps`. Returns whether it has finished.
 bool device_resume_replay(struct device_oracle *oracle, struct guest_machine *member,

@@ -22,6 +22,7 @@ enum {
     DEVICE_SIDES = 3,
     KEYSPACES = 2,
     DEVICE_STEP_US = 50 * 1000,
+    RECOVERY_STEP_US = 1000, // some stages of a recovery last only for one store write
     DEVICE_SETTLING_S = 900,
     SWEEPING_S = 3900,
     SWEEPING_SEEDS = 15,   // one seed in this many waits that long
@@ -42,8 +43,10 @@ struct run {
     struct disk_copy device_disk;
     struct disk_copy member_disk;
     struct buf backups[KEYSPACES];
-    struct guest_machine *damaged;     // the only member whose disk fails, or NULL
-    bool is_sold[DEVICE_LASTING_KEYS]; // in the backup
+    struct guest_machine *damaged;                 // the only member whose disk fails, or NULL
+    bool is_sold[DEVICE_LASTING_KEYS];             // in the backup
+    bool was_sold[BYSTANDER][DEVICE_LASTING_KEYS]; // on this device, before the restore
+    enum device_recovery_stage stages[BYSTANDER];  // the latest that each device has reached
     bool is_revoked;
     bool is_restored;
     bool trace;
@@ -83,9 +86,49 @@ static void check_download(struct run *run, const struct guest_machine *device)
     if (device->former_data == NULL || device_oracle_is_downloading(device, DEVICE_SEATS))
         return;
     struct space *seats = device_oracle_space(device, DEVICE_SEATS);
+    const bool *was_sold = run->was_sold[device->guest_config.person];
     for (uint8_t key = 0; key < DEVICE_LASTING_KEYS && !seats->lacks_view; key++)
-        if (run->is_sold[key] && device_oracle_read(seats, key, SPACE_LATEST) == 0)
+        if ((run->is_sold[key] || was_sold[key]) &&
+            device_oracle_read(seats, key, SPACE_LATEST) == 0)
             guest_world_violation(&run->world, "a device serves an incomplete copy");
+}
+
+// Restarts a device in half of the stages that its recovery reaches.
+static void interrupt_recovery(struct run *run, uint32_t person)
+{
+    struct guest_machine *device = device_of(run, person);
+    enum device_recovery_stage stage = device_resume_stage(device);
+    if (stage <= run->stages[person])
+        return;
+    run->stages[person] = stage;
+    if (draw(run, 2) == 0)
+        return;
+    guest_machine_crash(device);
+    device_oracle_on_crash(&run->oracle, device);
+    guest_machine_forget_recovery(device);
+    guest_machine_start(device);
+    guest_world_set_side(&run->world, device, device->endpoint.side);
+}
+
+static bool is_any_device_reloading(struct run *run)
+{
+    for (uint32_t person = FIRST_WRITER; person <= READER; person++) {
+        const struct guest_machine *device = device_of(run, person);
+        if (device->former_data != NULL && device_oracle_is_downloading(device, DEVICE_SEATS) &&
+            device_resume_stage(device) < DEVICE_RECOVERY_UPLOADING)
+            return true;
+    }
+    return false;
+}
+
+static void advance_world(struct run *run, uint64_t duration_us)
+{
+    uint64_t step_us = is_any_device_reloading(run) ? RECOVERY_STEP_US : duration_us;
+    for (uint64_t done_us = 0; done_us < duration_us; done_us += step_us) {
+        guest_world_run(&run->world, step_us);
+        for (uint32_t person = FIRST_WRITER; person <= READER && run->is_restored; person++)
+            interrupt_recovery(run, person);
+    }
 }
 
 // A run has too few restarts for the usual threshold (rule R46).
@@ -103,7 +146,7 @@ static void pass_time(struct run *run, uint64_t duration_us)
 {
     make_baselines_often(run);
     for (uint64_t done_us = 0; done_us < duration_us; done_us += DEVICE_STEP_US) {
-        guest_world_run(&run->world, duration_us < DEVICE_STEP_US ? duration_us : DEVICE_STEP_US);
+        advance_world(run, duration_us < DEVICE_STEP_US ? duration_us : DEVICE_STEP_US);
         device_oracle_check_views(&run->oracle);
         for (uint32_t person = FIRST_WRITER; person <= READER; person++)
             check_download(run, device_of(run, person));
@@ -552,11 +595,11 @@ static void resume_seats(struct run *run)
     grant_access(run);
     for (uint32_t lists = 1; lists <= READER - FIRST_WRITER; lists++) {
         guest_world_set_side(world, device_of(run, FIRST_WRITER + lists - 1), 0);
-        for (unsigned i = 0; i < DEVICE_SETTLING_S && device_resume_count_lists(member) < lists;
+        for (unsigned i = 0; i < DEVICE_SETTLING_S && device_resume_count_devices(member) < lists;
              i++)
             pass_time(run, GUEST_WORLD_SECOND_US);
-        if (device_resume_count_lists(member) != lists)
-            guest_world_violation(world, "a device has not uploaded exactly one list");
+        if (device_resume_count_devices(member) != lists)
+            guest_world_violation(world, "a device has not uploaded its list");
         if (draw(run, 3) != 0)
             continue;
         (void)device_resume_replay(&run->oracle, member, 1);
@@ -582,6 +625,14 @@ static void disconnect_writers(struct run *run)
     }
 }
 
+static void observe_writer(struct run *run, uint32_t person)
+{
+    struct space *seats = device_oracle_space(device_of(run, person), DEVICE_SEATS);
+    device_resume_observe(&run->resume, &run->oracle, device_of(run, person));
+    for (uint8_t key = 0; key < DEVICE_LASTING_KEYS; key++)
+        run->was_sold[person][key] = device_oracle_read(seats, key, SPACE_STABLE) != 0;
+}
+
 // Only the writes that no member has received are certain to survive a restore.
 static void device_lose_and_restore(struct run *run)
 {
@@ -604,7 +655,7 @@ static void device_lose_and_restore(struct run *run)
         restore_backup(run);
         device_resume_observe(&run->resume, &run->oracle, run->world.machines);
         for (uint32_t person = FIRST_WRITER; person < READER; person++)
-            device_resume_observe(&run->resume, &run->oracle, device_of(run, person));
+            observe_writer(run, person);
         resume_seats(run);
     }
     (void)settle(run);

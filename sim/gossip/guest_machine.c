@@ -280,11 +280,39 @@ void guest_machine_set_aside(struct guest_machine *guest)
     CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, wants_all, NULL) ==
           ERR_OK);
     store_sim_crash(guest->data, 0);
+    guest->has_earlier_formers = guest->former_data != NULL;
     if (guest->former_data != NULL)
         store_sim_free(guest->former_data);
     guest->former_data = guest->data;
     store_sim_free(guest->voter);
     create_stores(guest);
+}
+
+// Stands for the marker files of guest/guest_restore.h.
+static bool lacks_marker(void *formers, uint64_t space)
+{
+    const struct list *list = &((struct guest_formers *)formers)->channels;
+    for (const struct list *at = list->next; at != list; at = at->next) {
+        const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
+        bool is_done = former->report == GUEST_FORMER_COMPLETE && former->list.length == 0;
+        if (former->space == space && (former->was_recovered || is_done))
+            return false;
+    }
+    return true;
+}
+
+void guest_machine_forget_recovery(struct guest_machine *guest)
+{
+    struct guest_formers before;
+    CHECK(guest->host == NULL && guest->former_data != NULL && !guest->has_earlier_formers);
+    guest_formers_init(&before);
+    while (!list_empty(&guest->formers.channels))
+        list_append(&before.channels, list_take_first(&guest->formers.channels));
+    struct store former = store_sim_open(guest->former_data, on_data_done, guest);
+    CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, lacks_marker,
+                             &before) == ERR_OK);
+    store_sim_crash(guest->former_data, 0);
+    guest_formers_release(&before);
 }
 
 // --- requests

@@ -27,6 +27,7 @@ struct guest_machine {
     struct store_sim *data;
     struct store_sim *voter;
     struct store_sim *former_data; // the last one that was set aside, or NULL
+    bool has_earlier_formers;      // `formers` also has replicas of a store before that one
     struct clock_sim *clock;
     struct host *host; // NULL while the process is down
     struct guest_host *guests;
@@ -50,6 +51,8 @@ void guest_machine_lose_power(struct guest_machine *machine);
 void guest_machine_wipe(struct guest_machine *machine);
 // Like guest_machine_wipe, but first reads the guest's channels for a recovery (guest_recovery.h).
 void guest_machine_set_aside(struct guest_machine *guest);
+// Reads them again, as a new process does. The guest must be down, and have set one store aside.
+void guest_machine_forget_recovery(struct guest_machine *guest);
 
 // Runs `call` as one step of a running node.
 void guest_machine_call(struct guest_machine *machine, node_call *call, void *context);

@@ -174,7 +174,7 @@ class Devices(cluster.ClusterTest):
         self.office.succeed("restore", backup)
         van.join(self.invite("--keyspace", "seats"))
         await_value(self.office.client(1), "seats/2A", b"unsent")
-        self.assertIn("van", self.office.succeed("keyspaces", "resume", "seats").errors)
+        self.assertIn("van", self.office.succeed("keyspaces", "resume", "seats", "--discard-lost").errors)
         self.assertEqual([people.ask(van.own(), "GET", write)["outcome"] for write in writes], ["rejected", "final"])
 
     def test_a_device_answers_503_until_it_has_downloaded_a_restored_keyspace(self) -> None:
@@ -236,6 +236,53 @@ class Devices(cluster.ClusterTest):
         self.assertEqual(people.ask(self.office.client(1), "GET", writes[0])["value"], "Bruno")
         self.expect(self.office.client(1).ask("GET", "/v1/kv/seats/2A"), 404)
         await_value(van.own(), "seats/3A?view=stable", b"Bruno")
+
+    def lose_sales(self, *sales: tuple[str, str]) -> tuple[guests.Guest, list[str]]:
+        """Restores a backup that predates a device's final sales, and waits for the device's list."""
+        self.begin(1)
+        van = self.join("van")
+        backup = os.path.join(self.office.scratch, "backup")
+        self.office.succeed("backup", backup)
+        writes = [self.put(van.own(), f"seats/{seat}", value) for seat, value in sales]
+        self.assertEqual({people.ask(van.own(), "GET", write)["outcome"] for write in writes}, {"final"})
+        self.office.stop()
+        self.office = self.new_cluster(1)
+        self.office.succeed("restore", backup)
+        van.join(self.invite("--keyspace", "seats"))
+        self.await_lists(1)
+        return van, writes
+
+    def test_a_device_that_knows_of_lost_sales_answers_503_until_a_long_list_has_restored_them(self) -> None:
+        plans = [(f"plan{i}", str(i) * 1000000) for i in range(9)]
+        van, writes = self.lose_sales(("1A", "Anna"), *plans)
+        refusal = self.office.command("keyspaces", "resume", "seats")
+        self.assertEqual(refusal.status, 1, refusal)
+        self.assertIn("--discard-lost", refusal.errors)
+        van.stop()
+        van.succeed("join")
+        for path in ("/readyz", "/v1/kv/seats/1A", "/v1/changes/seats", writes[0].replace("wait=25&", "")):
+            self.assertIn(b"keyspaces resume", self.expect(van.own().ask("GET", path), 503, path).body)
+        self.expect(van.own().ask("PUT", "/v1/kv/seats/1A", "Bruno"), 503)
+        self.office.succeed("keyspaces", "resume", "seats", "--yes")
+        for seat, value in [("1A", "Anna"), *plans]:
+            await_value(van.own(), f"seats/{seat}?view=stable", value.encode())
+        self.expect(van.own().ask("GET", "/readyz"), 200)
+
+    def test_discarded_sales_are_rejected(self) -> None:
+        van, writes = self.lose_sales(("1A", "Anna"), ("1A", "Bruno"))
+        self.office.succeed("keyspaces", "resume", "seats", "--discard-lost")
+        answers = [people.ask(van.own(), "GET", write) for write in writes]
+        self.assertEqual([(answer["outcome"], answer.get("value")) for answer in answers],
+                         [("rejected", None), ("rejected", "Bruno")])
+        cluster.wait_for("the seat is free", lambda: van.own().ask("GET", "/v1/kv/seats/1A").status == 404)
+
+    def test_a_write_that_no_list_has_brought_back_does_not_stay_tentative(self) -> None:
+        van, writes = self.lose_sales(("1A", "Anna"))
+        self.expect(self.office.client(1).ask("POST", "/v1/keyspaces/seats/resume"), 200)
+        cluster.wait_for("the van is ready", lambda: van.own().ask("GET", "/readyz").status == 200)
+        self.assertEqual(people.ask(van.own(), "GET", self.put(van.own(), "seats/1A", "Bruno"))["outcome"], "final")
+        lost = writes[0].replace("wait=25&", "")
+        cluster.wait_for("the write is unknown", lambda: van.own().ask("GET", lost).status == 404)
 
     def test_resuming_follows_the_device_that_knew_more_and_precedes_competing_bookings(self) -> None:
         self.begin(1)

@@ -277,6 +277,16 @@ enum err keyspace_lost_decisions(struct client *client, const char *name, const 
     return e;
 }
 
+enum err keyspace_discard_lost(struct client *client, const char *name, struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "/lost-decisions", detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, METHOD_DELETE, (const char *)path.bytes, NULL, NULL, detail);
+    buf_release(&path);
+    return e;
+}
+
 enum err keyspace_hand_over(struct client *client, const char *name, uint64_t node, json_t **answer,
                             struct errmsg *detail)
 {

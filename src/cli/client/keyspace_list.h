@@ -125,5 +125,8 @@ WARN_UNUSED enum err keyspace_resume(struct client *client, const char *name,
 WARN_UNUSED enum err keyspace_lost_decisions(struct client *client, const char *name,
                                              const char *digest, json_t **answer,
                                              struct errmsg *detail);
+// Rejects the writes that the devices list as their own.
+WARN_UNUSED enum err keyspace_discard_lost(struct client *client, const char *name,
+                                           struct errmsg *detail);
 
 #endif

@@ -111,11 +111,22 @@ static enum err show_lost(struct session *session, json_t **lost, struct errmsg 
 
 // --- resuming
 
+// A failure only warns, because discarding is also the remedy for lists that cannot be read.
+static void reject_lost(struct session *session)
+{
+    struct errmsg detail = {0};
+    enum err e = keyspace_discard_lost(&session->client, session->words[0], &detail);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        fprintf(stderr, "the discarded writes get no outcome: %s\n", detail.text);
+}
+
 static enum err resume(struct session *session, const json_t *lost, struct errmsg *detail)
 {
     const char *name = session->words[0];
     struct client *client = &session->client;
     enum err e = ERR_OK;
+    if (options_have(&session->options, OPTION_DISCARD_LOST))
+        reject_lost(session);
     // Even without changes, this finishes an interrupted attempt.
     if (json_array_size(json_object_get(lost, "devices")) > 0)
         e = keyspace_lost_decisions(
@@ -153,13 +164,14 @@ static enum exit_code run(struct session *session, json_t **lost)
     enum err e =
         options_have(options, OPTION_DISCARD_LOST) ? ERR_OK : show_lost(session, lost, &detail);
     if (e == ERR_OK && !options_have(options, OPTION_DRY_RUN)) {
-        if (has_changes(*lost) && !options_have(options, OPTION_YES) && !session_asks(session)) {
-            fputs("the lost decisions are not restored without --yes; they remain in the devices' "
-                  "files\n",
-                  stderr);
-            json_decref(*lost);
-            *lost = NULL;
-        }
+        if (has_changes(*lost) && !options_have(options, OPTION_YES) && !session_asks(session))
+            return session_fail(
+                session,
+                errmsg_set(
+                    &detail, ERR_ILLEGAL,
+                    "the keyspace stays paused, because devices list decisions that it lacks; "
+                    "restore them with --yes, or give them up with --discard-lost"),
+                &detail);
         if (!session_confirm(session,
                              "a decision that only an absent peer has may be contradicted; "
                              "%sresume keyspace %s?",

@@ -177,6 +177,7 @@ static void encode_decision_list(const struct decisions_comparison *comparison, 
     lost_list_encode(out, &seen, buf_slice(&comparison->entries));
     if (out->overflown || comparison->entries.overflown)
         buf_release(out);
+    lost_list_split(out);
     knowledge_release(&seen);
     knowledge_release(&lost);
 }

@@ -44,8 +44,11 @@ struct guest_former {
     uint32_t offer_count;
     struct dot last_tombstone; // the last one that the recovery has created itself
     uint64_t recovered;        // the number of operations that members have accepted
-    uint64_t moved_token;      // the store write that has moved a keyspace's last write, or 0
-    struct buf list; // of lost decisions (lost_list.h), until a member has answered its upload
+    bool has_moved;            // the successor has all of the device's own writes
+    uint64_t moved_token;      // they are durable with this store write
+    bool is_ahead;             // it has decisions that its paused successor lacks
+    struct buf list;    // of lost decisions (lost_list.h), until a member has answered its upload
+    size_t list_offset; // of the piece that is uploaded next
     bool is_list_answered;
     bool is_list_accepted;
     bool has_denied;

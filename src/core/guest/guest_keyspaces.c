@@ -85,7 +85,7 @@ static bool free_name(const struct node_parts *node, struct optimistic_keyspace 
     enum { KEPT_BYTES = KEYSPACE_NAME_BYTES_MAX - sizeof ".deleted-4294967295" + 1 };
     enum subscription_state state = state_of(node, deleted.id);
     struct buf name;
-    if (state == SUBSCRIPTION_HELD || state == SUBSCRIPTION_DOWNLOADING)
+    if (state == SUBSCRIPTION_HELD || subscription_is_incomplete(state))
         return false;
     buf_init(&name, 2 * sizeof deleted.name);
     buf_append_format(&name, "%.*s.deleted-%u", (int)KEPT_BYTES, deleted.name, deleted.id);
@@ -130,11 +130,27 @@ bool guest_keyspaces_keep_deleted(const struct node_parts *node, const struct re
 }
 
 // Before its first checkpoint, a replica shows none of the decisions that await one (rule R42).
-void guest_keyspaces_finish_download(const struct node_parts *node, const struct replica *replica)
+void guest_keyspaces_finish_download(const struct node_parts *node, const struct replica *replica,
+                                     bool lacks_decisions)
 {
     if (guest_request_copy_state(&node->peering->gossip, replica) == SUBSCRIPTION_DOWNLOADING &&
         !checkpoint_is_awaited(&replica->space))
+        set_state(node, replica->keyspace,
+                  lacks_decisions ? SUBSCRIPTION_PAUSED : SUBSCRIPTION_HELD);
+}
+
+void guest_keyspaces_resume(const struct node_parts *node, const struct replica *replica)
+{
+    if (guest_request_copy_state(&node->peering->gossip, replica) == SUBSCRIPTION_PAUSED &&
+        !checkpoint_is_awaited(&replica->space))
         set_state(node, replica->keyspace, SUBSCRIPTION_HELD);
+}
+
+bool guest_keyspaces_is_paused(const struct cluster_map *map, const struct replica *replica)
+{
+    const struct optimistic_keyspace *keyspace =
+        replica != NULL ? cluster_map_optimistic(map, replica->keyspace) : NULL;
+    return keyspace != NULL && keyspace->is_paused;
 }
 
 void guest_keyspaces_remove(const struct node_parts *node, uint32_t keyspace)

@@ -17,8 +17,15 @@ void guest_keyspaces_carry_over(struct cluster_map *view, const struct cluster_m
 bool guest_keyspaces_adopt(const struct node_parts *node,
                            const struct optimistic_keyspace *keyspace);
 
-// Lets clients use a keyspace that has been downloaded. Does nothing for any other replica.
-void guest_keyspaces_finish_download(const struct node_parts *node, const struct replica *replica);
+// Lets clients use a keyspace that has been downloaded, unless it lacks decisions that the device
+// had before a restore (rule R45). Does nothing for any other replica.
+void guest_keyspaces_finish_download(const struct node_parts *node, const struct replica *replica,
+                                     bool lacks_decisions);
+// Ends that exception. The device must have synchronized since the keyspace was resumed.
+void guest_keyspaces_resume(const struct node_parts *node, const struct replica *replica);
+
+// `replica` may be NULL.
+bool guest_keyspaces_is_paused(const struct cluster_map *map, const struct replica *replica);
 
 // Makes the copy of a deleted keyspace read-only if it has unconfirmed writes of this device.
 // Returns false if it has none. `replica` may be NULL.

@@ -275,12 +275,16 @@ static bool move_writes(struct guest_local *local, struct guest_former *former, 
 // A downloaded keyspace is complete once it has the device's own writes too.
 static void finish_download(struct guest_local *local, const struct replica *replica)
 {
+    bool lacks_decisions = false;
     for (struct guest_former *former = NULL;
-         (former = next_former(local->config.formers, former)) != NULL;)
-        if (former->successor == replica->space.id && former->moved_token == 0 &&
-            RULE(GUEST_RECOVER))
+         (former = next_former(local->config.formers, former)) != NULL;) {
+        if (former->successor != replica->space.id)
+            continue;
+        if (!former->has_moved && RULE(GUEST_RECOVER))
             return;
-    guest_keyspaces_finish_download(&local->node, replica);
+        lacks_decisions |= former->is_ahead;
+    }
+    guest_keyspaces_finish_download(&local->node, replica, lacks_decisions);
 }
 
 static void move_own_writes(struct guest_local *local, struct guest_former *former,
@@ -289,7 +293,7 @@ static void move_own_writes(struct guest_local *local, struct guest_former *form
     struct space *space = &replica->space;
     struct overlay *store = &local->gossip->overlay;
     struct knowledge own = {0};
-    if (former->moved_token != 0) {
+    if (former->has_moved) {
         former->is_finished = store->durable >= former->moved_token;
         return;
     }
@@ -297,8 +301,9 @@ static void move_own_writes(struct guest_local *local, struct guest_former *form
         return;
     // The writes that were superseded would otherwise remain as gaps.
     guest_dots_of_person(&former->known, former->person, &own);
-    if (space_apply_close(space, local->effects, &own) == ERR_OK)
-        former->moved_token = overlay_token(store, local->effects);
+    former->has_moved = space_apply_close(space, local->effects, &own) == ERR_OK;
+    // The token is 0 if an earlier process has moved everything, and this one has written nothing.
+    former->moved_token = overlay_token(store, local->effects);
     knowledge_release(&own);
     finish_download(local, replica);
 }
@@ -323,6 +328,17 @@ struct guest_former *guest_recovery_find_list(const struct guest_local *local, u
     while (former != NULL && (former->successor != space || former->list.length == 0))
         former = next_former(local->config.formers, former);
     return former;
+}
+
+void guest_recovery_on_piece(struct guest_former *former, size_t end_offset, uint64_t outcome)
+{
+    if (outcome == GUEST_ACCEPTED && end_offset < former->list.length) {
+        former->list_offset = end_offset;
+        return;
+    }
+    buf_release(&former->list);
+    former->is_list_answered = true;
+    former->is_list_accepted |= outcome == GUEST_ACCEPTED;
 }
 
 // --- all channels
@@ -374,13 +390,28 @@ static bool is_successor(const struct guest_local *local, const struct guest_for
     return false;
 }
 
-void guest_recovery_on_downloaded(struct guest_local *local, const struct replica *replica)
+static bool has_lost_decisions(const struct guest_former *former, const struct space *successor)
+{
+    struct knowledge from_members = {0};
+    guest_dots_of_person(&former->known, 0, &from_members);
+    bool has_lost = !knowledge_contains(&successor->known, &from_members);
+    knowledge_release(&from_members);
+    return has_lost;
+}
+
+void guest_recovery_on_downloaded(struct guest_local *local, const struct replica *replica,
+                                  bool was_paused)
 {
     for (struct guest_former *former = NULL;
-         (former = next_former(local->config.formers, former)) != NULL;)
+         (former = next_former(local->config.formers, former)) != NULL;) {
         if (!former->was_recovered && former->successor == 0 &&
             is_successor(local, former, replica))
             former->successor = replica->space.id;
+        if (former->successor == replica->space.id)
+            former->is_ahead = was_paused && has_lost_decisions(former, &replica->space);
+    }
+    if (!was_paused)
+        guest_keyspaces_resume(&local->node, replica);
     finish_download(local, replica);
 }
 

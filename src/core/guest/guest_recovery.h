@@ -13,7 +13,9 @@
 #include "core/guest/guest_former.h"
 
 // Tells the recovery that a replica has been downloaded and checked against a member.
-void guest_recovery_on_downloaded(struct guest_local *local, const struct replica *replica);
+// `was_paused` is the state of its keyspace when the download began.
+void guest_recovery_on_downloaded(struct guest_local *local, const struct replica *replica,
+                                  bool was_paused);
 
 // Tells the recovery that a repair has fetched versions whose dots the channel already knew.
 void guest_recovery_on_fetched(struct guest_local *local, const struct replica *notes);
@@ -27,6 +29,8 @@ void guest_recovery_on_reply(struct guest_former *former, uint64_t outcome);
 
 // Returns a former replica of `space` whose list of lost decisions awaits its upload, or NULL.
 struct guest_former *guest_recovery_find_list(const struct guest_local *local, uint64_t space);
+// Takes a member's final answer (enum guest_outcome) to the piece of the list that ends there.
+void guest_recovery_on_piece(struct guest_former *former, size_t end_offset, uint64_t outcome);
 
 // Returns whether the guest still has something to offer for a downloaded channel.
 bool guest_recovery_is_pending(const struct guest_local *local);

@@ -12,6 +12,7 @@
 #include "core/guest/guest_offer.h"
 #include "core/guest/guest_pace.h"
 #include "core/guest/guest_repair.h"
+#include "core/guest/guest_keyspaces.h"
 #include "core/guest/lost_store.h"
 
 #include <stdlib.h>
@@ -119,8 +120,11 @@ uint64_t guest_server_mark(const struct guest_server *server, const struct guest
     uint64_t mark = guest_view_hash(buf_slice(&local->view));
     for (uint32_t i = 0; i < client->channel_count; i++) {
         const struct guest_channel *channel = &client->channels[i];
+        bool is_paused = guest_keyspaces_is_paused(&local->node.agreement->map,
+                                                   replica_find(local->gossip, channel->notes));
         uint64_t words[] = {channel->control, revision_of(local, channel->control),
-                            revision_of(local, channel->notes), roster_mark(server, channel)};
+                            revision_of(local, channel->notes), roster_mark(server, channel),
+                            is_paused};
         mark = hash64(slice_of(words, sizeof words), mark);
     }
     return mark;

@@ -392,7 +392,7 @@ static void mark_verified(struct guest_sync *sync, struct guest_local *local,
         guest_loss_check_parents(local, &replica->space, &sync->known);
     }
     space_mark_repaired(&replica->space, local->effects);
-    guest_recovery_on_downloaded(local, replica);
+    guest_recovery_on_downloaded(local, replica, sync->was_paused);
 }
 
 static void end_push(struct guest_sync *sync, struct guest_local *local, struct replica *replica)

@@ -7,6 +7,7 @@
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_keyspaces.h"
 #include "core/guest/guest_recovery.h"
+#include "core/guest/lost_list.h"
 
 #include <stdlib.h>
 
@@ -145,10 +146,12 @@ static bool ask_lost(struct guest_visit *visit, struct guest_local *local, struc
         former = guest_recovery_find_list(local, visit->spaces[i].id);
     if (former == NULL || !visit->has_parts || local->effects->now_us < visit->offer_us)
         return false;
-    struct slice list = buf_slice(&former->list);
-    if (former != visit->listed) {
+    struct slice list = lost_list_piece_at(buf_slice(&former->list), former->list_offset);
+    if (former != visit->listed || former->list_offset != visit->list_offset) {
         visit->listed = former;
+        visit->list_offset = former->list_offset;
         visit->list_id = hash64(list, 0) >> 1 | 1;
+        visit->list_piece_bytes = list.length;
         visit->list_held_bytes = 0;
     }
     size_t left = list.length - visit->list_held_bytes;
@@ -214,9 +217,13 @@ static uint64_t access_revision(const struct guest_local *local, const struct re
 static bool is_outdated(const struct guest_shared_space *shared, const struct guest_local *local)
 {
     const struct replica *replica = replica_find(local->gossip, shared->id);
-    return replica != NULL && (!shared->is_synced || shared->synced_revision != shared->revision ||
-                               shared->synced_local_revision != replica->space.revision ||
-                               shared->synced_access_revision != access_revision(local, replica));
+    if (replica == NULL)
+        return false;
+    bool is_resumed =
+        shared->was_paused && !guest_keyspaces_is_paused(&local->node.agreement->map, replica);
+    return !shared->is_synced || is_resumed || shared->synced_revision != shared->revision ||
+           shared->synced_local_revision != replica->space.revision ||
+           shared->synced_access_revision != access_revision(local, replica);
 }
 
 static void begin_sync(const struct guest_visit *visit, const struct guest_local *local,
@@ -227,6 +234,8 @@ static void begin_sync(const struct guest_visit *visit, const struct guest_local
     shared->begun_revision = shared->revision;
     shared->synced_access_revision = access_revision(local, replica);
     shared->sync = guest_sync_new(local, &replica->space, visit->member, visit->has_parts);
+    shared->was_paused = guest_keyspaces_is_paused(&local->node.agreement->map, replica);
+    shared->sync->was_paused = shared->was_paused;
 }
 
 // Appends the next synchronization request for the replicas that this guest shares with the server.
@@ -315,7 +324,7 @@ static void take_space(struct guest_visit *visit, struct guest_local *local, str
         visit->lacks_channel = true;
     const struct replica *replica = guest_access_of(local, &visit->server, shared.id).replica;
     bool must_wait = visit->is_behind &&
-                     guest_request_copy_state(local->gossip, replica) == SUBSCRIPTION_DOWNLOADING;
+                     subscription_is_incomplete(guest_request_copy_state(local->gossip, replica));
     visit->lacks_channel |= must_wait;
     if (replica == NULL || must_wait)
         return;
@@ -440,15 +449,13 @@ static bool on_listed(struct guest_visit *visit, const struct guest_local *local
 {
     struct guest_former *former = visit->listed;
     bool has_advanced = reply->kind == GUEST_HELD && reply->held.bytes > visit->list_held_bytes &&
-                        reply->held.bytes < former->list.length;
+                        reply->held.bytes < visit->list_piece_bytes;
     bool is_answered = reply->kind == GUEST_DONE && reply->done.outcome != GUEST_REFUSED;
     visit->list_held_bytes = has_advanced ? reply->held.bytes : 0;
     on_offered(visit, local, has_advanced || is_answered ? GUEST_ACCEPTED : GUEST_REFUSED);
-    if (is_answered) {
-        buf_release(&former->list);
-        former->is_list_answered = true;
-        former->is_list_accepted |= reply->done.outcome == GUEST_ACCEPTED;
-    }
+    if (is_answered)
+        guest_recovery_on_piece(former, visit->list_offset + visit->list_piece_bytes,
+                                reply->done.outcome);
     return reply->kind == GUEST_HELD || reply->kind == GUEST_DONE;
 }
 

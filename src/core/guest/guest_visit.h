@@ -18,6 +18,7 @@ struct guest_shared_space {
     struct guest_sync *sync; // owned; NULL unless one is running
     uint64_t begun_revision; // `revision` when that sync began
     bool is_confirming;      // it only tells the member that the previous one has arrived
+    bool was_paused;         // its keyspace, when the last sync began
     bool is_synced;          // a sync has finished, at the server and local revisions below
     uint64_t synced_revision;
     uint64_t synced_local_revision;
@@ -41,6 +42,8 @@ struct guest_visit {
     uint64_t offer_us; // no OFFER is sent before this time, at which the caller must ask again
     uint64_t offer_delay_us;
     struct guest_former *listed; // borrowed; the source of the last LOST, which waits like an OFFER
+    size_t list_offset;          // of the piece that it belongs to
+    size_t list_piece_bytes;
     uint64_t list_id;
     uint64_t list_held_bytes;
     bool may_list;  // the last request was not a LOST

@@ -1,10 +1,15 @@
 #include "core/guest/lost_list.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 
 #include <stdlib.h>
 
-enum { FORMAT = 1 };
+enum { FORMAT = 1, FORMAT_PIECE = 2 };
+enum {
+    PIECE_HEADER_BYTES = 1 + 8 + 4 + 4,
+    PIECE_DATA_BYTES = LOST_PIECE_BYTES_MAX - PIECE_HEADER_BYTES
+};
 
 void lost_list_append_entry(struct buf *entries, const struct lost_decision *decision)
 {
@@ -100,4 +105,51 @@ bool lost_list_is_valid(struct slice list)
         if (lost_list_compare(&previous, &entry) >= 0)
             return false;
     return !in.failed;
+}
+
+// --- pieces
+
+static size_t piece_data_bytes(size_t list_bytes, size_t offset)
+{
+    return list_bytes - offset < PIECE_DATA_BYTES ? list_bytes - offset : PIECE_DATA_BYTES;
+}
+
+void lost_list_split(struct buf *list)
+{
+    struct buf pieces;
+    CHECK(list->length <= LOST_LIST_BYTES_MAX);
+    if (list->length <= LOST_PIECE_BYTES_MAX)
+        return;
+    uint64_t hash = hash64(buf_slice(list), 0);
+    buf_init(&pieces, LOST_LIST_BYTES_MAX + LOST_PIECE_BYTES_MAX);
+    for (size_t offset = 0; offset < list->length; offset += PIECE_DATA_BYTES) {
+        buf_append_u8(&pieces, FORMAT_PIECE);
+        buf_append_u64_be(&pieces, hash);
+        buf_append_u32_be(&pieces, (uint32_t)list->length);
+        buf_append_u32_be(&pieces, (uint32_t)offset);
+        buf_append(&pieces, list->bytes + offset, piece_data_bytes(list->length, offset));
+    }
+    buf_release(list);
+    *list = pieces;
+}
+
+struct slice lost_list_piece_at(struct slice pieces, size_t offset)
+{
+    CHECK(offset < pieces.length);
+    size_t left = pieces.length - offset;
+    return slice_of(pieces.bytes + offset,
+                    left < LOST_PIECE_BYTES_MAX ? left : LOST_PIECE_BYTES_MAX);
+}
+
+bool lost_list_decode_piece(struct slice bytes, struct lost_piece *out)
+{
+    struct cursor in = cursor_of(bytes);
+    bool has_header = cursor_u8(&in) == FORMAT_PIECE;
+    out->list_hash = cursor_u64_be(&in);
+    out->list_bytes = cursor_u32_be(&in);
+    out->offset = cursor_u32_be(&in);
+    out->bytes = cursor_bytes(&in, cursor_left(&in));
+    return has_header && !in.failed && out->list_bytes <= LOST_LIST_BYTES_MAX &&
+           out->offset < out->list_bytes && out->offset % PIECE_DATA_BYTES == 0 &&
+           out->bytes.length == piece_data_bytes(out->list_bytes, out->offset);
 }

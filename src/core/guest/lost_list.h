@@ -2,13 +2,16 @@
 //
 // A list has a format byte, the dots of the lost decisions that the device had seen, and entries.
 // The entries are sorted, so that a member can merge the lists of all devices in small steps.
+//
+// A member takes and stores a list in *pieces*, each as one value. A list that fits is its own only
+// piece. The pieces of a longer one have a header, which release 0.6.0 refuses.
 #ifndef BRUSIO_CORE_GUEST_LOST_LIST_H
 #define BRUSIO_CORE_GUEST_LOST_LIST_H
 
 #include "core/space/outcome.h"
 
-// A member stores a list as one value.
-#define LOST_LIST_BYTES_MAX VALUE_BYTES_MAX
+#define LOST_LIST_BYTES_MAX (256u << 20)
+#define LOST_PIECE_BYTES_MAX VALUE_BYTES_MAX
 
 // The numbers are stored.
 enum lost_kind {
@@ -42,5 +45,19 @@ bool lost_list_is_valid(struct slice list);
 
 // Orders entries by key, kind and version.
 int lost_list_compare(const struct lost_decision *a, const struct lost_decision *b);
+
+struct lost_piece {
+    uint64_t list_hash;
+    uint32_t list_bytes;
+    uint32_t offset;
+    struct slice bytes; // borrowed
+};
+
+// Replaces a list with the concatenation of its pieces.
+void lost_list_split(struct buf *list);
+// Returns the piece that starts at `offset` in such a concatenation.
+struct slice lost_list_piece_at(struct slice pieces, size_t offset);
+// Accepts any bytes. Returns false unless they are a piece with a header.
+bool lost_list_decode_piece(struct slice bytes, struct lost_piece *out);
 
 #endif

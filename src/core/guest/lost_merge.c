@@ -1,6 +1,7 @@
 #include "core/guest/lost_merge.h"
 
 #include "base/check.h"
+#include "core/causal/origin_range.h"
 #include "core/guest/lost_store.h"
 #include "core/space/forecast.h"
 #include "core/space/space_load.h"
@@ -23,6 +24,9 @@ enum err lost_merge_open(struct lost_merge *merge, const struct gossip *gossip,
         merge->sources = memory_resize(merge->sources, (merge->count + 1) * sizeof *merge->sources);
         struct lost_source *source = &merge->sources[merge->count++];
         *source = (struct lost_source){.device = cursor_u64_be(&in)};
+        source->person =
+            control_access_of_device(keyspace_grant_control(gossip, replica), source->device)
+                .number;
         source->rest = lost_list_open(cursor_counted(&in), &source->seen);
         advance(source);
         // The member that stored the list has validated it.
@@ -129,6 +133,13 @@ static void find_disputes(struct lost_merge *merge, struct stamp result, struct 
     }
 }
 
+// An interrupted attempt to discard the lists may have rejected the write.
+static bool is_rejected(struct space *space, struct write_id write)
+{
+    struct write_outcome found;
+    return outcome_find(space, write, &found) == ERR_OK && outcome_is_rejection(found.outcome);
+}
+
 // A final value that no device had seen stays.
 static enum err merge_value(struct lost_merge *merge, struct space *space, struct lost_step *out)
 {
@@ -143,7 +154,8 @@ static enum err merge_value(struct lost_merge *merge, struct space *space, struc
         out->action = LOST_DELETE_VALUE;
         out->device = remover->device;
         result = (struct stamp){0};
-    } else if (chosen != NULL && !chosen->claim.is_settled && (final == NULL || remover != NULL) &&
+    } else if (chosen != NULL && !chosen->claim.is_settled &&
+               !is_rejected(space, chosen->claim.write) && (final == NULL || remover != NULL) &&
                stamp_compare(chosen->claim.write.version, result) != 0) {
         *out = (struct lost_step){
             .action = LOST_PUT_VALUE, .decision = chosen->claim, .device = chosen->device};
@@ -184,9 +196,10 @@ static enum err merge_record(struct lost_merge *merge, struct space *space, stru
     return error == ERR_EXISTS ? ERR_OK : error;
 }
 
-enum err lost_merge_next(struct lost_merge *merge, struct space *space, struct lost_step *out)
+// Begins a step. Returns the source with the lowest entry, or NULL at the end.
+static struct lost_source *begin_merge_step(struct lost_merge *merge)
 {
-    const struct lost_source *first = NULL;
+    struct lost_source *first = NULL;
     for (uint32_t i = 0; i < merge->count; i++) {
         struct lost_source *source = &merge->sources[i];
         source->has_claim = source->is_overruled = false;
@@ -194,6 +207,12 @@ enum err lost_merge_next(struct lost_merge *merge, struct space *space, struct l
             (first == NULL || lost_list_compare(&source->next, &first->next) < 0))
             first = source;
     }
+    return first;
+}
+
+enum err lost_merge_next(struct lost_merge *merge, struct space *space, struct lost_step *out)
+{
+    const struct lost_source *first = begin_merge_step(merge);
     if (first == NULL)
         return ERR_NOT_FOUND;
     *out =
@@ -202,4 +221,48 @@ enum err lost_merge_next(struct lost_merge *merge, struct space *space, struct l
         return merge_record(merge, space, out);
     merge->key = first->next.write.key;
     return merge_value(merge, space, out);
+}
+
+// --- discarding
+
+// A write that the replica still has is final, or will be decided again.
+static enum err check_lost(struct space *space, struct write_id write)
+{
+    enum err error = space_load(space, write.key, &space->versions);
+    for (uint32_t i = 0; i < space->versions.count && error == ERR_OK; i++) {
+        const struct version *version = &space->versions.list[i];
+        if (version_is_live(version) && stamp_compare(version->header.version, write.version) == 0)
+            error = ERR_EXISTS;
+    }
+    return error == ERR_OK ? check_absent(space, RECORD_OUTCOME, write) : error;
+}
+
+enum err lost_merge_next_discarded(struct lost_merge *merge, struct space *space,
+                                   struct lost_step *out)
+{
+    const struct lost_source *first = begin_merge_step(merge);
+    if (first == NULL)
+        return ERR_NOT_FOUND;
+    const struct lost_decision entry = first->next;
+    *out = (struct lost_step){.action = LOST_KEEP};
+    for (uint32_t i = 0; i < merge->count; i++) {
+        struct lost_source *source = &merge->sources[i];
+        if (!source->has_next || lost_list_compare(&source->next, &entry) != 0)
+            continue;
+        if (source->person == origin_person(entry.write.version.id))
+            *out = (struct lost_step){
+                .action = LOST_PUT_RECORD, .decision = source->next, .device = source->device};
+        advance(source);
+    }
+    struct lost_decision *record = &out->decision;
+    if (record->kind == LOST_PUT && record->expiry_ms != EXPIRY_MARKER_MS)
+        record->kind = LOST_REJECTION;
+    bool is_record = record->kind == LOST_REJECTION || record->kind == LOST_OUTCOME;
+    enum err error =
+        out->action != LOST_KEEP && is_record && !knowledge_has(&space->known, record->dot)
+            ? check_lost(space, record->write)
+            : ERR_EXISTS;
+    if (error != ERR_OK)
+        out->action = LOST_KEEP;
+    return error == ERR_EXISTS ? ERR_OK : error;
 }

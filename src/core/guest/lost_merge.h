@@ -11,10 +11,11 @@
 #include "core/gossip/replica.h"
 #include "core/guest/lost_list.h"
 
-#define LOST_MERGE_BYTES_MAX (256u << 20)
+#define LOST_MERGE_BYTES_MAX (2 * LOST_LIST_BYTES_MAX)
 
 struct lost_source {
     uint64_t device;
+    uint32_t person;
     struct knowledge seen;
     struct cursor rest;
     bool has_next;
@@ -52,5 +53,10 @@ void lost_merge_release(struct lost_merge *merge);
 // Examines the next key or record. Returns ERR_NOT_FOUND after the last one.
 WARN_UNUSED enum err lost_merge_next(struct lost_merge *merge, struct space *space,
                                      struct lost_step *out);
+// Replaces that function if the lists are discarded. Its steps store only the outcomes and values
+// of writes that the caller then rejects. Nobody has approved the lists, so each counts only for
+// the writes of its own device.
+WARN_UNUSED enum err lost_merge_next_discarded(struct lost_merge *merge, struct space *space,
+                                               struct lost_step *out);
 
 #endif

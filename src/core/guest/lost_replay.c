@@ -36,7 +36,7 @@ static enum err append_value(struct decision_builder *builder, const struct lost
 
 // The retention period of an outcome starts again (rule R43).
 static enum err append_replayed_record(struct decision_builder *builder,
-                                       const struct lost_decision *record)
+                                       const struct lost_decision *record, bool discards)
 {
     const struct space *space = builder->space;
     uint8_t room[KEY_BYTES_MAX];
@@ -47,6 +47,9 @@ static enum err append_replayed_record(struct decision_builder *builder,
                                         &record->value);
     enum err error = outcome_decode(record->value, &outcome);
     CHECK(error == ERR_OK);
+    // Devices of earlier releases cannot decode another reason.
+    if (discards && !outcome_is_rejection(outcome.outcome))
+        outcome.outcome = OUTCOME_CONFLICT;
     outcome.decided_ms = space->setting.outcome_retention_ms != 0 ? space->utc_ms : 0;
     buf_init(&bytes, 2 * sizeof outcome);
     outcome_encode(&bytes, &outcome);
@@ -58,14 +61,16 @@ static enum err append_replayed_record(struct decision_builder *builder,
 }
 
 // Later writes get higher versions than the restored ones, unless a device has forged its clock.
-static enum err append_step(struct decision_builder *builder, const struct lost_step *step)
+static enum err append_step(struct decision_builder *builder, const struct lost_step *step,
+                            bool discards)
 {
     uint64_t counter = step->decision.write.version.counter;
     if (counter > builder->clock && counter < OPERATION_COUNTER_MAX &&
         counter <= builder->space->clock + SPACE_CLOCK_STEP_MAX)
         builder->clock = counter;
-    return step->action == LOST_PUT_RECORD ? append_replayed_record(builder, &step->decision)
-                                           : append_value(builder, step);
+    return step->action == LOST_PUT_RECORD
+               ? append_replayed_record(builder, &step->decision, discards)
+               : append_value(builder, step);
 }
 
 // Returns ERR_RETRY for every batch but the last, which alone gets a checkpoint.
@@ -76,11 +81,12 @@ static enum err make_batch(struct lost_replay *replay, struct space *space, stru
     enum err error = decision_builder_begin(&builder, &replay->origins, space, out);
     for (unsigned i = 0; i < BATCH_STEPS && out->length < DECISION_BATCH_BYTES && error == ERR_OK;
          i++) {
-        error = lost_merge_next(&replay->merge, space, &step);
+        error = replay->discards ? lost_merge_next_discarded(&replay->merge, space, &step)
+                                 : lost_merge_next(&replay->merge, space, &step);
         if (error == ERR_NOT_FOUND)
             return decision_builder_finish(&builder, ERR_OK);
         if (error == ERR_OK && step.action != LOST_KEEP)
-            error = append_step(&builder, &step);
+            error = append_step(&builder, &step, replay->discards);
     }
     return decision_builder_finish(&builder, error == ERR_OK ? ERR_RETRY : error);
 }

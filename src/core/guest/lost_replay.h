@@ -12,9 +12,10 @@
 #include "core/node/peering.h"
 #include "core/space/decision_builder.h"
 
-// The caller zeroes the struct, sets `space` and opens `merge`.
+// The caller zeroes the struct, sets `space` and `discards`, and opens `merge`.
 struct lost_replay {
     uint64_t space;
+    bool discards; // rejects the devices' own lost writes, and restores nothing
     struct lost_merge merge;
     // ERR_OK once all members that are up have the result. Until then, the next step is due at once
     // after ERR_RETRY, and soon after ERR_BUSY. ERR_ILLEGAL means that the keyspace is not paused.

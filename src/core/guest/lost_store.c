@@ -1,12 +1,19 @@
 #include "core/guest/lost_store.h"
 
+#include "base/hash.h"
 #include "core/guest/lost_list.h"
+
+// A list that has several pieces has this in place of its number.
+enum { NUMBER_OF_PIECES = 0xff };
 
 struct list_name {
     uint32_t keyspace;
     uint64_t log_epoch;
     uint64_t device;
     uint8_t number;
+    // With NUMBER_OF_PIECES:
+    uint64_t list_hash;
+    uint32_t offset;
 };
 
 // The keys have the kind CONTROL_NONE, so readers of access records ignore them.
@@ -25,18 +32,26 @@ static struct buf key_of(const struct space *catalog, struct list_name name)
     buf_append_u64_be(&key, name.log_epoch);
     buf_append_u64_be(&key, name.device);
     buf_append_u8(&key, name.number);
+    if (name.number == NUMBER_OF_PIECES) {
+        buf_append_u64_be(&key, name.list_hash);
+        buf_append_u32_be(&key, name.offset);
+    }
     return key;
 }
 
 static struct list_name name_of(struct slice key)
 {
-    struct list_name name;
+    struct list_name name = {0};
     struct cursor in = cursor_of(key);
     (void)cursor_bytes(&in, SPACE_FINGERPRINT_BYTES + 1 + strlen("lost/"));
     name.keyspace = cursor_u32_be(&in);
     name.log_epoch = cursor_u64_be(&in);
     name.device = cursor_u64_be(&in);
     name.number = cursor_u8(&in);
+    if (name.number == NUMBER_OF_PIECES) {
+        name.list_hash = cursor_u64_be(&in);
+        name.offset = cursor_u32_be(&in);
+    }
     return name;
 }
 
@@ -88,12 +103,11 @@ static bool compare_stored(void *context, const struct space_version *version)
     return true;
 }
 
-static enum guest_outcome store_list(struct guest_local *local, struct list_name name,
-                                     struct slice list)
+static enum guest_outcome store_list(struct guest_local *local, struct replica *catalog,
+                                     struct list_name name, struct slice list)
 {
-    struct replica *catalog = control_find(local->gossip, slice_of_text(CONTROL_CATALOG));
     struct search search = {.list = list};
-    enum err error = catalog != NULL && !local->gossip->parts_for_good ? ERR_OK : ERR_BUSY;
+    enum err error = ERR_OK;
     if (!lost_list_is_valid(list))
         return GUEST_DENIED;
     for (; name.number < LOST_STORE_DEVICE_LISTS_MAX && error == ERR_OK && !search.is_stored;
@@ -111,6 +125,50 @@ static enum guest_outcome store_list(struct guest_local *local, struct list_name
     return search.is_stored ? GUEST_ACCEPTED : GUEST_OVER_QUOTA;
 }
 
+static bool is_of_device(struct list_name name, struct list_name other)
+{
+    return name.keyspace == other.keyspace && name.log_epoch == other.log_epoch &&
+           name.device == other.device;
+}
+
+static enum guest_outcome store_piece(struct guest_local *local, struct replica *catalog,
+                                      struct list_name name, struct slice piece)
+{
+    struct buf keys, key = key_of(&catalog->space, name);
+    struct list_entry entry;
+    uint32_t count = 0;
+    bool is_stored = false;
+    enum err error = list_keys(&catalog->space, &keys);
+    for (struct cursor in = cursor_of(buf_slice(&keys)); list_entry_next(&in, &entry);) {
+        if (is_of_device(name_of(entry.key), name))
+            count++;
+        is_stored |= slice_equal(entry.key, buf_slice(&key));
+    }
+    bool has_room = count < LOST_STORE_DEVICE_PIECES_MAX;
+    if (error == ERR_OK && !is_stored && has_room)
+        error = write_list(local, catalog, buf_slice(&key), piece);
+    buf_release(&keys);
+    buf_release(&key);
+    if (error != ERR_OK)
+        return GUEST_REFUSED;
+    return is_stored || has_room ? GUEST_ACCEPTED : GUEST_OVER_QUOTA;
+}
+
+static enum guest_outcome store_upload(struct guest_local *local, struct list_name name,
+                                       struct slice upload)
+{
+    struct replica *catalog = control_find(local->gossip, slice_of_text(CONTROL_CATALOG));
+    struct lost_piece piece;
+    if (catalog == NULL || local->gossip->parts_for_good)
+        return GUEST_REFUSED;
+    if (!lost_list_decode_piece(upload, &piece))
+        return store_list(local, catalog, name, upload);
+    name.number = NUMBER_OF_PIECES;
+    name.list_hash = piece.list_hash;
+    name.offset = piece.offset;
+    return store_piece(local, catalog, name, upload);
+}
+
 struct guest_message lost_store_take(struct guest_local *local, uint64_t device,
                                      const struct guest_access *access,
                                      const struct guest_message_lost *request)
@@ -119,7 +177,7 @@ struct guest_message lost_store_take(struct guest_local *local, uint64_t device,
     struct guest_message reply = {.kind = GUEST_DONE, .done = {GUEST_DENIED}};
     struct buf list;
     if (!keyspace->is_paused || access->grant.role < CHANNEL_ROLE_WRITE ||
-        request->total > LOST_LIST_BYTES_MAX)
+        request->total > LOST_PIECE_BYTES_MAX)
         return reply;
     // The ID of the control channel keeps these parts apart from those of a large write.
     const struct guest_parts_key key = {
@@ -129,8 +187,9 @@ struct guest_message lost_store_take(struct guest_local *local, uint64_t device,
     uint64_t held_bytes = guest_parts_add(&local->parts, device, &part, local->effects->now_us);
     if (!guest_parts_take(&local->parts, key, request->id, &list))
         return (struct guest_message){.kind = GUEST_HELD, .held = {held_bytes}};
-    reply.done.outcome = store_list(
-        local, (struct list_name){keyspace->id, keyspace->log_epoch, device, 0}, buf_slice(&list));
+    const struct list_name name = {
+        .keyspace = keyspace->id, .log_epoch = keyspace->log_epoch, .device = device};
+    reply.done.outcome = store_upload(local, name, buf_slice(&list));
     buf_release(&list);
     return reply;
 }
@@ -179,6 +238,43 @@ static bool append_list(void *context, const struct space_version *version)
     return true;
 }
 
+struct assembly {
+    struct buf list;
+    uint32_t list_bytes;
+};
+
+static bool append_piece(void *context, const struct space_version *version)
+{
+    struct assembly *assembly = context;
+    struct lost_piece piece;
+    if (lost_list_decode_piece(version->value, &piece)) {
+        assembly->list_bytes = piece.list_bytes;
+        buf_append_slice(&assembly->list, piece.bytes);
+    }
+    return false;
+}
+
+// Only a whole list proves what its device has not listed, so one that lacks a piece is left out.
+static enum err load_pieces(struct space *catalog, struct list_name name, struct buf *out)
+{
+    struct assembly assembly = {.list_bytes = 0};
+    enum err error;
+    buf_init(&assembly.list, LOST_LIST_BYTES_MAX);
+    do {
+        name.offset = (uint32_t)assembly.list.length;
+        struct buf key = key_of(catalog, name);
+        error = space_read(catalog, buf_slice(&key), SPACE_LATEST, append_piece, &assembly);
+        buf_release(&key);
+    } while (name.offset < assembly.list.length && assembly.list.length < assembly.list_bytes);
+    struct slice list = buf_slice(&assembly.list);
+    if (error == ERR_OK && hash64(list, 0) == name.list_hash && lost_list_is_valid(list)) {
+        buf_append_u64_be(out, name.device);
+        buf_append_counted(out, list);
+    }
+    buf_release(&assembly.list);
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
+
 enum err lost_store_load(const struct gossip *gossip, const struct replica *replica,
                          struct buf *out)
 {
@@ -193,10 +289,14 @@ enum err lost_store_load(const struct gossip *gossip, const struct replica *repl
     for (struct cursor in = cursor_of(buf_slice(&keys));
          error == ERR_OK && list_entry_next(&in, &entry);) {
         struct list_name name = name_of(entry.key);
-        if (name.keyspace == keyspace->id && name.log_epoch == keyspace->log_epoch &&
-            control_access_of_device(control, name.device).role >= CHANNEL_ROLE_WRITE)
+        if (name.keyspace != keyspace->id || name.log_epoch != keyspace->log_epoch ||
+            control_access_of_device(control, name.device).role < CHANNEL_ROLE_WRITE)
+            continue;
+        if (name.number != NUMBER_OF_PIECES)
             error = space_read(&catalog->space, entry.key, SPACE_LATEST, append_list,
                                &(struct loading){name.device, out});
+        else if (name.offset == 0)
+            error = load_pieces(&catalog->space, name, out);
     }
     buf_release(&keys);
     return out->overflown ? ERR_TOO_LARGE : error;

@@ -9,6 +9,8 @@
 
 // A device has one list for each restore that it has not finished recovering from.
 #define LOST_STORE_DEVICE_LISTS_MAX 4u
+// This suffices for two lists of the greatest length.
+#define LOST_STORE_DEVICE_PIECES_MAX 70u
 
 // On a member, returns the reply to a LOST request.
 struct guest_message lost_store_take(struct guest_local *local, uint64_t device,

@@ -74,7 +74,7 @@ enum err guest_request_check(const struct gossip *gossip, uint64_t device,
 {
     const struct replica *replica = replica_find_named(gossip, request->keyspace, request->channel);
     enum subscription_state state = guest_request_copy_state(gossip, replica);
-    if (state == SUBSCRIPTION_DOWNLOADING)
+    if (subscription_is_incomplete(state))
         return ERR_UNAVAILABLE;
     switch (request->kind) {
     case REQUEST_READ:

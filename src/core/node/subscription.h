@@ -21,8 +21,15 @@ enum subscription_state {
     // The remaining states replace SUBSCRIPTION_HELD on a device (rule R44).
     SUBSCRIPTION_DOWNLOADING, // the copy has never been complete
     SUBSCRIPTION_DELETED,     // the keyspace is gone, but the copy has unconfirmed writes
+    SUBSCRIPTION_PAUSED,      // the copy lacks lost decisions until the keyspace is resumed
     SUBSCRIPTION_STATE_COUNT
 };
+
+// A device refuses requests for such a copy, because a sold seat could look free in it.
+static inline bool subscription_is_incomplete(enum subscription_state state)
+{
+    return state == SUBSCRIPTION_DOWNLOADING || state == SUBSCRIPTION_PAUSED;
+}
 
 struct subscription {
     uint32_t keyspace;

@@ -12,6 +12,13 @@ static bool may_have_superseded(const struct operation *header, struct stamp ver
     return false;
 }
 
+// Both become stable together. If the outcome is still missing then, a restore has lost the write.
+static bool has_whole_decision(const struct space *space, const struct operation *header)
+{
+    return knowledge_has(&space->stable, header->dot) && !checkpoint_is_awaited(space) &&
+           knowledge_contains(&space->known, &space->stable);
+}
+
 static struct write_status status_of_tentative(const struct operation *header, struct slice value)
 {
     return (struct write_status){.result = {.outcome = OUTCOME_TENTATIVE,
@@ -42,7 +49,8 @@ static enum err find_unrecorded(struct space *space, struct write_id write,
         const struct version *version = &space->versions.list[i];
         struct operation stored = {0};
         enum operation_form form;
-        is_known |= may_have_superseded(&version->header, write.version);
+        is_known |= may_have_superseded(&version->header, write.version) &&
+                    !has_whole_decision(space, &version->header);
         if (!version_is_live(version) || stamp_compare(version->header.version, write.version) != 0)
             continue;
         if (*outcome == OUTCOME_FORGOTTEN && !version_is_tentative(version)) {

@@ -1,7 +1,7 @@
 // A member takes lists of lost decisions only within their limits, and merges them (rule R45).
 #include "guest_bench.h"
 
-#include "core/guest/lost_list.h"
+#include "core/guest/lost_merge.h"
 #include "core/guest/lost_store.h"
 #include "sim/gossip/device_resume.h"
 #include "sim/gossip/guest_probe.h"
@@ -46,6 +46,21 @@ static int close_world(void **state)
     return 0;
 }
 
+static uint64_t send_piece(struct slice piece)
+{
+    struct guest_message reply;
+    struct guest_probe probe;
+    const struct guest_message request = {
+        .kind = GUEST_LOST,
+        .lost = {device_oracle_space(world->machines, DEVICE_SEATS)->id, 1, piece.length, 0,
+                 piece}};
+    guest_probe_open(&probe, world, &device->guest_config.self, world->machines);
+    assert_true(guest_probe_ask(&probe, &request, &reply));
+    guest_probe_close(&probe);
+    assert_int_equal(reply.kind, GUEST_DONE);
+    return reply.done.outcome;
+}
+
 // Uploads a list in which the decision `number` has given a key that number as its value. The
 // device has seen the decisions from `first_seen` on.
 static uint64_t upload(const char *key, uint32_t number, uint32_t first_seen)
@@ -54,25 +69,16 @@ static uint64_t upload(const char *key, uint32_t number, uint32_t first_seen)
                                       .dot = {LOST_ORIGIN, number},
                                       .value = slice_of(&number, sizeof number)};
     struct knowledge seen = {0};
-    struct guest_message reply;
-    struct guest_probe probe;
     struct buf list;
     assert_int_equal(
         knowledge_add_interval(&seen, LOST_ORIGIN, (struct interval){first_seen, number}), ERR_OK);
     buf_init(&list, LOST_LIST_BYTES_MAX);
     lost_list_encode(&list, &seen, slice_of(NULL, 0));
     lost_list_append_entry(&list, &put);
-    const struct guest_message request = {
-        .kind = GUEST_LOST,
-        .lost = {device_oracle_space(world->machines, DEVICE_SEATS)->id, 1, list.length, 0,
-                 buf_slice(&list)}};
-    guest_probe_open(&probe, world, &device->guest_config.self, world->machines);
-    assert_true(guest_probe_ask(&probe, &request, &reply));
-    guest_probe_close(&probe);
+    uint64_t outcome = send_piece(buf_slice(&list));
     buf_release(&list);
     knowledge_release(&seen);
-    assert_int_equal(reply.kind, GUEST_DONE);
-    return reply.done.outcome;
+    return outcome;
 }
 
 static uint32_t replay_and_read(uint8_t key)
@@ -123,4 +129,40 @@ TEST_IN_WORLD(test_lost_store__resuming_deletes_the_lists_and_ends_the_replays)
     assert_int_equal(catalog->digests.total.count, before - 1);
     assert_int_equal(upload("a", 1, 1), GUEST_DENIED);
     assert_false(device_resume_replay(oracle, world->machines, STEPS));
+}
+
+TEST_IN_WORLD(test_lost_store__a_long_list_counts_once_all_pieces_have_arrived)
+{
+    uint8_t *value = memory_zeroed(1, FIRST_WINS_VALUE_BYTES_MAX);
+    struct buf list;
+    buf_init(&list, LOST_LIST_BYTES_MAX);
+    lost_list_encode(&list, &(struct knowledge){0}, slice_of(NULL, 0));
+    for (uint8_t key = 1; list.length <= LOST_PIECE_BYTES_MAX; key++)
+        lost_list_append_entry(
+            &list, &(struct lost_decision){.write = {slice_of(&key, 1), {key, 1}},
+                                           .dot = {LOST_ORIGIN, key},
+                                           .value = slice_of(value, FIRST_WINS_VALUE_BYTES_MAX)});
+    lost_list_split(&list);
+    struct slice first = lost_list_piece_at(buf_slice(&list), 0);
+    assert_int_equal(send_piece(slice_of(first.bytes, 100)), GUEST_DENIED);
+    assert_int_equal(send_piece(first), GUEST_ACCEPTED);
+    assert_int_equal(device_resume_count_devices(world->machines), 0);
+    assert_int_equal(send_piece(lost_list_piece_at(buf_slice(&list), first.length)),
+                     GUEST_ACCEPTED);
+    assert_int_equal(device_resume_count_devices(world->machines), 1);
+    buf_release(&list);
+    free(value);
+}
+
+TEST_IN_WORLD(test_lost_store__a_discarded_list_says_nothing_about_other_writers)
+{
+    struct replica *seats = guest_machine_replica(world->machines, DEVICE_SEATS, "");
+    struct lost_merge merge;
+    struct lost_step step;
+    assert_int_equal(upload("a", 1, 1), GUEST_ACCEPTED);
+    assert_int_equal(lost_merge_open(&merge, host_gossip(world->machines->host), seats), ERR_OK);
+    assert_int_equal(lost_merge_next_discarded(&merge, &seats->space, &step), ERR_OK);
+    assert_int_equal(step.action, LOST_KEEP);
+    assert_int_equal(lost_merge_next_discarded(&merge, &seats->space, &step), ERR_NOT_FOUND);
+    lost_merge_release(&merge);
 }

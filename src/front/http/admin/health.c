@@ -53,18 +53,35 @@ static void fail_catching_up(struct exchange *exchange, const struct node_status
         exchange_fail(exchange, 503, "unavailable", "this node is catching up: %s", lag);
 }
 
-// Returns the name of a keyspace of which a device has no complete copy yet, or NULL.
-static const char *find_download(const struct host *host)
+// Returns the name of a keyspace of which a device has a copy in this state, or NULL.
+static const char *find_copy(const struct host *host, enum subscription_state state)
 {
     const struct cluster_map *map = host_map(host);
     const struct gossip *gossip = host_gossip(host);
     for (unsigned i = 0; map != NULL && gossip != NULL && i < map->optimistic_count; i++) {
         const struct replica *replica =
             replica_find_named(gossip, map->optimistic[i].id, slice_of(NULL, 0));
-        if (guest_request_copy_state(gossip, replica) == SUBSCRIPTION_DOWNLOADING)
+        if (guest_request_copy_state(gossip, replica) == state)
             return map->optimistic[i].name;
     }
     return NULL;
+}
+
+// Fails the exchange and returns false if a device has an incomplete copy.
+static bool check_copies(struct exchange *exchange)
+{
+    const char *download = find_copy(exchange->front->host, SUBSCRIPTION_DOWNLOADING);
+    const char *paused = find_copy(exchange->front->host, SUBSCRIPTION_PAUSED);
+    if (download != NULL)
+        exchange_fail(exchange, 503, "unavailable",
+                      "this device has not finished downloading keyspace \"%s\"; "
+                      "keep it connected to a member",
+                      download);
+    else if (paused != NULL)
+        exchange_fail(exchange, 503, "unavailable",
+                      "this device waits for `brusio keyspaces resume %s` on the restored cluster",
+                      paused);
+    return download == NULL && paused == NULL;
 }
 
 // Returns false after it has failed the exchange.
@@ -100,14 +117,8 @@ void handle_readyz(struct exchange *exchange)
                       "raise --request-memory or the container's memory limit");
         return;
     }
-    const char *download = needs_share ? find_download(host) : NULL;
-    if (download != NULL) {
-        exchange_fail(exchange, 503, "unavailable",
-                      "this device has not finished downloading keyspace \"%s\"; "
-                      "keep it connected to a member",
-                      download);
+    if (needs_share && !check_copies(exchange))
         return;
-    }
     char lag[WARNING_BYTES_MAX];
     if (needs_share && status.is_catching_up && warning_of_lag(&status, status.self, lag)) {
         fail_catching_up(exchange, &status, lag);

@@ -191,8 +191,9 @@ static void continue_replay(struct exchange *exchange)
     } else if (status != ERR_OK) {
         lost_decisions_fail(exchange, status);
     } else {
-        log_line(LOG_INFO, "the lost decisions of keyspace \"%s\" were restored by \"%s\"",
-                 exchange->keyspace_path, access_name(&exchange->access));
+        log_line(LOG_INFO, "the lost decisions of keyspace \"%s\" were %s by \"%s\"",
+                 exchange->keyspace_path, work->replay.discards ? "discarded" : "restored",
+                 access_name(&exchange->access));
         exchange_answer(exchange, 200, exchange_success());
     }
 }
@@ -209,6 +210,18 @@ void handle_lost_decisions_apply(struct exchange *exchange)
     else if (digest != work->digest)
         exchange_fail(exchange, 409, "retry",
                       "the devices' lists have changed since they were shown; review them again");
+    else
+        exchange_later(exchange, continue_replay);
+}
+
+void handle_lost_decisions_discard(struct exchange *exchange)
+{
+    struct work *work = begin(exchange);
+    if (work == NULL)
+        return;
+    work->replay.discards = true;
+    if (work->replay.merge.count == 0)
+        exchange_answer(exchange, 200, exchange_success());
     else
         exchange_later(exchange, continue_replay);
 }

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "core/gossip/replica.h"
+#include "core/node/guest_requests.h"
 #include "front/http/keys/key_path.h"
 #include "front/http/keys/local_replica.h"
 #include "front/http/server/entity_tag.h"
@@ -20,7 +21,18 @@ struct write_query {
     uint64_t revision; // of the replica, when it was last read
 };
 
-static bool take_replica(struct exchange *exchange, const struct named *named, uint64_t *space)
+static bool awaits_resume(const struct exchange *exchange, uint32_t keyspace)
+{
+    const struct gossip *gossip = host_gossip(exchange->front->host);
+    return gossip != NULL && guest_request_copy_state(
+                                 gossip, replica_find_named(gossip, keyspace, slice_of(NULL, 0))) ==
+                                 SUBSCRIPTION_PAUSED;
+}
+
+// A device that awaits a resume still reports single writes, so that an application can wait for
+// them.
+static bool take_replica(struct exchange *exchange, const struct named *named, bool is_listing,
+                         uint64_t *space)
 {
     if (named->optimistic == NULL || !named->optimistic->is_first_wins) {
         exchange_fail(exchange, 400, "invalid",
@@ -29,7 +41,9 @@ static bool take_replica(struct exchange *exchange, const struct named *named, u
                       exchange->keyspace_path);
         return false;
     }
-    const struct replica *replica = target_replica(exchange, named);
+    const struct replica *replica = !is_listing && awaits_resume(exchange, named->optimistic->id)
+                                        ? named_replica(exchange, named)
+                                        : target_replica(exchange, named);
     *space = replica != NULL ? replica->space.id : 0;
     return replica != NULL;
 }
@@ -55,7 +69,7 @@ static bool take_write(struct exchange *exchange, struct write_query *out)
 {
     struct key_path path;
     bool is_valid = key_path_take(exchange, &path) &&
-                    take_replica(exchange, &path.named, &out->space) &&
+                    take_replica(exchange, &path.named, false, &out->space) &&
                     take_version(exchange, &out->version);
     buf_release(&path.room);
     if (!is_valid)
@@ -83,6 +97,9 @@ static void check_outcome(struct exchange *exchange)
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else if (may_wait && status.result.outcome == OUTCOME_TENTATIVE) {
         stream_wait(exchange, check_outcome);
+    } else if (error == ERR_NOT_FOUND && awaits_resume(exchange, query->keyspace)) {
+        exchange->asked_keyspace = query->keyspace;
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_UNAVAILABLE});
     } else if (error == ERR_NOT_FOUND) {
         exchange_fail(exchange, 404, "not_found",
                       "this node has not received this write; check the key and the version, or "
@@ -183,7 +200,8 @@ void handle_rejected(struct exchange *exchange)
     struct buf page;
     uint64_t id;
     uint32_t limit;
-    if (!target_holder(exchange, exchange->rest, &named) || !take_replica(exchange, &named, &id) ||
+    if (!target_holder(exchange, exchange->rest, &named) ||
+        !take_replica(exchange, &named, true, &id) ||
         !target_prefix(exchange, named.optimistic->id) || !target_limit(exchange, &limit) ||
         !take_writes_cursor(exchange, cursor_room, &cursor))
         return;

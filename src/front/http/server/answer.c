@@ -332,6 +332,12 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
                       "this node's copy of keyspace \"%s\" is damaged; wait until a peer has "
                       "repaired it, or run `brusio verify` if it is the only member",
                       exchange->keyspace_path);
+    else if (error == ERR_UNAVAILABLE && is_copy_in_state(exchange, SUBSCRIPTION_PAUSED))
+        exchange_fail(
+            exchange, outcome.status, name_of(error),
+            "the cluster was restored without some of this device's decisions in keyspace "
+            "\"%s\"; run `brusio keyspaces resume` there, and keep the device connected",
+            exchange->keyspace_path);
     else if (error == ERR_UNAVAILABLE && (target_is_first_wins(exchange) ||
                                           is_copy_in_state(exchange, SUBSCRIPTION_DOWNLOADING)))
         exchange_fail(exchange, outcome.status, name_of(error),

@@ -137,8 +137,8 @@ const struct replica *target_replica(struct exchange *exchange, const struct nam
     if (target_epidemic(exchange) == NULL)
         return NULL;
     const struct replica *replica = named_replica(exchange, named);
-    if (guest_request_copy_state(host_gossip(exchange->front->host), replica) ==
-        SUBSCRIPTION_DOWNLOADING) {
+    if (subscription_is_incomplete(
+            guest_request_copy_state(host_gossip(exchange->front->host), replica))) {
         exchange->asked_keyspace = replica->keyspace;
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_UNAVAILABLE});
         return NULL;
