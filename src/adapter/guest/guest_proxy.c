@@ -1,9 +1,11 @@
 #include "adapter/guest/guest_proxy.h"
 
 #include "base/base64.h"
+#include "base/number.h"
 #include "base/percent.h"
 #include "base/text.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -34,9 +36,12 @@ enum err guest_proxy_parse(const char *url, struct guest_proxy *out, struct errm
     const char *at = strrchr(url, '@');
     const char *host = at != NULL ? at + 1 : url;
     if (at != NULL && percent_decode(slice_of(url, (size_t)(at - url)), proxy.login,
-                                     sizeof proxy.login, &proxy.login_bytes) != ERR_OK)
+                                     sizeof proxy.login - 1, &proxy.login_bytes) != ERR_OK)
         return errmsg_set(detail, ERR_INVALID,
                           "its user name or password is too long or not percent-encoded");
+    // Basic authentication needs the colon even without a password (RFC 7617).
+    if (proxy.login_bytes > 0 && memchr(url, ':', (size_t)(at - url)) == NULL)
+        proxy.login[proxy.login_bytes++] = ':';
     if (!parse_host(host, strcspn(host, "/"), &proxy.address))
         return errmsg_set(detail, ERR_INVALID, "its URL is not of the form http://HOST:PORT");
     *out = proxy;
@@ -62,12 +67,36 @@ enum err guest_proxy_from_environment(struct guest_proxy *out, struct errmsg *de
     return error;
 }
 
-// An entry is a host, a domain with or without a leading "." or "*.", or "*".
+// Returns whether `host` is an IP address in a range such as "10.0.0.0/8" or "fd00::/8".
+static bool is_in_range(const char *host, const char *range, size_t length)
+{
+    const char *slash = memchr(range, '/', length);
+    size_t network_length = (size_t)(slash - range);
+    char text[INET6_ADDRSTRLEN], digits[sizeof "128"];
+    uint8_t network[sizeof(struct in6_addr)], address[sizeof network];
+    uint64_t bits;
+    if (network_length >= sizeof text || length - network_length > sizeof digits)
+        return false;
+    snprintf(digits, sizeof digits, "%.*s", (int)(length - network_length - 1), slash + 1);
+    snprintf(text, sizeof text, "%.*s", (int)network_length, range);
+    int family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
+    if (!number_parse(digits, 0, family == AF_INET6 ? 128 : 32, &bits) ||
+        inet_pton(family, text, network) != 1 || inet_pton(family, host, address) != 1)
+        return false;
+    for (unsigned i = 0; i < bits; i++)
+        if (((network[i / 8] ^ address[i / 8]) & (0x80u >> i % 8)) != 0)
+            return false;
+    return true;
+}
+
+// An entry is a host, a CIDR range, a domain with or without a leading "." or "*.", or "*".
 static bool matches(const char *host, const char *entry, size_t length)
 {
     size_t host_length = strlen(host);
     if (length == 1 && entry[0] == '*')
         return true;
+    if (memchr(entry, '/', length) != NULL)
+        return is_in_range(host, entry, length);
     for (; length > 0 && (entry[0] == '*' || entry[0] == '.'); length--)
         entry++;
     return length > 0 && length <= host_length &&

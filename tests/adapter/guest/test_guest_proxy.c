@@ -54,6 +54,29 @@ TEST(test_guest_proxy__skips_loopback_and_the_exceptions)
     }
 }
 
+TEST(test_guest_proxy__skips_the_addresses_in_a_range)
+{
+    const char *const direct[] = {"172.16.0.1:1", "172.31.255.255:1", "[fdff::7]:1"};
+    const char *const served[] = {"172.32.0.1:1", "[fe00::7]:1", "[ac10::1]:1", "10.0.0.1:1",
+                                  "172.16.example.org:1"};
+    struct guest_proxy proxy = proxy_of("proxy:3128");
+    proxy.exceptions = "10.0.0.1/33,10.0.0.1/,/8,172.16.0.0/12, fd00::/8";
+    for (size_t i = 0; i < sizeof direct / sizeof *direct; i++) {
+        struct net_address target = address_of(direct[i]);
+        assert_false(guest_proxy_serves(&proxy, &target));
+    }
+    for (size_t i = 0; i < sizeof served / sizeof *served; i++) {
+        struct net_address target = address_of(served[i]);
+        assert_true(guest_proxy_serves(&proxy, &target));
+    }
+}
+
+TEST(test_guest_proxy__a_user_without_a_password_has_an_empty_one)
+{
+    struct guest_proxy proxy = proxy_of("http://van@proxy:3128");
+    assert_true(slice_equal(slice_of(proxy.login, proxy.login_bytes), slice_of_text("van:")));
+}
+
 TEST(test_guest_proxy__sends_the_decoded_login)
 {
     struct guest_proxy proxy = proxy_of("http://van:p%40ss@proxy:3128");
