@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import unittest
 
 import cluster
@@ -138,6 +139,31 @@ class SingleNodeTest(Case):
         self.assertEqual(self.brusio("keyspaces", "resume", "notes", "--yes").status, 0)
         self.assertEqual([status("GET", path) for path in self.values], [200, 404, 404])
         self.assertEqual(self.brusio("verify").status, 0)
+
+    def test_no_reader_takes_a_damaged_keyspace_for_complete(self) -> None:
+        self.begin(count=1)
+        self.assertEqual(self.brusio("keyspaces", "create", "seats", "--mode", "optimistic", "--first-wins").status, 0)
+        for seat in ("1A", "2A"):
+            self.values[seat] = b"the holder of " + seat.encode()
+            ran = self.brusio("put", "--keyspace", "seats", seat, self.values[seat].decode(), "--wait", "25s")
+            self.assertEqual(ran.status, 0, ran)
+        cursor = self.nodes.client(1).ask("GET", "/v1/changes/seats").json()["cursor"]
+        self.assertEqual(self.brusio("compact").status, 0)
+        for match in re.finditer(self.values["1A"], self.store(1).read_bytes()):
+            damaged_nodes.overwrite(str(self.store(1)), match.start(), b"?")
+        self.assertEqual(self.brusio("verify").status, 1)
+        client = self.nodes.client(1)
+        for path in ("kv/seats?", "changes/seats?", f"changes/seats?cursor={cursor}&", "rejected/seats?"):
+            answer = client.ask("GET", f"/v1/{path}")
+            self.assertEqual((answer.status, b"damaged" in answer.body), (503, True), path)
+            self.assertEqual(client.ask("GET", f"/v1/{path}prefix=2").status, 200, path)
+        for words in (("backup", self.nodes.path("night")), ("export", self.nodes.path("out.jsonl"), "--keyspace", "seats")):
+            ran = self.brusio(*words, "--timeout", "1")
+            self.assertNotEqual(ran.status, 0, ran)
+            self.assertIn("damaged", ran.errors)
+        self.assertEqual(self.brusio("keyspaces", "resume", "seats", "--yes").status, 0)
+        cluster.wait_for("the loss is accepted", lambda: client.ask("GET", "/v1/kv/seats").status == 200)
+        self.assertEqual(self.brusio("backup", self.nodes.path("night")).status, 0)
 
 
 if __name__ == "__main__":

@@ -62,6 +62,17 @@ static bool may_be_lost(struct replica *replica, struct slice key)
     return !replica->space.setting.is_signed && space_damage_affects(&replica->space, key);
 }
 
+static enum err list_whole(struct replica *replica, const struct request *request, uint64_t label,
+                           struct list_cursor *cursor, struct buf *out)
+{
+    struct space *space = &replica->space;
+    struct slice prefix = request->list.prefix;
+    if (!space->setting.is_signed && space_damage_affects_prefix(space, prefix))
+        return ERR_UNAVAILABLE;
+    return label != 0 ? space_list_labelled(space, label, prefix, cursor, request->list.limit, out)
+                      : space_list(space, prefix, cursor, request->list.limit, out);
+}
+
 void answers_read(struct gossip *gossip, struct effects *effects, struct replica *replica,
                   uint64_t handle, const struct request *request)
 {
@@ -96,8 +107,7 @@ void answers_list(struct gossip *gossip, struct effects *effects, struct replica
 {
     struct reply reply = {.cursor = request->list.cursor};
     buf_clear(&gossip->scratch);
-    reply.error = space_list(&replica->space, request->list.prefix, &reply.cursor,
-                             request->list.limit, &gossip->scratch);
+    reply.error = list_whole(replica, request, 0, &reply.cursor, &gossip->scratch);
     reply.entries = buf_slice(&gossip->scratch);
     effects_reply(effects, handle, &reply);
 }
@@ -219,11 +229,7 @@ void answers_scan(struct gossip *gossip, struct effects *effects, struct replica
     buf_init(&last_key, KEY_BYTES_MAX);
     buf_clear(&gossip->scratch);
     reply.error =
-        request->list.label != 0
-            ? space_list_labelled(&replica->space, request->list.label, request->list.prefix,
-                                  &reply.cursor, request->list.limit, &gossip->scratch)
-            : space_list(&replica->space, request->list.prefix, &reply.cursor, request->list.limit,
-                         &gossip->scratch);
+        list_whole(replica, request, request->list.label, &reply.cursor, &gossip->scratch);
     // The cursor's key lies in what the next reads overwrite.
     buf_append_slice(&last_key, reply.cursor.key);
     reply.cursor.key = buf_slice(&last_key);

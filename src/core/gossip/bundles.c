@@ -6,6 +6,7 @@
 #include "core/gossip/deferred.h"
 #include "core/gossip/publishing.h"
 #include "core/space/checkpoint.h"
+#include "core/space/space_damage.h"
 
 #include <stdlib.h>
 
@@ -50,6 +51,14 @@ static bool awaits_decisions(const struct carried *carried)
 {
     return carried->is_backup && !carried->export.over &&
            checkpoint_is_awaited(&carried->replica->space);
+}
+
+// An ordinary bundle is exempt, because it is how the rest of a damaged replica is saved (rule
+// R17).
+static bool lacks_keys(const struct carried *carried)
+{
+    return carried->is_backup &&
+           space_damage_affects_prefix(&carried->replica->space, slice_of(NULL, 0));
 }
 
 static uint64_t end_offset(const struct carried *carried)
@@ -132,7 +141,7 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
 static enum err export_more(struct gossip *gossip, struct carried *carried)
 {
     struct bundle_export *export = &carried->export;
-    if (awaits_decisions(carried))
+    if (awaits_decisions(carried) || lacks_keys(carried))
         return ERR_UNAVAILABLE;
     discard_done(carried);
     export->is_unsure |= carried->restored != gossip->world.restored;

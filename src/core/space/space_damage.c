@@ -1,6 +1,7 @@
 #include "core/space/space_damage.h"
 
 #include "core/space/key_list.h"
+#include "core/space/outcome.h"
 #include "core/space/space_load.h"
 #include "core/space/space_records.h"
 
@@ -82,12 +83,31 @@ bool space_damage_affects(struct space *space, struct slice key)
     return true;
 }
 
+// The records of a write's outcome belong to the written key.
+static struct slice client_key_of(const struct space *space, struct slice key)
+{
+    enum outcome_record record;
+    struct write_id write;
+    return space->setting.is_first_wins && outcome_key_parse(key, &record, &write) ? write.key
+                                                                                   : key;
+}
+
+bool space_damage_affects_prefix(struct space *space, struct slice prefix)
+{
+    if (!space->damaged)
+        return false;
+    struct buf keys = copy_list(space);
+    bool affects = keys.length == 0;
+    for (struct cursor in = cursor_of(buf_slice(&keys)); !affects && cursor_left(&in) > 0;) {
+        struct slice key = cursor_counted(&in);
+        affects =
+            slice_begins(client_key_of(space, key), prefix) && space_damage_affects(space, key);
+    }
+    buf_release(&keys);
+    return affects;
+}
+
 bool space_damage_is_overwritten(struct space *space)
 {
-    struct buf keys = copy_list(space);
-    bool is_overwritten = keys.length > 0;
-    for (struct cursor in = cursor_of(buf_slice(&keys)); is_overwritten && cursor_left(&in) > 0;)
-        is_overwritten = !space_damage_affects(space, cursor_counted(&in));
-    buf_release(&keys);
-    return is_overwritten;
+    return space->damaged && !space_damage_affects_prefix(space, slice_of(NULL, 0));
 }

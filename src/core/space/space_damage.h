@@ -18,8 +18,10 @@ void space_mark_repaired(struct space *space, struct effects *effects);
 struct slice space_damage_keys(const struct space *space);
 
 // Returns whether the key may be lost, and has not been written or restored since. This function
-// and the next replace the loaded key.
+// and the next two replace the loaded key.
 bool space_damage_affects(struct space *space, struct slice key);
+// Returns whether that holds for any key with this prefix, or for an outcome of such a key.
+bool space_damage_affects_prefix(struct space *space, struct slice prefix);
 // Returns whether the replica has a list, and none of its keys is still affected.
 bool space_damage_is_overwritten(struct space *space);
 

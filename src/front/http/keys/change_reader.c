@@ -43,7 +43,8 @@ bool change_reader_open(struct exchange *exchange, const struct named *named,
     reader->has_more = true;
     reader->with_outcomes = true;
     reader->catch_up_until_us = front_now_us(exchange->front) + CATCH_UP_US;
-    return true;
+    struct space *space = local_replica_require(exchange, reader->space);
+    return space != NULL && local_replica_require_intact(exchange, space, reader->prefix);
 }
 
 bool change_reader_is_idle(const struct change_reader *reader, const struct space *space)

@@ -55,7 +55,7 @@ static void fill_page(struct exchange *exchange)
     struct change_page *page = exchange->work;
     struct change_reader *reader = &page->reader;
     struct space *space = local_replica_require(exchange, reader->space);
-    if (space == NULL)
+    if (space == NULL || !local_replica_require_intact(exchange, space, reader->prefix))
         return;
     if (change_reader_is_ahead(exchange, reader, space)) {
         stream_wait(exchange, fill_page);

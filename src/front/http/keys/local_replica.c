@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "core/gossip/state.h"
+#include "core/space/space_damage.h"
 #include "front/http/server/json_text.h"
 
 struct space *local_replica_find(const struct exchange *exchange, uint64_t id)
@@ -23,6 +24,22 @@ struct space *local_replica_require(struct exchange *exchange, uint64_t id)
         exchange_fail(exchange, 404, "not_found", "this node no longer stores keyspace \"%s\"",
                       exchange->keyspace_path);
     return exchange_is_answered(exchange) ? NULL : space;
+}
+
+bool local_replica_lacks_keys(struct space *space, struct slice prefix)
+{
+    return !space->setting.is_signed && space_damage_affects_prefix(space, prefix);
+}
+
+bool local_replica_require_intact(struct exchange *exchange, struct space *space,
+                                  struct slice prefix)
+{
+    if (!local_replica_lacks_keys(space, prefix))
+        return true;
+    exchange->asked_keyspace =
+        replica_find(host_gossip(exchange->front->host), space->id)->keyspace;
+    exchange_fail_reply(exchange, &(struct reply){.error = ERR_UNAVAILABLE});
+    return false;
 }
 
 bool local_replica_take_wait(struct exchange *exchange, uint64_t *deadline_us)

@@ -11,6 +11,11 @@
 struct space *local_replica_find(const struct exchange *exchange, uint64_t id);
 struct space *local_replica_require(struct exchange *exchange, uint64_t id);
 
+// Returns whether damage may have removed a key with this prefix (rule R17). It does not respond.
+bool local_replica_lacks_keys(struct space *space, struct slice prefix);
+bool local_replica_require_intact(struct exchange *exchange, struct space *space,
+                                  struct slice prefix);
+
 // Converts the parameter `wait` to a deadline, which has passed if the parameter is absent.
 bool local_replica_take_wait(struct exchange *exchange, uint64_t *deadline_us);
 

@@ -59,7 +59,7 @@ static void fill_stream(struct exchange *exchange)
 {
     struct optimistic_watch *watch = exchange->work;
     struct space *space = local_replica_find(exchange, watch->reader.space);
-    if (space == NULL)
+    if (space == NULL || local_replica_lacks_keys(space, watch->reader.prefix))
         stream_end(exchange);
     else if (change_reader_is_idle(&watch->reader, space) ||
              change_reader_is_ahead(exchange, &watch->reader, space))

@@ -80,6 +80,17 @@ static bool take_write(struct exchange *exchange, struct write_query *out)
     return !exchange_is_answered(exchange);
 }
 
+// A restore or damage may have removed the write, its outcome or its rejected value.
+static bool may_be_incomplete(const struct exchange *exchange, struct space *space, enum err error,
+                              const struct write_status *status)
+{
+    const struct write_query *query = exchange->work;
+    if (error == ERR_NOT_FOUND && awaits_resume(exchange, query->keyspace))
+        return true;
+    return status->result.outcome != OUTCOME_FINAL && !status->has_value &&
+           local_replica_lacks_keys(space, exchange->key);
+}
+
 static void check_outcome(struct exchange *exchange)
 {
     struct write_query *query = exchange->work;
@@ -97,7 +108,7 @@ static void check_outcome(struct exchange *exchange)
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else if (may_wait && status.result.outcome == OUTCOME_TENTATIVE) {
         stream_wait(exchange, check_outcome);
-    } else if (error == ERR_NOT_FOUND && awaits_resume(exchange, query->keyspace)) {
+    } else if (may_be_incomplete(exchange, space, error, &status)) {
         exchange->asked_keyspace = query->keyspace;
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_UNAVAILABLE});
     } else if (error == ERR_NOT_FOUND) {
@@ -207,6 +218,8 @@ void handle_rejected(struct exchange *exchange)
         return;
     struct space *space = local_replica_find(exchange, id);
     struct slice prefix = exchange->key;
+    if (!local_replica_require_intact(exchange, space, prefix))
+        return;
     if (prefix.length > FIRST_WINS_KEY_BYTES_MAX)
         prefix.length = FIRST_WINS_KEY_BYTES_MAX;
     buf_init(&page, (size_t)LIST_LIMIT_MAX * 2 * KEY_BYTES_MAX);
