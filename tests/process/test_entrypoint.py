@@ -8,6 +8,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import tarfile
 import tempfile
 import time
 import unittest
@@ -312,6 +313,20 @@ class Entrypoint(unittest.TestCase):
                 self.expect_refusal("", "Redis has written")
         self.assertEqual(self.start().get("order"), b"paid")
         self.assertEqual((self.volume / "dump.rdb.not-imported").read_bytes(), snapshot)
+
+    def test_the_volume_of_b76c10f0_opens_whole_and_stays_locked(self) -> None:
+        """That release imported ten keys into database 2 from the snapshot beside it, and then took two writes."""
+        for variables in {}, TAG:
+            with self.subTest(variables):
+                self.setUp()
+                with tarfile.open(f"{cluster.ROOT}/tests/formats/b76c10f0-volumes.tar.xz") as archive:
+                    archive.extractall(self.root)
+                client = self.start("--requirepass secret", variables, password="secret")
+                self.assertEqual((client.get("later"), client.lrange("queue", 0, -1)), (b"value", [b"a", b"b"]))
+                self.assertEqual(client.info("keyspace")["db2"]["keys"], 10)
+                self.stop()
+                self.start_locked("", variables)
+                self.stop()
 
     def test_imported_keys_must_fit_into_maxmemory(self) -> None:
         self.save_snapshot(20000)
