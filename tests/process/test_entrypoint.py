@@ -393,6 +393,7 @@ class Entrypoint(unittest.TestCase):
                 self.expect_refusal("--appendonly yes", f"(?s)byte {len(complete)}.*cannot import all of")
                 log.write_bytes(complete + b"*2\r\n$4\r\nIN")
                 self.expect_refusal("", "add '--appendonly yes'")
+                self.expect_refusal("--appendonly yes --aof-load-truncated no", "set 'aof-load-truncated yes'")
                 self.assertEqual(self.start("--appendonly yes", db=2).get("script"), b"2")
                 self.assertIn("incomplete command", self.log())
                 self.stop()

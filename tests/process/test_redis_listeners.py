@@ -157,6 +157,12 @@ class RedisListeners(cluster.ClusterTest):
                          rb"^-ERR unknown command 'MULTI'.*\n:1\r\n-ERR EXEC without MULTI")
         self.assertEqual(self.connect().slowlog_len(), 1)
 
+    def test_the_number_of_databases_can_be_lowered(self) -> None:
+        self.start(*self.tcp, "--redis-no-password", "--redis-databases", "2")
+        self.assertEqual(self.exchange(("127.0.0.1", self.port), b"SELECT 1\r\nSELECT 2\r\nQUIT\r\n"),
+                         b"+OK\r\n-ERR DB index is out of range\r\n+OK\r\n")
+        self.assertEqual(self.connect().config_get("databases"), {"databases": "2"})
+
 
 if __name__ == "__main__":
     unittest.main()

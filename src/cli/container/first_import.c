@@ -32,8 +32,10 @@ static bool open_redis_file(struct first_import *import, const char *path)
 enum err first_import_open(struct first_import *import, const char *directory,
                            const struct redis_files *files, struct errmsg *detail)
 {
-    *import = (struct first_import){
-        .file = -1, .is_append_only = true, .is_expected = files->is_append_only};
+    *import = (struct first_import){.file = -1,
+                                    .is_append_only = true,
+                                    .is_expected = files->is_append_only,
+                                    .needs_whole_log = files->needs_whole_log};
     enum err error = file_path(import->path, detail, "%s/%s", directory, files->log_directory);
     if (error == ERR_OK)
         error = file_path(import->manifest, detail, "%s/%s.manifest", import->path, files->log);
@@ -135,6 +137,17 @@ static bool is_complete(const json_t *result)
     return has_all;
 }
 
+static bool has_dropped_tail(const json_t *result)
+{
+    const struct slice truncated =
+        slice_of_text(key_warning_code(&(struct key_warning){.kind = KEY_WARNING_TRUNCATED}));
+    const json_t *warnings = json_object_get(result, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        if (slice_equal(members_slice(json_array_get(warnings, i), "code"), truncated))
+            return true;
+    return false;
+}
+
 // Keys count more against the limit than in Redis, whose small collections are compact.
 static enum err check_size_limit(const struct first_import *import, const char *cluster,
                                  struct errmsg *detail)
@@ -167,8 +180,14 @@ static enum err load_keys(const struct first_import *import, const char *cluster
     const char *source = has_parts ? import->manifest : "-";
     const char *const load[] = {"brusio", "--json", "--dir", cluster, "import", source, NULL};
     json_t *result = run_brusio(load, has_parts ? STDIN_FILENO : import->file);
-    bool has_all = is_complete(result);
+    bool is_cut_short = import->needs_whole_log && has_dropped_tail(result);
+    bool has_all = !is_cut_short && is_complete(result);
     json_decref(result);
+    if (is_cut_short)
+        return errmsg_set(detail, ERR_INVALID,
+                          "%.200s ends with an incomplete command or transaction. To drop it, set "
+                          "'aof-load-truncated yes'",
+                          import->path);
     if (has_all)
         return ERR_OK;
     if (import->is_append_only)

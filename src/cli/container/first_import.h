@@ -18,6 +18,7 @@ struct first_import {
     char manifest[FILE_PATH_BYTES_MAX]; // in that directory, or empty
     bool is_append_only;                // it is an append-only file
     bool is_expected;                   // Redis would have loaded it
+    bool needs_whole_log;               // as in struct redis_files
     int file;                           // its descriptor or that of the manifest, or -1
     int open_errno;                     // why that could not be opened
 

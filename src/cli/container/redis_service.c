@@ -260,9 +260,8 @@ static const char *take_threads(struct translation *translation, const char *val
 static const char *take_databases(struct translation *translation, const char *value)
 {
     uint64_t count;
-    (void)translation;
     return number_parse(value, 1, DATABASES_BUILT_IN, &count)
-               ? NULL
+               ? add_option(translation, "--redis-databases=%s", value)
                : "databases 0 to 15 exist; create further ones with 'brusio keyspaces create'";
 }
 
@@ -297,6 +296,14 @@ static const char *take_log_directory(struct translation *translation, const cha
 static const char *take_append_only(struct translation *translation, const char *value)
 {
     return take_switch(value, &translation->service->files.is_append_only);
+}
+
+static const char *take_truncation(struct translation *translation, const char *value)
+{
+    bool is_accepted = true;
+    const char *refusal = take_switch(value, &is_accepted);
+    translation->service->files.needs_whole_log = !is_accepted;
+    return refusal;
 }
 
 static const char *take_sync_policy(struct translation *translation, const char *value)
@@ -462,13 +469,14 @@ static const struct rule {
     {"busy-reply-threshold", .take = take_script_time},
     {"maxclients", .take = take_clients},
     {"io-threads", .take = take_threads},
-    {"databases", .take = take_databases},
+    {"databases", .take = take_databases, .usual = "16"},
 
     {"dir", .take = take_directory},
     {"dbfilename", .take = take_snapshot},
     {"appendfilename", .take = take_log},
     {"appenddirname", .take = take_log_directory},
     {"appendonly", .take = take_append_only},
+    {"aof-load-truncated", .take = take_truncation},
     {"appendfsync", .take = take_sync_policy},
     {"save", .take_all = take_save_points, .accumulates = true},
 

@@ -8,7 +8,7 @@
 
 #include "cli/container/redis_config.h"
 
-enum { REDIS_OPTIONS_MAX = 20, REDIS_OPTION_BYTES = 1024 };
+enum { REDIS_OPTIONS_MAX = 24, REDIS_OPTION_BYTES = 1024 };
 
 // The names of Redis's files.
 struct redis_files {
@@ -17,6 +17,7 @@ struct redis_files {
     const char *log;           // the append-only file of Redis 6 and earlier
     const char *log_directory; // that of later releases
     bool is_append_only;       // Redis loads its append-only file instead of its snapshot
+    bool needs_whole_log;      // Redis refuses an append-only file that ends inside a command
 };
 
 // The pointers are borrowed from the configuration.

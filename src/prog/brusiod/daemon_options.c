@@ -17,6 +17,7 @@
 #include "prog/brusiod/daemon_addresses.h"
 #include "prog/brusiod/redis_options.h"
 #include "model/cluster_map.h"
+#include "model/database.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -62,6 +63,7 @@ enum {
     OPTION_REDIS_IDLE_TIMEOUT,
     OPTION_REDIS_SLOWLOG_THRESHOLD,
     OPTION_REDIS_SLOWLOG_LENGTH,
+    OPTION_REDIS_DATABASES,
     OPTION_REDIS_SNAPSHOT_FILE,
     OPTION_REDIS_SAVE,
     OPTION_REDIS_MAXMEMORY,
@@ -178,6 +180,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                   "disable it (default 10000)"),
     [OPTION_REDIS_SLOWLOG_LENGTH] = SPEC_NUMBER("redis-slowlog-max-len", "N", 0, SLOWLOG_LENGTH_MAX,
                                                 "entries that the slow log keeps (default 128)"),
+    [OPTION_REDIS_DATABASES] = SPEC_NUMBER("redis-databases", "N", 1, DATABASES_BUILT_IN,
+                                           "let Redis clients select only databases 0 to N - 1"),
     [OPTION_REDIS_SNAPSHOT_FILE] =
         SPEC_TEXT("redis-snapshot-file", "PATH",
                   "on a single node: the RDB file, such as dump.rdb, that\n"
@@ -535,6 +539,9 @@ static bool take_redis_number(size_t option, uint64_t number, struct daemon_opti
         return true;
     case OPTION_REDIS_IDLE_TIMEOUT:
         out->redis.idle_timeout_s = (int64_t)number;
+        return true;
+    case OPTION_REDIS_DATABASES:
+        out->redis.databases = (uint32_t)number;
         return true;
     case OPTION_REDIS_SLOWLOG_LENGTH:
         out->redis.has_slowlog_length = true;

@@ -97,6 +97,7 @@ TEST(test_redis_service__directives_combine_as_in_redis)
          "--redis-socket=/data/redis.sock --redis-socket-mode=770"},
         {"unixsocket \"\"\nunixsocketperm 700", ""},
         {"bind 10.0.0.1 ::1", "addresses=10.0.0.1:6379,[::1]:6379"},
+        {"databases 1", "--redis-databases=1"},
         {"timeout 300\nslowlog-log-slower-than -5\nslowlog-max-len 9",
          "--redis-idle-timeout-s=300 --redis-slowlog-log-slower-than=-1 --redis-slowlog-max-len=9"},
         {"lua-time-limit 5000", ""},

@@ -143,6 +143,8 @@ static int64_t setting_number(const struct client *client, enum setting setting)
     case LUA_TIME_LIMIT:
         return map == NULL ? TIME_LIMIT_MS_DEFAULT : cluster_map_time_limit_ms(map);
     case DATABASES:
+        if (resp->settings.databases > 0)
+            return resp->settings.databases;
         return map == NULL ? DATABASES_BUILT_IN : database_count(map);
     case MAXCLIENTS:
         return resp->clients_max;

@@ -202,6 +202,7 @@ static void handle_select(struct client *client)
 {
     const struct host *host = client->resp->host;
     struct database database = {.is_here = true};
+    uint32_t limit = client->resp->settings.databases;
     int64_t number = 0;
     // SELECT 0 must succeed even while the node is starting, because clients send it on connect.
     if (!integer_read(client_argument(client, 1), &number)) {
@@ -210,7 +211,7 @@ static void handle_select(struct client *client)
         writer_error(&client->out, "ERR SELECT is not allowed in cluster mode");
     } else if (number != 0 && host_map(host) == NULL) {
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
-    } else if (number < 0 || number > UINT32_MAX ||
+    } else if (number < 0 || number > UINT32_MAX || (limit > 0 && number >= limit) ||
                (number != 0 && !database_find(host, (uint32_t)number, &database) &&
                 number >= DATABASES_BUILT_IN)) {
         writer_error(&client->out, "ERR DB index is out of range");

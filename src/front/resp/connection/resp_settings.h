@@ -21,6 +21,7 @@ struct resp_settings {
     unsigned socket_mode;    // its permissions, or 0 for those that the umask leaves
     int64_t idle_timeout_s;  // 0 for none; CONFIG SET can change it
     bool closes_in_outage;   // a lasting outage closes connections too, instead of causing errors
+    uint32_t databases;      // SELECT accepts only lower numbers; 0 for no limit
     struct disabled_commands disabled;
     const char *keyspace_events; // NULL, or as for CONFIG SET notify-keyspace-events
     bool has_slowlog_threshold;
