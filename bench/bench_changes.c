@@ -34,9 +34,11 @@ struct counted_scan {
 static uint64_t records_read;
 static unsigned depth; // of nested layers, of which only the top one counts
 
-static enum err layer_get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err layer_get(void *self, enum store_table table, struct slice key, struct slice *out,
+                          const struct store_mode *mode)
 {
     struct layer *layer = self;
+    (void)mode;
     records_read += depth++ == 0;
     enum err error = layer != NULL ? overlay_get(&layer->records, table, key, out) : ERR_NOT_FOUND;
     depth--;
@@ -51,10 +53,11 @@ static bool count_record(void *context, struct slice key, struct slice value)
 }
 
 static enum err layer_scan(void *self, enum store_table table, struct slice first, struct slice end,
-                           store_visit *visit, void *context)
+                           store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct layer *layer = self;
     struct counted_scan scan = {visit, context};
+    (void)mode;
     if (layer == NULL)
         return ERR_OK;
     enum err error = depth++ == 0

@@ -122,7 +122,8 @@ static void bench_gets(struct bench *bench, uint64_t count)
     for (uint64_t i = 0; i < count; i++) {
         struct slice found;
         struct slice name = key_of(rng_below(&rng, bench->records), key);
-        CHECK(bench->port.ops->get(bench->port.self, STORE_RECORDS, name, &found) == ERR_OK);
+        CHECK(bench->port.ops->get(bench->port.self, STORE_RECORDS, name, &found, STORE_PLAIN) ==
+              ERR_OK);
         CHECK(found.length == VALUE_BYTES);
     }
     report(bench, "get", 0, count, clock_ns(CLOCK_MONOTONIC) - wall_ns,
@@ -144,7 +145,7 @@ static void bench_scan(struct bench *bench)
     uint64_t wall_ns = clock_ns(CLOCK_MONOTONIC);
     uint64_t processor_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
     CHECK(bench->port.ops->scan(bench->port.self, STORE_RECORDS, nothing, nothing, count_pair,
-                                &count) == ERR_OK);
+                                &count, STORE_PLAIN) == ERR_OK);
     CHECK(count == bench->records);
     report(bench, "scan", 0, count, clock_ns(CLOCK_MONOTONIC) - wall_ns,
            clock_ns(CLOCK_PROCESS_CPUTIME_ID) - processor_ns);

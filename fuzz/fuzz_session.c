@@ -41,17 +41,20 @@ struct talk {
 
 // --- a store that has nothing: the overlay remembers it all
 
-static enum err get_nothing(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get_nothing(void *self, enum store_table table, struct slice key, struct slice *out,
+                            const struct store_mode *mode)
 {
     (void)self;
     (void)table;
     (void)key;
+    (void)mode;
     *out = slice_of(NULL, 0);
     return ERR_NOT_FOUND;
 }
 
 static enum err scan_nothing(void *self, enum store_table table, struct slice first,
-                             struct slice end, store_visit *visit, void *context)
+                             struct slice end, store_visit *visit, void *context,
+                             const struct store_mode *mode)
 {
     (void)self;
     (void)table;
@@ -59,6 +62,7 @@ static enum err scan_nothing(void *self, enum store_table table, struct slice fi
     (void)end;
     (void)visit;
     (void)context;
+    (void)mode;
     return ERR_OK;
 }
 

@@ -174,7 +174,7 @@ static void get(struct world *world)
     enum store_table table = any_table(world);
     struct slice key = any_key(world, bytes, 1);
     const struct pair *pair = naive_find(&world->committed, table, key);
-    enum err error = world->plain.ops->get(world->plain.self, table, key, &found);
+    enum err error = world->plain.ops->get(world->plain.self, table, key, &found, STORE_PLAIN);
     CHECK(error == (pair != NULL ? ERR_OK : ERR_NOT_FOUND));
     CHECK(pair == NULL || slice_equal(found, slice_of(pair->value, pair->value_bytes)));
 }
@@ -225,7 +225,7 @@ static void scan(struct world *world)
         .expected = &world->committed, .table = range.table, .stop_after = stop_after};
     struct visits merged = plain;
     CHECK(world->plain.ops->scan(world->plain.self, range.table, range.first, range.end, visit,
-                                 &plain) == ERR_OK);
+                                 &plain, STORE_PLAIN) == ERR_OK);
     hot_table_order(&world->hot);
     CHECK(hot_merge_scan(&world->hot, &world->frozen, &world->beneath, &range, visit, &merged) ==
           ERR_OK);

@@ -40,7 +40,8 @@ static void put_value(const struct store *store, const char *name, struct cursor
 static void check_written(const struct store *store, const char *name, struct effects *effects)
 {
     struct slice value;
-    CHECK(store->ops->get(store->self, STORE_META, slice_of_text(name), &value) == ERR_OK);
+    CHECK(store->ops->get(store->self, STORE_META, slice_of_text(name), &value, STORE_PLAIN) ==
+          ERR_OK);
     CHECK(effects->write_count == 1);
     CHECK(slice_equal(effects_bytes(effects, effects->writes[0].key), slice_of_text(name)));
     CHECK(slice_equal(effects_bytes(effects, effects->writes[0].value), value));

@@ -4,10 +4,12 @@
 #include "core/strong/storage/lost_table.h"
 #include "sim/cluster/cluster_sim.h"
 
-static enum err get_pair(void *pairs, enum store_table table, struct slice key, struct slice *out)
+static enum err get_pair(void *pairs, enum store_table table, struct slice key, struct slice *out,
+                         const struct store_mode *mode)
 {
     const struct pair *pair = pairs_find(pairs, key);
     (void)table;
+    (void)mode;
     if (pair == NULL)
         return ERR_NOT_FOUND;
     *out = pair->value;

@@ -36,7 +36,8 @@ static void forget_entry(const struct store *store, const struct space_key *name
     struct buf left;
     struct slice value;
     struct space_entry entry;
-    enum err error = store->ops->get(store->self, STORE_VERSIONS, space_key_slice(name), &value);
+    enum err error =
+        store->ops->get(store->self, STORE_VERSIONS, space_key_slice(name), &value, STORE_PLAIN);
     CHECK(error == ERR_OK);
     buf_init(&left, STORE_VALUE_BYTES_MAX);
     struct cursor in = cursor_of(value);
@@ -56,7 +57,8 @@ static void take_out(struct epidemic_world *world, const struct store *store,
     struct slice value;
     struct stored stored;
     struct space_key versions;
-    enum err error = store->ops->get(store->self, STORE_OPERATIONS, space_key_slice(name), &value);
+    enum err error =
+        store->ops->get(store->self, STORE_OPERATIONS, space_key_slice(name), &value, STORE_PLAIN);
     CHECK(error == ERR_OK && stored_decode(value, world->space, &stored) == ERR_OK);
     struct sha256 id = operation_id_of(&stored.operation);
     struct slice key = stored.operation.key;
@@ -85,7 +87,7 @@ bool epidemic_damage(struct epidemic_world *world, struct epidemic_peer *peer, s
     struct store store = store_sim_open(peer->disk, on_done, NULL);
     space_key_range(&first, &end, world->space);
     enum err error = store.ops->scan(store.self, STORE_OPERATIONS, space_key_slice(&first),
-                                     space_key_slice(&end), meet, &search);
+                                     space_key_slice(&end), meet, &search, STORE_PLAIN);
     CHECK(error == ERR_OK);
     if (search.met > 0)
         take_out(world, &store, &search.name);

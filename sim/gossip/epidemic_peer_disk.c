@@ -45,7 +45,7 @@ struct store_sim *epidemic_peer_copy_disk(const struct epidemic_peer *peer)
     for (int table = 0; table < STORE_TABLE_COUNT; table++) {
         copying.table = (enum store_table)table;
         enum err error = peer->store.ops->scan(peer->store.self, copying.table, slice_of(NULL, 0),
-                                               slice_of(NULL, 0), on_pair, &copying);
+                                               slice_of(NULL, 0), on_pair, &copying, STORE_PLAIN);
         CHECK(error == ERR_OK);
     }
     copying.to.ops->commit(copying.to.self);

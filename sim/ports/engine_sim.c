@@ -270,7 +270,7 @@ void engine_sim_check_get(struct engine_sim *engine, enum store_table table, str
 {
     struct store port = engine_sim_port(engine);
     struct slice value;
-    enum err error = port.ops->get(port.self, table, key, &value);
+    enum err error = port.ops->get(port.self, table, key, &value, STORE_PLAIN);
     if (expected == NULL)
         CHECK(error == ERR_NOT_FOUND);
     else if (store_sim_is_corrupt(expected))
@@ -315,7 +315,7 @@ void engine_sim_check_scan(struct engine_sim *engine, enum store_table table, st
     struct comparison comparison = {model, pairs_from(model, first),
                                     end.length > 0 ? pairs_from(model, end) : model->count,
                                     count_max};
-    port.ops->visit_damaged(port.self, compare_damaged);
-    CHECK(port.ops->scan(port.self, table, first, end, compare_pair, &comparison) == ERR_OK);
+    const struct store_mode mode = {.damaged = compare_damaged};
+    CHECK(port.ops->scan(port.self, table, first, end, compare_pair, &comparison, &mode) == ERR_OK);
     CHECK(comparison.left == 0 || comparison.next >= comparison.end);
 }

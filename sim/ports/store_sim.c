@@ -79,13 +79,10 @@ struct store_sim {
     struct buf damaged;
     bool hides_damage;
     bool has_met_page; // this process has read that page, so the store has failed
-    store_visit_damaged *visit_damaged;
     bool scanning;
-    uint8_t *lent; // to the caller of get
-    store_value_limit *value_limit;
+    uint8_t *lent;          // to the caller of get
     store_fetched *fetched; // NULL unless misses are simulated
     unsigned miss_one_in;
-    bool avoids_disk;
     uint64_t cached[CACHED_KEYS]; // the hashes of keys that were read or fetched lately
     struct delay fetch_delay;
     struct list fetches;
@@ -379,10 +376,10 @@ static bool meets_damaged_page(struct store_sim *store, enum store_table table, 
     return meets;
 }
 
-static uint8_t *copy_value(const struct store_sim *store, const struct pair *pair)
+static uint8_t *copy_value(const struct pair *pair, const struct store_mode *mode)
 {
     uint8_t *value = memory_copy(pair->value.bytes, pair->value.length);
-    size_t limit = store->value_limit != NULL ? store->value_limit(pair->key) : SIZE_MAX;
+    size_t limit = mode->limit != NULL ? mode->limit(pair->key) : SIZE_MAX;
     if (limit < pair->value.length)
         memset(value + limit, UINT8_MAX, pair->value.length - limit);
     return value;
@@ -401,12 +398,13 @@ static bool add_to_cache(struct store_sim *store, enum store_table table, struct
 static bool refuses_read(struct store_sim *store, enum store_table table, struct slice key)
 {
     enum { CACHED_RARITY = 32 };
-    return store->avoids_disk && store->fetched != NULL && store->miss_one_in != 0 &&
+    return store->fetched != NULL && store->miss_one_in != 0 &&
            rng_one_in(&store->rng,
                       store->miss_one_in * (add_to_cache(store, table, key) ? CACHED_RARITY : 1));
 }
 
-static enum err store_get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err store_get(void *self, enum store_table table, struct slice key, struct slice *out,
+                          const struct store_mode *mode)
 {
     struct store_sim *store = self;
     CHECK(store->open && !store->scanning);
@@ -414,7 +412,7 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
     end_loan(store);
     if (store->read_error != ERR_OK)
         return store->read_error;
-    if (refuses_read(store, table, key))
+    if (mode->avoids_disk && refuses_read(store, table, key))
         return ERR_BUSY;
     const struct pair *pair = pairs_find(&store->seen[table], key);
     if (store->engine != NULL)
@@ -423,17 +421,17 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
         return ERR_NOT_FOUND;
     if (meets_damaged_page(store, table, key) || slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE))
         return ERR_CORRUPT;
-    store->lent = copy_value(store, pair);
+    store->lent = copy_value(pair, mode);
     *out = slice_of(store->lent, pair->value.length);
     return ERR_OK;
 }
 
 // Hands out copies that end with the visit.
-static bool visit_copy(const struct store_sim *store, const struct pair *pair, store_visit *visit,
+static bool visit_copy(const struct pair *pair, const struct store_mode *mode, store_visit *visit,
                        void *context)
 {
     uint8_t *key = memory_copy(pair->key.bytes, pair->key.length);
-    uint8_t *value = copy_value(store, pair);
+    uint8_t *value = copy_value(pair, mode);
     bool more =
         visit(context, slice_of(key, pair->key.length), slice_of(value, pair->value.length));
     free(key);
@@ -442,7 +440,7 @@ static bool visit_copy(const struct store_sim *store, const struct pair *pair, s
 }
 
 static enum err store_scan(void *self, enum store_table table, struct slice first, struct slice end,
-                           store_visit *visit, void *context)
+                           store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct store_sim *store = self;
     CHECK(store->open && !store->scanning);
@@ -459,31 +457,19 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
             break;
         const struct pair *pair = pairs->items[i];
         bool is_corrupt = slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE);
-        if (refuses_read(store, table, pair->key))
+        if (mode->avoids_disk && refuses_read(store, table, pair->key))
             error = ERR_BUSY;
         else if (meets_damaged_page(store, table, pair->key) ||
-                 (is_corrupt && store->visit_damaged == NULL))
+                 (is_corrupt && mode->damaged == NULL))
             error = ERR_CORRUPT;
-        if (error != ERR_OK || !(is_corrupt ? store->visit_damaged(context, pair->key)
-                                            : visit_copy(store, pair, visit, context)))
+        if (error != ERR_OK || !(is_corrupt ? mode->damaged(context, pair->key)
+                                            : visit_copy(pair, mode, visit, context)))
             break;
     }
     store->scanning = false;
     if (store->engine != NULL)
         engine_sim_check_scan(store->engine, table, first, end, pairs, visits);
     return error;
-}
-
-static void limit_values(void *self, store_value_limit *limit)
-{
-    struct store_sim *store = self;
-    store->value_limit = limit;
-}
-
-static void visit_damaged(void *self, store_visit_damaged *visit)
-{
-    struct store_sim *store = self;
-    store->visit_damaged = visit;
 }
 
 // A store that simulates cache misses also simulates slow flushes for 250 ms of each second.
@@ -495,12 +481,6 @@ static enum store_congestion congestion(void *self)
     if (!is_slow || unreported < 2)
         return CONGESTION_NONE;
     return unreported == 2 ? CONGESTION_MILD : CONGESTION_SEVERE;
-}
-
-static void avoid_disk(void *self, bool avoids)
-{
-    struct store_sim *store = self;
-    store->avoids_disk = avoids;
 }
 
 static bool is_cached(void *self, const struct store_span *span)
@@ -609,9 +589,6 @@ static const struct store_ops store_sim_ops = {
     .has_logged = has_logged,
     .get = store_get,
     .scan = store_scan,
-    .limit_values = limit_values,
-    .visit_damaged = visit_damaged,
-    .avoid_disk = avoid_disk,
     .is_cached = is_cached,
     .congestion = congestion,
     .fetch = start_fetch,

@@ -10,7 +10,7 @@
 //     sees whoever keeps them.
 //  4. After a crash the store holds the reported batches and as many of the unreported ones, from
 //     the oldest on, as the caller says.
-//  5. With `limit_values`, the bytes beyond the limit are garbage.
+//  5. If a read has a limit, the bytes beyond it are garbage.
 //  6. The same calls with the same seed give the same reports at the same times.
 //
 // Invariants

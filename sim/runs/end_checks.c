@@ -363,7 +363,7 @@ static void check_counters(struct cluster_sim *cluster)
         store_key_make(&end, 0, SLOTS, slice_of(NULL, 0));
         if ((!key_counts_sum(&strong->storage, 0, NULL, &counted) ||
              tail_scan(&strong->storage.tail, store_key_slice(&first), store_key_slice(&end),
-                       count_key, &found) != ERR_OK ||
+                       count_key, &found, STORE_PLAIN) != ERR_OK ||
              counted.keys != found.keys || counted.expiring != found.expiring))
             cluster_sim_violation(cluster, "the key counters of node %u are wrong", i + 1);
     }
@@ -397,13 +397,14 @@ static bool has_exact_index(const struct strong *strong)
     struct record record;
     buf_init(&check.names, SIZE_MAX / 2);
     bool is_off = key_index_state(&strong->storage, 0) == KEY_INDEX_OFF;
-    bool is_exact = (is_off || key_index_state(&strong->storage, 0) == KEY_INDEX_READY) &&
-                    key_counts_sum(&strong->storage, 0, NULL, &counted) &&
-                    strong->storage.data->ops->scan(strong->storage.data->self, STORE_KEY_INDEX,
-                                                    index_key_make(&first, 0, slice_of(NULL, 0)),
-                                                    index_key_make(&end, 1, slice_of(NULL, 0)),
-                                                    collect_indexed, &check) == ERR_OK &&
-                    check.count == (is_off ? 0 : counted.keys);
+    bool is_exact =
+        (is_off || key_index_state(&strong->storage, 0) == KEY_INDEX_READY) &&
+        key_counts_sum(&strong->storage, 0, NULL, &counted) &&
+        strong->storage.data->ops->scan(strong->storage.data->self, STORE_KEY_INDEX,
+                                        index_key_make(&first, 0, slice_of(NULL, 0)),
+                                        index_key_make(&end, 1, slice_of(NULL, 0)), collect_indexed,
+                                        &check, STORE_PLAIN) == ERR_OK &&
+        check.count == (is_off ? 0 : counted.keys);
     for (struct cursor in = cursor_of(buf_slice(&check.names)); is_exact && cursor_left(&in) > 0;)
         is_exact = tail_read(&strong->storage.tail, NULL, cursor_counted(&in), &record) == ERR_OK;
     buf_release(&check.names);

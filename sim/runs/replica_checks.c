@@ -46,7 +46,7 @@ static enum err replica_scan(void *source, struct slice first, struct slice end,
     struct node_records *replica = source;
     replica->visit = visit;
     replica->context = context;
-    return tail_scan(replica->tail, first, end, visit_own, replica);
+    return tail_scan(replica->tail, first, end, visit_own, replica, STORE_PLAIN);
 }
 
 // Reports that FLUSHDB has never run, so that the check also covers the collections that a flush

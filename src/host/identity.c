@@ -21,7 +21,8 @@ static bool is_empty(const struct store *data)
 {
     bool seen = false;
     struct slice nothing = slice_of(NULL, 0);
-    enum err error = data->ops->scan(data->self, STORE_RECORDS, nothing, nothing, see_one, &seen);
+    enum err error =
+        data->ops->scan(data->self, STORE_RECORDS, nothing, nothing, see_one, &seen, STORE_PLAIN);
     return error == ERR_OK && !seen;
 }
 
@@ -34,7 +35,7 @@ static enum err check_owner(const struct store *data, uint64_t store_id, bool yo
                             struct errmsg *detail)
 {
     struct slice bytes;
-    enum err error = data->ops->get(data->self, STORE_META, owner_name(), &bytes);
+    enum err error = data->ops->get(data->self, STORE_META, owner_name(), &bytes, STORE_PLAIN);
     if (error == ERR_NOT_FOUND)
         return young ? ERR_OK
                      : errmsg_set(detail, ERR_CORRUPT,

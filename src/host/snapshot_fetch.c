@@ -125,9 +125,8 @@ enum err snapshot_fetch_get(struct snapshot_fetch *fetch, struct snapshot_view *
     struct slice value;
     if (is_page)
         fetch->page_reads++;
-    store_avoid_disk(background->store, is_page && may_repeat_chunk(fetch));
-    enum err error = snapshot_view_get(view, background->store, name, &value);
-    store_avoid_disk(background->store, false);
+    const struct store_mode mode = {.avoids_disk = is_page && may_repeat_chunk(fetch)};
+    enum err error = snapshot_view_get(view, background->store, name, &value, &mode);
     if (error == ERR_BUSY)
         start_fetches(fetch, background, name, &view->scan.ticket);
     if (error != ERR_OK)

@@ -54,7 +54,8 @@ bool snapshot_view_has_note(const struct snapshot_view *view, struct slice name)
 // snapshot_view_get and snapshot_view_scan work like the store's get and scan on the table
 // STORE_RECORDS, but return the records as they were when the view was created.
 WARN_UNUSED enum err snapshot_view_get(const struct snapshot_view *view, const struct store *store,
-                                       struct slice name, struct slice *out);
+                                       struct slice name, struct slice *out,
+                                       const struct store_mode *mode);
 // The callback of snapshot_view_scan. It also receives the records that were created after the
 // view, with a NULL `value`, so that it can count them towards its limit on work.
 typedef bool snapshot_view_visit(void *context, struct slice name, const struct slice *value);

@@ -41,10 +41,12 @@ static uint64_t commit(void *self)
     return watched->inner.ops->commit(watched->inner.self);
 }
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
     struct watched_store *watched = self;
-    return note(watched, table, watched->inner.ops->get(watched->inner.self, table, key, out));
+    return note(watched, table,
+                watched->inner.ops->get(watched->inner.self, table, key, out, mode));
 }
 
 static void expect(void *self, enum store_table table, const struct slice *keys, size_t count)
@@ -55,35 +57,12 @@ static void expect(void *self, enum store_table table, const struct slice *keys,
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct watched_store *watched = self;
-    return note(watched, table,
-                watched->inner.ops->scan(watched->inner.self, table, first, end, visit, context));
-}
-
-static void limit_values(void *self, store_value_limit *limit)
-{
-    struct watched_store *watched = self;
-    store_limit_values(&watched->inner, limit);
-}
-
-static void visit_damaged(void *self, store_visit_damaged *visit)
-{
-    struct watched_store *watched = self;
-    store_on_damaged(&watched->inner, visit);
-}
-
-static void visit_skipped(void *self, store_visit_skipped *visit)
-{
-    struct watched_store *watched = self;
-    store_on_skipped(&watched->inner, visit);
-}
-
-static void avoid_disk(void *self, bool avoids)
-{
-    struct watched_store *watched = self;
-    store_avoid_disk(&watched->inner, avoids);
+    return note(
+        watched, table,
+        watched->inner.ops->scan(watched->inner.self, table, first, end, visit, context, mode));
 }
 
 static bool is_cached(void *self, const struct store_span *span)
@@ -130,10 +109,6 @@ struct store watched_store_port(struct watched_store *watched)
                                          .get = get,
                                          .expect = expect,
                                          .scan = scan,
-                                         .limit_values = limit_values,
-                                         .visit_damaged = visit_damaged,
-                                         .visit_skipped = visit_skipped,
-                                         .avoid_disk = avoid_disk,
                                          .is_cached = is_cached,
                                          .fetch = fetch,
                                          .room = room,

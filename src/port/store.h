@@ -8,7 +8,7 @@
 //  3. get and scan see every batch that was reported, and may see later ones.
 //  4. After a failed batch nothing more is applied: the store stays failed until it is opened
 //     again.
-//  5. A value is returned as it was put, or as ERR_CORRUPT, unless `limit_values` is in effect.
+//  5. A value is returned as it was put, or as ERR_CORRUPT, unless the read has a `limit`.
 //  6. A batch that adds no more than `headroom` does not fail with ERR_FULL, unless another program
 //     has just filled the file system.
 //  7. A damaged pair reads as ERR_CORRUPT until its key is put or removed, and the store goes on.
@@ -90,13 +90,30 @@ typedef void store_done(void *context, uint64_t batch, enum err error);
 // thread.
 typedef size_t store_value_limit(struct slice key);
 
+// How one get or scan reads. A store may ignore a member that it has no use for.
+struct store_mode {
+    // Large values need not be read to their end. A value then has its true length, but only its
+    // first `limit` bytes are defined, and damage to it may go unnoticed. May be NULL.
+    store_value_limit *limit;
+    // A scan reports damaged pairs here instead of returning ERR_CORRUPT. May be NULL.
+    store_visit_damaged *damaged;
+    // A scan reports removed keys here, so that the caller can bound its work. May be NULL.
+    store_visit_skipped *skipped;
+    // The read returns ERR_BUSY instead of waiting for the disk. A scan has then visited all pairs
+    // up to its last one.
+    bool avoids_disk;
+};
+
+// Reads whole values, fails at a damaged pair, and waits for the disk.
+#define STORE_PLAIN (&(const struct store_mode){0})
+
 // The pairs that a get or a scan is about to read.
 struct store_span {
     enum store_table table;
     struct slice first;       // the key of a get, or the start of a scan
     struct slice end;         // as for scan
     uint32_t count;           // how many pairs a scan visits at most; 0 for a get
-    store_value_limit *limit; // as for limit_values; may be NULL
+    store_value_limit *limit; // as in struct store_mode; may be NULL
     bool is_optional; // no client waits for its fetch, which yields the disk to those that do
 };
 
@@ -131,7 +148,8 @@ struct store_ops {
     // ERR_NOT_FOUND when absent, ERR_CORRUPT when its bytes are damaged. `out` is borrowed: valid
     // until control returns to the event loop, or the next call of get, scan or commit, whichever
     // is first.
-    enum err (*get)(void *store, enum store_table table, struct slice key, struct slice *out);
+    enum err (*get)(void *store, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode);
 
     // Says that these keys, at most STORE_EXPECTED_MAX, are read next: a store may ask for the
     // memory of all before it is needed. NULL: it has no use for that.
@@ -141,24 +159,7 @@ struct store_ops {
     // Nothing else of this store may be called from inside `visit`. ERR_CORRUPT at a damaged pair,
     // which is not visited.
     enum err (*scan)(void *store, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context);
-
-    // Until it is called with NULL, get and scan need not read large values to their end. A value
-    // then has its true length, but only its first `limit` bytes are defined, and damage to it may
-    // go unnoticed. NULL: the store always reads whole values.
-    void (*limit_values)(void *store, store_value_limit *limit);
-
-    // Until it is called with NULL, a scan reports damaged pairs to `visit` instead of returning
-    // ERR_CORRUPT. NULL: the store has no damaged pairs.
-    void (*visit_damaged)(void *store, store_visit_damaged *visit);
-
-    // Until it is called with NULL, a scan reports removed keys to `visit`, so that the caller can
-    // bound its work. NULL: removed keys cost a scan nothing.
-    void (*visit_skipped)(void *store, store_visit_skipped *visit);
-
-    // Until it is called with false, get and scan return ERR_BUSY instead of waiting for the disk.
-    // A scan has then visited all pairs up to its last one. NULL if `is_cached` is.
-    void (*avoid_disk)(void *store, bool avoids);
+                     store_visit *visit, void *context, const struct store_mode *mode);
 
     // Returns false if reading the span would probably wait for the disk. The answer is an
     // estimate, and never affects what a read returns. A NULL span stands for everything.
@@ -240,30 +241,6 @@ static inline uint64_t store_headroom(const struct store *store)
 static inline uint64_t store_spare(const struct store *store)
 {
     return store->ops->spare != NULL ? store->ops->spare(store->self) : UINT64_MAX;
-}
-
-static inline void store_limit_values(const struct store *store, store_value_limit *limit)
-{
-    if (store->ops->limit_values != NULL)
-        store->ops->limit_values(store->self, limit);
-}
-
-static inline void store_on_damaged(const struct store *store, store_visit_damaged *visit)
-{
-    if (store->ops->visit_damaged != NULL)
-        store->ops->visit_damaged(store->self, visit);
-}
-
-static inline void store_on_skipped(const struct store *store, store_visit_skipped *visit)
-{
-    if (store->ops->visit_skipped != NULL)
-        store->ops->visit_skipped(store->self, visit);
-}
-
-static inline void store_avoid_disk(const struct store *store, bool avoids)
-{
-    if (store->ops->avoid_disk != NULL)
-        store->ops->avoid_disk(store->self, avoids);
 }
 
 static inline bool store_is_cached(const struct store *store, const struct store_span *span)

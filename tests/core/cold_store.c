@@ -10,7 +10,6 @@ struct cold_counts cold_counts;
 static struct store *attached;
 static const struct store_ops *inner;
 static struct store_ops ops;
-static bool avoids_disk;
 static uint64_t cache[CACHE_SLOTS];
 static uint64_t tags[FETCHES_MAX];
 static size_t fetch_count;
@@ -32,7 +31,7 @@ static void add_to_cache(enum store_table table, struct slice key)
 }
 
 // Returns false if the store refuses to read the pair.
-static bool read_pair(enum store_table table, struct slice key)
+static bool read_pair(enum store_table table, struct slice key, bool avoids_disk)
 {
     uint64_t hash;
     bool is_missing = *slot_of(table, key, &hash) == 0;
@@ -44,10 +43,11 @@ static bool read_pair(enum store_table table, struct slice key)
     return true;
 }
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
-    enum err error = inner->get(self, table, key, out);
-    return error != ERR_OK || read_pair(table, key) ? error : ERR_BUSY;
+    enum err error = inner->get(self, table, key, out, STORE_PLAIN);
+    return error != ERR_OK || read_pair(table, key, mode->avoids_disk) ? error : ERR_BUSY;
 }
 
 struct scanning {
@@ -55,28 +55,24 @@ struct scanning {
     store_visit *visit;
     void *context;
     uint32_t left;
+    bool avoids_disk;
     bool is_refused;
 };
 
 static bool visit_pair(void *context, struct slice key, struct slice value)
 {
     struct scanning *scanning = context;
-    scanning->is_refused = !read_pair(scanning->table, key);
+    scanning->is_refused = !read_pair(scanning->table, key, scanning->avoids_disk);
     return !scanning->is_refused && scanning->visit(scanning->context, key, value);
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
-    struct scanning scanning = {.table = table, .visit = visit, .context = context};
-    enum err error = inner->scan(self, table, first, end, visit_pair, &scanning);
+    struct scanning scanning = {
+        .table = table, .visit = visit, .context = context, .avoids_disk = mode->avoids_disk};
+    enum err error = inner->scan(self, table, first, end, visit_pair, &scanning, STORE_PLAIN);
     return scanning.is_refused ? ERR_BUSY : error;
-}
-
-static void avoid_disk(void *self, bool avoids)
-{
-    (void)self;
-    avoids_disk = avoids;
 }
 
 static bool fetch_pair(void *context, struct slice key, struct slice value)
@@ -95,8 +91,8 @@ static void fetch(void *self, const struct store_span *span, uint64_t tag)
     if (span->count == 0)
         add_to_cache(span->table, span->first);
     else
-        CHECK(inner->scan(self, span->table, span->first, span->end, fetch_pair, &scanning) ==
-              ERR_OK);
+        CHECK(inner->scan(self, span->table, span->first, span->end, fetch_pair, &scanning,
+                          STORE_PLAIN) == ERR_OK);
 }
 
 void cold_store_evict_all(void)
@@ -111,9 +107,7 @@ void cold_store_attach(struct store *store)
     ops = *inner;
     ops.get = get;
     ops.scan = scan;
-    ops.avoid_disk = avoid_disk;
     ops.fetch = fetch;
-    ops.visit_damaged = NULL;
     store->ops = &ops;
     cold_store_evict_all();
     fetch_count = 0;

@@ -63,10 +63,12 @@ static void end_loan(struct memory_disk *disk)
     disk->lent = NULL;
 }
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
     struct memory_disk *disk = self;
     const struct disk_pair *pair = memory_disk_find(disk, table, key);
+    (void)mode;
     CHECK(!disk->visiting);
     end_loan(disk);
     disk->gets++;
@@ -83,7 +85,7 @@ static enum err get(void *self, enum store_table table, struct slice key, struct
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct memory_disk *disk = self;
     enum err error = ERR_OK;
@@ -95,8 +97,8 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
         struct slice key = disk_pair_key(pair);
         if (pair->table != table || (end.length > 0 && slice_compare(key, end) >= 0))
             break;
-        if (pair->is_corrupt && disk->visit_damaged != NULL) {
-            if (disk->visit_damaged(context, key))
+        if (pair->is_corrupt && mode->damaged != NULL) {
+            if (mode->damaged(context, key))
                 continue;
             break;
         }
@@ -108,11 +110,6 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     }
     disk->visiting = false;
     return error;
-}
-
-static void visit_damaged(void *self, store_visit_damaged *visit)
-{
-    ((struct memory_disk *)self)->visit_damaged = visit;
 }
 
 static enum store_room room(void *self)
@@ -128,11 +125,8 @@ static uint64_t headroom(void *self)
 
 struct store memory_disk_reader(struct memory_disk *disk)
 {
-    static const struct store_ops ops = {.get = get,
-                                         .scan = scan,
-                                         .visit_damaged = visit_damaged,
-                                         .room = room,
-                                         .headroom = headroom};
+    static const struct store_ops ops = {
+        .get = get, .scan = scan, .room = room, .headroom = headroom};
     return (struct store){.ops = &ops, .self = disk};
 }
 

@@ -20,7 +20,6 @@ struct disk_pair {
 };
 
 struct memory_disk {
-    store_visit_damaged *visit_damaged;
     size_t visits;           // of scans
     struct disk_pair *pairs; // ascending by (table, key)
     size_t pair_count, pair_capacity;

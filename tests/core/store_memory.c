@@ -47,17 +47,18 @@ static uint64_t commit(void *self)
     return store->committed;
 }
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
     struct store_memory *store = self;
-    return store->reader.ops->get(store->reader.self, table, key, out);
+    return store->reader.ops->get(store->reader.self, table, key, out, mode);
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct store_memory *store = self;
-    return store->reader.ops->scan(store->reader.self, table, first, end, visit, context);
+    return store->reader.ops->scan(store->reader.self, table, first, end, visit, context, mode);
 }
 
 static enum store_room room(void *self)

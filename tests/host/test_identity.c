@@ -8,9 +8,11 @@ struct small {
     bool has_records;
 };
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
     const struct small *small = self;
+    (void)mode;
     if (table != STORE_META || small->value.length == 0 || !slice_equal(key, small->name))
         return ERR_NOT_FOUND;
     *out = small->value;
@@ -18,11 +20,12 @@ static enum err get(void *self, enum store_table table, struct slice key, struct
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
     const struct small *small = self;
     (void)first;
     (void)end;
+    (void)mode;
     if (table == STORE_RECORDS && small->has_records)
         (void)visit(context, slice_of_text("key"), slice_of_text("value"));
     return ERR_OK;

@@ -23,7 +23,7 @@ static enum err get(void *self, struct slice name, struct record *out)
 {
     struct slice value;
     (void)self;
-    enum err error = store.ops->get(store.self, STORE_RECORDS, name, &value);
+    enum err error = store.ops->get(store.self, STORE_RECORDS, name, &value, STORE_PLAIN);
     return error == ERR_OK ? record_decode(value, out) : error;
 }
 

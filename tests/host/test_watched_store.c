@@ -8,17 +8,19 @@ struct failing {
     unsigned scans;
 };
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
     struct failing *failing = self;
     (void)table;
+    (void)mode;
     *out = key;
     failing->gets++;
     return failing->next;
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct failing *failing = self;
     (void)table;
@@ -26,6 +28,7 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     (void)end;
     (void)visit;
     (void)context;
+    (void)mode;
     failing->scans++;
     return failing->next;
 }
@@ -44,15 +47,17 @@ TEST(test_watched_store__keeps_the_first_error_of_a_read)
     struct store port = watched_store_port(&watched);
     struct slice key = slice_of_text("key");
     struct slice out;
-    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out), ERR_OK);
+    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out, STORE_PLAIN), ERR_OK);
     assert_true(slice_equal(out, key));
     failing.next = ERR_NOT_FOUND;
-    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out), ERR_NOT_FOUND);
+    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out, STORE_PLAIN),
+                     ERR_NOT_FOUND);
     assert_int_equal(watched.error, ERR_OK);
     failing.next = ERR_CORRUPT;
-    assert_int_equal(port.ops->scan(port.self, STORE_META, key, key, NULL, NULL), ERR_CORRUPT);
+    assert_int_equal(port.ops->scan(port.self, STORE_META, key, key, NULL, NULL, STORE_PLAIN),
+                     ERR_CORRUPT);
     failing.next = ERR_IO;
-    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out), ERR_IO);
+    assert_int_equal(port.ops->get(port.self, STORE_RECORDS, key, &out, STORE_PLAIN), ERR_IO);
     assert_int_equal(watched.error, ERR_CORRUPT);
     assert_int_equal(failing.gets, 3);
     assert_int_equal(failing.scans, 1);

@@ -123,7 +123,8 @@ bool store_fixture_holds(struct store_fixture *fixture, enum store_table table, 
                          const char *value)
 {
     struct slice found;
-    enum err error = fixture->port.ops->get(fixture->port.self, table, slice_of_text(key), &found);
+    enum err error =
+        fixture->port.ops->get(fixture->port.self, table, slice_of_text(key), &found, STORE_PLAIN);
     CHECK(error == ERR_OK || error == ERR_NOT_FOUND);
     if (value == NULL || error == ERR_NOT_FOUND)
         return value == NULL && error == ERR_NOT_FOUND;

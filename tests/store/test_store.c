@@ -60,7 +60,7 @@ static void remove_key(enum store_table table, struct slice key)
 
 static enum err get(enum store_table table, struct slice key, struct slice *out)
 {
-    return fixture.port.ops->get(fixture.port.self, table, key, out);
+    return fixture.port.ops->get(fixture.port.self, table, key, out, STORE_PLAIN);
 }
 
 static uint64_t commit(void)
@@ -169,9 +169,9 @@ static void check_scan(const struct twin *twin, enum store_table table, struct s
 {
     struct expectation expected = {
         .twin = twin, .next = twin_find(twin, first), .visits_left = visits_max};
-    assert_int_equal(
-        fixture.port.ops->scan(fixture.port.self, table, first, end, compare_pair, &expected),
-        ERR_OK);
+    assert_int_equal(fixture.port.ops->scan(fixture.port.self, table, first, end, compare_pair,
+                                            &expected, STORE_PLAIN),
+                     ERR_OK);
     assert_false(expected.wrong);
     size_t start = twin_find(twin, first);
     size_t last = end.length > 0 ? twin_find(twin, end) : twin->count;
@@ -185,7 +185,7 @@ static void check_all(void)
         struct expectation expected = {.twin = &twins[table], .visits_left = SIZE_MAX};
         struct slice nothing = slice_of(NULL, 0);
         assert_int_equal(fixture.port.ops->scan(fixture.port.self, (enum store_table)table, nothing,
-                                                nothing, compare_pair, &expected),
+                                                nothing, compare_pair, &expected, STORE_PLAIN),
                          ERR_OK);
         assert_false(expected.wrong);
         assert_int_equal(expected.next, twins[table].count);
@@ -415,7 +415,8 @@ static void check_full(enum store_kind kind)
     assert_int_equal(store_fixture_wait(&full, store_fixture_commit(&full)), ERR_FULL);
     for (uint32_t i = 0; i <= written; i++) {
         struct slice found;
-        error = full.port.ops->get(full.port.self, STORE_RECORDS, slice_of(&i, sizeof i), &found);
+        error = full.port.ops->get(full.port.self, STORE_RECORDS, slice_of(&i, sizeof i), &found,
+                                   STORE_PLAIN);
         assert_int_equal(error, i < written ? ERR_OK : ERR_NOT_FOUND);
     }
     store_fixture_close(&full);

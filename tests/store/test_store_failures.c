@@ -310,7 +310,7 @@ static void commit(void)
 static enum err get_number(uint32_t number, struct slice *out)
 {
     return fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of(&number, sizeof number),
-                                 out);
+                                 out, STORE_PLAIN);
 }
 
 static bool keep_going(void *context, struct slice key, struct slice value)
@@ -329,7 +329,7 @@ static enum err scan(unsigned *out)
     struct slice nothing = slice_of(NULL, 0);
     *out = 0;
     return fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, nothing, nothing, keep_going,
-                                  out);
+                                  out, STORE_PLAIN);
 }
 
 // The data file, read and written as a whole.

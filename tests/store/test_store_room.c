@@ -194,9 +194,9 @@ static void check_scattered(enum store_kind kind)
     while (--number >= 1 << 20) {
         struct slice found;
         memset(large, (int)(number & 0xff), sizeof large);
-        assert_int_equal(
-            port.ops->get(port.self, STORE_RECORDS, slice_of(&number, sizeof number), &found),
-            ERR_OK);
+        assert_int_equal(port.ops->get(port.self, STORE_RECORDS, slice_of(&number, sizeof number),
+                                       &found, STORE_PLAIN),
+                         ERR_OK);
         assert_true(slice_equal(found, slice_of(large, sizeof large)));
     }
     store_fixture_close(&fixture);

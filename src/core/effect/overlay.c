@@ -115,7 +115,7 @@ enum err overlay_get(const struct overlay *overlay, enum store_table table, stru
     CHECK(!overlay->scanning);
     const struct ordered_node *node = ordered_find(&overlay->tables[table], key);
     if (node == NULL)
-        return overlay->base->ops->get(overlay->base->self, table, key, out);
+        return overlay->base->ops->get(overlay->base->self, table, key, out, STORE_PLAIN);
     const struct entry *entry = entry_of(node);
     if (entry->value == NULL)
         return ERR_NOT_FOUND;
@@ -164,8 +164,8 @@ enum err overlay_scan(struct overlay *overlay, enum store_table table, struct sl
     overlay->scanning = true;
     struct merge merge = {
         .next = ordered_seek(&overlay->tables[table], first), .visit = visit, .context = context};
-    enum err error =
-        overlay->base->ops->scan(overlay->base->self, table, first, end, visit_pair, &merge);
+    enum err error = overlay->base->ops->scan(overlay->base->self, table, first, end, visit_pair,
+                                              &merge, STORE_PLAIN);
     while (error == ERR_OK && !merge.ended && merge.next != NULL &&
            (end.length == 0 || slice_compare(merge.next->key, end) < 0))
         visit_entry(&merge);

@@ -26,7 +26,7 @@ static void put_sealed(struct effects *effects, const char *name, const struct b
 static enum err get_sealed(const struct store *store, const char *name, struct cursor *out)
 {
     struct slice sealed;
-    enum err error = store->ops->get(store->self, STORE_META, name_of(name), &sealed);
+    enum err error = store->ops->get(store->self, STORE_META, name_of(name), &sealed, STORE_PLAIN);
     if (error != ERR_OK)
         return error;
     struct cursor in = cursor_of(sealed);

@@ -282,8 +282,8 @@ static void recall_peers(struct peering *peering)
     if (peering->recalled)
         return;
     peering->recalled = true;
-    if (peering->data->ops->get(peering->data->self, STORE_META, remembered_name(), &bytes) !=
-            ERR_OK ||
+    if (peering->data->ops->get(peering->data->self, STORE_META, remembered_name(), &bytes,
+                                STORE_PLAIN) != ERR_OK ||
         remembered_decode(bytes, remembered) != ERR_OK)
         return;
     for (unsigned i = 0; i < remembered->count; i++) {

@@ -163,7 +163,8 @@ static bool skip_pair(void *context, struct slice key, struct slice value)
 bool damaged_store_has_bad_metadata(const struct store *data)
 {
     struct slice none = slice_of(NULL, 0);
-    return data->ops->scan(data->self, STORE_META, none, none, skip_pair, NULL) == ERR_CORRUPT;
+    return data->ops->scan(data->self, STORE_META, none, none, skip_pair, NULL, STORE_PLAIN) ==
+           ERR_CORRUPT;
 }
 
 struct builder {

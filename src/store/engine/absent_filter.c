@@ -185,8 +185,14 @@ static bool collect(void *context, struct slice key, struct slice value)
     return true;
 }
 
+static size_t no_bytes(struct slice key)
+{
+    (void)key;
+    return 0;
+}
+
 static enum err absent_filter_scan(const struct slot_filter *slot, struct slice key,
-                                   const struct store *store, struct step *step)
+                                   const struct store *store, bool avoids_disk, struct step *step)
 {
     uint8_t first[PREFIX_BYTES];
     uint8_t end[PREFIX_BYTES];
@@ -195,12 +201,12 @@ static enum err absent_filter_scan(const struct slot_filter *slot, struct slice 
     memcpy(end, first, PREFIX_BYTES);
     while (end_length > 0 && ++end[end_length - 1] == 0)
         end_length--;
-    store_on_damaged(store, NULL);
-    store_on_skipped(store, count_visit);
+    const struct store_mode mode = {
+        .limit = no_bytes, .skipped = count_visit, .avoids_disk = avoids_disk};
     return store->ops->scan(store->self, STORE_RECORDS,
                             slot->next != NULL ? slice_of(slot->next, slot->next_length)
                                                : slice_of(first, PREFIX_BYTES),
-                            slice_of(end, end_length), collect, step);
+                            slice_of(end, end_length), collect, step, &mode);
 }
 
 static void begin_adding(struct absent_filter *filter, struct slot_filter *slot)
@@ -215,13 +221,14 @@ static void begin_adding(struct absent_filter *filter, struct slot_filter *slot)
     slot->phase = ADDING;
 }
 
-void absent_filter_step(struct absent_filter *filter, struct slice key, const struct store *store)
+void absent_filter_step(struct absent_filter *filter, struct slice key, const struct store *store,
+                        bool avoids_disk)
 {
     struct slot_filter *slot = find(filter, key);
     struct step step = {.seed = filter->seed};
     CHECK(slot != NULL && slot->phase != FINISHED);
     bool is_first = slot->next == NULL;
-    if (absent_filter_scan(slot, key, store, &step) != ERR_OK)
+    if (absent_filter_scan(slot, key, store, avoids_disk, &step) != ERR_OK)
         return;
     set_next(filter, slot, step.next);
     if (slot->phase == COUNTING) {

@@ -38,7 +38,9 @@ void absent_filter_add(struct absent_filter *filter, struct slice key, uint64_t 
 // Counts a lookup that LMDB had to answer with "absent". Returns whether a step is due.
 bool absent_filter_on_miss(struct absent_filter *filter, struct slice key);
 
-// Scans the next part of the key's slot. It leaves the visitors of `store` changed.
-void absent_filter_step(struct absent_filter *filter, struct slice key, const struct store *store);
+// Scans the next part of the key's slot. With `avoids_disk`, a part that is not cached is left
+// for later.
+void absent_filter_step(struct absent_filter *filter, struct slice key, const struct store *store,
+                        bool avoids_disk);
 
 #endif

@@ -22,7 +22,7 @@ static const struct hot_entry *hot_lookup_find(struct hot_store *store, enum sto
 
 // `value` is NULL for an absent key. The disk may have been damaged since the answer was cached.
 static void check_answer(struct hot_store *store, enum store_table table, struct slice key,
-                         const struct slice *value)
+                         const struct slice *value, bool avoids_disk)
 {
     const struct store *base = &store->config.base;
     const struct hot_entry *entry = hot_lookup_find(store, table, key);
@@ -30,42 +30,31 @@ static void check_answer(struct hot_store *store, enum store_table table, struct
     CHECK(entry == NULL || (value == NULL && entry->removed));
     if (entry != NULL)
         return;
-    enum err error = base->ops->get(base->self, table, key, &stored);
+    enum err error = base->ops->get(base->self, table, key, &stored,
+                                    &(struct store_mode){.avoids_disk = avoids_disk});
     CHECK(error != ERR_NOT_FOUND || value == NULL);
     CHECK(error != ERR_OK || (value != NULL && slice_equal(*value, stored)));
 }
 
-static size_t no_bytes(struct slice key)
-{
-    (void)key;
-    return 0;
-}
-
-static void advance_filter(struct hot_store *store, struct slice key)
+static void advance_filter(struct hot_store *store, struct slice key, bool avoids_disk)
 {
     const struct hot_store_config *config = &store->config;
     const struct store port = hot_store_port(store);
-    store_visit_damaged *damaged = store->visit_damaged;
-    store_visit_skipped *skipped = store->visit_skipped;
     if (store->replaying || !absent_filter_on_miss(&store->filter, key) ||
         (config->is_cold != NULL && config->is_cold(config->context)))
         return;
-    store_limit_values(&config->base, no_bytes);
-    absent_filter_step(&store->filter, key, &port);
-    store_limit_values(&config->base, store->limit);
-    store->visit_damaged = damaged;
-    store->visit_skipped = skipped;
+    absent_filter_step(&store->filter, key, &port, avoids_disk);
 }
 
 static enum err read_base(struct hot_store *store, enum store_table table, struct slice key,
-                          uint64_t hash, struct slice *out)
+                          uint64_t hash, struct slice *out, const struct store_mode *mode)
 {
     const struct store *base = &store->config.base;
-    enum err error = base->ops->get(base->self, table, key, out);
+    enum err error = base->ops->get(base->self, table, key, out, mode);
     if (error == ERR_OK)
         read_cache_keep(&store->cache, hash, table, key, *out);
     else if (error == ERR_NOT_FOUND && table == STORE_RECORDS)
-        advance_filter(store, key);
+        advance_filter(store, key, mode->avoids_disk);
     return error;
 }
 
@@ -76,7 +65,8 @@ static bool is_absent(const struct hot_store *store, enum store_table table, str
 }
 
 // The cache can be asked first, because a write removes its key from it.
-enum err hot_store_get(void *self, enum store_table table, struct slice key, struct slice *out)
+enum err hot_store_get(void *self, enum store_table table, struct slice key, struct slice *out,
+                       const struct store_mode *mode)
 {
     struct hot_store *store = self;
     CHECK(!store->visiting);
@@ -88,12 +78,12 @@ enum err hot_store_get(void *self, enum store_table table, struct slice key, str
     bool is_cached = read_cache_find(&store->cache, hash, table, key, out);
     if (is_cached || is_absent(store, table, key, hash)) {
         if (CHECKS_ANSWERS)
-            check_answer(store, table, key, is_cached ? out : NULL);
+            check_answer(store, table, key, is_cached ? out : NULL, mode->avoids_disk);
         return is_cached ? ERR_OK : ERR_NOT_FOUND;
     }
     const struct hot_entry *entry = hot_lookup_find(store, table, key);
     if (entry == NULL)
-        return read_base(store, table, key, hash, out);
+        return read_base(store, table, key, hash, out, mode);
     if (entry->removed)
         return ERR_NOT_FOUND;
     *out = hot_entry_value(entry);

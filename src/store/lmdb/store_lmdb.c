@@ -67,43 +67,35 @@ uint64_t store_lmdb_fill(struct store_lmdb *store, const struct hot_table *table
     return store->fill;
 }
 
-static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+static struct store_reader *reader_in(struct store_lmdb *store, const struct store_mode *mode)
+{
+    struct store_reader *reader = store->reader;
+    reader->limit = mode->limit;
+    reader->visit_damaged = mode->damaged;
+    reader->pager = mode->avoids_disk ? &store->refusing_pager : NULL;
+    return reader;
+}
+
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out,
+                    const struct store_mode *mode)
 {
     struct store_lmdb *store = self;
     CHECK(!store->visiting);
     CHECK(table < STORE_TABLE_COUNT);
     CHECK(key.length >= 1 && key.length <= STORE_KEY_BYTES_MAX);
-    return store_reader_get(store->reader, table, key, out);
+    return store_reader_get(reader_in(store, mode), table, key, out);
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
-                     store_visit *visit, void *context)
+                     store_visit *visit, void *context, const struct store_mode *mode)
 {
     struct store_lmdb *store = self;
     CHECK(!store->visiting);
     CHECK(table < STORE_TABLE_COUNT);
     store->visiting = true;
-    enum err error = store_reader_scan(store->reader, table, first, end, visit, context);
+    enum err error = store_reader_scan(reader_in(store, mode), table, first, end, visit, context);
     store->visiting = false;
     return error;
-}
-
-static void limit_values(void *self, store_value_limit *limit)
-{
-    struct store_lmdb *store = self;
-    store->reader->limit = limit;
-}
-
-static void visit_damaged(void *self, store_visit_damaged *visit)
-{
-    struct store_lmdb *store = self;
-    store->reader->visit_damaged = visit;
-}
-
-static void avoid_disk(void *self, bool avoids)
-{
-    struct store_lmdb *store = self;
-    store->reader->pager = avoids ? &store->refusing_pager : NULL;
 }
 
 static bool count_down(void *left, struct slice key, struct slice value)
@@ -116,21 +108,16 @@ static bool count_down(void *left, struct slice key, struct slice value)
 // Damage is left for the read to report.
 bool store_lmdb_is_cached(struct store_lmdb *store, const struct store_span *span)
 {
-    struct store_reader *reader = store->reader;
-    struct store_pager *pager = reader->pager;
-    store_value_limit *limit = reader->limit;
+    const struct store_mode mode = {.limit = span->limit, .avoids_disk = true};
     uint32_t left = span->count;
     struct slice value;
-    CHECK(!store->visiting && reader->visit_damaged == NULL);
-    reader->pager = &store->refusing_pager;
-    reader->limit = span->limit;
+    CHECK(!store->visiting);
+    struct store_reader *reader = reader_in(store, &mode);
     reader->only_prefetches = true;
     enum err error = left == 0 ? store_reader_get(reader, span->table, span->first, &value)
                                : store_reader_scan(reader, span->table, span->first, span->end,
                                                    count_down, &left);
     reader->only_prefetches = false;
-    reader->limit = limit;
-    reader->pager = pager;
     return error != ERR_BUSY;
 }
 
@@ -187,9 +174,6 @@ static const struct store_ops ops = {.put = put,
                                      .commit = commit,
                                      .get = get,
                                      .scan = scan,
-                                     .limit_values = limit_values,
-                                     .visit_damaged = visit_damaged,
-                                     .avoid_disk = avoid_disk,
                                      .room = room,
                                      .lack = lack};
 
@@ -350,11 +334,9 @@ struct compaction_status store_lmdb_compaction(const struct store_lmdb *store)
 static void renew_reader(struct store_lmdb *store)
 {
     bool (*covers)(void *, enum store_table, struct slice) = store->reader->covers;
-    store_visit_damaged *visit = store->reader->visit_damaged;
     store_reader_reset(store->reader);
     store->reader = store_writer_exchange_reader(store->writer, store->reader);
     store->reader->covers = covers;
-    store->reader->visit_damaged = visit;
     store->reader->context = store->context;
 }
 

@@ -21,8 +21,8 @@ struct store_reader {
     // corruption in the stored value (see store_lmdb.h).
     bool (*covers)(void *context, enum store_table table, struct slice key);
     void *context;
-    store_value_limit *limit;           // see `limit_values` in port/store.h; may be NULL
-    store_visit_damaged *visit_damaged; // see port/store.h; may be NULL
+    store_value_limit *limit;           // see struct store_mode; may be NULL
+    store_visit_damaged *visit_damaged; // see struct store_mode; may be NULL
     // Values are loaded into the page cache, but not copied, and large ones are not verified.
     // `value` stays as it was.
     bool only_prefetches;

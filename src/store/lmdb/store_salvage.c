@@ -76,8 +76,10 @@ static uint64_t find_last_run(const struct slice logs[LOG_FILES], struct log_key
     return ends[1 - newer] == firsts[newer] ? firsts[1 - newer] : firsts[newer];
 }
 
-static enum err get_pair(void *file, enum store_table table, struct slice key, struct slice *out)
+static enum err get_pair(void *file, enum store_table table, struct slice key, struct slice *out,
+                         const struct store_mode *mode)
 {
+    (void)mode;
     return salvage_file_get(file, table, key, out);
 }
 

@@ -37,8 +37,8 @@ static bool visit_next(struct merge *merge)
         hot_cursor_next(&merge->older);
     if (!entry->removed)
         merge->ended = !merge->visit(merge->context, hot_entry_key(entry), hot_entry_value(entry));
-    else if (merge->range->visit_skipped != NULL)
-        merge->ended = !merge->range->visit_skipped(merge->context, hot_entry_key(entry));
+    else if (merge->range->mode.skipped != NULL)
+        merge->ended = !merge->range->mode.skipped(merge->context, hot_entry_key(entry));
     return !merge->ended;
 }
 
@@ -85,9 +85,9 @@ static bool visit_damaged(void *context, struct slice key)
     bool is_replaced = next != NULL && slice_equal(hot_entry_key(next), key);
     if (merge->ended || is_replaced || slice_equal(key, range->hidden))
         return !merge->ended;
-    if (range->visit_damaged == NULL)
+    if (range->mode.damaged == NULL)
         merge->error = ERR_CORRUPT;
-    merge->ended = range->visit_damaged == NULL || !range->visit_damaged(merge->context, key);
+    merge->ended = range->mode.damaged == NULL || !range->mode.damaged(merge->context, key);
     return !merge->ended;
 }
 
@@ -100,10 +100,11 @@ enum err hot_merge_scan(const struct hot_table *newer, const struct hot_table *o
                           .range = range,
                           .visit = visit,
                           .context = context};
-    store_on_damaged(base, visit_damaged);
-    enum err error =
-        base->ops->scan(base->self, range->table, range->first, range->end, visit_pair, &merge);
-    store_on_damaged(base, NULL);
+    const struct store_mode mode = {.limit = range->mode.limit,
+                                    .damaged = visit_damaged,
+                                    .avoids_disk = range->mode.avoids_disk};
+    enum err error = base->ops->scan(base->self, range->table, range->first, range->end, visit_pair,
+                                     &merge, &mode);
     if (error != ERR_OK)
         return error;
     visit_until(&merge, slice_of(NULL, 0));

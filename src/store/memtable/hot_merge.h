@@ -12,10 +12,9 @@
 struct hot_range {
     enum store_table table;
     struct slice first;
-    struct slice end;                   // empty: to the table's end
-    struct slice hidden;                // a key of `base` that is never shown; empty: none
-    store_visit_damaged *visit_damaged; // as in port/store.h; may be NULL
-    store_visit_skipped *visit_skipped; // likewise
+    struct slice end;    // empty: to the table's end
+    struct slice hidden; // a key of `base` that is never shown; empty: none
+    struct store_mode mode;
 };
 
 // As scan of port/store.h.

@@ -21,7 +21,8 @@ enum err log_checkpoint_read(const struct store *store, struct log_checkpoint *o
 {
     struct slice found;
     *out = (struct log_checkpoint){0};
-    enum err error = store->ops->get(store->self, STORE_META, log_checkpoint_key(), &found);
+    enum err error =
+        store->ops->get(store->self, STORE_META, log_checkpoint_key(), &found, STORE_PLAIN);
     if (error != ERR_OK)
         return error == ERR_NOT_FOUND ? ERR_OK : error;
     if (found.length < NUMBER_BYTES)

@@ -39,9 +39,10 @@ TEST_WITH(test_acceptor__an_older_sync_answers_nothing, lone_voter_open, lone_vo
 }
 
 static enum err get_last_write(void *self, enum store_table table, struct slice key,
-                               struct slice *out)
+                               struct slice *out, const struct store_mode *mode)
 {
     const struct effects *effects = self;
+    (void)mode;
     for (size_t i = effects->write_count; i-- > 0;) {
         const struct effect_write *write = &effects->writes[i];
         *out = effects_bytes(effects, write->value);

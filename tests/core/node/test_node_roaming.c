@@ -300,7 +300,8 @@ static bool noted(struct node_bench *bench, unsigned number, struct remembered *
     const struct store *data = &bench->nodes[number].readers[EFFECT_DATA];
     struct slice bytes;
     out->count = 0;
-    return data->ops->get(data->self, STORE_META, slice_of_text("peers"), &bytes) == ERR_OK &&
+    return data->ops->get(data->self, STORE_META, slice_of_text("peers"), &bytes, STORE_PLAIN) ==
+               ERR_OK &&
            remembered_decode(bytes, out) == ERR_OK;
 }
 

@@ -96,7 +96,7 @@ static uint64_t indexed_ms(struct strong_bench *bench, node_id id)
     const struct store *store = strong_data(&bench->nodes[id]->strong);
     assert_int_equal(scenario_stored(bench, id, STORE_EXPIRIES), 1);
     assert_int_equal(store->ops->scan(store->self, STORE_EXPIRIES, slice_of(NULL, 0),
-                                      slice_of(NULL, 0), note_time, &at_ms),
+                                      slice_of(NULL, 0), note_time, &at_ms, STORE_PLAIN),
                      ERR_OK);
     return at_ms;
 }

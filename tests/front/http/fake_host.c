@@ -45,17 +45,19 @@ static void add_optimistic(struct cluster_map *map, const char *name, uint32_t i
 
 // A store in which nothing is.
 static enum err get_nothing(void *store, enum store_table table, struct slice key,
-                            struct slice *out)
+                            struct slice *out, const struct store_mode *mode)
 {
     (void)store;
     (void)table;
     (void)key;
     (void)out;
+    (void)mode;
     return ERR_NOT_FOUND;
 }
 
 static enum err scan_nothing(void *store, enum store_table table, struct slice first,
-                             struct slice end, store_visit *visit, void *context)
+                             struct slice end, store_visit *visit, void *context,
+                             const struct store_mode *mode)
 {
     (void)store;
     (void)table;
@@ -63,6 +65,7 @@ static enum err scan_nothing(void *store, enum store_table table, struct slice f
     (void)end;
     (void)visit;
     (void)context;
+    (void)mode;
     return ERR_OK;
 }
 

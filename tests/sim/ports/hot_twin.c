@@ -158,15 +158,16 @@ static void check_state(struct hot_twin *twin, uint32_t state)
     struct store port = hot_store_port(twin->store);
     struct scanned scanned = {0};
     struct slice nothing = slice_of(NULL, 0);
-    CHECK(port.ops->scan(port.self, STORE_RECORDS, nothing, nothing, take_pair, &scanned) ==
-          ERR_OK);
-    CHECK(port.ops->scan(port.self, STORE_MARKS, nothing, nothing, take_pair, &scanned) == ERR_OK);
+    CHECK(port.ops->scan(port.self, STORE_RECORDS, nothing, nothing, take_pair, &scanned,
+                         STORE_PLAIN) == ERR_OK);
+    CHECK(port.ops->scan(port.self, STORE_MARKS, nothing, nothing, take_pair, &scanned,
+                         STORE_PLAIN) == ERR_OK);
     CHECK(memcmp(&scanned.state, &twin->states[state], sizeof scanned.state) == 0);
     for (uint8_t key = 0; key < TWIN_KEYS; key++) {
         struct slice found;
         struct slice wanted = slice_of(&key, 1);
         port.ops->expect(port.self, table_of(key), &wanted, 1);
-        enum err error = port.ops->get(port.self, table_of(key), wanted, &found);
+        enum err error = port.ops->get(port.self, table_of(key), wanted, &found, STORE_PLAIN);
         CHECK(error == (scanned.state.keys[key] == 0 ? ERR_NOT_FOUND : ERR_OK));
     }
 }
@@ -176,7 +177,8 @@ static uint32_t found_state(struct hot_twin *twin)
     struct store port = hot_store_port(twin->store);
     struct slice found;
     uint32_t state = 0;
-    enum err error = port.ops->get(port.self, STORE_META, slice_of_text(last_key), &found);
+    enum err error =
+        port.ops->get(port.self, STORE_META, slice_of_text(last_key), &found, STORE_PLAIN);
     CHECK(error == ERR_OK || error == ERR_NOT_FOUND);
     if (error == ERR_OK)
         memcpy(&state, found.bytes, sizeof state);

@@ -85,8 +85,8 @@ static const char *value_of(const char *key)
 {
     static char text[64];
     struct slice value;
-    enum err error =
-        fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of_text(key), &value);
+    enum err error = fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of_text(key),
+                                           &value, STORE_PLAIN);
     if (error == ERR_NOT_FOUND)
         return NULL;
     assert_int_equal(error, ERR_OK);
@@ -410,9 +410,9 @@ TEST(test_store_sim__can_fail_to_read)
     run();
     struct slice value;
     store_sim_fail_reads(fixture.sim, ERR_CORRUPT);
-    assert_int_equal(
-        fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of_text("key"), &value),
-        ERR_CORRUPT);
+    assert_int_equal(fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of_text("key"),
+                                           &value, STORE_PLAIN),
+                     ERR_CORRUPT);
     store_sim_fail_reads(fixture.sim, ERR_OK);
     assert_value("key", "x");
     stop();
@@ -440,7 +440,7 @@ static const char *scan(const char *first, const char *end, size_t stop_after)
     static struct walk walk;
     walk = (struct walk){.stop_after = stop_after};
     assert_int_equal(fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, slice_of_text(first),
-                                            slice_of_text(end), visit, &walk),
+                                            slice_of_text(end), visit, &walk, STORE_PLAIN),
                      ERR_OK);
     return walk.keys;
 }
@@ -499,14 +499,17 @@ TEST(test_store_sim__damage_is_met_until_it_is_hidden_or_mended)
     commit();
     run();
     assert_true(store_sim_damage_page(fixture.sim, 7));
-    assert_int_equal(port->ops->get(port->self, STORE_OPERATIONS, slice_of_text("k"), &value),
-                     ERR_CORRUPT);
+    assert_int_equal(
+        port->ops->get(port->self, STORE_OPERATIONS, slice_of_text("k"), &value, STORE_PLAIN),
+        ERR_CORRUPT);
     store_sim_hide_damage(fixture.sim, true);
-    assert_int_equal(port->ops->get(port->self, STORE_OPERATIONS, slice_of_text("k"), &value),
-                     ERR_OK);
+    assert_int_equal(
+        port->ops->get(port->self, STORE_OPERATIONS, slice_of_text("k"), &value, STORE_PLAIN),
+        ERR_OK);
     store_sim_hide_damage(fixture.sim, false);
     store_sim_mend_page(fixture.sim);
-    assert_int_equal(port->ops->get(port->self, STORE_OPERATIONS, slice_of_text("k"), &value),
-                     ERR_OK);
+    assert_int_equal(
+        port->ops->get(port->self, STORE_OPERATIONS, slice_of_text("k"), &value, STORE_PLAIN),
+        ERR_OK);
     stop();
 }

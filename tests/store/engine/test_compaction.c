@@ -87,8 +87,9 @@ static void assert_contents(void)
 {
     for (unsigned number = 0; number < KEYS; number++) {
         struct slice found;
-        enum err error = fixture.port.ops->get(fixture.port.self, table_of(number),
-                                               slice_of(&number, sizeof number), &found);
+        enum err error =
+            fixture.port.ops->get(fixture.port.self, table_of(number),
+                                  slice_of(&number, sizeof number), &found, STORE_PLAIN);
         assert_int_equal(error, written_by[number] != 0 ? ERR_OK : ERR_NOT_FOUND);
         assert_true(error != ERR_OK || slice_equal(found, value_of(number, written_by[number])));
     }
@@ -218,9 +219,9 @@ TEST_WITH(test_compaction__survives_a_crash_at_any_time, make_scratch, remove_sc
         crash_after(rng_below(&rng, 400 * 1000));
         assert_int_equal(open_store(), ERR_OK);
         assert_int_not_equal(access(copy_path(), F_OK), 0);
-        assert_int_equal(
-            fixture.port.ops->get(fixture.port.self, STORE_META, slice_of_text("batch"), &found),
-            ERR_OK);
+        assert_int_equal(fixture.port.ops->get(fixture.port.self, STORE_META,
+                                               slice_of_text("batch"), &found, STORE_PLAIN),
+                         ERR_OK);
         memcpy(&last, found.bytes, sizeof last);
         while (batches < last)
             assert_int_equal(random_batch(false), ERR_OK);

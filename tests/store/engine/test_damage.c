@@ -171,8 +171,8 @@ static size_t page_bytes(void)
 static enum err get(unsigned number)
 {
     struct slice found;
-    enum err error =
-        fixture.port.ops->get(fixture.port.self, STORE_RECORDS, key_of(number), &found);
+    enum err error = fixture.port.ops->get(fixture.port.self, STORE_RECORDS, key_of(number), &found,
+                                           STORE_PLAIN);
     if (error != ERR_CORRUPT)
         assert_int_equal(error, versions[number] > 0 ? ERR_OK : ERR_NOT_FOUND);
     assert_true(error != ERR_OK || slice_equal(found, value_of(number)));
@@ -207,15 +207,20 @@ static bool on_damaged(void *context, struct slice key)
     return true;
 }
 
-static enum err scan_from(unsigned first)
+static enum err scan_skipping(unsigned first, store_visit_skipped *skipped)
 {
     uint8_t bytes[KEY_BYTES];
     uint8_t *at = bytes;
     findings.intact = findings.damaged = findings.skipped = 0;
-    store_on_damaged(&fixture.port, on_damaged);
+    const struct store_mode mode = {.damaged = on_damaged, .skipped = skipped};
     return fixture.port.ops->scan(fixture.port.self, STORE_RECORDS,
                                   slice_copy_to(&at, key_of(first)), slice_of(NULL, 0), on_pair,
-                                  &first);
+                                  &first, &mode);
+}
+
+static enum err scan_from(unsigned first)
+{
+    return scan_skipping(first, NULL);
 }
 
 static unsigned count_present(unsigned first)
@@ -328,8 +333,7 @@ TEST_WITH(test_damage__a_scan_can_stop_among_removed_keys, make_image, remove_im
     for (unsigned number = 0; number < 20; number++)
         set(number, 0);
     assert_int_equal(commit(), ERR_OK);
-    store_on_skipped(&fixture.port, skip_ten);
-    assert_int_equal(scan_from(0), ERR_OK);
+    assert_int_equal(scan_skipping(0, skip_ten), ERR_OK);
     assert_int_equal(findings.skipped, 10);
     assert_int_equal(findings.intact, 0);
     store_fixture_close(&fixture);

@@ -100,17 +100,19 @@ TEST_WITH(test_fetches__a_limited_read_leaves_out_the_rest_of_a_value, make_scra
         store_logged_flush(fixture.logged);
         wait_and_poll();
     }
-    assert_int_equal(port->ops->get(port->self, STORE_RECORDS, slice_of_text("key-0000"), &found),
-                     ERR_OK);
-    store_limit_values(port, wanted_bytes);
-    assert_int_equal(port->ops->get(port->self, STORE_RECORDS, slice_of_text("other"), &found),
-                     ERR_OK);
+    assert_int_equal(
+        port->ops->get(port->self, STORE_RECORDS, slice_of_text("key-0000"), &found, STORE_PLAIN),
+        ERR_OK);
+    const struct store_mode limited = {.limit = wanted_bytes};
+    assert_int_equal(
+        port->ops->get(port->self, STORE_RECORDS, slice_of_text("other"), &found, &limited),
+        ERR_OK);
     assert_int_equal(found.length, LARGE_BYTES);
     assert_memory_equal(found.bytes, large, WANTED_BYTES);
     assert_int_equal(found.bytes[2 * WANTED_BYTES], 'a');
-    store_limit_values(port, NULL);
-    assert_int_equal(port->ops->get(port->self, STORE_RECORDS, slice_of_text("other"), &found),
-                     ERR_OK);
+    assert_int_equal(
+        port->ops->get(port->self, STORE_RECORDS, slice_of_text("other"), &found, STORE_PLAIN),
+        ERR_OK);
     assert_memory_equal(found.bytes, large, LARGE_BYTES);
     free(large);
     store_fixture_close(&fixture);

@@ -43,8 +43,8 @@ static uint64_t last_number(void)
 {
     struct slice found;
     uint64_t last = 0;
-    if (fixture.port.ops->get(fixture.port.self, STORE_META, slice_of_text("last"), &found) ==
-        ERR_OK)
+    if (fixture.port.ops->get(fixture.port.self, STORE_META, slice_of_text("last"), &found,
+                              STORE_PLAIN) == ERR_OK)
         memcpy(&last, found.bytes, sizeof last);
     for (uint64_t number = 1; number <= last + 1; number++) {
         char key[32];
@@ -176,7 +176,8 @@ static bool holds_shared_values(void)
         struct shared_slice value = shared_value(number);
         struct slice found;
         holds &= fixture.port.ops->get(fixture.port.self, STORE_RECORDS,
-                                       slice_of(&number, sizeof number), &found) == ERR_OK &&
+                                       slice_of(&number, sizeof number), &found,
+                                       STORE_PLAIN) == ERR_OK &&
                  slice_equal(found, value.slice);
         shared_release(value.owner);
     }
@@ -461,9 +462,9 @@ static void check_long_values(void)
 {
     struct slice all = slice_of(NULL, 0);
     unsigned count = 0;
-    assert_int_equal(
-        fixture.port.ops->scan(fixture.port.self, STORE_OPERATIONS, all, all, count_pair, &count),
-        ERR_OK);
+    assert_int_equal(fixture.port.ops->scan(fixture.port.self, STORE_OPERATIONS, all, all,
+                                            count_pair, &count, STORE_PLAIN),
+                     ERR_OK);
     assert_int_equal(count, LONG_VALUES);
 }
 
@@ -609,9 +610,9 @@ TEST_WITH(test_store_logged__keeps_its_word_when_no_file_can_grow, make_scratch,
         assert_int_equal(open_logged(), ERR_OK);
         for (uint8_t key = 0; key < good; key++) {
             struct slice found;
-            assert_int_equal(
-                fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of(&key, 1), &found),
-                ERR_OK);
+            assert_int_equal(fixture.port.ops->get(fixture.port.self, STORE_RECORDS,
+                                                   slice_of(&key, 1), &found, STORE_PLAIN),
+                             ERR_OK);
         }
         assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "small", NULL));
         store_fixture_close(&fixture);
@@ -647,14 +648,14 @@ static void check_twin(const uint8_t values[KEYS])
     struct slice nothing = slice_of(NULL, 0);
     struct expectation expected = {.values = values};
     assert_int_equal(fixture.port.ops->scan(fixture.port.self, STORE_META, nothing, nothing,
-                                            compare_pair, &expected),
+                                            compare_pair, &expected, STORE_PLAIN),
                      ERR_OK);
     for (unsigned i = expected.next; i < KEYS; i++)
         assert_int_equal(values[i], 0);
     for (uint8_t key = 0; key < KEYS; key++) {
         struct slice found;
-        enum err error =
-            fixture.port.ops->get(fixture.port.self, STORE_META, slice_of(&key, 1), &found);
+        enum err error = fixture.port.ops->get(fixture.port.self, STORE_META, slice_of(&key, 1),
+                                               &found, STORE_PLAIN);
         assert_int_equal(error, values[key] == 0 ? ERR_NOT_FOUND : ERR_OK);
         if (error == ERR_OK)
             assert_int_equal(found.bytes[0], values[key]);

@@ -37,11 +37,9 @@ static bool visit(void *context, struct slice key, struct slice value)
 static enum err scan_from_memory(void)
 {
     char text[16];
-    store_avoid_disk(&fixture.port, true);
-    enum err error = fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, key_of(visited, text),
-                                            slice_of(NULL, 0), visit, NULL);
-    store_avoid_disk(&fixture.port, false);
-    return error;
+    return fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, key_of(visited, text),
+                                  slice_of(NULL, 0), visit, NULL,
+                                  &(struct store_mode){.avoids_disk = true});
 }
 
 static void evict_file(void)
@@ -112,11 +110,8 @@ static enum err get_from_memory(unsigned number)
 {
     char text[16];
     struct slice value;
-    store_avoid_disk(&fixture.port, true);
-    enum err error =
-        fixture.port.ops->get(fixture.port.self, STORE_RECORDS, key_of(number, text), &value);
-    store_avoid_disk(&fixture.port, false);
-    return error;
+    return fixture.port.ops->get(fixture.port.self, STORE_RECORDS, key_of(number, text), &value,
+                                 &(struct store_mode){.avoids_disk = true});
 }
 
 TEST_WITH(test_uncached__a_get_is_refused_until_its_key_is_fetched, make_scratch, remove_scratch)

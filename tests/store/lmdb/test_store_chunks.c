@@ -41,7 +41,8 @@ static void change(const char *key, size_t length, bool removes)
 
 static enum err read_value(const char *key, struct slice *out)
 {
-    return fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of_text(key), out);
+    return fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of_text(key), out,
+                                 STORE_PLAIN);
 }
 
 static void check_value(const char *key, size_t length)
@@ -136,9 +137,9 @@ TEST_WITH(test_store_chunks__keys_do_not_share_chunks, draw_bytes, remove_scratc
     assert_int_equal(store_fixture_wait(&fixture, store_fixture_commit(&fixture)), ERR_OK);
     for (size_t i = 0; i < 4; i++) {
         struct slice found;
-        assert_int_equal(
-            port.ops->get(port.self, STORE_RECORDS, slice_of(names[i], name_lengths[i]), &found),
-            ERR_OK);
+        assert_int_equal(port.ops->get(port.self, STORE_RECORDS,
+                                       slice_of(names[i], name_lengths[i]), &found, STORE_PLAIN),
+                         ERR_OK);
         assert_true(slice_equal(found, slice_of(bytes + i, 20000)));
     }
     store_fixture_close(&fixture);
@@ -159,9 +160,9 @@ static void check_damaged(void)
     open_store();
     assert_int_equal(read_value("long", &found), ERR_CORRUPT);
     assert_int_equal(found.length, 0);
-    assert_int_equal(
-        fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, nothing, nothing, stop, NULL),
-        ERR_CORRUPT);
+    assert_int_equal(fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, nothing, nothing,
+                                            stop, NULL, STORE_PLAIN),
+                     ERR_CORRUPT);
     store_fixture_close(&fixture);
 }
 

@@ -98,7 +98,7 @@ static void check_content(void)
             struct slice found;
             uint32_t content = expected[at][number];
             enum err error = fixture.port.ops->get(fixture.port.self, (enum store_table)at,
-                                                   key_of(number, key), &found);
+                                                   key_of(number, key), &found, STORE_PLAIN);
             assert_int_equal(error, content > 0 ? ERR_OK : ERR_NOT_FOUND);
             assert_true(content == 0 || slice_equal(found, value_of(content, value)));
         }

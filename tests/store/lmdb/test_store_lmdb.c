@@ -221,8 +221,8 @@ TEST_WITH(test_store_lmdb__full_store_opened_larger_has_what_was_reported, make_
     assert_int_equal(open_as(KIND_LMDB_COMMIT, 4 * STORE_LMDB_SIZE_BYTES_MIN), ERR_OK);
     for (uint32_t i = 0; i <= reported; i++) {
         struct slice found;
-        error =
-            fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of(&i, sizeof i), &found);
+        error = fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of(&i, sizeof i),
+                                      &found, STORE_PLAIN);
         assert_int_equal(error, i < reported ? ERR_OK : ERR_NOT_FOUND);
     }
     fixture.port.ops->put(fixture.port.self, STORE_RECORDS, slice_of(&reported, sizeof reported),

@@ -60,15 +60,15 @@ static void check_reads(enum store_kind kind)
     unsigned visits = 0;
     open_cut(kind);
     for (uint32_t key = 0; key < PAIRS; key++) {
-        enum err error =
-            fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of(&key, 4), &found);
+        enum err error = fixture.port.ops->get(fixture.port.self, STORE_RECORDS, slice_of(&key, 4),
+                                               &found, STORE_PLAIN);
         assert_true(error == ERR_OK || error == ERR_IO || error == ERR_CORRUPT);
         assert_true(error == ERR_OK || found.length == 0);
         failed += error != ERR_OK;
     }
     assert_true(failed > PAIRS / 2);
-    enum err error =
-        fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, nothing, nothing, count, &visits);
+    enum err error = fixture.port.ops->scan(fixture.port.self, STORE_RECORDS, nothing, nothing,
+                                            count, &visits, STORE_PLAIN);
     assert_true(error == ERR_IO || error == ERR_CORRUPT);
     assert_true(visits < PAIRS);
     store_fixture_close(&fixture);

@@ -138,7 +138,8 @@ void watermarks_init(struct watermarks *watermarks, const struct store *data)
 {
     struct slice bytes;
     *watermarks = (struct watermarks){0};
-    if (data->ops->get(data->self, STORE_META, store_key_of_watermarks(), &bytes) == ERR_OK &&
+    if (data->ops->get(data->self, STORE_META, store_key_of_watermarks(), &bytes, STORE_PLAIN) ==
+            ERR_OK &&
         decode(bytes, watermarks) != ERR_OK)
         *watermarks = (struct watermarks){0};
 }

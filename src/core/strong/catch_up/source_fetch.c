@@ -81,9 +81,9 @@ static void append_record(struct storage *storage, const struct sync_session *se
     if (!store_key_is_valid(name) || is_withheld(storage, session, store_key_slot(name)) ||
         (entry != NULL && !entry->is_committed && session->purpose == PURPOSE_CATCH_UP))
         return;
-    enum err error =
-        entry != NULL ? ERR_OK
-                      : storage->data->ops->get(storage->data->self, STORE_RECORDS, name, &record);
+    enum err error = entry != NULL ? ERR_OK
+                                   : storage->data->ops->get(storage->data->self, STORE_RECORDS,
+                                                             name, &record, STORE_PLAIN);
     if (error == ERR_NOT_FOUND)
         record = slice_of(absent, sizeof absent);
     if (error == ERR_OK || error == ERR_NOT_FOUND)

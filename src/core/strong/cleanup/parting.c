@@ -66,7 +66,7 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
     store_key_of(&first, shard->keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
     store_key_of(&end, shard->keyspace, RECORD_SYSTEM, 1, slice_of(NULL, 0));
     if (tail_scan(&cleanup->storage->tail, store_key_slice(&first), store_key_slice(&end),
-                  take_first, &found) != ERR_OK)
+                  take_first, &found, STORE_PLAIN) != ERR_OK)
         return;
     if (found.length > 0) {
         housekeeping_run_task(cleanup, shard, store_key_slice(&found));

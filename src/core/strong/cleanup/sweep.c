@@ -119,7 +119,7 @@ enum err sweep_load(struct cleanup *cleanup)
     struct note_key end;
     return cleanup->storage->data->ops->scan(
         cleanup->storage->data->self, STORE_META, note_key_make(&first, 0, 0),
-        note_key_make(&end, UINT32_MAX, SLOTS), load_note, cleanup);
+        note_key_make(&end, UINT32_MAX, SLOTS), load_note, cleanup, STORE_PLAIN);
 }
 
 // --- sweeping

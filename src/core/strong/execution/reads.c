@@ -156,9 +156,9 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
         return ERR_BUSY;
     reads_depend_on(read, shard_newest_batch(read->view.shard));
     read->has_read = read->is_scanning = true;
-    store_limit_values(tail->store, span.limit);
-    enum err error = read_snapshot_scan(&read->snapshot, tail, next, end, count, visit, context);
-    store_limit_values(tail->store, NULL);
+    const struct store_mode mode = {.limit = span.limit};
+    enum err error =
+        read_snapshot_scan(&read->snapshot, tail, next, end, count, visit, context, &mode);
     read->is_scanning = false;
     return is_valid(read) && !shard_view_awaits_repair(&read->view) ? error : ERR_BUSY;
 }

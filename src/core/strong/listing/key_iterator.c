@@ -77,9 +77,10 @@ static void fetch_chunk(struct key_iterator *iterator, struct slice from)
     unsigned wanted = iterator->entries_used > 0 ? 2 * iterator->entries_used : CHUNK_ENTRIES_FIRST;
     iterator->entries_wanted = wanted < CHUNK_ENTRIES_MAX ? wanted : CHUNK_ENTRIES_MAX;
     iterator->entries_used = 0;
-    enum err error = store->ops->scan(
-        store->self, STORE_KEY_INDEX, index_key_make(&first, iterator->keyspace, from),
-        index_key_make(&end, iterator->keyspace, iterator->end), add_to_chunk, iterator);
+    enum err error = store->ops->scan(store->self, STORE_KEY_INDEX,
+                                      index_key_make(&first, iterator->keyspace, from),
+                                      index_key_make(&end, iterator->keyspace, iterator->end),
+                                      add_to_chunk, iterator, STORE_PLAIN);
     // Another replica can answer while the scrub restores a damaged entry.
     if (error != ERR_OK)
         iterator->error = error == ERR_CORRUPT ? ERR_RETRY : error;

@@ -115,10 +115,10 @@ static enum err read_index(const struct storage *storage, struct selection *sele
         .first = index_key_make(&bounds[0], keyspace, prefix),
         .end = index_key_make(&bounds[1], keyspace, key_position_slice(&end)),
         .count = (uint32_t)selection->entries_left + 1};
-    store_on_skipped(store, count_entry);
-    enum err error =
-        store->ops->scan(store->self, span.table, span.first, span.end, visit_entry, selection);
-    store_on_skipped(store, NULL);
+    const struct store_mode mode = {.skipped = count_entry,
+                                    .avoids_disk = prefetch_may_wait(prefetch)};
+    enum err error = store->ops->scan(store->self, span.table, span.first, span.end, visit_entry,
+                                      selection, &mode);
     if (error == ERR_BUSY)
         prefetch_start(prefetch, &span);
     return error;

@@ -30,7 +30,7 @@ struct found_keys {
     bool has_more;
 };
 
-// Returns ERR_BUSY if the store avoids the disk and a fetch was started. Returns ERR_UNAVAILABLE if
+// Returns ERR_BUSY if it has started a fetch. Returns ERR_UNAVAILABLE if
 // the caller should scan the records, because that is cheaper or the index is incomplete or
 // damaged.
 WARN_UNUSED enum err prefix_search_run(struct listings *listings,

@@ -110,9 +110,8 @@ static bool read_key(struct reader *reader, struct slice name, struct range_entr
     // Assume that the key is listed, so that one pass finds all records that the page needs.
     if (prefetch_record(reader->prefetch, name, limit))
         return true;
-    store_limit_values(tail->store, limit);
-    enum err error = tail_read(tail, tail_find(tail, name), name, &record);
-    store_limit_values(tail->store, NULL);
+    const struct store_mode mode = {.limit = limit};
+    enum err error = tail_read_in(tail, tail_find(tail, name), name, &record, &mode);
     if (error != ERR_OK) {
         reader->error = error == ERR_NOT_FOUND ? ERR_OK : error;
         return false;

@@ -73,8 +73,8 @@ static bool are_stored(const struct store *store, const struct entries *entries)
 {
     struct slice value;
     for (size_t i = 0; i < entries->count; i++)
-        if (store->ops->get(store->self, entries->spans[i].table, entries->spans[i].first,
-                            &value) != ERR_OK)
+        if (store->ops->get(store->self, entries->spans[i].table, entries->spans[i].first, &value,
+                            STORE_PLAIN) != ERR_OK)
             return false;
     return true;
 }

@@ -99,7 +99,8 @@ static enum err load_name(struct intents *intents, struct tail *tail, struct sli
     struct slice bytes;
     if (!store_key_is_valid(name))
         return ERR_CORRUPT;
-    enum err error = tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes);
+    enum err error =
+        tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes, STORE_PLAIN);
     if (error == ERR_OK && record_decode(bytes, &write.record) != ERR_OK)
         error = ERR_CORRUPT;
     if (error == ERR_CORRUPT && tail->store->ops->room(tail->store->self) != STORE_ROOM_NONE) {
@@ -191,8 +192,8 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
     struct buf pairs;
     buf_init(&pairs, LOADED_BYTES_MAX);
     buf_init(&loader.bytes, LOADED_BYTES_MAX);
-    enum err error =
-        tail->store->ops->scan(tail->store->self, STORE_MARKS, none, none, copy_pair, &pairs);
+    enum err error = tail->store->ops->scan(tail->store->self, STORE_MARKS, none, none, copy_pair,
+                                            &pairs, STORE_PLAIN);
     struct cursor in = cursor_of(buf_slice(&pairs));
     while (error == ERR_OK && cursor_left(&in) > 0) {
         struct slice key = cursor_counted(&in);

@@ -50,13 +50,10 @@ void background_fetch_key(struct background *background, const struct store_span
     const struct store *store = background->store;
     struct slice value;
     CHECK(span->count == 0);
-    if (store->ops->avoid_disk == NULL)
+    if (store->ops->fetch == NULL)
         return;
-    store_limit_values(store, span->limit);
-    store_avoid_disk(store, true);
-    enum err error = store->ops->get(store->self, span->table, span->first, &value);
-    store_avoid_disk(store, false);
-    store_limit_values(store, NULL);
+    const struct store_mode mode = {.limit = span->limit, .avoids_disk = true};
+    enum err error = store->ops->get(store->self, span->table, span->first, &value, &mode);
     if (error == ERR_BUSY)
         background_fetch(background, span, ticket);
 }
@@ -138,17 +135,13 @@ static bool background_visit_damaged(void *context, struct slice key)
 static enum err read_pairs(const struct store *store, const struct store_span *span,
                            struct background_step *step)
 {
-    store_limit_values(store, span->limit);
-    store_on_damaged(store, step->visitor->damaged != NULL ? background_visit_damaged : NULL);
-    store_on_skipped(store, visit_skipped);
-    store_avoid_disk(store, !step->budget->may_block && step->scan->misses < MISSES_MAX);
-    enum err error = store->ops->scan(store->self, span->table, span->first, span->end,
-                                      visit_background_pair, step);
-    store_avoid_disk(store, false);
-    store_on_skipped(store, NULL);
-    store_on_damaged(store, NULL);
-    store_limit_values(store, NULL);
-    return error;
+    const struct store_mode mode = {
+        .limit = span->limit,
+        .damaged = step->visitor->damaged != NULL ? background_visit_damaged : NULL,
+        .skipped = visit_skipped,
+        .avoids_disk = !step->budget->may_block && step->scan->misses < MISSES_MAX};
+    return store->ops->scan(store->self, span->table, span->first, span->end, visit_background_pair,
+                            step, &mode);
 }
 
 // Many scans end after a few pairs, so the fetches start small.
@@ -194,3 +187,5 @@ bool scan_skip_damaged(void *context, struct slice key)
     (void)key;
     return true;
 }
+
+const struct store_mode scan_skipping_damaged = {.damaged = scan_skip_damaged};

@@ -70,7 +70,7 @@ struct table_scan {
 struct scan_visitor {
     store_visit *pair;            // returns false to stop in front of this pair
     store_visit_damaged *damaged; // if NULL, a damaged pair fails the scan
-    store_value_limit *limit;     // as for store_ops.limit_values; may be NULL
+    store_value_limit *limit;     // as in struct store_mode; may be NULL
     void *context;
 };
 
@@ -96,5 +96,6 @@ enum scan_result table_scan_step(struct table_scan *scan, struct background *bac
 
 // A store_visit_damaged for scans that can do without the pair.
 bool scan_skip_damaged(void *context, struct slice key);
+extern const struct store_mode scan_skipping_damaged;
 
 #endif

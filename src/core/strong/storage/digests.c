@@ -90,7 +90,7 @@ static bool has_records(const struct storage *storage, uint32_t keyspace)
     store_key_make(&first, keyspace, 0, slice_of(NULL, 0));
     store_key_of(&end, keyspace, RECORD_KIND_COUNT - 1, SLOTS, slice_of(NULL, 0));
     enum err error = tail_scan(&storage->tail, store_key_slice(&first), store_key_slice(&end),
-                               note_record, &is_found);
+                               note_record, &is_found, STORE_PLAIN);
     return error != ERR_OK || is_found;
 }
 

@@ -94,8 +94,8 @@ enum err expiries_scan_from(const struct store *store, uint32_t keyspace, uint64
     if (first.length == 0)
         first = expiry_key_make(&from, keyspace, from_ms, 0, nothing);
     return store->ops->scan(store->self, STORE_EXPIRIES, first,
-                            expiry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit,
-                            context);
+                            expiry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit, context,
+                            STORE_PLAIN);
 }
 
 // Removes deleted keyspaces from the list of keyspaces that may have TTLs. A full list may have
@@ -136,11 +136,9 @@ enum err expiries_init(struct expiries *expiries, const struct store *store)
     while (first.found && expiries->count < KEYSPACES_MAX) {
         struct expiry_key name;
         first.found = false;
-        store_on_damaged(store, scan_skip_damaged);
-        enum err error = store->ops->scan(store->self, STORE_EXPIRIES,
-                                          expiry_key_make(&name, from, 0, 0, slice_of(NULL, 0)),
-                                          slice_of(NULL, 0), see_first, &first);
-        store_on_damaged(store, NULL);
+        enum err error = store->ops->scan(
+            store->self, STORE_EXPIRIES, expiry_key_make(&name, from, 0, 0, slice_of(NULL, 0)),
+            slice_of(NULL, 0), see_first, &first, &scan_skipping_damaged);
         if (error != ERR_OK || first.damaged)
             return error != ERR_OK ? error : ERR_CORRUPT;
         if (first.found)

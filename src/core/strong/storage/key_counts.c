@@ -382,10 +382,9 @@ enum err key_counts_load(struct storage *storage)
 {
     struct count_note_name first;
     struct count_note_name end;
-    store_on_damaged(storage->data, scan_skip_damaged);
-    enum err error = storage->data->ops->scan(
-        storage->data->self, STORE_META, count_note_name_make(&first, 0, 0),
-        count_note_name_make(&end, UINT32_MAX, 0), load_count_note, storage);
-    store_on_damaged(storage->data, NULL);
+    enum err error = storage->data->ops->scan(storage->data->self, STORE_META,
+                                              count_note_name_make(&first, 0, 0),
+                                              count_note_name_make(&end, UINT32_MAX, 0),
+                                              load_count_note, storage, &scan_skipping_damaged);
     return error;
 }

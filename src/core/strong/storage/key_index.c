@@ -104,8 +104,8 @@ void key_index_load(struct storage *storage)
 {
     struct slice note;
     storage->has_index_gaps =
-        storage->data->ops->get(storage->data->self, STORE_META, slice_of_text(NOTE_GAPS), &note) !=
-        ERR_NOT_FOUND;
+        storage->data->ops->get(storage->data->self, STORE_META, slice_of_text(NOTE_GAPS), &note,
+                                STORE_PLAIN) != ERR_NOT_FOUND;
     storage->needs_scrub |= storage->has_index_gaps;
 }
 
@@ -169,8 +169,8 @@ static struct index_scan *add_scan(struct storage *storage, struct effects *effe
     struct slice note;
     *scan = (struct index_scan){.keyspace = keyspace, .phase = BUILT, .is_wanted = true};
     list_append(&storage->index_scans, &scan->link);
-    enum err error = storage->data->ops->get(storage->data->self, STORE_META,
-                                             index_note_name_make(&name, keyspace), &note);
+    enum err error = storage->data->ops->get(
+        storage->data->self, STORE_META, index_note_name_make(&name, keyspace), &note, STORE_PLAIN);
     if (error == ERR_OK && note.length == 0)
         return scan;
     bool is_outdated = error == ERR_OK && slice_equal(note, slice_of_text(NOTE_NOT_MAINTAINED));

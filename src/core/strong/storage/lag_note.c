@@ -9,7 +9,8 @@ enum err lag_note_load(struct lag_note *note, const struct store *data)
     uint8_t limits[SLOTS];
     *note = (struct lag_note){.token = 0};
     buf_init(&note->bytes, STORE_VALUE_BYTES_MAX);
-    enum err error = data->ops->get(data->self, STORE_META, slice_of_text(NOTE_LAG), &bytes);
+    enum err error =
+        data->ops->get(data->self, STORE_META, slice_of_text(NOTE_LAG), &bytes, STORE_PLAIN);
     if (error != ERR_OK)
         return error == ERR_NOT_FOUND ? ERR_OK : error;
     buf_append_slice(&note->bytes, bytes);

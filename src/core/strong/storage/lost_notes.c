@@ -32,11 +32,9 @@ static bool load_lost_note(void *table, struct slice key, struct slice value)
 enum err lost_notes_load(struct storage *storage)
 {
     struct lost_table *table = &storage->integrity.lost;
-    store_on_damaged(storage->data, scan_skip_damaged);
     enum err error =
         storage->data->ops->scan(storage->data->self, STORE_META, slice_of_text(NOTE_LOST),
-                                 slice_of(NULL, 0), load_lost_note, table);
-    store_on_damaged(storage->data, NULL);
+                                 slice_of(NULL, 0), load_lost_note, table, &scan_skipping_damaged);
     for (size_t i = table->count; i-- > 0;) {
         struct record record;
         enum err read = tail_read(&storage->tail, NULL, lost_name(table->records[i]), &record);
@@ -52,7 +50,8 @@ static bool read_note(const struct store *data, struct slice name, struct readab
 {
     struct note_key key;
     struct slice value;
-    if (data->ops->get(data->self, STORE_META, note_key_make(&key, name), &value) != ERR_OK ||
+    if (data->ops->get(data->self, STORE_META, note_key_make(&key, name), &value, STORE_PLAIN) !=
+            ERR_OK ||
         value.length == 0)
         return false;
     out->is_ambiguous = value.bytes[0] != 0;
@@ -73,7 +72,8 @@ bool lost_notes_read_copy(const struct storage *storage, struct slice name,
     if (entry != NULL) {
         out->record = entry->write.record;
         out->encoded = entry->encoded.slice;
-    } else if (tail_read_stored(&storage->tail, name, &out->record, &out->encoded) != ERR_OK) {
+    } else if (tail_read_stored(&storage->tail, name, &out->record, &out->encoded, STORE_PLAIN) !=
+               ERR_OK) {
         return false;
     }
     return version_is_lost(out->record.stamp) ? read_note(storage->data, name, out)

@@ -59,7 +59,8 @@ static struct stamp swept_at(const struct store *store, uint32_t keyspace, uint1
 {
     struct slice bytes;
     struct name name = swept_name(keyspace, slot);
-    if (store->ops->get(store->self, STORE_META, slice_of_name(&name), &bytes) != ERR_OK)
+    if (store->ops->get(store->self, STORE_META, slice_of_name(&name), &bytes, STORE_PLAIN) !=
+        ERR_OK)
         return (struct stamp){0};
     struct cursor in = cursor_of(bytes);
     struct stamp stamp = stamp_decode(&in);
@@ -191,8 +192,9 @@ bool prefix_find_deleted(const struct storage *storage, uint32_t *keyspace)
     struct search search = {.map = &storage->local->agreement->map};
     struct name first = mark_name(0);
     struct name end = mark_name(search.map->next_keyspace_id);
-    bool read = storage->data->ops->scan(storage->data->self, STORE_META, slice_of_name(&first),
-                                         slice_of_name(&end), see_mark, &search) == ERR_OK;
+    bool read =
+        storage->data->ops->scan(storage->data->self, STORE_META, slice_of_name(&first),
+                                 slice_of_name(&end), see_mark, &search, STORE_PLAIN) == ERR_OK;
     *keyspace = search.keyspace;
     return read && search.found;
 }
@@ -210,8 +212,8 @@ enum err prefix_read_mark(const struct storage *storage, uint32_t keyspace, stru
     struct slice bytes;
     struct name name = mark_name(keyspace);
     slot_set_clear(out);
-    enum err error =
-        storage->data->ops->get(storage->data->self, STORE_META, slice_of_name(&name), &bytes);
+    enum err error = storage->data->ops->get(storage->data->self, STORE_META, slice_of_name(&name),
+                                             &bytes, STORE_PLAIN);
     if (error != ERR_OK)
         return error;
     struct cursor in = cursor_of(bytes);
@@ -239,11 +241,9 @@ void prefix_read_swept(const struct storage *storage, uint32_t keyspace, struct 
 {
     struct name first_name = swept_name(keyspace, 0);
     struct name end_name = swept_name(keyspace, SLOTS);
-    store_on_damaged(storage->data, scan_skip_damaged);
     enum err error =
         storage->data->ops->scan(storage->data->self, STORE_META, slice_of_name(&first_name),
-                                 slice_of_name(&end_name), see_swept, out);
-    store_on_damaged(storage->data, NULL);
+                                 slice_of_name(&end_name), see_swept, out, &scan_skipping_damaged);
     // A scan stops at a damaged page, but the notes on other pages can still be read.
     for (unsigned slot = 0; error != ERR_OK && slot < SLOTS; slot++)
         out[slot] = swept_at(storage->data, keyspace, (uint16_t)slot);

@@ -216,7 +216,7 @@ static bool visit_newest(void *context, struct slice name, const struct record *
 
 enum err read_snapshot_scan(struct read_snapshot *snapshot, const struct tail *tail,
                             struct store_key *next, struct slice end, unsigned count,
-                            txn_visit *visit, void *context)
+                            txn_visit *visit, void *context, const struct store_mode *mode)
 {
     struct store_key first;
     struct snapshot_scan scan = {snapshot, NULL, count, next, visit, context, true};
@@ -225,7 +225,7 @@ enum err read_snapshot_scan(struct read_snapshot *snapshot, const struct tail *t
     if (snapshot->snapshots != NULL)
         scan.history =
             history_of(ordered_seek(&snapshot->snapshots->histories, store_key_slice(&first)));
-    enum err error = tail_scan(tail, store_key_slice(&first), end, visit_newest, &scan);
+    enum err error = tail_scan(tail, store_key_slice(&first), end, visit_newest, &scan, mode);
     if (error == ERR_OK)
         visit_deleted_before(&scan, end);
     return error;

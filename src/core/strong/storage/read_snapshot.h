@@ -63,6 +63,7 @@ const struct saved_version *read_snapshot_find(struct read_snapshot *snapshot, s
 // The visits are incomplete if this sets `is_lost`.
 WARN_UNUSED enum err read_snapshot_scan(struct read_snapshot *snapshot, const struct tail *tail,
                                         struct store_key *next, struct slice end, unsigned count,
-                                        txn_visit *visit, void *context);
+                                        txn_visit *visit, void *context,
+                                        const struct store_mode *mode);
 
 #endif

@@ -8,7 +8,8 @@ enum err record_store_get(const struct store *store, uint32_t keyspace, uint16_t
     struct store_key name;
     struct slice bytes;
     store_key_make(&name, keyspace, slot, key);
-    enum err error = store->ops->get(store->self, STORE_RECORDS, store_key_slice(&name), &bytes);
+    enum err error =
+        store->ops->get(store->self, STORE_RECORDS, store_key_slice(&name), &bytes, STORE_PLAIN);
     if (error != ERR_OK)
         return error;
     return record_decode(bytes, out) == ERR_OK ? ERR_OK : ERR_CORRUPT;
@@ -58,6 +59,6 @@ enum err record_store_scan(const struct store *store, uint32_t keyspace, uint16_
     store_key_make(&first, keyspace, slot, from);
     store_key_make(&end, keyspace, slot + 1u, slice_of(NULL, 0));
     enum err error = store->ops->scan(store->self, STORE_RECORDS, store_key_slice(&first),
-                                      store_key_slice(&end), visit_pair, &scan);
+                                      store_key_slice(&end), visit_pair, &scan, STORE_PLAIN);
     return error != ERR_OK ? error : scan.error;
 }

@@ -51,5 +51,5 @@ enum err repeats_read(const struct store *store, struct slice name, struct recor
     note = repeats_name(store_key_keyspace(name), store_key_slot(name), tagged.bytes[1]);
     *out = (struct record){.dead = false};
     return store->ops->get(store->self, STORE_META, slice_of(note.bytes, sizeof note.bytes),
-                           &out->value);
+                           &out->value, STORE_PLAIN);
 }
