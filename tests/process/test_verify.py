@@ -157,7 +157,8 @@ class SingleNodeTest(Case):
             answer = client.ask("GET", f"/v1/{path}")
             self.assertEqual((answer.status, b"damaged" in answer.body), (503, True), path)
             self.assertEqual(client.ask("GET", f"/v1/{path}prefix=2").status, 200, path)
-        for words in (("backup", self.nodes.path("night")), ("export", self.nodes.path("out.jsonl"), "--keyspace", "seats")):
+        for words in (("backup", self.nodes.path("night")),
+                      ("export", self.nodes.path("out.jsonl"), "--keyspace", "seats")):
             ran = self.brusio(*words, "--timeout", "1")
             self.assertNotEqual(ran.status, 0, ran)
             self.assertIn("damaged", ran.errors)
