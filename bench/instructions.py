@@ -4,8 +4,9 @@ Usage: python3 bench/instructions.py [--bench build/release] [--out DIRECTORY] B
 
 Timings cannot resolve a change of a few percent, but these counts repeat to within about 1%, even on a busy machine.
 The last column compares the last build with the first. All builds should have the same compiler flags. One client
-sends pipelines of 100 commands to a single node. Its clock is slowed down to match Valgrind's speed, by a library in
-the build that --bench names. --out keeps the profiles for callgrind_annotate.
+sends pipelines of 100 commands to a single node. The rows marked "alone" have no pipeline, and show the fixed cost of a
+request. The node's clock is slowed down to match Valgrind's speed, by a library in the build that --bench names. --out
+keeps the profiles for callgrind_annotate.
 """
 
 import argparse
@@ -48,11 +49,12 @@ CASES: dict[str, Command] = {
     "LPUSH": lambda n: ("LPUSH", "queue", f"{n:0100}"),
     "ZADD": lambda n: ("ZADD", "board", n * 31 % ELEMENTS, f"member:{n}"),
 }
+ALONE = {f"{name}-alone": CASES[name] for name in ("HGET", "INCR")}
 
 
-def send(connection: single_server.Connection, command: Command, numbers: list[int]) -> None:
-    for first in range(0, len(numbers), PIPELINE):
-        connection.run([command(number) for number in numbers[first:first + PIPELINE]])
+def send(connection: single_server.Connection, command: Command, numbers: list[int], pipeline: int = PIPELINE) -> None:
+    for first in range(0, len(numbers), pipeline):
+        connection.run([command(number) for number in numbers[first:first + pipeline]])
 
 
 class Profiler:
@@ -99,9 +101,10 @@ def measure(build: str, clock: str, out: str | None) -> dict[str, float]:
         profiler = Profiler(node.pids[0], os.path.join(bench.directory, "node"))
         profiler.control("--instr=on")
         counts = {}
-        for name, command in CASES.items():
+        for name, command in (CASES | ALONE).items():
             numbers = random.Random(name).choices(range(ELEMENTS), k=COMMANDS)
-            counts[name] = profiler.count(functools.partial(send, connection, command, numbers)) / COMMANDS
+            work = functools.partial(send, connection, command, numbers, 1 if name in ALONE else PIPELINE)
+            counts[name] = profiler.count(work) / COMMANDS
             if out:
                 shutil.copy(profiler.last_profile(), os.path.join(out, f"{os.path.basename(build)}.{name.split()[0]}"))
     return counts
@@ -122,7 +125,7 @@ def main() -> None:
     columns = [measure(os.path.abspath(build), clock, arguments.out) for build in builds]
     print(f"\n| Instructions per command | {' | '.join(builds)} | Change |")
     print("| --- |" + " ---: |" * (len(builds) + 1))
-    for name in CASES if columns else ():
+    for name in CASES | ALONE if columns else ():
         cells = " | ".join(f"{column[name]:,.0f}" for column in columns)
         print(f"| {name} | {cells} | {columns[-1][name] / columns[0][name] - 1:+.1%} |")
 
