@@ -188,3 +188,39 @@ enum err guest_batch_collect(struct guest_local *local, const struct guest_acces
         keep_acceptable(local, receiver, &out->operations);
     return ERR_OK;
 }
+
+// --- the queue
+
+static enum err add_queued_write(struct space *space, struct queued_write *write,
+                                 struct guest_batch *batch)
+{
+    struct queued_operations stored;
+    enum err error = write_queue_read(space, write, &stored);
+    if (error == ERR_OK) {
+        buf_append_slice(&batch->operations, buf_slice(&stored.record));
+        batch->id = hash64(slice_of(&write->parts[0].dot, sizeof(struct dot)), batch->id) >> 1 | 1;
+        write->is_sent = true;
+    }
+    queued_operations_release(&stored);
+    return error;
+}
+
+enum err guest_batch_collect_queued(struct space *space, const struct guest_batch_request *request,
+                                    struct guest_batch *out)
+{
+    uint32_t writes = 0, parts = 0;
+    enum err error = ERR_OK;
+    *out = (struct guest_batch){.is_last = false};
+    buf_init(&out->operations, GUEST_MESSAGE_BYTES_MAX);
+    for (struct queued_write *write = write_queue_after(&space->queue, 0);
+         write != NULL && error == ERR_OK; write = queued_write_next(write)) {
+        if (knowledge_has(&request->have->known, write->parts[0].dot))
+            continue;
+        error = add_queued_write(space, write, out);
+        parts += write->count;
+        if (++writes == FIRST_WINS_DEVICE_WINDOW || parts >= request->operations_max ||
+            out->operations.length >= request->bytes_max)
+            break;
+    }
+    return error;
+}

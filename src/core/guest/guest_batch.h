@@ -54,6 +54,11 @@ WARN_UNUSED enum err guest_batch_collect(struct guest_local *local,
                                          const struct guest_access *receiver,
                                          const struct guest_batch_request *request,
                                          struct guest_batch *out);
+// Collects the first queued writes that a member lacks, and at most as many as it accepts for one
+// key (rule R49). The batch is never the last, and covers nothing. The caller must release `out`.
+WARN_UNUSED enum err guest_batch_collect_queued(struct space *space,
+                                                const struct guest_batch_request *request,
+                                                struct guest_batch *out);
 void guest_batch_release(struct guest_batch *batch);
 
 #endif

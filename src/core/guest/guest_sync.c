@@ -342,6 +342,24 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
     return has_request;
 }
 
+// A full disk has room neither for the queued writes nor for the decisions that they wait for, so
+// the device uploads them from the queue. The member's next change starts another synchronization.
+static bool ask_queue_push(struct guest_sync *sync, struct guest_local *local,
+                           const struct guest_access *server, struct buf *request)
+{
+    struct space *space = &server->replica->space;
+    const struct guest_batch_request wanted = {&sync->have, GUEST_BATCH_OWN, GUEST_PUSH_OPERATIONS,
+                                               sync->budget.upload_bytes};
+    struct guest_batch batch;
+    if (!space->room_low || space->queue.writes.count == 0 || sync->has_pushed_queue)
+        return false;
+    sync->has_pushed_queue = true;
+    bool asks = guest_batch_collect_queued(space, &wanted, &batch) == ERR_OK &&
+                encode_pushed_batch(sync, local, server, &batch, request);
+    guest_batch_release(&batch);
+    return asks;
+}
+
 // A long download or repair alternates with uploads of the small writes that are not confirmed yet
 // (rule R48). The member's version vector is unknown, so these uploads have no claim and their
 // outcome is ignored. The regular upload repeats what the member still lacks.
@@ -455,7 +473,7 @@ bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
         return true;
     }
     if (sync->stage == GUEST_SYNC_PUSH) {
-        if (ask_push(sync, local, server, request))
+        if (ask_push(sync, local, server, request) || ask_queue_push(sync, local, server, request))
             return true;
         if (begin_relaying(sync, server) && ask_push(sync, local, server, request))
             return true;

@@ -56,6 +56,7 @@ struct guest_sync {
     struct digest live;           // digest of the server's current versions, from the last batch
     enum guest_batch_scope scope; // of the pushes
     bool is_last_push;
+    bool has_pushed_queue;
     bool was_paused; // the first-wins keyspace, when this sync began
     struct guest_upload upload;
     struct guest_transfer transfer; // set by each reply that continues one

@@ -4,7 +4,13 @@
 #include "core/space/space_change.h"
 #include "core/space/space_origin.h"
 
-enum { PARTS_PER_CALL = 512 };
+enum {
+    PARTS_PER_CALL = 512,
+    PASSING_ATTEMPTS_PER_CALL = 128,
+    // A write that passes others leaves a gap in the members' version vectors, which every reply
+    // carries.
+    GAPS_MAX = 64
+};
 
 // An earlier part that is still in the queue has been skipped.
 static bool follows_skipped(const struct queued_write *write)
@@ -65,11 +71,47 @@ static enum err admit(struct space *space, struct effects *effects, struct queue
     return error;
 }
 
-// This process has not sent a queued write, so only a clone can have used its dot.
+// Only a clone can have used the dot of a queued write that this process has not sent.
 static bool reveals_clone(const struct space *space, const struct queued_write *write)
 {
     struct dot dot = write->parts[0].dot;
-    return dot.origin == space->origin && knowledge_has(&space->known, dot);
+    return !write->is_sent && dot.origin == space->origin && knowledge_has(&space->known, dot);
+}
+
+// Frees `write` if the verdict is QUEUE_ADMIT and there is no error.
+static enum err try_admit(struct space *space, struct effects *effects, struct queued_write *write,
+                          enum queue_verdict *out)
+{
+    if (reveals_clone(space, write))
+        space_lose_origin(space, (struct dot){space->origin, space->next});
+    enum err error = space_reissue(space, effects) ? examine(space, write, out) : ERR_BUSY;
+    return error == ERR_OK && *out == QUEUE_ADMIT ? admit(space, effects, write) : error;
+}
+
+static uint64_t count_gaps(const struct write_queue *queue)
+{
+    uint64_t gaps = 0;
+    for (uint32_t i = 0; i < queue->dots.count; i++)
+        gaps += queue->dots.origins[i].count - 1;
+    return gaps;
+}
+
+// Admitting a write can append its successors to the list.
+static enum err admit_independent(struct space *space, struct effects *effects)
+{
+    struct list *independent = &space->queue.independent;
+    struct list *kept = independent; // the last write that stays
+    enum err error = ERR_OK;
+    for (unsigned i = 0; i < PASSING_ATTEMPTS_PER_CALL && error == ERR_OK &&
+                         kept->next != independent && count_gaps(&space->queue) < GAPS_MAX;
+         i++) {
+        enum queue_verdict verdict = QUEUE_WAIT;
+        error =
+            try_admit(space, effects, LIST_ITEM(kept->next, struct queued_write, link), &verdict);
+        if (verdict != QUEUE_ADMIT)
+            kept = kept->next;
+    }
+    return error;
 }
 
 enum err queue_admission_advance(struct space *space, struct effects *effects)
@@ -80,14 +122,11 @@ enum err queue_admission_advance(struct space *space, struct effects *effects)
     for (uint32_t parts = 0;
          next != NULL && error == ERR_OK && verdict != QUEUE_WAIT && parts < PARTS_PER_CALL;) {
         struct queued_write *write = next;
+        uint32_t count = write->count;
         next = queued_write_next(write);
-        if (reveals_clone(space, write))
-            space_lose_origin(space, (struct dot){space->origin, space->next});
-        error = space_reissue(space, effects) ? examine(space, write, &verdict) : ERR_BUSY;
-        if (error == ERR_OK && verdict == QUEUE_ADMIT) {
-            parts += write->count;
-            error = admit(space, effects, write);
-        }
+        error = try_admit(space, effects, write, &verdict);
+        if (verdict == QUEUE_ADMIT)
+            parts += count;
     }
-    return error;
+    return error == ERR_OK && verdict == QUEUE_WAIT ? admit_independent(space, effects) : error;
 }

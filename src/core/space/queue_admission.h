@@ -4,7 +4,8 @@
 
 #include "core/space/space.h"
 
-// Moves the next writes to the replica while their keys have room. It must be called again if it
+// Moves the next writes to the replica while their keys have room, and then those that share no key
+// with an earlier queued write. It must be called again if it
 // has changed the replica, or if it returns an error.
 WARN_UNUSED enum err queue_admission_advance(struct space *space, struct effects *effects);
 

@@ -101,6 +101,15 @@ static void remove_dots(struct write_queue *queue, const struct queued_write *wr
     knowledge_release(&dots);
 }
 
+static void list_if_independent(struct write_queue *queue, struct queued_write *write)
+{
+    for (uint32_t i = 0; i < write->count; i++)
+        if (write->parts[i].key->parts.next != &write->parts[i].link)
+            return;
+    if (list_empty(&write->link))
+        list_append(&queue->independent, &write->link);
+}
+
 static enum err add_write(struct write_queue *queue, uint64_t position,
                           const struct operation *parts, uint32_t count)
 {
@@ -124,6 +133,8 @@ static enum err add_write(struct write_queue *queue, uint64_t position,
                                                .is_condition = parts[i].is_condition};
         list_append(&write->parts[i].key->parts, &write->parts[i].link);
     }
+    list_init(&write->link);
+    list_if_independent(queue, write);
     put_be(write->sort_key, sizeof write->sort_key, position);
     ordered_add(&queue->writes, &write->node, slice_of(write->sort_key, sizeof write->sort_key));
     return ERR_OK;
@@ -136,12 +147,15 @@ static void free_write(struct write_queue *queue, struct queued_write *write)
         list_remove(&write->parts[i].link);
         key->latest = NULL;
         mark_stale(queue, key);
-        if (!list_empty(&key->parts))
+        if (!list_empty(&key->parts)) {
+            list_if_independent(queue, queued_part_at(key, key->parts.next)->write);
             continue;
+        }
         list_remove(&key->link);
         ordered_remove(&queue->keys, &key->node);
         free(key);
     }
+    list_remove(&write->link);
     ordered_remove(&queue->writes, &write->node);
     queue->evaluated = 0;
     free(write);
@@ -152,6 +166,7 @@ void write_queue_init(struct write_queue *queue)
     *queue = (struct write_queue){.next_expiry_ms = UINT64_MAX};
     ordered_init(&queue->writes);
     ordered_init(&queue->keys);
+    list_init(&queue->independent);
     list_init(&queue->stale_keys);
     list_init(&queue->watched_keys);
 }

@@ -58,7 +58,9 @@ struct queued_write {
     uint8_t sort_key[8];
     uint64_t position; // of its last part; the parts of a queue are numbered from 1
     struct stamp version;
-    bool is_decided; // it was uploaded before the device returned to an older copy of its disk
+    bool is_decided;  // it was uploaded before the device returned to an older copy of its disk
+    bool is_sent;     // this process has uploaded it from the queue, because the disk was full
+    struct list link; // in `independent`, or in no list
     enum prospect prospect;
     uint32_t count;
     struct queued_part parts[];
@@ -67,6 +69,7 @@ struct queued_write {
 struct write_queue {
     struct ordered writes;
     struct ordered keys;
+    struct list independent; // the writes that share no key with an earlier one
     struct knowledge dots;
     uint64_t last_position;
     // The state of the forecast.

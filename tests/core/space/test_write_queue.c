@@ -204,6 +204,21 @@ TEST_WITH(test_write_queue__later_writes_pass_a_chain_whose_start_is_lost, set_u
     assert_string_equal(bench_read_stable(bench, TILL, "stock"), "99");
 }
 
+TEST_WITH(test_write_queue__a_write_waits_only_for_those_that_share_a_key, set_up, tear_down)
+{
+    struct space_bench *bench = *state;
+    sell(bench, TILL, 1, SALES);
+    restart(bench);
+    bench_put(bench, TILL, "50", "refunded");
+    bench_put(bench, TILL, "seat", "Anna");
+    bench_put(bench, TILL, "seat", "Anna, paid");
+    synchronize(bench, TILL);
+    assert_string_equal(bench_read_stable(bench, PRIMARY, "seat"), "Anna, paid");
+    assert_string_equal(bench_read(bench, PRIMARY, "50"), "-");
+    drain(bench, TILL);
+    assert_string_equal(bench_read_stable(bench, PRIMARY, "50"), "refunded");
+}
+
 TEST_WITH(test_write_queue__a_full_disk_keeps_the_queue, set_up, tear_down)
 {
     struct space *till = bench_space(*state, TILL);

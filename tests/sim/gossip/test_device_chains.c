@@ -35,10 +35,9 @@ static bool is_final(struct guest_machine *device, unsigned receipt)
                       SPACE_STABLE, ignore_version, NULL) == ERR_OK;
 }
 
-TEST(test_device_chains__each_sale_is_uploaded_once_and_without_waiting_for_gossip)
+// Returns a device that has synchronized once, and is offline.
+static struct guest_machine *add_till(struct guest_world *world)
 {
-    const struct guest_limits limits = guest_limits_default();
-    struct guest_world *world = guest_bench_new(&limits);
     struct keyspace_grant grant = guest_world_add_keyspace(world, DEVICE_SEATS, true);
     struct guest_machine *device = guest_world_add_guest(world, PERSON);
     assert_true(guest_world_grant(world, grant.channel, PERSON, CHANNEL_ROLE_WRITE));
@@ -46,6 +45,14 @@ TEST(test_device_chains__each_sale_is_uploaded_once_and_without_waiting_for_goss
     guest_machine_start(device);
     guest_bench_run(world, 10);
     guest_world_set_side(world, device, 1);
+    return device;
+}
+
+TEST(test_device_chains__each_sale_is_uploaded_once_and_without_waiting_for_gossip)
+{
+    const struct guest_limits limits = guest_limits_default();
+    struct guest_world *world = guest_bench_new(&limits);
+    struct guest_machine *device = add_till(world);
     for (unsigned receipt = 1; receipt <= SALES; receipt++) {
         sell(device, receipt);
         if (receipt % SALES_PER_RUN != 0)
@@ -63,5 +70,29 @@ TEST(test_device_chains__each_sale_is_uploaded_once_and_without_waiting_for_goss
     for (unsigned receipt = 1; receipt <= SALES; receipt++)
         assert_true(is_final(device, receipt));
     assert_in_range((world->links.bytes - before) / SALES, 1, SALE_BYTES_MAX);
+    guest_bench_free(world);
+}
+
+TEST(test_device_chains__a_device_with_a_full_disk_uploads_its_queue)
+{
+    enum { QUEUED_SALES = 4 * FIRST_WINS_DEVICE_WINDOW };
+    const struct guest_limits limits = guest_limits_default();
+    struct guest_world *world = guest_bench_new(&limits);
+    struct guest_machine *device = add_till(world);
+    for (unsigned receipt = 1; receipt <= QUEUED_SALES; receipt++)
+        sell(device, receipt);
+    uint64_t origin = device_oracle_space(device, DEVICE_SEATS)->origin;
+    store_sim_set_room(device->data, STORE_ROOM_LOW);
+    guest_bench_run(world, 2);
+    guest_world_set_side(world, device, 0);
+    guest_bench_run(world, SYNC_SECONDS_MAX);
+    assert_true(is_final(world->machines, QUEUED_SALES));
+    store_sim_set_room(device->data, STORE_ROOM_PLENTY);
+    for (unsigned i = 0;
+         i < 120 && device_oracle_space(device, DEVICE_SEATS)->queue.writes.count > 0; i++)
+        guest_bench_run(world, 1);
+    assert_true(is_final(device, QUEUED_SALES));
+    assert_int_equal(device_oracle_space(device, DEVICE_SEATS)->queue.writes.count, 0);
+    assert_int_equal(device_oracle_space(device, DEVICE_SEATS)->origin, origin);
     guest_bench_free(world);
 }
