@@ -23,16 +23,14 @@ bool integer_read(struct slice text, int64_t *out)
 size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
 {
     uint64_t magnitude = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
-    size_t length = value < 0 ? 2 : 1;
+    size_t sign_bytes = value < 0 ? 1 : 0;
+    size_t length = sign_bytes + 1;
     // The bound cannot overflow, because the magnitude is below 10^19.
-    for (uint64_t bound = 10; magnitude >= bound; bound *= 10)
+    for (uint64_t bound = 10; magnitude >= bound && length < INTEGER_TEXT_BYTES_MAX; bound *= 10)
         length++;
-    char *at = out + length;
-    do
-        *--at = (char)('0' + magnitude % 10);
-    while ((magnitude /= 10) > 0);
-    if (value < 0)
-        out[0] = '-';
+    out[0] = '-';
+    for (size_t end = length; end > sign_bytes; end--, magnitude /= 10)
+        out[end - 1] = (char)('0' + magnitude % 10);
     return length;
 }
 
