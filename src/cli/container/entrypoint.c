@@ -22,7 +22,7 @@
 #define PEER_ADDRESS_ALONE "127.0.0.1:5100"
 #define SAVE_POINTS_OF_REDIS "3600 1 300 100 60 10000"
 
-enum { ADDED_WORDS_MAX = REDIS_OPTIONS_MAX + 32 };
+enum { ADDED_WORDS_MAX = REDIS_OPTIONS_MAX + 32, LOG_FILE_MODE = 0666 };
 
 struct entrypoint {
     bool has_redis_tag;
@@ -359,7 +359,7 @@ static enum err redirect_log(const struct entrypoint *entry, struct errmsg *deta
                          : file_path(path, detail, "%s/%s", entry->redis_directory, name);
     if (error != ERR_OK)
         return error;
-    int file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, DEFFILEMODE);
+    int file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, LOG_FILE_MODE);
     if (file < 0)
         return errmsg_set(detail, ERR_IO, "cannot open the log file %.300s: %s", path,
                           strerror(errno));

@@ -139,7 +139,7 @@ static void open_listeners(struct loading_server *server)
     server->slots[SLOT_SOCKET].fd = listeners_open_path(server->config.socket);
     // Anyone may connect, because the replies reveal nothing.
     if (server->slots[SLOT_SOCKET].fd >= 0)
-        (void)chmod(server->config.socket, ACCESSPERMS);
+        (void)chmod(server->config.socket, S_IRWXU | S_IRWXG | S_IRWXO);
 }
 
 struct loading_server *loading_server_start(const struct loading_config *config)
