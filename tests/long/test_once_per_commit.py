@@ -1,4 +1,4 @@
-"""`make test-release` continues after the steps that have passed, and never skips a step for code that it has not seen."""
+"""`make test-release` continues after the steps that have passed, unless the code has changed."""
 
 import pathlib
 import subprocess
