@@ -31,6 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     buf_init(&sealed, SIZE_MAX);
     CHECK(net_tls_record_seal(&cipher, &rest, &sealed) == ERR_OK);
     CHECK(open_first(cipher, buf_slice(&sealed), &record) == ERR_OK);
+    CHECK(rest.length <= plain.length);
     CHECK(record.is_data && record.sealed_bytes == sealed.length);
     CHECK(slice_equal(record.plain, slice_of(plain.bytes, plain.length - rest.length)));
     CHECK(open_first(cipher, slice_of(sealed.bytes, changed % sealed.length), &record) ==

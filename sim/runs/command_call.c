@@ -168,6 +168,7 @@ static void flatten(struct slice reply, struct buf *out)
         const uint8_t *end = memchr(in.next, '\r', cursor_left(&in));
         CHECK(end != NULL);
         struct slice line = cursor_bytes(&in, (size_t)(end - in.next) + 2);
+        CHECK(!in.failed);
         const char *text = (const char *)line.bytes;
         bool is_first = line.bytes == reply.bytes;
         if (text[0] == '$' || text[0] == '*') {

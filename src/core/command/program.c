@@ -97,8 +97,10 @@ void program_append_resolved(struct buf *out, const struct command *command)
 const struct command *program_read_resolved(struct cursor *in)
 {
     struct resolved_entry entry = {NULL};
-    if (cursor_left(in) >= sizeof entry)
-        memcpy(&entry, cursor_bytes(in, sizeof entry).bytes, sizeof entry);
+    if (cursor_left(in) >= sizeof entry) {
+        memcpy(&entry, in->next, sizeof entry);
+        in->next += sizeof entry;
+    }
     return entry.command;
 }
 

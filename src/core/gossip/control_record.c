@@ -114,7 +114,8 @@ enum err control_record_decode(enum control_kind kind, struct slice subject, str
     out->active = active == 1;
     out->role = role;
     out->number = (uint32_t)number;
-    memcpy(out->author, author.bytes, author.length);
+    if (author.length > 0)
+        memcpy(out->author, author.bytes, author.length);
     if (name.length > 0)
         memcpy(out->name, name.bytes, name.length);
     return ERR_OK;

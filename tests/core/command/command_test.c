@@ -38,6 +38,7 @@ static void render(struct cursor *in, struct buf *out)
     assert_non_null(end);
     struct slice line = cursor_bytes(in, (size_t)(end - in->next));
     (void)cursor_bytes(in, 2);
+    CHECK(!in->failed);
     char kind = (char)line.bytes[0];
     long count = strchr("$=*%~", kind) != NULL ? strtol((const char *)line.bytes + 1, NULL, 10) : 0;
     if (kind == '_' || count < 0) {

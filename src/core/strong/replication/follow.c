@@ -1,5 +1,6 @@
 #include "core/strong/replication/follow.h"
 
+#include "base/check.h"
 #include "core/strong/replication/commits.h"
 #include "core/txn/flush.h"
 #include "core/txn/keys.h"
@@ -43,7 +44,9 @@ void follow_publish(struct replication *replication, struct slice commits)
 {
     struct commit commit;
     for (struct cursor in = cursor_of(commits); cursor_left(&in) > 0;) {
-        memcpy(&commit, cursor_bytes(&in, sizeof commit).bytes, sizeof commit);
+        struct slice fixed = cursor_bytes(&in, sizeof commit);
+        CHECK(!in.failed);
+        memcpy(&commit, fixed.bytes, sizeof commit);
         commit.key = cursor_bytes(&in, commit.key.length);
         commits_add(&replication->commits, &commit);
     }
