@@ -5,7 +5,7 @@
 //     part of them, and an interrupted import starts again.
 //  2. A snapshot is never imported in place of an append-only file, which may have later writes.
 //  3. The files of Redis are only read.
-//  4. The node starts with no more keys than its size limit allows, so it evicts none of them.
+//  4. The import fails if a database exceeds its size limit, which would cause evictions.
 #ifndef BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
 #define BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
 
