@@ -19,6 +19,7 @@ void contacts_init(struct contacts *contacts, const struct cluster_map *map, uin
 void contacts_on_map(struct contacts *contacts, const struct cluster_map *before,
                      const struct cluster_map *after, uint64_t now_us)
 {
+    // The map that the missed members held up has been decided, so their messages count again.
     contacts->missed = 0;
     for (unsigned i = 0; i < after->node_count; i++) {
         const struct map_node *node = &after->nodes[i];
@@ -56,8 +57,10 @@ void contacts_on_sign(struct contacts *contacts, node_id id, enum contact_sign s
     if (now_us >= contacts->missed_until_us)
         contacts->missed = 0;
     contact->no_sign_since_us = now_us;
+    // A member that has missed an answer may be able only to send, so no proposal relies on it.
     if (sign == CONTACT_MESSAGE && !node_set_has(contacts->missed, id))
         contact->heard_us = now_us;
+    // A member in a long turn can send nothing but BUSY, which therefore ends both silences.
     if (sign == CONTACT_MESSAGE || sign == CONTACT_LONG_TURN)
         contact->no_message_since_us = now_us;
     if (sign == CONTACT_LEASE_REQUEST || sign == CONTACT_LONG_TURN)
@@ -80,6 +83,7 @@ void contacts_on_missed(struct contacts *contacts, const struct cluster_map *map
     contacts->missed_until_us = now_us + MISSED_US + map->lease_ms * UINT64_C(1000);
 }
 
+// A time of 0 stays 0, so that a silent member remains silent until its next sign.
 static uint64_t later_us(uint64_t time_us, uint64_t by_us)
 {
     return time_us != 0 ? time_us + by_us : 0;

@@ -51,6 +51,19 @@ static bool is_every_member_heard(const struct health *health)
     return true;
 }
 
+// Ranks a member for exclusion by its number of faulty links. Among equals, a primary ranks lower,
+// because its exclusion costs a failover.
+static unsigned exclusion_rank(node_id id, node_set faulty_links, node_set primaries)
+{
+    return 2 * node_set_count(faulty_links) + (node_set_has(primaries, id) ? 0 : 1);
+}
+
+// Writes do not use a link between two nodes of which neither is a primary.
+static bool links_delay_writes(node_id id, node_set faulty_links, node_set primaries)
+{
+    return faulty_links != 0 && ((faulty_links | node_bit(id)) & primaries) != 0;
+}
+
 // Chooses the member to mark as down because of broken network links: one that cannot reach a
 // quorum, or else the one with the most broken links. Ties go to a member that is not a primary,
 // and then to the highest ID, so that all voters choose the same member.
@@ -65,15 +78,15 @@ static node_id choose_for_links(const struct health *health, const struct cluste
         node_set conflicts = conflicts_of(health, map, id);
         bool can_serve = reaches_quorum(health, map, id);
         if (!can_serve)
-            conflicts = ~UINT64_C(0);
+            conflicts = ~(node_set)0; // it ranks above every member that reaches a quorum
         if (conflicts == 0)
             continue;
         node_set primaries = primaries_of(map);
-        unsigned rank = 2 * node_set_count(conflicts) + !node_set_has(primaries, id);
-        // Writes do not use a link between two nodes of which neither is a primary.
-        bool delays_writes = ((conflicts | node_bit(id)) & primaries) != 0;
-        if (delays_writes && rank >= chosen_rank &&
-            (!can_serve || policy_can_spare(UNFIT_BROKEN_LINK, map, id))) {
+        unsigned rank = exclusion_rank(id, conflicts, primaries);
+        if (!links_delay_writes(id, conflicts, primaries) || rank < chosen_rank)
+            continue;
+        // A member without a quorum has no lease, so keeping it would make no shard available.
+        if (!can_serve || policy_can_spare(UNFIT_BROKEN_LINK, map, id)) {
             chosen = id;
             chosen_rank = rank;
         }
@@ -126,8 +139,9 @@ static bool is_outlier(const struct health *health, const struct cluster_map *ma
     unsigned faster = 0;
     for (node_id other = node_set_first(known); other != NODE_NONE;
          other = node_set_after(known, other))
-        faster += health_disk_is_slower(health, id, other) &&
-                  !health_disk_is_recovering(&health->members[other].report);
+        if (health_disk_is_slower(health, id, other) &&
+            !health_disk_is_recovering(&health->members[other].report))
+            faster++;
     return !health_disk_is_recovering(&health->members[id].report) &&
            faster >= majority_of(node_set_count(others));
 }
@@ -150,8 +164,9 @@ static bool is_like_the_others(const struct health *health, const struct cluster
     unsigned alike = 0;
     for (node_id other = node_set_first(slow); other != NODE_NONE;
          other = node_set_after(slow, other))
-        alike += !health_disk_is_slower(health, id, other) &&
-                 !health_disk_is_recovering(&health->members[other].report);
+        if (!health_disk_is_slower(health, id, other) &&
+            !health_disk_is_recovering(&health->members[other].report))
+            alike++;
     return alike >= majority_of(node_set_count(live));
 }
 
@@ -159,10 +174,14 @@ static bool is_held_for_disk(const struct health *health, const struct cluster_m
                              const struct map_node *node)
 {
     bool is_slow = node_set_has(health_slow_disks(health), node->id);
-    bool is_held = node->down_reason == DOWN_SLOW_DISK
-                       ? (is_slow && !is_like_the_others(health, map, node->id)) ||
-                             !node_set_has(health->reporting, node->id)
-                       : is_slow && is_outlier(health, map, node->id);
+    bool is_held;
+    if (node->down_reason == DOWN_SLOW_DISK) {
+        // Returning takes more evidence than staying, so that the member does not flap.
+        bool lacks_report = !node_set_has(health->reporting, node->id);
+        is_held = lacks_report || (is_slow && !is_like_the_others(health, map, node->id));
+    } else {
+        is_held = is_slow && is_outlier(health, map, node->id);
+    }
     return is_held && can_spare_disk(health, map, node->id);
 }
 
@@ -176,8 +195,8 @@ static node_id with_most_slow_links(const struct health *health, node_set nodes,
     unsigned chosen_rank = 0;
     for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
         node_set slow = health_slow_links(health, id) & nodes;
-        unsigned rank = 2 * node_set_count(slow) + !node_set_has(primaries, id);
-        if (slow != 0 && ((slow | node_bit(id)) & primaries) != 0 && rank >= chosen_rank) {
+        unsigned rank = exclusion_rank(id, slow, primaries);
+        if (links_delay_writes(id, slow, primaries) && rank >= chosen_rank) {
             chosen = id;
             chosen_rank = rank;
         }
@@ -234,9 +253,9 @@ static bool is_held_for_slow_links(const struct health *health, const struct clu
 struct exclusion exclusion_next(const struct health *health, const struct contacts *contacts,
                                 const struct cluster_map *map, node_id self, uint64_t now_us)
 {
-    if (!RULE(EXCLUSION) ||
-        now_us < health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) ||
-        !reaches_quorum(health, map, self))
+    bool are_reports_stable =
+        now_us >= health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US);
+    if (!RULE(EXCLUSION) || !are_reports_stable || !reaches_quorum(health, map, self))
         return (struct exclusion){.node = NODE_NONE};
     node_id id = choose_for_links(health, map);
     if (id != NODE_NONE &&

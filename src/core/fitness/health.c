@@ -19,10 +19,10 @@ void health_on_map(struct health *health, const struct cluster_map *map)
     for (node_id id = 1; id <= NODES_MAX; id++) {
         const struct map_node *node = cluster_map_node(map, id);
         struct member_health *member = &health->members[id];
-        if (node == NULL && member->store_id != 0) {
-            forget(health, id);
-        } else if (node != NULL && (member->store_id != node->store_id ||
-                                    member->incarnation != node->incarnation)) {
+        if (node == NULL) {
+            if (member->store_id != 0)
+                forget(health, id);
+        } else if (member->store_id != node->store_id || member->incarnation != node->incarnation) {
             forget(health, id);
             member->store_id = node->store_id;
             member->incarnation = node->incarnation;
@@ -44,6 +44,7 @@ void health_on_own_report(struct health *health, node_id self, const struct heal
                           uint64_t now_us)
 {
     health_on_report(health, self, report, now_us);
+    // A later report of such a member may have been lost (invariant 2).
     health->reporting &= ~report->unheard;
 }
 
@@ -150,7 +151,8 @@ bool health_disk_is_outlier(const struct health *health, node_id id)
         if (other == id || other_us == 0)
             continue;
         measured++;
-        faster += other_us <= own_us / TIMES_MIN && own_us - other_us >= DIFFERENCE_US_MIN;
+        if (other_us <= own_us / TIMES_MIN && own_us - other_us >= DIFFERENCE_US_MIN)
+            faster++;
     }
     return faster >= majority_of(measured);
 }
@@ -161,11 +163,17 @@ struct space_shortages health_space_shortages(const struct health *health)
     struct space_shortages shortages = {0};
     for (node_id id = node_set_first(reporting); id != NODE_NONE;
          id = node_set_after(reporting, id)) {
-        shortages.home |= health->members[id].space.home_bytes > 0 ? node_bit(id) : 0;
-        shortages.total |= health->members[id].space.total_bytes > 0 ? node_bit(id) : 0;
-        shortages.full |= health->members[id].status.room == ROOM_FULL ? node_bit(id) : 0;
-        shortages.ample |= health->members[id].status.room == ROOM_AMPLE ? node_bit(id) : 0;
+        const struct member_health *member = &health->members[id];
+        if (member->space.home_bytes > 0)
+            shortages.home |= node_bit(id);
+        if (member->space.total_bytes > 0)
+            shortages.total |= node_bit(id);
+        if (member->status.room == ROOM_FULL)
+            shortages.full |= node_bit(id);
+        if (member->status.room == ROOM_AMPLE)
+            shortages.ample |= node_bit(id);
     }
+    // Ample space matters only as a reason to drop a full replica (rule 80).
     if (shortages.full == 0)
         shortages.ample = 0;
     return shortages;
@@ -205,9 +213,10 @@ const struct stall_report *health_stall(const struct health *health,
 
 uint64_t health_missing_mib(const struct health *health, node_id id)
 {
+    enum { MIB = 1 << 20 };
     uint64_t bytes =
         node_set_has(health->reporting, id) ? health->members[id].space.total_bytes : 0;
-    return bytes > 0 ? ((bytes - 1) >> 20) + 1 : 0;
+    return bytes / MIB + (bytes % MIB != 0 ? 1 : 0);
 }
 
 bool health_has_faults(const struct health *health, const struct cluster_map *map)

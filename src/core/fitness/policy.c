@@ -21,25 +21,47 @@ struct row {
 };
 
 static const struct row ROWS[UNFIT_CAUSE_COUNT] = {
-    [UNFIT_SILENT] = {0, 0, 500, 6, 60},
+    [UNFIT_SILENT] = {.copies = 0, .delay_ms = 500, .doublings_max = 6, .memory_s = 60},
     // No write completes through a stuck member, so keeping it would save none of its shards.
-    [UNFIT_STUCK] = {1, NEEDS_ONE_SHARD, 4000, 3, 60},
+    [UNFIT_STUCK] = {.copies = 1,
+                     .needs = NEEDS_ONE_SHARD,
+                     .delay_ms = 4000,
+                     .doublings_max = 3,
+                     .memory_s = 60},
     // Only another failover can show whether this fault has ended.
-    [UNFIT_CANNOT_REPLICATE] = {1, NEEDS_ONE_SHARD, 15000, 5, 900},
-    [UNFIT_BROKEN_LINK] = {1, 0, 0, 0, 0},
-    [UNFIT_SLOW_DISK] = {2, KEEPS_MINIMUM | KEEPS_TARGETS, 10000, 5, 900},
-    [UNFIT_SLOW_LINK] = {2, KEEPS_MINIMUM | KEEPS_TARGETS | KEEPS_LEARNERS | KEEPS_FAR_ZONE, 10000,
-                         5, 900},
-    [UNFIT_NO_SPACE] = {1, KEEPS_MINIMUM, 2000, 6, 900},
-    [UNFIT_CRASHING] = {0, 0, 5000, 5, 30},
-    [UNFIT_REBUILDING] = {1, KEEPS_MINIMUM | SPARES_CACHES, 0, 0, 0}};
+    [UNFIT_CANNOT_REPLICATE] = {.copies = 1,
+                                .needs = NEEDS_ONE_SHARD,
+                                .delay_ms = 15000,
+                                .doublings_max = 5,
+                                .memory_s = 900},
+    [UNFIT_BROKEN_LINK] = {.copies = 1},
+    // A slow member is still a copy, so it goes only if the shard stays redundant without it.
+    [UNFIT_SLOW_DISK] = {.copies = 2,
+                         .needs = KEEPS_MINIMUM | KEEPS_TARGETS,
+                         .delay_ms = 10000,
+                         .doublings_max = 5,
+                         .memory_s = 900},
+    [UNFIT_SLOW_LINK] = {.copies = 2,
+                         .needs = KEEPS_MINIMUM | KEEPS_TARGETS | KEEPS_LEARNERS | KEEPS_FAR_ZONE,
+                         .delay_ms = 10000,
+                         .doublings_max = 5,
+                         .memory_s = 900},
+    [UNFIT_NO_SPACE] = {.copies = 1,
+                        .needs = KEEPS_MINIMUM,
+                        .delay_ms = 2000,
+                        .doublings_max = 6,
+                        .memory_s = 900},
+    // Such a member stays a replica, and loses only the primary role.
+    [UNFIT_CRASHING] = {.copies = 0, .delay_ms = 5000, .doublings_max = 5, .memory_s = 30},
+    [UNFIT_REBUILDING] = {.copies = 1, .needs = KEEPS_MINIMUM | SPARES_CACHES}};
 
 bool policy_shard_can_continue(enum unfit_cause cause, const struct keyspace *keyspace,
                                node_set remaining)
 {
     unsigned copies = node_set_count(remaining);
-    return copies >= ROWS[cause].copies &&
-           (copies >= keyspace->min_in_sync || (ROWS[cause].needs & KEEPS_MINIMUM) == 0);
+    bool breaks_minimum =
+        (ROWS[cause].needs & KEEPS_MINIMUM) != 0 && copies < keyspace->min_in_sync;
+    return copies >= ROWS[cause].copies && !breaks_minimum;
 }
 
 // Returns whether `others` are all in one zone, and the member is outside it.
@@ -53,6 +75,7 @@ static bool is_only_distant_copy(const struct cluster_map *map, node_set others,
     return zone[0] != '\0' && strcmp(cluster_map_node(map, id)->zone, zone) != 0;
 }
 
+// Returns whether the member's absence matters to this shard.
 static bool is_concerned(unsigned needs, const struct replica_set *set, node_id id)
 {
     node_set replicas = set->in_sync;
@@ -69,32 +92,35 @@ static bool shard_can_spare(enum unfit_cause cause, const struct cluster_map *ma
 {
     unsigned needs = ROWS[cause].needs;
     node_set others = set->in_sync & cluster_map_live(map) & ~node_bit(id);
-    if ((needs & SPARES_CACHES) != 0 && (set->in_sync | set->target) == node_bit(id) &&
-        eviction_takes_any_key(keyspace->options.eviction))
+    bool is_only_replica = (set->in_sync | set->target) == node_bit(id);
+    bool is_cache = eviction_takes_any_key(keyspace->options.eviction);
+    if ((needs & SPARES_CACHES) != 0 && is_only_replica && is_cache)
         return true;
-    return policy_shard_can_continue(cause, keyspace, others) &&
-           ((needs & KEEPS_LEARNERS) == 0 || !node_set_has(set->joining, id)) &&
-           ((needs & KEEPS_FAR_ZONE) == 0 || !is_only_distant_copy(map, others, id));
+    if (!policy_shard_can_continue(cause, keyspace, others))
+        return false;
+    if ((needs & KEEPS_LEARNERS) != 0 && node_set_has(set->joining, id))
+        return false;
+    return (needs & KEEPS_FAR_ZONE) == 0 || !is_only_distant_copy(map, others, id);
 }
 
 bool policy_can_spare(enum unfit_cause cause, const struct cluster_map *map, node_id id)
 {
     CHECK(cause < UNFIT_CAUSE_COUNT);
-    bool needs_one = (ROWS[cause].needs & NEEDS_ONE_SHARD) != 0;
-    bool has_shard = false;
+    bool some_shard_can_spare = false;
+    bool every_shard_can_spare = true; // also if the member has no shard
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
         for (unsigned j = 0; j < keyspace->set_count; j++) {
             if (!is_concerned(ROWS[cause].needs, &keyspace->sets[j], id))
                 continue;
-            has_shard = true;
-            bool can_spare =
-                shard_can_spare(cause, map, &keyspace->keyspace, &keyspace->sets[j], id);
-            if (can_spare == needs_one)
-                return can_spare;
+            if (shard_can_spare(cause, map, &keyspace->keyspace, &keyspace->sets[j], id))
+                some_shard_can_spare = true;
+            else
+                every_shard_can_spare = false;
         }
     }
-    return !needs_one || !has_shard;
+    bool needs_one_shard = (ROWS[cause].needs & NEEDS_ONE_SHARD) != 0;
+    return every_shard_can_spare || (needs_one_shard && some_shard_can_spare);
 }
 
 bool policy_lacks_replicas(const struct cluster_map *map)
@@ -110,8 +136,8 @@ bool policy_lacks_replicas(const struct cluster_map *map)
 uint64_t policy_delay_us(enum unfit_cause cause, unsigned relapses)
 {
     const struct row *row = &ROWS[cause];
-    return row->delay_ms * UINT64_C(1000)
-           << (relapses < row->doublings_max ? relapses : row->doublings_max);
+    unsigned doublings = relapses < row->doublings_max ? relapses : row->doublings_max;
+    return (row->delay_ms * UINT64_C(1000)) << doublings;
 }
 
 uint64_t policy_memory_us(enum unfit_cause cause)
@@ -121,7 +147,9 @@ uint64_t policy_memory_us(enum unfit_cause cause)
 
 void backoff_begin(struct backoff *backoff, enum unfit_cause cause, uint64_t now_us)
 {
-    if (backoff->until_us == 0 || now_us >= backoff->until_us + policy_memory_us(cause))
+    bool is_relapse =
+        backoff->until_us != 0 && now_us < backoff->until_us + policy_memory_us(cause);
+    if (!is_relapse)
         backoff->relapses = 0;
     else if (backoff->relapses < ROWS[cause].doublings_max)
         backoff->relapses++;

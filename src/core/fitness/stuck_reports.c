@@ -1,5 +1,6 @@
 #include "core/fitness/stuck_reports.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/fitness/policy.h"
 
@@ -37,8 +38,12 @@ static bool is_at_fault(const struct stuck_reports *reports, const struct health
                         const struct cluster_map *map, node_id reporter, node_id id)
 {
     const struct map_node *node = cluster_map_node(map, id);
-    if (node == NULL || (node->state != NODE_UP && node->down_reason != DOWN_STUCK) ||
-        health->members[id].status.room == ROOM_FULL || health_disk_is_slower(health, id, reporter))
+    if (node == NULL)
+        return true;
+    // DOWN_STUCK is no evidence, because it may rest on this reporter's own report.
+    bool is_down_for_other_cause = node->state != NODE_UP && node->down_reason != DOWN_STUCK;
+    bool is_full = health->members[id].status.room == ROOM_FULL;
+    if (is_down_for_other_cause || is_full || health_disk_is_slower(health, id, reporter))
         return true;
     for (node_id other = 1; other <= NODES_MAX; other++)
         if (other != reporter && node_set_has(reports->accused[other], id))
@@ -53,6 +58,8 @@ static bool lacks_majority(node_set replicas, node_set failed)
            node_set_count(replicas & ~failed) < majority_of(node_set_count(replicas));
 }
 
+// Returns whether the primary's unconfirmed reports cover so many replicas, of one shard or of all
+// its shards together, that the primary itself is the likely cause.
 static bool cannot_replicate(const struct stuck_reports *reports, const struct health *health,
                              const struct cluster_map *map, node_id primary)
 {
@@ -102,7 +109,8 @@ static node_set with_same_reporters(const node_set stuck_by[NODES_MAX + 1],
         if (stuck_by[id] == stuck_by[chosen] && !node_set_has(stuck_by[id], id) &&
             may_choose(UNFIT_STUCK, map, id))
             nodes |= node_bit(id);
-    bool keeps_majority = 2 * node_set_count(cluster_map_live(map) & ~nodes) > map->node_count;
+    bool keeps_majority =
+        node_set_count(cluster_map_live(map) & ~nodes) >= majority_of(map->node_count);
     return (keeps_majority ? nodes : 0) | node_bit(chosen);
 }
 
@@ -118,5 +126,7 @@ struct stuck_verdict stuck_reports_choose(struct stuck_reports *reports,
             may_choose(UNFIT_CANNOT_REPLICATE, map, id))
             return (struct stuck_verdict){node_bit(id), DOWN_CANNOT_REPLICATE};
     node_id chosen = reporters != 0 ? most_reported(stuck_by, map) : NODE_NONE;
-    return (struct stuck_verdict){with_same_reporters(stuck_by, map, chosen), DOWN_STUCK};
+    node_set stuck = with_same_reporters(stuck_by, map, chosen);
+    CHECK((stuck & ~cluster_map_live(map)) == 0);
+    return (struct stuck_verdict){stuck, DOWN_STUCK};
 }
