@@ -32,9 +32,9 @@ bool auto_minimum_update(struct cluster_map *map)
         if (!keyspace->has_auto_minimum || map->keyspaces[i].set_count == 0)
             continue;
         // The value rises only when it can be met, so adding nodes never stops the writes.
-        bool needs_two = is_large && keyspace->strategy == STRATEGY_FULL &&
-                         (keyspace->min_in_sync == COPIES ||
-                          has_copies(&map->keyspaces[i], cluster_map_live(map)));
+        bool can_be_met = keyspace->min_in_sync == COPIES ||
+                          has_copies(&map->keyspaces[i], cluster_map_live(map));
+        bool needs_two = is_large && keyspace->strategy == STRATEGY_FULL && can_be_met;
         uint8_t minimum = needs_two ? COPIES : 1;
         has_changed |= keyspace->min_in_sync != minimum;
         keyspace->min_in_sync = minimum;

@@ -44,7 +44,9 @@ static inline uint64_t busy_turn_max_us(const struct cluster_map *map)
 static inline uint64_t busy_excuse_us(uint64_t since_us, uint64_t busy_us, uint64_t wait_max_us)
 {
     uint64_t last_us = since_us + wait_max_us;
-    return busy_us <= since_us ? since_us : busy_us < last_us ? busy_us : last_us;
+    if (busy_us <= since_us)
+        return since_us;
+    return busy_us < last_us ? busy_us : last_us;
 }
 
 #endif

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+// Expands the runs of one keyspace into `out`. Returns false if the record lacks the keyspace, is
+// malformed, or is not of `epoch`.
 static bool decode(struct slice record, uint64_t epoch, uint32_t keyspace, uint32_t *out)
 {
     struct cursor in = cursor_of(record);
@@ -13,7 +15,7 @@ static bool decode(struct slice record, uint64_t epoch, uint32_t keyspace, uint3
         for (unsigned slot = 0; slot < SLOTS && !in.failed;) {
             uint32_t age = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
             unsigned end = slot + (unsigned)cursor_varint_max(&in, SLOTS - slot);
-            in.failed |= end == slot;
+            in.failed |= end == slot; // an empty run would never end the loop
             for (; is_wanted && slot < end; slot++)
                 out[slot] = age;
             slot = end;
@@ -63,6 +65,7 @@ bool copy_ages_advance(struct buf *record, const struct cluster_map *before,
                        const struct cluster_map *next, const struct identity *identity)
 {
     const struct map_node *self = cluster_map_node_of_store(next, identity->store_id);
+    // A process that the map has not admitted neither serves nor copies, so its ages stay the same.
     bool acts = self != NULL && self->incarnation == identity->incarnation;
     bool overwrites = false;
     uint32_t *ages = memory_new(SLOTS * sizeof *ages);

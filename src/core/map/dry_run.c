@@ -45,7 +45,7 @@ void dry_run_compute(const struct cluster_map *map, const struct change *change,
 {
     struct wants *wants = memory_zeroed(1, sizeof *wants);
     struct want_admit admit = new_node(map);
-    wants->bump = true;
+    wants->bump = true; // there is a next map even if the change has no effect
     if (change != NULL) {
         wants_add_change(wants, change);
     } else {

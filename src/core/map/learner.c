@@ -70,8 +70,9 @@ void agreement_send_map(const struct agreement *agreement, struct effects *effec
 
 void agreement_ask_map(struct agreement *agreement, struct effects *effects, uint64_t peer)
 {
-    if (effects->now_us < agreement->map_asked_us + MAP_ASK_INTERVAL_US &&
-        agreement->map_asked_us != 0)
+    bool has_just_asked = agreement->map_asked_us != 0 &&
+                          effects->now_us < agreement->map_asked_us + MAP_ASK_INTERVAL_US;
+    if (has_just_asked)
         return;
     agreement->map_asked_us = effects->now_us;
     struct message message = {.kind = MESSAGE_MAP_WANT};
@@ -109,9 +110,9 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
     lease_on_map(&agreement->lease, before, next);
     grants_on_map(&agreement->grants, before, next);
     contacts_on_map(&agreement->contacts, before, next, now_us);
-    if (RULE(NEW_VOTER_WAIT) &&
-        (next->voters != before->voters || next->epoch != before->epoch + 1 ||
-         next->lease_ms != before->lease_ms))
+    bool has_skipped = next->epoch != before->epoch + 1;
+    bool has_new_terms = next->voters != before->voters || next->lease_ms != before->lease_ms;
+    if (RULE(NEW_VOTER_WAIT) && (has_skipped || has_new_terms))
         grants_to_everybody(&agreement->grants, now_us, next->lease_ms);
 }
 
@@ -126,7 +127,8 @@ static void end_transfers(const struct cluster_map *before, const struct cluster
         if (known == NULL)
             continue;
         bool has_restarted = known->incarnation != node->incarnation;
-        if (has_restarted || (known->state == NODE_UP && node->down_reason == DOWN_SILENT))
+        bool has_fallen_silent = known->state == NODE_UP && node->down_reason == DOWN_SILENT;
+        if (has_restarted || has_fallen_silent)
             parcels_on_failure(effects->parcels, node->store_id, has_restarted);
     }
 }
@@ -144,6 +146,8 @@ void agreement_store_vote(const struct agreement *agreement, struct effects *eff
 // (rule 3). A map can be stored a second time, after this node has voted on its successor.
 static void store_map(struct agreement *agreement, struct effects *effects)
 {
+    // After a restart, the stored state would pass for a complete record of this node's votes.
+    CHECK(remembers(agreement));
     voter_store_put_map(effects, &agreement->map);
     voter_store_put_copy_ages(effects, &agreement->copy_ages);
     agreement_store_vote(agreement, effects);
@@ -159,6 +163,7 @@ void agreement_doubt(struct agreement *agreement)
 void agreement_end_doubt(struct agreement *agreement, struct effects *effects,
                          uint64_t forgot_epoch)
 {
+    // agreement_learn has stored no map while votes may have been forgotten, so that is due now.
     bool has_stored_map = remembers(agreement);
     agreement->doubts = false;
     agreement->forgot_epoch = forgot_epoch;
@@ -168,6 +173,8 @@ void agreement_end_doubt(struct agreement *agreement, struct effects *effects,
         store_map(agreement, effects);
 }
 
+// A rolled-back directory can repeat the incarnation of an earlier process, which would then be
+// mistaken for this one (rule 33). `taken` is an incarnation that the cluster knows.
 void agreement_rename(struct agreement *agreement, struct effects *effects, uint64_t taken)
 {
     if (!agreement->doubts || taken < agreement->identity.incarnation || taken == UINT64_MAX)
@@ -200,6 +207,8 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
     cluster_map_init(map);
     begin_instance(agreement);
     effects->epoch = agreement->map.epoch;
+    // The stored identity binds the data directory to this cluster. A member stores it when a map
+    // first lists it, and a roaming peer, which no map lists, with its first map.
     bool named_first = agreement_self(agreement) != NODE_NONE && !agreement->was_named;
     bool met_first = agreement->roams && cluster_id_is_zero(agreement->identity.cluster);
     if (named_first || met_first) {

@@ -1,5 +1,6 @@
 #include "core/map/next_members.h"
 
+#include "base/check.h"
 #include "core/fitness/crash_loop.h"
 #include "core/map/rollback.h"
 #include "core/map/voters.h"
@@ -15,6 +16,8 @@ static struct map_node *member_node_of(struct cluster_map *map, node_id id)
 
 void next_members_add(struct cluster_map *map, const struct want_admit *admit)
 {
+    CHECK(map->node_count < NODES_MAX);
+    // The nodes are sorted by ID, so the first gap is the lowest free one.
     unsigned at = 0;
     while (at < map->node_count && map->nodes[at].id == at + 1)
         at++;
@@ -31,12 +34,18 @@ void next_members_add(struct cluster_map *map, const struct want_admit *admit)
     memcpy(node->key, admit->key, sizeof node->key);
 }
 
+// The nodes that can store slots have changed, so the targets of every keyspace are outdated.
+static void request_placement(struct progress *progress)
+{
+    memset(progress->placed, true, sizeof progress->placed);
+}
+
 static void set_up(struct map_node *node, struct progress *progress)
 {
     node->state = NODE_UP;
     node->down_reason = DOWN_UNKNOWN;
     if (node->replaced)
-        memset(progress->placed, true, sizeof progress->placed);
+        request_placement(progress);
     node->replaced = false;
 }
 
@@ -47,7 +56,7 @@ void next_members_begin_removal(struct cluster_map *map, node_id id, struct prog
         return;
     node->leaving = true;
     progress->changed = true;
-    memset(progress->placed, true, sizeof progress->placed);
+    request_placement(progress);
 }
 
 static bool is_at(const struct map_node *node, const char *peer_address)
@@ -84,22 +93,25 @@ static void expect_zone(struct cluster_map *map, struct map_node *node)
 static void admit_new(struct cluster_map *map, const struct want_admit *admit,
                       struct progress *progress)
 {
+    // An unknown store that is not fresh belongs to a removed member, whose data is outdated.
     if (map->node_count == NODES_MAX || !admit->fresh ||
         next_members_address_is_taken(map, admit->peer_address))
         return;
+    // A member that is down at this address has lost its disk, and the new node replaces it.
     for (unsigned i = 0; i < map->node_count; i++)
         if (map->nodes[i].state == NODE_DOWN && is_at(&map->nodes[i], admit->peer_address))
             next_members_begin_removal(map, map->nodes[i].id, progress);
     next_members_add(map, admit);
     expect_zone(map, member_node_of(map, cluster_map_node_of_store(map, admit->store_id)->id));
     progress->changed = true;
-    memset(progress->placed, true, sizeof progress->placed);
+    request_placement(progress);
 }
 
 static void admit(struct cluster_map *map, const struct want_admit *admit,
                   struct progress *progress)
 {
     const struct map_node *known = cluster_map_node_of_store(map, admit->store_id);
+    // The node could not decode what the others send at the cluster version (rule 39).
     if (admit->level < map->level)
         return;
     if (known == NULL) {
@@ -107,11 +119,14 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
         return;
     }
     struct map_node *node = member_node_of(map, known->id);
+    if (admit->incarnation <= node->incarnation)
+        return; // the map already has this process, or a later one
     // A node that an operator has marked as failed (a failure drill) is not readmitted with
     // --trust-store until the drill ends.
-    if (admit->incarnation <= node->incarnation ||
-        (admit->claim == CLAIM_TRUSTED && node->state == NODE_FAILED) ||
-        (claim_is_suspect(admit->claim) && !node_set_has(progress->admissible, node->id)))
+    if (admit->claim == CLAIM_TRUSTED && node->state == NODE_FAILED)
+        return;
+    // A node that may lack acknowledged writes waits until its shards have complete copies.
+    if (claim_is_suspect(admit->claim) && !node_set_has(progress->admissible, node->id))
         return;
     if (admit->claim != CLAIM_WHOLE)
         progress->suspects |= node_bit(node->id);
@@ -137,15 +152,20 @@ void next_members_admit(struct cluster_map *map, const struct wants *wants,
                         struct progress *progress)
 {
     // An announcement is of the process that the previous map records, so an admission revokes it.
-    for (unsigned i = 0; i < map->node_count; i++)
-        if (node_set_has(wants->quorum_users, map->nodes[i].id) && !map->nodes[i].uses_quorum)
-            progress->changed = map->nodes[i].uses_quorum = true;
+    for (unsigned i = 0; i < map->node_count; i++) {
+        if (node_set_has(wants->quorum_users, map->nodes[i].id) && !map->nodes[i].uses_quorum) {
+            map->nodes[i].uses_quorum = true;
+            progress->changed = true;
+        }
+    }
     // Existing members are admitted first, because a member that has changed its address frees the
     // old address for a new node.
-    for (unsigned fresh = 0; fresh < 2; fresh++)
-        for (unsigned i = 0; i < wants->admit_count; i++)
-            if ((cluster_map_node_of_store(map, wants->admits[i].store_id) == NULL) == (fresh == 1))
-                admit(map, &wants->admits[i], progress);
+    for (unsigned i = 0; i < wants->admit_count; i++)
+        if (cluster_map_node_of_store(map, wants->admits[i].store_id) != NULL)
+            admit(map, &wants->admits[i], progress);
+    for (unsigned i = 0; i < wants->admit_count; i++)
+        if (cluster_map_node_of_store(map, wants->admits[i].store_id) == NULL)
+            admit(map, &wants->admits[i], progress);
 }
 
 void next_members_set_zones(struct cluster_map *map, const struct wants *wants,
@@ -159,7 +179,7 @@ void next_members_set_zones(struct cluster_map *map, const struct wants *wants,
         memcpy(node->zone, wants->zones[node->id], sizeof node->zone);
         node->awaits_zone = false;
         progress->changed = true;
-        memset(progress->placed, true, sizeof progress->placed);
+        request_placement(progress);
     }
 }
 
@@ -177,7 +197,7 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
         } else if (node->state == NODE_DOWN && !node->replaced &&
                    node_set_has(fate->repair, node->id)) {
             node->replaced = true;
-            memset(progress->placed, true, sizeof progress->placed);
+            request_placement(progress);
         } else {
             continue;
         }
@@ -226,7 +246,7 @@ static node_set able_to_serve_alone(const struct cluster_map *map)
     node_set nodes = cluster_map_live(map) & cluster_map_settlers(map);
     for (unsigned i = 0; i < map->keyspace_count; i++)
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
-            nodes &= ~map->keyspaces[i].sets[j].target | map->keyspaces[i].sets[j].in_sync;
+            nodes &= ~(map->keyspaces[i].sets[j].target & ~map->keyspaces[i].sets[j].in_sync);
     return nodes;
 }
 
@@ -244,7 +264,8 @@ void next_members_choose_voters(struct cluster_map *map, const struct cluster_ma
     // would have no quorum (rule 52).
     if (node_set_count(voters) == 1 && (voters & wants->stopping) != 0) {
         node_set successors = able_to_serve_alone(map) & unchanged(map, base) & ~wants->spared;
-        voters = successors != 0 ? node_bit(node_set_first(successors)) : voters;
+        if (successors != 0)
+            voters = node_bit(node_set_first(successors));
     }
     progress->changed |= voters != map->voters;
     map->voters = voters;
@@ -256,9 +277,9 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             const struct replica_set *set = &map->keyspaces[i].sets[j];
-            if (node_set_has(set->in_sync | set->aside | set->joining | set->target | set->replaced,
-                             id) ||
-                set->target_primary == id)
+            node_set replicas =
+                set->in_sync | set->aside | set->joining | set->target | set->replaced;
+            if (node_set_has(replicas, id) || set->target_primary == id)
                 return true;
         }
     }
@@ -274,9 +295,11 @@ void next_members_remove_drained(struct cluster_map *map, const struct cluster_m
     unsigned kept = 0;
     for (unsigned i = 0; i < map->node_count; i++) {
         const struct map_node *node = &map->nodes[i];
-        bool is_reachable = node->state != NODE_UP || !node_set_has(spared, node->id);
-        bool is_removed = node->leaving && is_reachable && !node_set_has(base->voters, node->id) &&
-                          !holds_slots(map, node->id);
+        // Removing a live node fences it. An unreachable one cannot release its lease, so the map
+        // would have to wait for that lease to expire (rule 8).
+        bool may_hold_lease = node->state == NODE_UP && node_set_has(spared, node->id);
+        bool is_removed = node->leaving && !may_hold_lease &&
+                          !node_set_has(base->voters, node->id) && !holds_slots(map, node->id);
         progress->changed |= is_removed;
         if (!is_removed)
             map->nodes[kept++] = *node;

@@ -1,5 +1,7 @@
 #include "core/map/next_suspects.h"
 
+#include "base/check.h"
+
 #include <stdlib.h>
 
 struct settlement {
@@ -22,12 +24,16 @@ static node_set choose_copies(const struct settlement *settlement,
         return complete;
     if (verdict->equal != 0)
         return verdict->equal;
+    // These replicas may differ from each other, so only one of them stays in sync.
     node_set sufficient = (verdict->longest | verdict->complete) & usable;
     if (sufficient != 0)
         return node_bit(node_set_first(sufficient));
+    // Transactions can span these slots, so all of them must continue from the same replica.
     return settlement->keyspace->keyspace.together ? node_bit(verdict->newest) : 0;
 }
 
+// Decides which replicas of one slot stay in sync. A *holder* is a live in-sync replica that has
+// not restarted, and therefore has every acknowledged write.
 static void settle_slot(const struct settlement *settlement, unsigned slot, struct replica_set *set)
 {
     const struct slots_step *step = settlement->step;
@@ -38,18 +44,23 @@ static void settle_slot(const struct settlement *settlement, unsigned slot, stru
     node_set holders = set->in_sync & settlement->live & step->holders & ~step->suspects;
     set->aside &= ~step->not_intact;
     if (holders != 0) {
+        // The suspects catch up from a holder, unless the shard needs them and they lack nothing.
         bool may_stay = suspects_are_needed(&settlement->keyspace->keyspace, holders);
-        set->in_sync &= ~doubted | (may_stay ? verdict->complete & verdict->intact : 0);
+        node_set staying = may_stay ? verdict->complete & verdict->intact : 0;
+        set->in_sync &= ~(doubted & ~staying);
+        CHECK((holders & ~set->in_sync) == 0);
     } else if (trusted != 0) {
+        // The operator has chosen this copy with --trust-store.
         set->in_sync = node_bit(node_set_first(trusted));
     } else if (verdict->can_continue) {
         node_set chosen = choose_copies(settlement, verdict);
-        set->in_sync =
-            chosen != 0
-                ? chosen
-                : node_bit(prefix_compare_slot(&settlement->question, settlement->keyspace, slot)
-                               .newest);
+        if (chosen == 0) // no replica is the best in all slots, so each slot takes its own best
+            chosen = node_bit(
+                prefix_compare_slot(&settlement->question, settlement->keyspace, slot).newest);
+        set->in_sync = chosen;
     } else if (doubted != 0 && (set->in_sync & ~doubted) != 0) {
+        // An absent replica may have more writes, so the shard waits for it. The suspects keep
+        // their copies for that comparison, and can serve their other shards meanwhile.
         set->in_sync &= ~doubted;
         set->aside |= doubted;
         if (verdict->lag_limit > set->aside_lag_limit)

@@ -14,6 +14,7 @@ static unsigned replicas_on(const struct keyspace *keyspace, node_set nodes)
                : keyspace->replication_factor;
 }
 
+// Gives all slots the same replicas and the same primary, so that a transaction can span them.
 static void place_together(const struct cluster_map *map, const struct keyspace *keyspace,
                            node_set nodes, struct replica_set *slots)
 {
@@ -90,8 +91,8 @@ struct stand_in_search {
 
 static void add_load(struct stand_in_search *search, node_set nodes)
 {
-    for (; nodes != 0; nodes &= nodes - 1)
-        search->load[node_set_first(nodes)]++;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        search->load[id]++;
 }
 
 // Adds the least loaded `candidates` to `target`, as far as they are needed and the zones allow.
@@ -102,7 +103,8 @@ static node_set fill_up(const struct stand_in_search *search, node_set target, n
     while (candidates != 0 && node_set_count(target) < search->replicas) {
         node_id best = node_set_first(candidates);
         for (node_id id = best; id != NODE_NONE; id = node_set_after(candidates, id))
-            best = search->load[id] < search->load[best] ? id : best;
+            if (search->load[id] < search->load[best])
+                best = id;
         candidates &= ~node_bit(best);
         if (node_set_count(target & search->zones.of[best]) < zone_limit)
             target |= node_bit(best);
@@ -121,12 +123,14 @@ static void replace_in_shard(struct stand_in_search *search, struct replica_set 
     CHECK(node_set_count(target) == search->replicas);
     for (unsigned slot = first, left = search->shard_slots; slot < SLOTS && left > 0; slot++) {
         struct replica_set *set = &slots[slot];
-        if (set->replaced != home.replaced || set->target != home.target ||
-            set->target_primary != home.target_primary || set->stand_ins != home.stand_ins)
+        bool is_in_shard = set->replaced == home.replaced && set->target == home.target &&
+                           set->target_primary == home.target_primary &&
+                           set->stand_ins == home.stand_ins;
+        if (!is_in_shard)
             continue;
         set->target = target;
         set->stand_ins = target & ~home.target;
-        add_load(search, set->stand_ins & ~home.stand_ins);
+        add_load(search, set->stand_ins & ~home.stand_ins); // the previous ones are counted
         left--;
     }
 }
@@ -152,6 +156,7 @@ static void place_stand_ins(const struct cluster_map *map, const struct keyspace
 void next_targets_place(const struct cluster_map *map, struct map_keyspace *keyspace, bool regroups,
                         struct replica_set *slots)
 {
+    // If no member can take new slots, the slots still need targets.
     node_set settlers = cluster_map_settlers(map);
     node_set available = settlers != 0 ? settlers : cluster_map_members(map);
     if (keyspace_has_one_primary(&keyspace->keyspace) || keyspace->keyspace.together) {

@@ -30,11 +30,13 @@ static void add_placement_routes(struct proposal *proposal, const struct replica
                                  unsigned copies)
 {
     struct transport *moves = &proposal->moves;
-    for (unsigned from = 0; from < before->count; from++)
-        for (unsigned to = 0; moves->supply[from] > 0 && to < proposal->groups.count; to++)
-            if (moves->demand[to] > 0 && node_set_count(proposal->groups.items[to].nodes &
-                                                        ~before->items[from].nodes) == copies)
+    for (unsigned from = 0; from < before->count; from++) {
+        for (unsigned to = 0; moves->supply[from] > 0 && to < proposal->groups.count; to++) {
+            node_set added = proposal->groups.items[to].nodes & ~before->items[from].nodes;
+            if (moves->demand[to] > 0 && node_set_count(added) == copies)
                 transport_add_route(moves, from, to);
+        }
+    }
 }
 
 static struct proposal propose(const struct quotas *quotas, const struct replica_groups *before,
@@ -48,6 +50,7 @@ static struct proposal propose(const struct quotas *quotas, const struct replica
         moves->supply[i] = before->items[i].size;
     for (unsigned i = 0; i < proposal.groups.count; i++)
         moves->demand[i] = proposal.groups.items[i].size;
+    // The cheapest routes are filled first, so a slot keeps as many of its replicas as it can.
     for (unsigned copies = 0; copies <= quotas->replicas; copies++) {
         size_t first = moves->route_count;
         add_placement_routes(&proposal, before, copies);
@@ -94,15 +97,17 @@ static bool fits_quotas(const struct quotas *quotas, const struct replica_groups
     bool fits = true;
     for (unsigned i = 0; i < groups->count; i++) {
         fits = fits && quotas_allow_group(quotas, groups->items[i].nodes);
-        for (node_set nodes = groups->items[i].nodes; nodes != 0; nodes &= nodes - 1)
-            stored[node_set_first(nodes)] += groups->items[i].size;
+        node_set nodes = groups->items[i].nodes;
+        for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+            stored[id] += groups->items[i].size;
     }
     *missing = 0;
     for (node_id id = 1; id <= NODES_MAX; id++) {
         uint64_t quota = quotas->of[id] * SLOTS / quotas->units;
         uint64_t slack = quota * PLACEMENT_IMBALANCE_PERCENT_MAX / 100;
         fits = fits && stored[id] + slack >= quota && stored[id] <= quota + slack;
-        *missing += quota > stored[id] ? quota + 1 - stored[id] : 0;
+        if (stored[id] < quota)
+            *missing += quota - stored[id] + 1; // the division has rounded the quota down
     }
     return fits;
 }
@@ -146,11 +151,14 @@ static enum placement_result move_slots(const struct quotas *quotas,
         search(quotas, before, (regroups ? 1 : COPIES_FACTOR_GOOD) * missing);
     bool scatters = false;
     if (!regroups && proposal.copies > COPIES_FACTOR_MAX * missing) {
+        // Few groups would cost many copies. Keeping the previous groups may be much cheaper.
         struct proposal other = propose(quotas, before, GROUPING_UNCHANGED, 0);
         scatters = proposal.copies > COPIES_FACTOR_GOOD * other.copies;
         proposal_release(scatters ? &proposal : &other);
         proposal = scatters ? other : proposal;
     }
+    for (unsigned i = 0; i < proposal.groups.count; i++)
+        CHECK(quotas_allow_group(quotas, proposal.groups.items[i].nodes)); // invariant 1
     apply_proposal(&proposal, group_of, table);
     proposal_release(&proposal);
     return scatters ? PLACEMENT_SCATTERED : PLACEMENT_GROUPED;

@@ -55,7 +55,9 @@ static bool have_same_digest(const struct prefix *a, const struct prefix *b)
     return a->has_digest && b->has_digest && (a->digest == b->digest || !RULE(EQUAL_COPIES));
 }
 
-// Returns whether `outer` has every write of `inner`.
+// Returns whether `outer` has every write of `inner`. Replicas apply a slot's writes in the same
+// order, so the greater version includes the lesser. An estimated version may be too high, and
+// equal digests then show that the copies are the same.
 static bool contains(const struct prefix *outer, const struct prefix *inner)
 {
     return stamp_compare(inner->greatest, outer->greatest) <= 0 ||
@@ -73,7 +75,9 @@ static void judge_replica(const struct slot_view *view, node_id id, struct prefi
          other = node_set_after(view->nodes, other)) {
         const struct prefix *prefix = &view->of[other];
         if (!contains(&view->of[id], prefix)) {
-            is_longest &= !RULE(LONGEST_PREFIX) && other > id;
+            // The mutant ignores the versions, and prefers the lowest ID.
+            if (RULE(LONGEST_PREFIX) || other < id)
+                is_longest = false;
         } else if (prefix->is_intact) {
             intact_count++;
             lag_limit = prefix->lag_limit < lag_limit ? prefix->lag_limit : lag_limit;
@@ -123,8 +127,9 @@ static struct prefix_verdict judge(const struct prefix_question *question,
         judge_replica(view, id, &verdict);
     bool has_all = compared_in(question, set) == (set->in_sync | set->aside);
     verdict.equal = find_equal(view, verdict.longest & question->usable);
-    verdict.can_continue =
-        ((verdict.complete | (has_all ? verdict.longest : 0)) & question->usable) != 0;
+    // The longest prefix is good enough only if no absent replica could have a longer one.
+    node_set sufficient = verdict.complete | (has_all ? verdict.longest : 0);
+    verdict.can_continue = (sufficient & question->usable) != 0;
     return verdict;
 }
 
@@ -179,6 +184,7 @@ struct prefix_verdict *prefix_compare_sets(const struct prefix_question *questio
         read_slot(&answers, set, compared_in(question, set), slot, &view);
         struct prefix_verdict verdict = judge(question, set, &view);
         add_slot(&verdict, &view, &totals[index], &verdicts[index]);
+        // The following slots have the same verdict until a run or the replica set ends.
         while (slot < view.end && keyspace->set_of_slot[slot] == index)
             slot++;
     }

@@ -88,8 +88,9 @@ static struct prefix decode_prefix(struct cursor *in)
         prefix.lag_limit = cursor_u8(in);
     if (prefix.has_digest)
         prefix.digest = cursor_u64_be(in);
-    in->failed |=
-        flags >= FLAGS_END || (flags != 0 && !prefix.exists) || prefix.lag_limit > NODES_MAX;
+    bool has_unknown_flags = flags >= FLAGS_END;
+    bool has_stray_flags = flags != 0 && !prefix.exists;
+    in->failed |= has_unknown_flags || has_stray_flags || prefix.lag_limit > NODES_MAX;
     return prefix;
 }
 
@@ -105,8 +106,11 @@ enum err prefix_runs_decode(struct slice bytes, struct prefix_runs *out)
             prefix_runs_append(&runs, &prefix, slots);
     }
     enum err error = cursor_finish(&in);
-    prefix_runs_release(error == ERR_OK ? out : &runs);
-    if (error == ERR_OK)
-        *out = runs;
-    return error;
+    if (error != ERR_OK) {
+        prefix_runs_release(&runs);
+        return error;
+    }
+    prefix_runs_release(out);
+    *out = runs;
+    return ERR_OK;
 }

@@ -23,8 +23,9 @@ const char *primary_handover_obstacle(const struct cluster_map *map,
 node_id primary_handover_successor(const struct cluster_map *map,
                                    const struct map_keyspace *keyspace, node_set nodes)
 {
-    for (unsigned i = 0; i < NODES_MAX - 1; i++) {
-        node_id id = (node_id)((keyspace->sets[0].primary + i) % NODES_MAX + 1);
+    node_id id = keyspace->sets[0].primary;
+    for (unsigned tried = 0; tried < NODES_MAX - 1; tried++) {
+        id = (node_id)(id % NODES_MAX + 1); // the IDs wrap around from NODES_MAX to 1
         if (node_set_has(nodes, id) && primary_handover_obstacle(map, keyspace, id) == NULL)
             return id;
     }

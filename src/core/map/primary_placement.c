@@ -34,6 +34,16 @@ struct leads {
     uint16_t after[NODES_MAX + 1];
 };
 
+// Returns whether `size` is a whole number of shares, where `count` nodes share `slots` slots. The
+// design of the groups has rounded their sizes, so they may be off by a few slots.
+static bool is_whole_shares(uint64_t size, uint64_t count, uint64_t slots)
+{
+    enum { TOLERANCE_SLOTS = 2 };
+    // Multiplied by `count`, a share is exactly `slots`.
+    uint64_t remainder = (size + TOLERANCE_SLOTS) * count % slots;
+    return remainder <= count * 2 * TOLERANCE_SLOTS;
+}
+
 // Sets the supplies of the groups that have a member in `tier`, and the equal demands of those
 // members. Returns that demand. If each group is a whole number of shares (within two slots), the
 // share is the unit, so that no share is split.
@@ -52,12 +62,14 @@ static uint64_t set_amounts(struct transport *transport, const struct replica_gr
         return 0;
     bool is_whole = true;
     for (unsigned i = 0; i < groups->count; i++)
-        is_whole = is_whole && (transport->supply[i] + 2) * count % slots <= 4 * count;
+        is_whole = is_whole && is_whole_shares(transport->supply[i], count, slots);
     uint64_t units = is_whole ? count : slots;
     for (unsigned i = 0; i < groups->count; i++)
         transport->supply[i] = (transport->supply[i] * units + slots / 2) / slots;
-    for (uint64_t i = 0; i < count; i++, nodes &= nodes - 1)
-        transport->demand[node_set_first(nodes)] = (i + 1) * units / count - i * units / count;
+    // Differences of a running total spread the remainder, so the demands add up to `units`.
+    for (uint64_t i = 0; i < count; i++)
+        transport->demand[node_set_nth(nodes, (unsigned)i)] =
+            (i + 1) * units / count - i * units / count;
     return units / count;
 }
 
@@ -65,12 +77,15 @@ static uint64_t set_amounts(struct transport *transport, const struct replica_gr
 static void add_routes(struct transport *transport, const struct replica_groups *groups,
                        node_set tier, const struct leads *leads)
 {
+    // Each pass takes the sizes between two powers of two, and the last one takes the size 0.
     for (unsigned below = 2 * SLOTS; below > 0; below /= 2) {
         for (unsigned i = 0; i < groups->count; i++) {
-            for (node_set nodes = groups->items[i].nodes & tier; nodes != 0; nodes &= nodes - 1) {
-                unsigned slots = leads[i].before[node_set_first(nodes)];
+            node_set nodes = groups->items[i].nodes & tier;
+            for (node_id id = node_set_first(nodes); id != NODE_NONE;
+                 id = node_set_after(nodes, id)) {
+                unsigned slots = leads[i].before[id];
                 if (slots < below && slots >= below / 2)
-                    transport_add_route(transport, i, node_set_first(nodes));
+                    transport_add_route(transport, i, id);
             }
         }
     }
@@ -95,10 +110,17 @@ static void divide_group(const struct transport *transport, unsigned index,
         amounts[id] = amounts[id] >= amount_min ? amounts[id] : 0;
         total += amounts[id];
     }
-    leads->after[largest] = (uint16_t)group->size;
-    for (uint64_t id = 1, start = 0; total > 0 && id <= NODES_MAX; start += amounts[id++])
-        leads->after[id] =
-            (uint16_t)((start + amounts[id]) * group->size / total - start * group->size / total);
+    if (total == 0) {
+        leads->after[largest] = (uint16_t)group->size;
+        return;
+    }
+    // Rounding a running total, and not each part, makes the parts add up to the group's size.
+    uint64_t start = 0;
+    for (node_id id = 1; id <= NODES_MAX; id++) {
+        uint64_t end = start + amounts[id];
+        leads->after[id] = (uint16_t)(end * group->size / total - start * group->size / total);
+        start = end;
+    }
 }
 
 // Balances the primaries among the equally preferred nodes of `tier`.
@@ -118,6 +140,7 @@ static void balance_tier(const struct replica_groups *groups, node_set tier, str
 // Returns whether the previous primaries are eligible, and about as well balanced as the new ones.
 static bool were_as_good(const struct replica_groups *groups, const struct leads *leads)
 {
+    // The loop includes NODE_NONE, so that a slot without a primary fails the first test.
     for (node_id id = NODE_NONE; id <= NODES_MAX; id++) {
         int before = 0;
         int after = 0;
@@ -133,6 +156,8 @@ static bool were_as_good(const struct replica_groups *groups, const struct leads
     return true;
 }
 
+// Uses up the numbers in `leads->after`. Slots keep their primaries as far as those allow, and the
+// others then take what is left.
 static void assign_slots(const uint16_t *group_of, struct leads *leads, node_id *primaries)
 {
     for (unsigned slot = 0; slot < SLOTS; slot++) {
@@ -170,6 +195,8 @@ void primary_placement_update(const node_set *table, struct primary_preference p
     balance_tier(&groups, ~preference.zone & ~preference.node, leads);
     if (has_moved || !were_as_good(&groups, leads))
         assign_slots(group_of, leads, primaries);
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        CHECK(node_set_has(table[slot], primaries[slot])); // invariant 1
     free(leads);
     free(group_of);
     replica_groups_release(&groups);

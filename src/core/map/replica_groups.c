@@ -44,7 +44,9 @@ void quotas_init(struct quotas *quotas, const struct zones *zones, unsigned repl
         node_set zone = zones->of[node_set_first(unchecked)];
         unchecked &= ~zone;
         // A zone whose equal share would exceed the limit leaves more to all others.
-        if (node_set_count(zone) * replicas > quotas->zone_limit * node_set_count(rest)) {
+        bool exceeds_limit =
+            node_set_count(zone) * replicas > quotas->zone_limit * node_set_count(rest);
+        if (exceeds_limit) {
             share_out(quotas, zone, quotas->zone_limit);
             replicas -= quotas->zone_limit;
             rest &= ~zone;
@@ -68,7 +70,7 @@ static unsigned find_or_add(struct replica_groups *groups, node_set nodes)
     for (unsigned i = 0; i < groups->count; i++)
         if (groups->items[i].nodes == nodes)
             return i;
-    if (groups->count % NODES_MAX == 0)
+    if (groups->count % NODES_MAX == 0) // the array grows in steps of this many groups
         groups->items =
             memory_resize(groups->items, (groups->count + NODES_MAX) * sizeof *groups->items);
     groups->items[groups->count] = (struct replica_group){.nodes = nodes};
@@ -96,8 +98,8 @@ void replica_groups_release(struct replica_groups *groups)
 static uint64_t total_quota(const struct quotas *left, node_set nodes)
 {
     uint64_t total = 0;
-    for (; nodes != 0; nodes &= nodes - 1)
-        total += left->of[node_set_first(nodes)];
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        total += left->of[id];
     return total;
 }
 
@@ -105,14 +107,17 @@ static uint64_t total_quota(const struct quotas *left, node_set nodes)
 static uint64_t room_for(const struct quotas *left, node_set group)
 {
     uint64_t room = left->units;
-    for (node_set nodes = left->zones->nodes; nodes != 0; nodes &= nodes - 1) {
-        node_id id = node_set_first(nodes);
+    node_set nodes = left->zones->nodes;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
+        // A member must not exceed its quota. Any other node needs enough units left for its own.
+        room = smaller(room, node_set_has(group, id) ? left->of[id] : left->units - left->of[id]);
+        // Each unit also wastes the places in a zone that the group leaves unused.
         node_set zone = left->zones->of[id];
         unsigned unused = left->zone_limit - node_set_count(zone & group);
-        room = smaller(room, node_set_has(group, id) ? left->of[id] : left->units - left->of[id]);
-        if (unused > 0 && id == node_set_first(zone))
-            room =
-                smaller(room, (left->zone_limit * left->units - total_quota(left, zone)) / unused);
+        if (unused > 0 && id == node_set_first(zone)) {
+            uint64_t spare_places = left->zone_limit * left->units - total_quota(left, zone);
+            room = smaller(room, spare_places / unused);
+        }
     }
     return room;
 }
@@ -124,8 +129,10 @@ static node_set extend(const struct quotas *left, node_set group, node_set candi
 {
     node_id best = NODE_NONE;
     uint64_t best_rank = 0;
-    for (candidates &= ~group; candidates != 0; candidates &= candidates - 1) {
-        node_id id = node_set_first(candidates);
+    candidates &= ~group;
+    for (node_id id = node_set_first(candidates); id != NODE_NONE;
+         id = node_set_after(candidates, id)) {
+        // No quota exceeds `units`, so the members of the model rank above all other nodes.
         uint64_t rank = left->of[id] + (node_set_has(model, id) ? left->units : 0);
         if (left->of[id] > 0 && rank > best_rank &&
             node_set_count(group & left->zones->of[id]) < left->zone_limit) {
@@ -141,8 +148,11 @@ static node_set extend(const struct quotas *left, node_set group, node_set candi
 static node_set nearest_group(const struct quotas *left, node_set model)
 {
     node_set group = 0;
+    // A node that needs all remaining units must be in every further group.
     for (node_id id = 1; id <= NODES_MAX; id++)
-        group |= left->of[id] == left->units ? node_bit(id) : 0;
+        if (left->of[id] == left->units)
+            group |= node_bit(id);
+    // A zone must contribute as many nodes as the later units could not make up for.
     for (node_set rest = left->zones->nodes; rest != 0;) {
         node_set zone = left->zones->of[node_set_first(rest)];
         while (total_quota(left, zone) >
@@ -178,6 +188,7 @@ static struct model *list_models(const struct replica_groups *before, uint64_t u
     struct model *models = memory_new(before->count * sizeof *models);
     struct rng rng;
     rng_init(&rng, variant);
+    // This is a Fisher-Yates shuffle. Its seed is the variant, so all voters get the same order.
     for (unsigned i = 0; i < before->count; i++) {
         uint64_t place = rng_below(&rng, i + 1);
         if (place != i)
@@ -189,13 +200,18 @@ static struct model *list_models(const struct replica_groups *before, uint64_t u
     return models;
 }
 
+// Returns the rest of a model, rounded to the nearest unit.
+static uint64_t rest_in_units(const struct model *model)
+{
+    return (model->rest + SLOTS / 2) / SLOTS;
+}
+
 // Returns the first of the models with the most units left.
 static struct model *largest_model(struct model *models, unsigned count)
 {
     struct model *largest = models;
     for (unsigned i = 1; i < count; i++)
-        if ((models[i].rest + SLOTS / 2) / SLOTS > (largest->rest + SLOTS / 2) / SLOTS ||
-            largest->rest == 0)
+        if (rest_in_units(&models[i]) > rest_in_units(largest) || largest->rest == 0)
             largest = &models[i];
     return largest;
 }
@@ -211,8 +227,8 @@ static void give(struct quotas *left, struct model *model, node_set group, uint6
     out->items[index].size += units;
     model->rest -= smaller(model->rest, units * SLOTS);
     left->units -= units;
-    for (; group != 0; group &= group - 1)
-        left->of[node_set_first(group)] -= units;
+    for (node_id id = node_set_first(group); id != NODE_NONE; id = node_set_after(group, id))
+        left->of[id] -= units;
 }
 
 // Converts `*size`, which begins at `start` in a running total, from units to slots. Returns its
@@ -232,8 +248,9 @@ static void round_to_slots(struct quotas *quotas)
     uint64_t start = 0;
     for (node_set rest = quotas->zones->nodes; rest != 0;) {
         node_set zone = quotas->zones->of[node_set_first(rest)];
-        for (rest &= ~zone; zone != 0; zone &= zone - 1)
-            start = scale_to_slots(&quotas->of[node_set_first(zone)], start, quotas->units);
+        rest &= ~zone;
+        for (node_id id = node_set_first(zone); id != NODE_NONE; id = node_set_after(zone, id))
+            start = scale_to_slots(&quotas->of[id], start, quotas->units);
     }
     quotas->units = SLOTS;
 }
@@ -248,10 +265,10 @@ void replica_groups_design(const struct quotas *quotas, const struct replica_gro
     const uint64_t shard_units = units / node_set_count(left.zones->nodes);
     const bool is_limited = grouping != GROUPING_FEWEST;
     struct model *models = list_models(before, units, variant);
+    // Previous groups that are still allowed come first, because their slots need no copy.
     for (struct model *model = models; model < models + before->count; model++)
         if (quotas_allow_group(quotas, model->nodes))
-            give(&left, model, model->nodes, is_limited ? (model->rest + SLOTS / 2) / SLOTS : units,
-                 out);
+            give(&left, model, model->nodes, is_limited ? rest_in_units(model) : units, out);
     while (left.units > 0) {
         struct model *model = largest_model(models, before->count);
         uint64_t limit = smaller(shard_units, (model->rest + SLOTS - 1) / SLOTS);
@@ -259,6 +276,8 @@ void replica_groups_design(const struct quotas *quotas, const struct replica_gro
         give(&left, model, nearest_group(&left, model->nodes), is_limited ? limit : units, out);
     }
     free(models);
-    for (uint64_t i = 0, start = 0; i < out->count; i++)
+    uint64_t start = 0;
+    for (unsigned i = 0; i < out->count; i++)
         start = scale_to_slots(&out->items[i].size, start, units);
+    CHECK(start == units); // invariant 2
 }

@@ -32,11 +32,15 @@ void rollback_note_restart(const struct cluster_map *map, struct map_node *node,
         node->repaired_incarnation = admit->incarnation;
         return;
     }
+    // Without an origin, no witness could tell which writes the store lacks.
     if (admit->origin.incarnation == 0)
         return;
+    // Whatever the store lacked before its last comparison or catch-up has been restored since.
     struct store_position repaired = {.incarnation = node->repaired_incarnation};
-    if (node->restart_count == RESTARTS_MAX)
-        memmove(node->restarts, node->restarts + 1, --node->restart_count * sizeof *node->restarts);
+    if (node->restart_count == RESTARTS_MAX) { // the oldest restart is forgotten
+        node->restart_count--;
+        memmove(node->restarts, node->restarts + 1, node->restart_count * sizeof *node->restarts);
+    }
     node->restarts[node->restart_count++] = (struct restart){
         .origin = store_position_is_before(admit->origin, repaired) ? repaired : admit->origin,
         .incarnation = admit->incarnation};
@@ -44,10 +48,12 @@ void rollback_note_restart(const struct cluster_map *map, struct map_node *node,
 
 bool rollback_has_lost(const struct map_node *node, struct store_position reported)
 {
-    for (unsigned i = 0; i < node->restart_count; i++)
-        if (store_position_is_before(node->restarts[i].origin, reported) &&
-            reported.incarnation < node->restarts[i].incarnation)
+    for (unsigned i = 0; i < node->restart_count; i++) {
+        bool precedes_restart = reported.incarnation < node->restarts[i].incarnation;
+        bool was_missing = store_position_is_before(node->restarts[i].origin, reported);
+        if (precedes_restart && was_missing)
             return true;
+    }
     return false;
 }
 
@@ -127,6 +133,7 @@ enum err rollback_resolve(const struct cluster_map *map, const struct rollback_c
     for (unsigned i = 0; i < out->node_count; i++) {
         struct map_node *node = &out->nodes[i];
         uint64_t running = choice->incarnations[node->id];
+        // The choice settles the earlier restarts, so they must not halt the cluster again.
         node->restart_count = 0;
         node->repaired_incarnation = running > node->incarnation ? running : node->incarnation;
     }

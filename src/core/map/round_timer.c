@@ -42,9 +42,10 @@ uint64_t round_timer_yield_until_us(const struct round_timer *timer, const struc
 {
     const struct map_node *rival = cluster_map_node_of_store(map, timer->rival.store_id);
     if (rival == NULL || contacts->of[rival->id].incarnation > timer->rival.incarnation)
-        return 0;
+        return 0; // the rival has left or restarted, so its ballot will never finish
     uint64_t silent_us = contacts->of[rival->id].no_sign_since_us + UINT64_C(1000) * map->lease_ms;
     uint64_t stalled_us =
         timer->progress_us + PATIENCE_US_MIN + PATIENCE_PHASES * round_timer_phase_us(timer);
+    // A rival that waits for this node's own disk has not stalled, however long that takes.
     return owes_answer || silent_us < stalled_us ? silent_us : stalled_us;
 }

@@ -28,12 +28,13 @@ static uint64_t *find_epochs(const struct cluster_map *base, const struct cluste
 {
     const struct map_keyspace *before = cluster_map_keyspace(base, after->keyspace.id);
     uint64_t *epochs = memory_zeroed(after->set_count, sizeof *epochs);
+    // A new keyspace, cluster version or setting, or a skip of epochs, begins every shard again.
     if (before == NULL || next->level != base->level || next->epoch != base->epoch + 1 ||
         !have_same_settings(&before->keyspace, &after->keyspace))
         return epochs;
     // A shard that gains or loses a slot has changed, even if its replica set is the same.
-    bool *has_gained = memory_zeroed(after->set_count + before->set_count, sizeof *has_gained);
-    bool *has_lost = has_gained + after->set_count;
+    bool *has_gained = memory_zeroed(after->set_count, sizeof *has_gained);
+    bool *has_lost = memory_zeroed(before->set_count, sizeof *has_lost);
     uint16_t *origins = memory_zeroed(after->set_count, sizeof *origins);
     for (unsigned slot = 0, from = SLOTS, to = SLOTS; slot < SLOTS; slot++) {
         if (before->set_of_slot[slot] == from && after->set_of_slot[slot] == to)
@@ -45,11 +46,15 @@ static uint64_t *find_epochs(const struct cluster_map *base, const struct cluste
             has_lost[from] = has_gained[to] = true;
     }
     node_set steady = steady_nodes(base, next);
-    for (unsigned i = 0; i < after->set_count; i++)
-        if (!has_gained[i] && !has_lost[origins[i]] && after->sets[i].joining == 0 &&
-            (after->sets[i].in_sync & ~steady) == 0)
+    for (unsigned i = 0; i < after->set_count; i++) {
+        bool has_same_slots = !has_gained[i] && !has_lost[origins[i]];
+        bool has_learner = after->sets[i].joining != 0;
+        bool has_steady_replicas = (after->sets[i].in_sync & ~steady) == 0;
+        if (has_same_slots && !has_learner && has_steady_replicas)
             epochs[i] = cluster_map_shard_epoch(base, &before->sets[origins[i]]);
+    }
     free(origins);
+    free(has_lost);
     free(has_gained);
     return epochs;
 }
@@ -73,6 +78,7 @@ bool shard_epochs_are_legal(const struct cluster_map *base, const struct cluster
         uint64_t *epochs = find_epochs(base, next, keyspace);
         for (unsigned j = 0; j < keyspace->set_count; j++) {
             uint64_t claimed = keyspace->sets[j].unchanged_since;
+            // The value 0 begins the shard again with a takeover, which is always safe.
             are_legal = are_legal && (claimed == 0 || claimed == epochs[j]);
         }
         free(epochs);

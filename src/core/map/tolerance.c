@@ -26,7 +26,8 @@ void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keys
         if (copies == 0 && out->awaited == 0)
             out->awaited = set->in_sync;
     }
-    out->has_single_copy &= out->votes >= majority_of(out->voters);
+    if (out->votes < majority_of(out->voters)) // without a quorum, no write is acknowledged
+        out->has_single_copy = false;
 }
 
 static unsigned needed(const struct tolerance *tolerance)

@@ -71,12 +71,15 @@ static struct transport_route *find_path(const struct transport *transport, stru
 static void send_over_path(struct transport *transport, struct search search,
                            struct transport_route *last)
 {
+    // The path alternates between routes that gain and routes that lose. The first walk finds its
+    // bottleneck, and the second one moves that amount.
     uint64_t amount = transport->demand[last->sink];
     struct transport_route *route = last;
     struct transport_route *back;
     for (; (back = search.to_source[route->source]) != NULL; route = search.to_sink[back->sink])
         amount = smaller_amount(amount, back->amount);
     amount = smaller_amount(amount, transport->supply[route->source]);
+    CHECK(amount > 0); // otherwise transport_solve would never end
     transport->supply[route->source] -= amount;
     transport->demand[last->sink] -= amount;
     last->amount += amount;
@@ -102,6 +105,7 @@ static bool augment(struct transport *transport)
 
 void transport_solve(struct transport *transport)
 {
+    // A greedy pass sends most of the amount, so that few augmenting paths remain to be found.
     for (size_t i = transport->solved_count; i < transport->route_count; i++) {
         struct transport_route *route = &transport->routes[i];
         route->amount =
