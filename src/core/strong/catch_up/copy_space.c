@@ -1,5 +1,6 @@
 #include "core/strong/catch_up/copy_space.h"
 
+#include "base/check.h"
 #include "core/strong/storage/slot_sizes.h"
 
 enum {
@@ -29,6 +30,7 @@ static uint64_t excess(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
+// Returns whether the store knows its free space. If it does not, every copy is assumed to fit.
 static bool is_checked(const struct storage *storage)
 {
     return store_spare(storage->data) != UINT64_MAX;
@@ -54,9 +56,14 @@ void copy_space_on_map(struct copy_space *space, const struct storage *storage)
                 continue;
             bool stands_in = node_set_has(set->stand_ins, self);
             space->primaries |= node_bit(set->primary);
-            *(stands_in ? &space->lacks_stand_in : &space->lacks_home) = true;
-            *(stands_in ? &space->learns_stand_in : &space->learns_home) |=
-                node_set_has(set->joining, self);
+            bool learns = node_set_has(set->joining, self);
+            if (stands_in) {
+                space->lacks_stand_in = true;
+                space->learns_stand_in |= learns;
+            } else {
+                space->lacks_home = true;
+                space->learns_home |= learns;
+            }
         }
     if (space->primaries == 0)
         space->shortage = (struct space_report){0};
@@ -135,9 +142,10 @@ static uint64_t home_shortage(const struct copy_space *space, const struct stora
     if (!space->lacks_home || wanted_bytes < stored_bytes)
         return 0;
     uint64_t growth = wanted_bytes - stored_bytes;
-    return space->full == space->primaries
-               ? excess(excess(growth, spare), storage_headroom(storage))
-               : excess(with_margin(space, growth), spare);
+    bool are_all_primaries_full = space->full == space->primaries;
+    if (are_all_primaries_full)
+        return excess(excess(growth, spare), storage_headroom(storage));
+    return excess(with_margin(space, growth), spare);
 }
 
 static struct space_report find_shortage(const struct copy_space *space,
@@ -169,6 +177,7 @@ static uint64_t hold_shortage(struct backoff *hold, uint64_t reported, uint64_t 
 
 static void judge(struct copy_space *space, const struct storage *storage, struct effects *effects)
 {
+    CHECK(space->answered == space->primaries); // a missing size would hide a shortage
     struct space_report found = find_shortage(space, storage);
     struct space_report *shortage = &space->shortage;
     uint64_t now_us = effects->now_us;
@@ -181,9 +190,12 @@ static void judge(struct copy_space *space, const struct storage *storage, struc
 
 bool copy_space_suffices(const struct copy_space *space, const struct storage *storage)
 {
-    return !is_checked(storage) || (space->answered == space->primaries &&
-                                    (!space->learns_home || space->shortage.home_bytes == 0) &&
-                                    (!space->learns_stand_in || space->shortage.total_bytes == 0));
+    if (!is_checked(storage))
+        return true;
+    bool knows_all_sizes = space->answered == space->primaries;
+    bool home_fits = !space->learns_home || space->shortage.home_bytes == 0;
+    bool stand_in_fits = !space->learns_stand_in || space->shortage.total_bytes == 0;
+    return knows_all_sizes && home_fits && stand_in_fits;
 }
 
 bool copy_space_permits_promotion(const struct copy_space *space, const struct storage *storage)
@@ -211,9 +223,10 @@ void copy_space_continue(struct copy_space *space, const struct storage *storage
         agreement_send_all(storage->local->agreement, effects,
                            unanswered != 0 ? unanswered : space->primaries,
                            &(struct message){.kind = MESSAGE_COPY_SIZE_WANT});
-        space->ask_us = effects->now_us + (!is_learner       ? WAITING_US
-                                           : unanswered != 0 ? UNANSWERED_US
-                                                             : COPYING_US);
+        uint64_t interval_us = WAITING_US;
+        if (is_learner)
+            interval_us = unanswered != 0 ? UNANSWERED_US : COPYING_US;
+        space->ask_us = effects->now_us + interval_us;
     }
     effects_wake(effects, space->ask_us);
 }

@@ -13,7 +13,14 @@
 // After this many copies that have not ended the catch-up, each further one follows a pause.
 enum { QUICK_COPIES_MAX = 7, PAUSE_US = 1000 * 1000 };
 
-enum phase { IDLE, COPYING, SETTLING, COMPARING, CHECKING, PERSISTING };
+enum phase {
+    IDLE,
+    COPYING,   // a transfer fetches records from the primary
+    SETTLING,  // this node brings its own digests up to date
+    COMPARING, // it waits for the primary's digests
+    CHECKING,  // it waits for the primary's check of the slots that differ
+    PERSISTING // the slots are complete, and wait for a sync of the store
+};
 
 struct learner {
     struct catch_up *catch_up;
@@ -74,7 +81,8 @@ static void copy(struct learner *learner, struct effects *effects, const struct 
 {
     learner->phase = COPYING;
     learner->peer.slots = *slots;
-    learner->copies += fetch_mode_reconciles(mode);
+    if (fetch_mode_reconciles(mode))
+        learner->copies++;
     transfer_begin(&learner->transfer, effects, mode);
 }
 
@@ -94,6 +102,8 @@ static void persist(struct learner *learner, struct effects *effects, struct sta
     learner->phase = PERSISTING;
     prefix_on_caught_up(learner->catch_up->storage, effects, learner->peer.keyspace,
                         &learner->slots);
+    // The promotion is always synced. Without a barrier, a power loss could keep the promotion and
+    // lose the data (rule 74).
     learner->token =
         RULE(SYNC_PROMOTION) ? effects_barrier(effects) : effects_token(effects, EFFECT_DATA);
 }
@@ -108,9 +118,9 @@ static void restore_undone(struct learner *learner, struct effects *effects)
          RULE(RESTORE_UNDONE) && tail_decode_write(&in, &write);) {
         const struct tail_entry *entry = tail_find(&storage->tail, write.name);
         struct stamp current = tail_former(&storage->tail, entry, write.name).stamp;
-        if (slot_set_has(&learner->remaining, store_key_slot(write.name)) &&
-            (entry == NULL || entry->is_committed) &&
-            stamp_compare(write.record.stamp, current) > 0)
+        bool is_unconfirmed = slot_set_has(&learner->remaining, store_key_slot(write.name));
+        bool is_uncommitted = entry != NULL && !entry->is_committed;
+        if (is_unconfirmed && !is_uncommitted && stamp_compare(write.record.stamp, current) > 0)
             local_write_committed(storage, effects, write.name, &write.record);
     }
     if (learner->peer.undone.length > 0)
@@ -159,7 +169,7 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     }
     if (set == NULL)
         return;
-    // Rule 23.
+    // Only the primary is known to have the newest batches, so it is the source (rule 23).
     CHECK(node_set_has(set->joining, catch_up->local->self) &&
           node_set_has(set->in_sync, set->primary));
     learner->peer.join_epoch = set->join_epoch;
@@ -170,6 +180,7 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     learner->copies = learner->waits = 0;
     learner->salvage = FETCH_NEWER;
     learner->resume_us = 0;
+    // The journal lists only recent writes, which cannot complete an empty copy.
     bool has_data = select_occupied(learner);
     copy(learner, effects, &learner->slots, has_data ? FETCH_JOURNALED : FETCH_EXACT);
 }
@@ -182,13 +193,17 @@ void learner_on_map(struct learner *learner, struct effects *effects)
     slot_set_intersect(&learner->remaining, &learner->slots);
     slot_set_intersect(&peer->slots, &learner->slots);
     peer->resends = 0;
-    if (set == NULL || set->join_epoch != peer->join_epoch || set->primary != peer->id ||
-        incarnation_of(learner, set->primary) != learner->source_incarnation ||
-        (learner->phase != PERSISTING && slot_set_is_empty(&peer->slots)))
+    // What was copied says nothing about another join, or about another primary's data.
+    bool has_same_source = set != NULL && set->join_epoch == peer->join_epoch &&
+                           set->primary == peer->id &&
+                           incarnation_of(learner, set->primary) == learner->source_incarnation;
+    bool is_complete = learner->phase == PERSISTING;
+    bool has_lost_slots = slot_set_count(&peer->slots) != slot_count;
+    if (!has_same_source || (!is_complete && slot_set_is_empty(&peer->slots)))
         begin_slots(learner, effects);
-    else if (learner->phase == COPYING && slot_set_count(&peer->slots) != slot_count)
+    else if (has_lost_slots && learner->phase == COPYING)
         transfer_restart(&learner->transfer, effects);
-    else if (learner->phase != PERSISTING && slot_set_count(&peer->slots) != slot_count)
+    else if (has_lost_slots && !is_complete)
         learner->phase = SETTLING;
     learner_continue(learner, effects);
 }
@@ -219,12 +234,14 @@ static void begin_check(struct learner *learner, struct effects *effects)
 static bool skips_copy(struct learner *learner)
 {
     learner->waits++;
-    return learner->waits > QUICK_COPIES_MAX && (learner->waits & (learner->waits - 1)) != 0;
+    bool is_power_of_two = (learner->waits & (learner->waits - 1)) == 0;
+    return learner->waits > QUICK_COPIES_MAX && !is_power_of_two;
 }
 
 static void on_checked(struct learner *learner, struct effects *effects,
                        const struct check_result *result)
 {
+    // The usable slots are those that the primary has found intact, or was not asked about.
     struct slot_set usable = learner->remaining;
     slot_set_subtract(&usable, &learner->peer.slots);
     slot_set_unite(&usable, &result->intact);
@@ -301,6 +318,7 @@ static void add_unproven(const struct learner *learner, struct slot_set *slots)
 static void on_digests(struct learner *learner, struct effects *effects,
                        const struct message_digests *answer)
 {
+    // Digests of different batches cannot be compared. The request is repeated after its timeout.
     if (sync_peer_shard(&learner->peer)->applied != answer->batch && RULE(SYNC_IN_STEP))
         return;
     digests_find_differing(digests_of(learner), &learner->peer.slots, learner->width, answer->sums,
@@ -308,7 +326,7 @@ static void on_digests(struct learner *learner, struct effects *effects,
     add_unproven(learner, &learner->remaining);
     if (slot_set_is_empty(&learner->remaining) || !RULE(COMPARE_LEARNER))
         persist(learner, effects, answer->newest);
-    else if (learner->width > 1)
+    else if (learner->width > 1) // find the slots that differ within the groups
         compare(learner, effects, 1);
     else if (learner->transfer.mode == FETCH_JOURNALED &&
              journal_at(&learner->catch_up->replication->journal, 0) != NULL)

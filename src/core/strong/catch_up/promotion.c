@@ -71,6 +71,7 @@ void promotion_on_synced(struct catch_up *catch_up, uint32_t keyspace, const str
     catch_up->replication->wants_changed = true;
 }
 
+// `paced_us` advances by the time that the bytes would take at the rate limit.
 void promotion_pace(struct catch_up *catch_up, uint64_t now_us, size_t bytes)
 {
     struct promotions *promotions = &catch_up->promotions;
@@ -91,9 +92,10 @@ static bool next_promotion(const struct catch_up *catch_up, const struct map_key
     slot_set_clear(&promote->slots);
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         const struct replica_set *set = map_keyspace_slot(keyspace, (uint16_t)slot);
-        if (!node_set_has(set->joining, catch_up->local->self) || set->join_epoch <= after_epoch ||
-            set->join_epoch > lowest ||
-            !is_synced(catch_up, keyspace->keyspace.id, slot, set->join_epoch))
+        if (!node_set_has(set->joining, catch_up->local->self))
+            continue;
+        bool is_candidate = set->join_epoch > after_epoch && set->join_epoch <= lowest;
+        if (!is_candidate || !is_synced(catch_up, keyspace->keyspace.id, slot, set->join_epoch))
             continue;
         if (set->join_epoch < lowest)
             slot_set_clear(&promote->slots);

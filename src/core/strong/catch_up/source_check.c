@@ -19,10 +19,12 @@ void source_check_on_want(struct catch_up *catch_up, struct effects *effects, no
     if (digests == NULL)
         return;
     session->task = SESSION_CHECKING;
+    // A repeated request does not start the check again, which could keep it from ever ending.
     if (known != NULL || !RULE(CHECK_SOURCE))
         return;
     if (want->gives_up)
         session->given_up = session->slots;
+    // A stalled repair may have waited only for this learner, so it runs again.
     for (unsigned slot = 0; want->gives_up && slot_set_find(&session->slots, &slot); slot++)
         if (slot_health_of(&digests->health, slot) == SLOT_STALLED)
             damage_mark(catch_up->storage, digests, slot);
@@ -94,9 +96,11 @@ static bool is_ready(const struct catch_up *catch_up, const struct digests *dige
         return !damage_awaits_check(catch_up->storage, digests, &session->slots);
     struct slot_set unconfirmed = digests->unconfirmed;
     slot_set_subtract(&unconfirmed, &digests->health.damaged);
+    // No comparison can confirm a digest while this node is the only live in-sync replica.
+    bool can_confirm = (shard->set->in_sync & shard->followers) != 0;
+    bool awaits_confirmation = can_confirm && slot_set_overlaps(&unconfirmed, &session->slots);
     return !damage_is_unsettled(catch_up->storage, digests, &session->slots) &&
-           ((shard->set->in_sync & shard->followers) == 0 ||
-            !slot_set_overlaps(&unconfirmed, &session->slots));
+           !awaits_confirmation;
 }
 
 static void send_check(struct catch_up *catch_up, struct effects *effects,
@@ -107,6 +111,7 @@ static void send_check(struct catch_up *catch_up, struct effects *effects,
     node_set live = cluster_map_live(&catch_up->local->agreement->map);
     if (session->purpose != PURPOSE_SWEEP)
         session->doubted = digests->health.damaged;
+    // A repair overwrites an in-sync copy, so its source needs a confirmed digest.
     if (session->purpose == PURPOSE_REPAIR)
         slot_set_unite(&session->doubted, &digests->unconfirmed);
     if (RULE(CHECK_SOURCE))

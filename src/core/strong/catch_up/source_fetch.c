@@ -18,6 +18,8 @@ static void resolve(const struct sync_session *session, const struct message_ran
                     struct sync_range *out)
 {
     const struct sync_range *range = &session->range;
+    // A request names a run of the session's range, or items of it by their hashes, or store keys.
+    // For a run, the field `hashes` holds the length.
     struct cursor hashes = cursor_of(request->hashes);
     struct cursor names = cursor_of(request->names);
     uint64_t count =
@@ -45,7 +47,10 @@ void source_fetch_add(const struct catch_up *catch_up, const struct effects *eff
     for (size_t i = 0; i < FETCH_WINDOW_MAX; i++) {
         struct served_fetch *fetch = &session->fetches[i];
         bool is_queued = fetch->names.count > 0;
-        if (request->number - fetch->number <= fetch->answered &&
+        // The client repeats a request under the number of the part that it lacks. A lower number
+        // wraps around, and is no match.
+        bool is_repetition = request->number - fetch->number <= fetch->answered;
+        if (is_repetition &&
             (is_queued ||
              parcels_has(effects->parcels, local_peer_store(catch_up->local, session->client),
                          fetch->sequence)))
@@ -60,6 +65,7 @@ void source_fetch_add(const struct catch_up *catch_up, const struct effects *eff
     resolve(session, request, &place->names);
 }
 
+// A client that does not know of a slot's damage would take a missing record for a delete.
 static bool is_withheld(const struct storage *storage, const struct sync_session *session,
                         unsigned slot)
 {

@@ -49,7 +49,8 @@ bool sync_peer_is_overdue(struct sync_peer *peer, struct effects *effects)
         effects_wake(effects, resend_at_us(peer, effects));
         return false;
     }
-    peer->resends += peer->resends < RESENDS_MAX;
+    if (peer->resends < RESENDS_MAX)
+        peer->resends++;
     return true;
 }
 

@@ -25,6 +25,7 @@ void sync_range_release(struct sync_range *range)
     sync_range_init(range);
 }
 
+// The hash covers the version, so two versions of one record are different items.
 static struct hash128 hash_of(uint64_t salt, struct slice name, struct stamp stamp)
 {
     uint8_t bytes[16];
@@ -118,7 +119,8 @@ size_t sync_range_slot_count(const struct sync_range *range)
     unsigned last = SLOTS;
     for (size_t i = 0; i < range->count; i++) {
         struct slice name = sync_range_name(range, &range->items[i]);
-        count += store_key_kind(name) == RECORD_KEY && store_key_slot(name) != last;
+        if (store_key_kind(name) == RECORD_KEY && store_key_slot(name) != last)
+            count++;
         last = store_key_slot(name);
     }
     return count;

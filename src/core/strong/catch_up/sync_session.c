@@ -30,6 +30,7 @@ void sync_session_end(struct sync_session *session)
     free(session);
 }
 
+// Sets the session's shard, and returns whether the invariant of sync_session.h holds for it.
 static bool find_shard(struct catch_up *catch_up, struct sync_session *session)
 {
     struct shard *shard = shard_of_slots(catch_up->replication, session->keyspace, &session->slots);
@@ -45,6 +46,8 @@ static bool find_shard(struct catch_up *catch_up, struct sync_session *session)
            node_set_has(shard->set->joining & shard->followers, session->client);
 }
 
+// Ends the client's previous session of the same purpose. Each step of a catch-up has its own
+// session, so the new one inherits what the earlier steps have established.
 static void replace_former(const struct catch_up *catch_up, struct sync_session *session)
 {
     for (struct sync_session *former = NULL;
@@ -90,6 +93,7 @@ void sync_sessions_on_map(struct catch_up *catch_up)
     for (struct sync_session *session = sync_session_next(catch_up, NULL); session != NULL;
          session = next) {
         next = sync_session_next(catch_up, session);
+        // A new map starts every repair over, so its session would never be used again.
         if (session->purpose == PURPOSE_REPAIR || !find_shard(catch_up, session))
             sync_session_end(session);
     }

@@ -52,6 +52,8 @@ static void send_symbols(struct catch_up *catch_up, struct effects *effects,
     sync_send_once(catch_up, effects, session->client, &message);
 }
 
+// Estimates how many coded symbols the client needs. The difference between the two record counts
+// is a lower bound on the differing records, unless this node's range has ended early.
 static uint32_t first_symbol_count(const struct sync_session *session)
 {
     uint64_t own = session->range.count;
@@ -60,7 +62,7 @@ static uint32_t first_symbol_count(const struct sync_session *session)
     bool is_cut = !slice_equal(store_key_slice(&session->range.end),
                                store_key_slice(&session->listing.scan.end));
     if (other == 0)
-        differing = 0;
+        differing = 0; // the client fetches everything, and decodes nothing
     else if (differing < session->expected || is_cut)
         differing = session->expected;
     if (differing >= RIBLT_BATCH_SYMBOLS_MAX / 2)
@@ -80,6 +82,7 @@ static void on_open(struct catch_up *catch_up, node_id from, const struct messag
     const struct session_request request =
         session_request_of(open->session, open->keyspace, open->join_epoch, open->slots);
     struct sync_session *session = sync_session_find(catch_up, from, open->session);
+    // A repeated request means that the first symbols were lost.
     if (session != NULL && session->task == SESSION_IDLE)
         session->task = SESSION_OPENING;
     if (session != NULL || !is_bound(open->first, open->keyspace) ||

@@ -2,7 +2,7 @@
 
 #include "base/rule.h"
 
-enum { SYMBOLS_FEW = 512 };
+enum { SYMBOLS_FEW = 512, GROWTH_DIVISOR = 3, FAR_TOO_LOW_FACTOR = 3 };
 
 void transfer_init(struct transfer *transfer, struct sync_peer *peer)
 {
@@ -47,8 +47,8 @@ static struct message_range_open open_request(const struct transfer *transfer)
 static struct message_range_more more_request(const struct transfer *transfer)
 {
     uint32_t received = transfer->decoder.received;
-    uint32_t count =
-        received < SYMBOLS_FEW && received >= 3 * transfer->expected ? received : received / 3;
+    bool doubles = received < SYMBOLS_FEW && received >= FAR_TOO_LOW_FACTOR * transfer->expected;
+    uint32_t count = doubles ? received : received / GROWTH_DIVISOR;
     return (struct message_range_more){
         .session = transfer->peer->session,
         .first = received,
@@ -59,7 +59,7 @@ static void ask(struct transfer *transfer, struct effects *effects, enum transfe
 {
     struct sync_peer *peer = transfer->peer;
     struct message message;
-    // For its own journal, this node needs only a session.
+    // For its own journal, this node needs only a session, so it asks beyond the end of the peer's.
     uint64_t position = transfer->mode == FETCH_JOURNALED ? transfer->position : UINT32_MAX;
     transfer->phase = phase;
     if (phase == TRANSFER_OPENING)
@@ -164,10 +164,11 @@ static void open_range(struct transfer *transfer, struct effects *effects)
 static bool begin_decoding(struct transfer *transfer, const struct message_range_symbols *symbols)
 {
     struct sync_range *range = &transfer->range;
-    if (slice_compare(symbols->end, store_key_slice(&transfer->next)) <= 0 ||
-        slice_compare(symbols->end, store_key_slice(&range->end)) > 0 ||
-        symbols->end.length > STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES ||
-        symbols->end.length < STORE_KEY_PREFIX_BYTES || symbols->count > SYNC_RANGE_ITEMS)
+    bool is_in_range = slice_compare(symbols->end, store_key_slice(&transfer->next)) > 0 &&
+                       slice_compare(symbols->end, store_key_slice(&range->end)) <= 0;
+    bool is_store_key = symbols->end.length >= STORE_KEY_PREFIX_BYTES &&
+                        symbols->end.length <= STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES;
+    if (!is_in_range || !is_store_key || symbols->count > SYNC_RANGE_ITEMS)
         return false;
     sync_range_cut(range, symbols->end);
     for (size_t i = 0; i < range->count; i++)
@@ -184,6 +185,7 @@ static enum err decode(struct riblt_decoder *decoder, struct slice bytes)
     if (error == ERR_OK)
         error = riblt_decoder_take(decoder, &batch);
     riblt_symbols_release(&batch);
+    // Symbols that begin after a gap are not taken, and the next request asks for the missing ones.
     return error == ERR_MISMATCH && decoder->received > 0 ? ERR_OK : error;
 }
 
@@ -220,6 +222,7 @@ static bool sift(struct transfer *transfer)
     const struct riblt_items *own = &transfer->decoder.local_only;
     const struct tail *tail = &storage_of(transfer)->tail;
     struct budget budget = budget_begin(storage_of(transfer)->local->progress);
+    // FETCH_NEWER deletes nothing, so the records that only this node has do not matter.
     while (transfer->mode != FETCH_NEWER && transfer->sifted < own->count) {
         if (budget_is_spent(&budget))
             return false;

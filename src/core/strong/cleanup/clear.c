@@ -4,7 +4,7 @@
 #include "base/rule.h"
 #include "core/strong/storage/prefix.h"
 
-enum { CLEAR_AGAIN_US = 20 * 1000, BOUND_BYTES_MAX = 16 };
+enum { CLEAR_AGAIN_US = 20 * 1000, BOUND_BYTES_MAX = 16, KEYSPACE_ID_BYTES = 4 };
 
 struct place {
     enum store_table table;
@@ -24,10 +24,10 @@ struct bound {
 static struct slice bound_of(struct bound *out, const struct place *place, uint32_t keyspace)
 {
     uint8_t *at = out->bytes;
-    CHECK(strlen(place->before) + 4 <= BOUND_BYTES_MAX);
+    CHECK(strlen(place->before) + KEYSPACE_ID_BYTES <= BOUND_BYTES_MAX);
     size_t length = slice_copy_to(&at, slice_of_text(place->before)).length;
-    put_be(at, 4, keyspace);
-    return slice_of(out->bytes, length + 4);
+    put_be(at, KEYSPACE_ID_BYTES, keyspace);
+    return slice_of(out->bytes, length + KEYSPACE_ID_BYTES);
 }
 
 static void begin_place(struct cleanup *cleanup, unsigned index)
@@ -79,6 +79,7 @@ static void clear_step(struct cleanup *cleanup, struct effects *effects)
             return;
         begin_place(cleanup, cleanup->cleared_place + 1);
     }
+    // This entry goes last, so that a restart before this point finds the keyspace again.
     prefix_forget_keyspace(effects, keyspace);
 }
 

@@ -23,6 +23,7 @@ static void choose_quantile(struct cutoff *cutoff, bool repeats, unsigned diviso
     size_t count = cutoff->visited < CUTOFF_SAMPLES ? cutoff->visited : CUTOFF_SAMPLES;
     size_t taken = 0;
     qsort(cutoff->samples, count, sizeof *cutoff->samples, compare_ranks);
+    // The keys that this round has taken are gone, so the quantile is that of the others.
     while (repeats && taken < count && cutoff->samples[taken] <= cutoff->rank)
         taken++;
     if (taken < count)

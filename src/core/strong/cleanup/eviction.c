@@ -143,9 +143,11 @@ static enum err evict(const struct eviction_pass_step *step, struct shard *shard
 {
     struct shard_view view;
     struct record record;
+    CHECK(quota_is_exceeded(step->quota) && step->quota->task_count == 0); // invariants 2 and 3
     struct txn *txn =
         shard_view_begin(&view, step->execution, shard, store_key_slot(name), true, false);
     key_collect(txn, name);
+    // The key may have changed since the scan. Only a key that may be a lock needs its value read.
     bool evicts = txn_stat(txn, name, &record) &&
                   (!lock_value_may_be_in(name, &record) || txn_get(txn, name, &record)) &&
                   quota_may_evict(step->quota, name, &record) &&
@@ -153,7 +155,8 @@ static enum err evict(const struct eviction_pass_step *step, struct shard *shard
     if (evicts)
         key_discard(txn, name, KEY_EVENT_EVICTED);
     enum err error = commit(step, &view);
-    step->quota->evicted_keys += evicts && error == ERR_OK;
+    if (evicts && error == ERR_OK)
+        step->quota->evicted_keys++;
     return error == ERR_OK && !txn->has_written ? ERR_NOT_FOUND : error;
 }
 

@@ -64,7 +64,8 @@ bool leftovers_remove(struct cleanup *cleanup, struct effects *effects)
                                            .stored = visit,
                                            .damaged = postpone_slot,
                                            .context = &step};
-    if (tail->entries.count - tail->uncommitted >= PENDING_REMOVALS_MAX)
+    size_t pending_writes = tail->entries.count - tail->uncommitted; // these wait for the disk
+    if (pending_writes >= PENDING_REMOVALS_MAX)
         return false;
     struct budget budget = budget_begin(cleanup->local->progress);
     buf_init(&step.found, (size_t)2 * FOUND_BYTES);

@@ -63,6 +63,7 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
     struct store_key found = {.length = 0};
     if (!shard->is_primary || shard->may_part || shard->has_down_member)
         return;
+    // The slots form one shard, whose slot 0 lists the unfinished tasks that span slots.
     store_key_of(&first, shard->keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
     store_key_of(&end, shard->keyspace, RECORD_SYSTEM, 1, slice_of(NULL, 0));
     if (tail_scan(&cleanup->storage->tail, store_key_slice(&first), store_key_slice(&end),
@@ -73,7 +74,8 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
         shard->spanned = shard_newest_batch(shard);
     } else if (shard->committed >= shard->spanned &&
                (!RULE(SYNC_PARTING) || sync_replicas(cleanup, effects, shard))) {
-        shard->may_part = cleanup->replication->wants_changed = true;
+        shard->may_part = true;
+        cleanup->replication->wants_changed = true;
     }
     effects_wake(effects, effects->now_us + AGAIN_US);
 }

@@ -1,5 +1,6 @@
 #include "core/strong/cleanup/successor_check.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 
 // A new map discards the answer, so one request must not take long.
@@ -39,6 +40,7 @@ bool successor_check_begin(struct successor_check *check, struct effects *effect
     }
     if (chosen == NULL)
         return false;
+    CHECK(!slot_set_is_empty(slots)); // sync_peer.h finds the shard by the first slot
     check->is_asking = true;
     slot_set_clear(&check->allowed);
     check->peer.id = chosen->primary;

@@ -45,7 +45,10 @@ static uint64_t rank_of(const struct victim_scan *scan, struct execution *execut
     const struct recency *recency = key_uses_recency(execution->uses);
     uint64_t last_use = recency_last_use(recency, hash);
     uint64_t frequency = scan->order == EVICTION_LFU ? recency_frequency(recency, hash) : 0;
-    return last_use != 0 ? RANK_USED + frequency * RECENCY_TIME_END + last_use : order / 2;
+    if (last_use == 0)
+        return order / 2; // halving keeps it below RANK_USED
+    // The frequency decides, and the time of the last use breaks ties.
+    return RANK_USED + frequency * RECENCY_TIME_END + last_use;
 }
 
 static bool takes(const struct victim_scan *scan, uint64_t rank)

@@ -173,6 +173,7 @@ static enum outcome run_on_primary(const struct call *call)
         return view.claim.is_refused ? starve(call, &view) : PARKED;
     if (txn->waits.length > 0 && reply.error == ERR_OK)
         return BLOCKED;
+    // The receipt is replicated with the write, so a retry gets this reply from any later primary.
     if (txn->has_written && call->request->identity.number != 0)
         add_receipt(call, &reply, view.batch);
     return hold(call, &reply, view.batch);
@@ -191,11 +192,10 @@ static enum err check_capacity(const struct call *call)
     // The store's headroom does not reflect the records that are still waiting to be written.
     const struct storage *storage = call->execution->storage;
     size_t waiting_bytes = call->shard->queue.bytes;
-    return LIMIT_REACHED(SHARD_BYTES, waiting_bytes, SHARD_BYTES_MAX) ||
+    bool is_full = LIMIT_REACHED(SHARD_BYTES, waiting_bytes, SHARD_BYTES_MAX) ||
                    storage->tail.bytes >= share_of(call->execution, SHARE_TAIL) ||
-                   waiting_bytes > storage_headroom(storage)
-               ? ERR_BUSY
-               : ERR_OK;
+                   waiting_bytes > storage_headroom(storage);
+    return is_full ? ERR_BUSY : ERR_OK;
 }
 
 // A blocking command adds little data, and would lose its place in the queue of its key. A late
@@ -231,6 +231,7 @@ static bool is_awaited(const struct call *call)
                                  identity->number);
 }
 
+// Returns whether this write has crashed another primary, and would crash this one too (rule 91).
 static bool is_fatal(const struct call *call)
 {
     const struct write_identity *identity = &call->request->identity;
@@ -263,8 +264,10 @@ static enum outcome try_write(const struct call *call)
         error = receipts_look_up(&execution->replication->receipts, request, &receipt);
         if (error == ERR_OK)
             return repeat_reply(call, receipt);
-        if (error == ERR_UNKNOWN || (request->identity.is_lookup && !request_is_probe(request)) ||
-            !is_awaited(call) || is_fatal(call))
+        // A lookup asks only for the receipt. A probe continues, because it may report that there
+        // is none only when no replica that could have one is down (rule 72).
+        bool wants_only_receipt = request->identity.is_lookup && !request_is_probe(request);
+        if (error == ERR_UNKNOWN || wants_only_receipt || !is_awaited(call) || is_fatal(call))
             return refuse(call, ERR_UNKNOWN);
     }
     if (!call->shard->has_min_in_sync) {
@@ -294,8 +297,8 @@ static enum outcome park_read(const struct call *call)
         return PARKED;
     const struct shard *shard =
         shard_of(call->execution->replication, request->keyspace, request_slot(request));
-    return shard != NULL && (shard->set->in_sync & shard->followers) != 0 ? refuse(call, ERR_RETRY)
-                                                                          : PARKED;
+    bool has_other_replica = shard != NULL && (shard->set->in_sync & shard->followers) != 0;
+    return has_other_replica ? refuse(call, ERR_RETRY) : PARKED;
 }
 
 static enum outcome finish_read(const struct call *call, const struct txn *txn,
@@ -307,6 +310,7 @@ static enum outcome finish_read(const struct call *call, const struct txn *txn,
     if (reply->error == ERR_BUSY && txn->awaits_merge && call->waited_us >= MERGE_WAIT_US &&
         RULE(REFUSE_GATHERING))
         return refuse(call, ERR_BUSY);
+    // A local read waits for no commit, and reports an expired key as absent.
     if (call->request->consistency == CONSISTENCY_LOCAL)
         return reply->error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, reply);
     if (reply->error == ERR_RETRY) {
@@ -404,6 +408,8 @@ static enum outcome try_call(struct call *call)
     return outcome;
 }
 
+// This node may not know yet that a remote client is gone, and would pop an element for nobody. A
+// blocking write that has waited therefore runs only after its gateway has sent it again (rule 55).
 static bool needs_confirmation(const struct execution *execution, uint64_t now_us,
                                const struct queued_request *waiter)
 {
@@ -480,8 +486,9 @@ static bool was_deleted(const struct execution *execution, const struct wait_que
 static void serve_queue(struct execution *execution, struct effects *effects,
                         struct wait_queue *queue)
 {
-    unsigned offers = 1u << (queue->missed_offers < OFFER_DOUBLINGS_MAX ? queue->missed_offers
-                                                                        : OFFER_DOUBLINGS_MAX);
+    unsigned doublings =
+        queue->missed_offers < OFFER_DOUBLINGS_MAX ? queue->missed_offers : OFFER_DOUBLINGS_MAX;
+    unsigned offers = 1u << doublings;
     uint64_t drained_groups[DRAINED_GROUP_SLOTS] = {0};
     struct wait_place *place = wait_queue_first(queue);
     while (place != NULL && !was_deleted(execution, queue)) {
@@ -693,7 +700,7 @@ void execute_continue(struct execution *execution, struct effects *effects)
     struct queued_request *waiter;
     while ((waiter = waiting_first_fetching(&execution->waiting)) != NULL &&
            waiter->fetching_us < stalled_us) {
-        waiter->fetch_rounds = PREFETCH_ROUNDS_MAX;
+        waiter->fetch_rounds = PREFETCH_ROUNDS_MAX; // its next attempt reads on the event loop
         waiting_park(&execution->waiting, waiter);
         note_backlog(execution, effects);
     }

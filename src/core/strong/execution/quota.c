@@ -98,6 +98,7 @@ enum quota_verdict quota_verdict(const struct quota *quota)
 {
     if (quota == NULL || !quota_is_exceeded(quota))
         return QUOTA_ADMITS;
+    // Eviction can free nothing here, so a write waits only for the tasks that do (invariant 3).
     if (quota->policy == EVICT_NOTHING || quota->is_exhausted)
         return quota->task_count > 0 ? QUOTA_DELAYS : QUOTA_REFUSES;
     int64_t tolerated = quota->backlog_bytes + allowance_bytes(quota) / SLACK_DIVISOR;
@@ -158,7 +159,7 @@ static int64_t open_growth(const struct shard *shard)
     int64_t growth = 0;
     for (struct list *link = entries->previous; link != entries; link = link->previous) {
         const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
-        if (entry->token != UINT64_MAX)
+        if (entry->token != TAIL_TOKEN_UNQUEUED)
             break;
         growth += size_growth(&entry->write);
     }
@@ -179,6 +180,7 @@ static void count(const struct replication *replication, struct quota *quota)
     }
     if (quota->count_us != 0)
         return;
+    // This is the first count under a new map.
     quota->remainder_bytes -= quota->own_bytes - former_bytes;
     quota->backlog_bytes = excess_bytes(quota);
 }
@@ -205,7 +207,8 @@ static void reset_reports(struct quota *quota, const struct local_node *local,
     for (unsigned i = 0; i < placement->set_count; i++) {
         const struct replica_set *set = &placement->sets[i];
         primaries |= set->primary != NODE_NONE ? node_bit(set->primary) : set->in_sync;
-        recipients |= placement->keyspace.strategy != STRATEGY_FULL ? ~set->in_sync : 0;
+        if (placement->keyspace.strategy != STRATEGY_FULL)
+            recipients |= ~set->in_sync;
     }
     if (quota->limit_bytes != 0)
         recipients |= primaries;
@@ -308,9 +311,11 @@ static void report_due(const struct agreement *agreement, const struct list *all
 {
     for (struct list *link = all->next; link != all; link = link->next) {
         struct quota *quota = quota_of(link);
+        bool is_counted = quota->count_us != 0;
+        if (quota->recipients == 0 || !is_counted)
+            continue;
         int64_t change = llabs(quota->own_bytes - quota->reported_bytes);
-        if (quota->recipients == 0 || quota->count_us == 0 ||
-            (!quota->owes_report && change <= share_bytes(quota) / REPORT_DIVISOR))
+        if (!quota->owes_report && change <= share_bytes(quota) / REPORT_DIVISOR)
             continue;
         struct message message = {
             .kind = MESSAGE_KEYSPACE_SIZE,

@@ -91,7 +91,7 @@ static void report_progress(struct progress_hook *progress)
         suspend(read);
     // A script that reads nothing looks only at its time limit.
     if (!is_valid(read) || read->view.claim.is_refused)
-        progress->work_us += UINT64_C(1000) * UINT32_MAX;
+        progress->work_us += UINT64_C(1000) * UINT32_MAX; // this exceeds every time limit
 }
 
 static bool is_known_cached(const struct read *read, struct slice name)
@@ -170,12 +170,14 @@ static enum err reads_scan(void *source, struct slice first, struct slice end, t
     struct read *read = read_of_source(source);
     struct store_key next;
     store_key_copy(&next, first);
-    for (unsigned count = SCAN_COUNT_FIRST;; count += count < SCAN_COUNT_MAX ? count : 0) {
+    for (unsigned count = SCAN_COUNT_FIRST;;) {
         enum err error = scan_part(read, &next, end, count, visit, context);
         if (error != ERR_OK || next.length == 0)
             return error;
         read->has_lent = false;
         progress_report(&read->progress);
+        if (count < SCAN_COUNT_MAX)
+            count *= 2;
     }
 }
 
@@ -395,10 +397,12 @@ struct read *reads_next(const struct execution *execution, uint64_t stalled_us)
     unsigned heavy_count = 0;
     for (struct list *link = suspended->next; link != suspended; link = link->next) {
         struct read *read = read_of(link);
-        if (read->prefetch.pending > 0
-                ? read->resumed_us >= stalled_us
-                : read->progress.work_us >= HEAVY_US && ++heavy_count > HEAVY_RUNNING_MAX)
+        if (read->prefetch.pending > 0) {
+            if (read->resumed_us >= stalled_us)
+                continue; // its fetches may still end
+        } else if (read->progress.work_us >= HEAVY_US && ++heavy_count > HEAVY_RUNNING_MAX) {
             continue;
+        }
         if (next == NULL || read->resumed_us < next->resumed_us)
             next = read;
     }

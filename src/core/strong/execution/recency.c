@@ -55,6 +55,7 @@ static uint64_t time_of(const struct recency *recency, const struct recency_buck
 {
     if (index == RECENCY_BUCKET_KEYS || bucket->fingerprints[index] == NO_FINGERPRINT)
         return 0;
+    // The entry has only the low 32 bits of its time, so the age is computed in 32 bits.
     return recency->time - (uint32_t)(recency->time - bucket->times[index]);
 }
 
@@ -63,6 +64,7 @@ static uint8_t frequency_of(const struct recency *recency, const struct recency_
 {
     uint64_t time = time_of(recency, bucket, index);
     uint8_t frequency = time != 0 ? bucket->frequencies[index] : 0;
+    // The frequency falls by one for each whole minute since the last use. The ring's index wraps.
     for (uint8_t minute = (uint8_t)(recency->minute - 1);
          frequency > 0 && time <= recency->minute_starts[minute]; minute--)
         frequency--;
@@ -107,6 +109,7 @@ void recency_prefetch(const struct recency *recency, uint64_t hash)
     __builtin_prefetch(bucket_of(recency, hash));
 }
 
+// The probability falls as the frequency rises, which makes the counter logarithmic.
 static bool should_raise(const struct recency *recency, uint8_t frequency)
 {
     if (frequency <= FIRST_FREQUENCY || frequency == UINT8_MAX)

@@ -36,14 +36,19 @@ bool throttle_delays(struct throttle *throttle, struct effects *effects, const s
                      const struct request *request, uint64_t waited_us)
 {
     size_t bytes = request->key.length + request->value.length;
-    if (bytes < LIMIT(SMALL_WRITE_BYTES, SMALL_WRITE_BYTES) || waited_us >= DELAY_US_MAX ||
-        waited_us >= bytes * delay_us_per_byte(throttle, shard))
+    if (bytes < LIMIT(SMALL_WRITE_BYTES, SMALL_WRITE_BYTES))
+        return false; // the delays exist so that small writes need not wait
+    if (waited_us >= DELAY_US_MAX)
         return false;
+    if (waited_us >= bytes * delay_us_per_byte(throttle, shard))
+        return false; // it has served its delay, or the congestion has ended
     uint64_t arrived_us = effects->now_us - waited_us;
     if (throttle->delayed_since_us == 0 || arrived_us < throttle->delayed_since_us)
         throttle->delayed_since_us = arrived_us;
     throttle->delayed_us = effects->now_us;
-    throttle->delayed_writes += waited_us == 0;
+    bool is_first_attempt = waited_us == 0;
+    if (is_first_attempt)
+        throttle->delayed_writes++;
     effects_wake(effects, effects->now_us + POLL_US);
     return true;
 }
@@ -55,12 +60,12 @@ static enum store_congestion level_of(const struct throttle *throttle, node_id n
     return node_set_has(throttle->congested, node) ? CONGESTION_MILD : CONGESTION_NONE;
 }
 
-static void note(struct throttle *throttle, node_id node, uint64_t level, uint64_t now_us)
+static void set_congestion(struct throttle *throttle, node_id node, uint64_t level, uint64_t now_us)
 {
     node_set bit = node_bit(node);
     throttle->congested = (throttle->congested & ~bit) | (level >= CONGESTION_MILD ? bit : 0);
     throttle->severe = (throttle->severe & ~bit) | (level >= CONGESTION_SEVERE ? bit : 0);
-    throttle->heard_us[node - 1] = now_us;
+    throttle->heard_us[node] = now_us;
 }
 
 static void announce(struct throttle *throttle, struct effects *effects,
@@ -69,7 +74,7 @@ static void announce(struct throttle *throttle, struct effects *effects,
     const struct local_node *local = throttle->storage->local;
     const struct cluster_map *map = &local->agreement->map;
     struct message message = {.kind = MESSAGE_CONGESTION, .congestion.level = level};
-    note(throttle, local->self, level, effects->now_us);
+    set_congestion(throttle, local->self, level, effects->now_us);
     agreement_send_all(local->agreement, effects, cluster_map_live(map) & ~node_bit(local->self),
                        &message);
 }
@@ -77,8 +82,8 @@ static void announce(struct throttle *throttle, struct effects *effects,
 static void forget_silent(struct throttle *throttle, uint64_t now_us)
 {
     for (node_id node = 1; node <= NODES_MAX; node++)
-        if (now_us >= throttle->heard_us[node - 1] + EXPIRY_US)
-            note(throttle, node, CONGESTION_NONE, now_us);
+        if (now_us >= throttle->heard_us[node] + EXPIRY_US)
+            set_congestion(throttle, node, CONGESTION_NONE, now_us);
 }
 
 void throttle_end_turn(struct throttle *throttle, struct effects *effects)
@@ -90,8 +95,8 @@ void throttle_end_turn(struct throttle *throttle, struct effects *effects)
         throttle->delayed_since_us = 0;
     if ((!is_congested && throttle->congested == 0) || self == NODE_NONE)
         return;
-    if (level != level_of(throttle, self) ||
-        (is_congested && effects->now_us >= throttle->heard_us[self - 1] + REPEAT_US))
+    bool must_repeat = is_congested && effects->now_us >= throttle->heard_us[self] + REPEAT_US;
+    if (level != level_of(throttle, self) || must_repeat)
         announce(throttle, effects, level);
     forget_silent(throttle, effects->now_us);
     effects_wake(effects, effects->now_us + (is_congested ? POLL_US : REPEAT_US));
@@ -100,5 +105,5 @@ void throttle_end_turn(struct throttle *throttle, struct effects *effects)
 void throttle_on_message(struct throttle *throttle, struct effects *effects, node_id from,
                          const struct message_congestion *message)
 {
-    note(throttle, from, message->level, effects->now_us);
+    set_congestion(throttle, from, message->level, effects->now_us);
 }

@@ -13,13 +13,13 @@
 #include "core/strong/storage/storage.h"
 
 struct throttle {
-    struct storage *storage;      // borrowed
-    node_set congested;           // the members whose stores are congested, including this node
-    node_set severe;              // those of them whose congestion is severe
-    uint64_t heard_us[NODES_MAX]; // when each of them last said so, or this node did
-    uint64_t delayed_us;          // when a write was last postponed
-    uint64_t delayed_since_us;    // when the oldest of the postponed writes arrived, or 0
-    uint64_t delayed_writes;      // that were postponed on arrival
+    struct storage *storage;          // borrowed
+    node_set congested;               // the members whose stores are congested, including this node
+    node_set severe;                  // those of them whose congestion is severe
+    uint64_t heard_us[NODES_MAX + 1]; // by node ID: when the member last announced its state
+    uint64_t delayed_us;              // when a write was last postponed
+    uint64_t delayed_since_us;        // when the oldest of the postponed writes arrived, or 0
+    uint64_t delayed_writes;          // that were postponed on arrival
 };
 
 // Returns whether an in-sync replica of the shard has a congested store.

@@ -125,6 +125,7 @@ struct queued_request *waiting_first_starved(const struct waiting *waiting)
 void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsigned count,
                    uint64_t now_us)
 {
+    CHECK(count > 0); // only the end of a fetch continues the request
     move(waiting, waiter, WAITER_FETCHING);
     waiter->pending_fetches = count;
     waiter->fetch_rounds++;
@@ -164,6 +165,8 @@ static void enqueue(struct waiting *waiting, struct queued_request *waiter, stru
     struct wait_place *place = &waiter->places[waiter->place_count];
     struct slice order = slice_of(place->order, sizeof place->order);
     *place = (struct wait_place){.waiter = waiter, .queue = queue};
+    // The time is the client's, so a command that is sent again keeps its place. Big-endian numbers
+    // sort as bytes.
     const uint64_t numbers[] = {htobe64(waiter->request.run.wait_since_ms),
                                 htobe64(waiting->block_count)};
     memcpy(place->order, numbers, sizeof place->order);

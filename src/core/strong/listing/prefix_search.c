@@ -47,6 +47,7 @@ static void consider(struct selection *selection, struct slice name)
 {
     const struct prefix_search *search = selection->search;
     struct found_keys *found = selection->found;
+    // Once a trim has dropped keys, only a key below the last wanted one can be in the result.
     struct slice end =
         found->has_more ? store_key_slice(&found->names[search->wanted - 1]) : search->end;
     if (slice_compare(name, search->after) <= 0 || slice_compare(name, end) >= 0)
@@ -91,13 +92,20 @@ static void consider_tail(struct selection *selection, const struct tail *tail, 
 }
 
 // A listing of `entries` keys searches entries / wanted times, and looks up each key.
+static bool is_scan_cheaper(const struct prefix_search *search, uint64_t entries)
+{
+    bool searches_cost_more =
+        entries * entries / search->wanted > search->all_keys * ENTRIES_PER_RECORD;
+    bool one_search_costs_more = entries > search->range_keys * ENTRIES_PER_RECORD;
+    bool lookups_cost_more = entries * RECORDS_PER_LOOKUP > search->all_keys;
+    return searches_cost_more || one_search_costs_more || lookups_cost_more;
+}
+
+// Returns how many index entries a search may read before a scan of the records is the better way.
 static size_t affordable_entries(const struct prefix_search *search)
 {
     uint64_t entries = ENTRIES_MAX;
-    while (entries > ENTRIES_MIN &&
-           (entries * entries / search->wanted > search->all_keys * ENTRIES_PER_RECORD ||
-            entries > search->range_keys * ENTRIES_PER_RECORD ||
-            entries * RECORDS_PER_LOOKUP > search->all_keys))
+    while (entries > ENTRIES_MIN && is_scan_cheaper(search, entries))
         entries = entries * 3 / 4;
     return LIMIT(LISTING_VISITS, (size_t)entries);
 }

@@ -1,5 +1,7 @@
 #include "core/strong/listing/range_merge.h"
 
+#include "base/check.h"
+
 // Limits how often one listing asks the replicas for more pages when most of the keys that they
 // visit are hidden, as after FLUSHDB. The client then continues with the returned cursor.
 enum { ROUNDS_MAX = 32 };
@@ -8,7 +10,7 @@ static void begin_round(struct range_merge *merge, struct slice from)
 {
     key_position_set(&merge->from, from);
     key_position_set_end(&merge->next);
-    memset(&merge->missing, UINT8_MAX, sizeof merge->missing);
+    slot_set_fill(&merge->missing);
     merge->query.from = key_position_slice(&merge->from);
     merge->query.limit = merge->limit - merge->count;
     merge->rounds++;
@@ -76,6 +78,7 @@ static void merge_entries(struct range_merge *merge, struct slice entries)
         range_entry_append(&merge->entries, &entry);
         merge->count++;
     }
+    CHECK(merge->count <= merge->limit);
     buf_release(&earlier);
 }
 
@@ -95,16 +98,19 @@ static void skip_last_prefix(struct range_merge *merge)
 enum err range_merge_add(struct range_merge *merge, struct slice reply)
 {
     struct range_page page;
-    if (!range_page_decode(reply, &page) ||
-        slot_set_has(&page.missing, slot_set_next(&merge->missing, 0)) ||
-        slice_compare(key_position_slice(&page.next), merge->query.from) <= 0)
+    if (!range_page_decode(reply, &page))
         return ERR_CORRUPT;
+    // A page that makes no progress in slots or in keys would be requested again forever.
+    bool covers_requested_slot = !slot_set_has(&page.missing, slot_set_next(&merge->missing, 0));
+    bool advances = slice_compare(key_position_slice(&page.next), merge->query.from) > 0;
+    if (!covers_requested_slot || !advances)
+        return ERR_CORRUPT;
+    // The result is complete only up to the earliest end of any replica's page.
     if (slice_compare(key_position_slice(&page.next), key_position_slice(&merge->next)) < 0)
         merge->next = page.next;
     merge_entries(merge, page.entries);
-    for (size_t i = 0; i < sizeof page.missing.words / sizeof *page.missing.words; i++)
-        merge->missing.words[i] &= page.missing.words[i];
-    if (slot_set_next(&merge->missing, 0) < SLOTS)
+    slot_set_intersect(&merge->missing, &page.missing);
+    if (!slot_set_is_empty(&merge->missing))
         return ERR_OK;
     skip_last_prefix(merge);
     merge->is_finished =

@@ -1,5 +1,6 @@
 #include "core/strong/repair/comparison.h"
 
+#include "base/check.h"
 #include "core/strong/replication/primary.h"
 #include "core/strong/replication/replica.h"
 #include "core/strong/storage/damage.h"
@@ -55,8 +56,11 @@ static void on_compare(struct catch_up *catch_up, struct effects *effects, node_
     replica_apply_deferred(catch_up->replication, effects, shard);
     struct digests *digests =
         shard != NULL ? digests_find(catch_up->storage, shard->keyspace) : NULL;
-    if (in.failed || digests == NULL || shard->set->primary != from ||
-        shard->applied != compare->batch || damage_is_unsettled(catch_up->storage, digests, &slots))
+    if (in.failed || digests == NULL || shard->set->primary != from)
+        return;
+    // Digests are comparable only at the same batch, and after this node's own checks and repairs.
+    // The primary repeats its request until then.
+    if (shard->applied != compare->batch || damage_is_unsettled(catch_up->storage, digests, &slots))
         return;
     digests_find_differing(digests, &slots, width_of(compare->round, &slots),
                            cursor_bytes(&in, cursor_left(&in)), &differing);
@@ -108,6 +112,7 @@ static struct digests *comparison_digests_of(const struct comparison *comparison
 static void begin_round(struct comparison *comparison, enum comparison_round round,
                         const struct slot_set *slots)
 {
+    CHECK(!slot_set_is_empty(slots)); // sync_peer.h finds the shard by the first slot
     comparison->round = round;
     comparison->is_sent = false;
     comparison->peer.slots = *slots;
@@ -142,6 +147,7 @@ static void begin_comparison_shard(struct comparison *comparison, struct digests
             comparison->compared = 0;
         comparison->peer.keyspace = digests->keyspace;
         comparison->slots = slots;
+        // The slots stay queued until all followers are done, so that a new map does not lose them.
         slot_set_unite(&digests->to_compare, &slots);
         comparison->to_ask =
             shard->is_primary ? shard->set->in_sync & shard->followers & ~comparison->compared : 0;

@@ -77,7 +77,8 @@ static unsigned find_subset(const struct older_copy *older, unsigned count, uint
     for (unsigned subset = 1; subset < 1u << count; subset++) {
         uint64_t sum = 0;
         for (unsigned i = 0; i < count; i++)
-            sum += (subset >> i & 1) != 0 ? older[i].change : 0;
+            if ((subset >> i & 1) != 0)
+                sum += older[i].change;
         if (sum == missing)
             return subset;
     }
@@ -115,6 +116,7 @@ static void on_want(struct replication *replication, struct effects *effects, no
     struct buf *writes = replication_scratch(replication);
     if (parcels_has_kind(effects->parcels, local_peer_store(local, from), MESSAGE_COPIES))
         return;
+    // Unless this node's copies are the proof by themselves, the primary needs only the newer ones.
     if (!collect_copies(replication->storage, want, ALL_COPIES, writes))
         (void)collect_copies(replication->storage, want, NEWER_COPIES, writes);
     if (writes->length == 0 && RULE(OLDER_COPY))
@@ -198,6 +200,7 @@ static void on_copies(struct salvage *salvage, struct effects *effects,
     if (shard == NULL || copies->writes.length > storage_headroom(replication->storage))
         return;
     if (sum != copies->fingerprint && RULE(PROVE_COPY)) {
+        // These copies prove nothing yet, but may do so together with those of other members.
         if (replication->storage->durable_token >= salvage->token)
             keep_newer(salvage, effects, copies);
         return;
@@ -266,6 +269,7 @@ static void salvage_ask(struct salvage *salvage, struct effects *effects, struct
     for (size_t i = 0; i < span.count; i++) {
         if (span.records[i]->fingerprint != fingerprint)
             continue;
+        // A fingerprint of 0 means that a repair may still restore the record.
         if (i < first || fingerprint == 0)
             return;
         buf_append_counted(names, lost_name(span.records[i]));
@@ -308,7 +312,8 @@ void salvage_continue(struct salvage *salvage, struct effects *effects)
     } else if (effects->now_us >= salvage->due_us) {
         salvage->next = 0;
         salvage->due_us = effects->now_us + ((uint64_t)ROUND_FIRST_US << salvage->rounds);
-        salvage->rounds += salvage->rounds < DOUBLINGS_MAX;
+        if (salvage->rounds < DOUBLINGS_MAX)
+            salvage->rounds++;
     }
     table->is_searched =
         salvage->rounds >= SEARCH_ROUNDS && cluster_map_live(map) == cluster_map_members(map);

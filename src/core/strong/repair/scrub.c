@@ -39,10 +39,13 @@ void scrub_on_map(struct scrub *scrub, struct effects *effects)
     const struct cluster_map *map = map_of(scrub);
     node_set absent = local_learners(local);
     for (unsigned i = 0; i < map->node_count; i++)
-        absent |= map->nodes[i].state != NODE_UP ? node_bit(map->nodes[i].id) : 0;
+        if (map->nodes[i].state != NODE_UP)
+            absent |= node_bit(map->nodes[i].id);
     if (scrub->next_us == 0)
         scrub->next_us = effects->now_us + FIRST_US;
-    if (local->live && (absent & ~scrub->absent & ~node_bit(local->self)) != 0)
+    // This node's copy matters more once another member lacks its own.
+    node_set newly_absent = absent & ~scrub->absent & ~node_bit(local->self);
+    if (local->live && newly_absent != 0)
         scrub->next_us = effects->now_us;
     scrub->absent = absent;
 }
@@ -151,7 +154,9 @@ static unsigned percent_of(const struct scrub *scrub)
     struct slice at = record_scan_position(&scrub->indexes.scan);
     if (scrub->phase == SCRUB_INDEXES)
         units += store_key_kind(at) == RECORD_KEY ? store_key_slot(at) / TALLY_SLOTS : WINDOWS;
-    unsigned percent = 100 * units / (2u * WINDOWS * map_of(scrub)->keyspace_count + 1);
+    // Each keyspace counts WINDOWS units for its records, and as many for its indexes.
+    unsigned all_units = 2u * WINDOWS * map_of(scrub)->keyspace_count + 1;
+    unsigned percent = 100 * units / all_units;
     return percent < 100 ? percent : 99;
 }
 
@@ -159,9 +164,10 @@ static void pace(struct scrub *scrub, uint64_t now_us, const struct budget *budg
 {
     progress_report(budget->progress);
     bool is_late = now_us - scrub->began_us > DURATION_US / 100 * (percent_of(scrub) + 1);
-    uint64_t pause_us =
-        latest_us((progress_work_us(budget->progress) - budget->began_us) * TIME_PER_WORK,
-                  is_late ? 0 : budget->bytes * US_PER_BYTE, 0);
+    uint64_t work_us = progress_work_us(budget->progress) - budget->began_us;
+    uint64_t pause_for_cpu_us = work_us * TIME_PER_WORK;
+    uint64_t pause_for_disk_us = is_late ? 0 : budget->bytes * US_PER_BYTE;
+    uint64_t pause_us = latest_us(pause_for_cpu_us, pause_for_disk_us, 0);
     scrub->paced_us = latest_us(scrub->paced_us, now_us > BURST_US ? now_us - BURST_US : 0, 0) +
                       (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US);
 }

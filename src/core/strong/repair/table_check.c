@@ -53,7 +53,10 @@ static bool visit_damaged(void *context, struct slice key)
     enum store_table table = step->check->scan.table;
     bool is_index = table == STORE_KEY_INDEX || table == STORE_EXPIRIES;
     bool is_optimistic = table == STORE_OPERATIONS || table == STORE_VERSIONS;
-    if (!is_index && !is_optimistic && !(table == STORE_META && is_dispensable_note(key))) {
+    // The records restore the indexes, other replicas the optimistic data, and memory the notes.
+    bool is_restorable =
+        is_index || is_optimistic || (table == STORE_META && is_dispensable_note(key));
+    if (!is_restorable) {
         step->check->unrepaired++;
         return true;
     }
@@ -65,7 +68,8 @@ static bool visit_damaged(void *context, struct slice key)
         effects_put(step->effects, EFFECT_DATA, table, key, slice_of_text("\xff"));
     else
         effects_remove(step->effects, EFFECT_DATA, table, key);
-    step->check->removed += is_index;
+    if (is_index)
+        step->check->removed++;
     step->check->token = effects_token(step->effects, EFFECT_DATA);
     step->check->has_lost_optimistic |= is_optimistic;
     if (!is_optimistic)

@@ -12,6 +12,8 @@ void continuation_begin(struct replication *replication, bool is_live)
         struct shard *shard = LIST_ITEM(link, struct shard, link);
         const struct replica_set *set =
             is_live ? local_slot(local, shard->keyspace, shard->slot) : NULL;
+        // The map records when the shard began. The replica sets alone would not show that it has
+        // changed and changed back in maps that this node has skipped.
         shard->is_continued = set != NULL && set->unchanged_since == shard->epoch &&
                               node_set_has(set->in_sync, local->self);
         if (shard->is_continued) {

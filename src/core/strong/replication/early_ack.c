@@ -1,5 +1,6 @@
 #include "core/strong/replication/early_ack.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/replication/primary.h"
 
@@ -49,9 +50,10 @@ static bool has_long_backlog(const struct replication *replication, const struct
     if (list_empty(&shard->unsynced))
         return false;
     const struct shard_batch *oldest = LIST_ITEM(shard->unsynced.next, struct shard_batch, link);
-    return now_us >=
-               oldest->since_us + cluster_map_paced_us(&local->agreement->map, BACKLOG_US_MAX) ||
-           replication->storage->tail.bytes >= local->memory->shares[SHARE_TAIL] / 2;
+    uint64_t age_max_us = cluster_map_paced_us(&local->agreement->map, BACKLOG_US_MAX);
+    bool is_too_old = now_us >= oldest->since_us + age_max_us;
+    bool is_too_large = replication->storage->tail.bytes >= local->memory->shares[SHARE_TAIL] / 2;
+    return is_too_old || is_too_large;
 }
 
 static void acknowledge_early(struct replication *replication, struct effects *effects,
@@ -60,6 +62,7 @@ static void acknowledge_early(struct replication *replication, struct effects *e
     uint64_t logged = shard_last_stored(shard, token);
     if (logged <= shard->logged || logged <= shard->durable)
         return;
+    CHECK(logged <= shard->applied);
     shard->logged = logged;
     struct message message = {.kind = MESSAGE_BATCH_LOGGED,
                               .batch_logged = {shard->keyspace, shard->slot, logged}};
@@ -73,6 +76,7 @@ void early_ack_on_logged(struct replication *replication, struct effects *effect
 {
     const struct storage *storage = replication->storage;
     struct list *active = &replication->shards.active;
+    // Invariant 1: after a restart, only the note shows that this node may lack committed writes.
     if (storage->lag_note.bytes.length == 0 || (!is_note_synced(storage) && RULE(SYNC_LAG_NOTE)))
         return;
     for (struct list *link = active->next; link != active; link = link->next) {

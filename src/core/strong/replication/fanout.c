@@ -54,6 +54,7 @@ void fanout_release(struct fanout *fanout)
 
 static void remove_pending(struct fanout *fanout, struct fanout_peer *peer, size_t bytes)
 {
+    CHECK(bytes <= peer->pending.length);
     peer->start += bytes;
     fanout->pending_bytes -= bytes;
     if (bytes == peer->pending.length)
@@ -75,7 +76,7 @@ static void enqueue(struct fanout *fanout, node_id to, struct slice encoded)
 {
     fanout->owed |= node_bit(to);
     if (!node_set_has(fanout->live, to)) {
-        fanout->peers[to].start += encoded.length;
+        fanout->peers[to].start += encoded.length; // the member sees a gap when it returns
         return;
     }
     while (fanout->pending_bytes > fanout->local->memory->shares[SHARE_MESSAGES])
@@ -117,8 +118,8 @@ bool fanout_commit(struct fanout *fanout, const struct replica_set *set)
     qsort(entries, count, sizeof *entries, compare_entries);
     for (size_t i = 0; i < count; i++) {
         inbox_add(&fanout->inbox, map_of(fanout), entries[i].id, entries[i].messages);
-        for (node_set to = others; to != 0; to &= to - 1)
-            enqueue(fanout, node_set_first(to), entries[i].encoded);
+        for (node_id to = node_set_first(others); to != NODE_NONE; to = node_set_after(others, to))
+            enqueue(fanout, to, entries[i].encoded);
     }
     free(entries);
     buf_release(&fanout->staged);
@@ -158,12 +159,13 @@ static void acknowledge(const struct fanout *fanout, struct effects *effects, no
 
 void fanout_send(struct fanout *fanout, struct effects *effects)
 {
-    for (node_set to = fanout->owed & fanout->live; to != 0; to &= to - 1) {
-        struct fanout_peer *peer = &fanout->peers[node_set_first(to)];
+    node_set owed = fanout->owed & fanout->live;
+    for (node_id to = node_set_first(owed); to != NODE_NONE; to = node_set_after(owed, to)) {
+        struct fanout_peer *peer = &fanout->peers[to];
         if (effects->now_us >= peer->resend_us) {
             if (peer->resend_us == 0 ||
                 !parcels_has_kind(effects->parcels, peer->store_id, MESSAGE_PUBLISHED))
-                send_records(fanout, effects, node_set_first(to));
+                send_records(fanout, effects, to);
             peer->resend_us = effects->now_us + RESEND_US;
         }
         effects_wake(effects, peer->resend_us);
@@ -171,8 +173,9 @@ void fanout_send(struct fanout *fanout, struct effects *effects)
     if (fanout->unconfirmed == 0)
         return;
     if (effects->now_us >= fanout->ask_us) {
-        for (node_set to = fanout->unconfirmed; to != 0; to &= to - 1)
-            acknowledge(fanout, effects, node_set_first(to), true);
+        for (node_id to = node_set_first(fanout->unconfirmed); to != NODE_NONE;
+             to = node_set_after(fanout->unconfirmed, to))
+            acknowledge(fanout, effects, to, true);
         fanout->ask_us = effects->now_us + RESEND_US;
     }
     effects_wake(effects, fanout->ask_us);
@@ -247,7 +250,8 @@ void fanout_on_map(struct fanout *fanout, struct effects *effects)
     fanout->epoch = map->epoch;
     fanout->live = fanout->local->live ? cluster_map_live(map) : 0;
     fanout->unconfirmed = 0;
-    unsigned failures = node_set_count(were_live & (update_peers(fanout) | ~fanout->live));
+    node_set restarted = update_peers(fanout);
+    unsigned failures = node_set_count(were_live & (restarted | ~fanout->live));
     inbox_on_map(&fanout->inbox, map);
     if (fanout->live == 0)
         return;
@@ -258,15 +262,18 @@ void fanout_on_map(struct fanout *fanout, struct effects *effects)
     fanout->is_joining |= were_live == 0;
     if (has_skipped) // a shard may have had a single copy in between
         fanout->margin = 1;
+    // Every member that knew of some record may be among the failed ones (invariant 2).
     if (failures >= fanout->margin && RULE(MESSAGE_MARGIN))
         inbox_add_gap(&fanout->inbox, map->epoch);
     fanout->margin = failures < fanout->margin ? fanout->margin - failures : 1;
+    // The margin rises again only when all live members have confirmed that they owe no record.
     if (fanout->is_joining || fanout->margin < copies)
         fanout->unconfirmed = fanout->live & ~node_bit(fanout->local->self);
     if (fanout->margin > copies)
         fanout->margin = copies;
     if (fanout->unconfirmed == 0)
         on_all_confirmed(fanout);
+    CHECK(fanout->margin >= 1 && (fanout->unconfirmed & ~fanout->live) == 0);
     fanout->ask_us = 0;
     fanout_send(fanout, effects);
 }
@@ -288,7 +295,7 @@ static void on_records(struct fanout *fanout, node_id from, const struct message
         if (entry.id.keyspace >= map->next_keyspace_id)
             return;
         if (position != peer->received)
-            continue;
+            continue; // an earlier message has delivered this record
         inbox_add(&fanout->inbox, map, entry.id, entry.messages);
         peer->received += entry.encoded.length;
     }

@@ -68,9 +68,10 @@ void follow_on_map(struct replication *replication)
     const struct cluster_map *map = &replication->local->agreement->map;
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         uint32_t id = map->keyspaces[i].keyspace.id;
-        bool had_all = replication->has_all[i] == id + 1;
+        struct followed_keyspace *followed = &replication->followed[i];
+        bool had_all = followed->has_all && followed->keyspace == id;
         bool has_all = local_has_all(replication->local, id);
-        replication->has_all[i] = has_all ? id + 1 : 0;
+        *followed = (struct followed_keyspace){.keyspace = id, .has_all = has_all};
         if ((has_all && !had_all) || is_learner(replication, &map->keyspaces[i]))
             commits_add(&replication->commits,
                         &(struct commit){.kind = COMMIT_MISSED, .keyspace = id});

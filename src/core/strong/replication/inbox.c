@@ -117,6 +117,7 @@ void inbox_add(struct inbox *inbox, const struct cluster_map *map, struct messag
         progress->keyspace = id.keyspace;
         list_append(&inbox->keyspaces, &progress->link);
     }
+    // A subscriber must never see a message after a later one, so a late record counts as missed.
     uint64_t last = keyspace->keyspace.together ? progress->newest : progress->slots[id.slot];
     add_item(inbox, counter > last ? INBOX_DELIVERED : INBOX_MISSED, id.stamp, messages);
     if (counter > progress->slots[id.slot])

@@ -110,6 +110,7 @@ static enum err load_name(struct intents *intents, struct tail *tail, struct sli
     }
     if ((error != ERR_OK && error != ERR_NOT_FOUND) || version_is_lost(write.record.stamp))
         return error;
+    // Several write intents can list one key, and the tail keeps its newest version.
     struct tail_entry *old = tail_find(tail, name);
     struct stamp known = old != NULL ? old->write.record.stamp : (struct stamp){0};
     if (RULE(KEEP_MARKS) && stamp_compare(write.record.stamp, known) > 0)

@@ -62,7 +62,9 @@ void notifications_derive(struct key_events_writer *writer, const struct txn_wri
     uint64_t summary = write->events != 0 ? write->events : txn_write_default_event(write);
     if (!write->record.dead && (!write->former.exists || !write->record.replaced))
         key_events_append(writer, write->name, stamp, KEY_EVENT_CREATED, key);
-    for (int shift = (63 - __builtin_clzll(summary)) / 8 * 8; shift >= 0; shift -= 8)
+    // The summary has one event in each byte, and the oldest is the highest byte that is not zero.
+    int highest_bit = 63 - __builtin_clzll(summary);
+    for (int shift = highest_bit / 8 * 8; shift >= 0; shift -= 8)
         key_events_append(writer, write->name, stamp, (uint8_t)(summary >> shift), key);
 }
 

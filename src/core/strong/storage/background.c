@@ -98,7 +98,7 @@ struct background_step {
 static bool pass(struct background_step *step, struct slice key, size_t value_bytes)
 {
     set_position(step->scan, key);
-    step->scan->next[step->scan->next_length++] = 0;
+    step->scan->next[step->scan->next_length++] = 0; // the lowest key above `key`
     step->scan->misses = 0;
     budget_charge(step->budget, key.length + value_bytes);
     if (!budget_is_spent(step->budget))

@@ -108,7 +108,10 @@ enum err damage_admit(const struct storage *storage, struct slice name)
         return ERR_OK;
     const struct replica_set *set = local_slot(storage->local, digests->keyspace, (uint16_t)slot);
     node_set live = cluster_map_live(&storage->local->agreement->map);
-    return set != NULL && node_set_count(set->in_sync & live) > 1 ? ERR_OK : ERR_CORRUPT;
+    // Without placeholders, a missing record would read as absent. That is accepted only after
+    // another replica's records have been merged (invariant 3).
+    bool is_merged = set != NULL && node_set_count(set->in_sync & live) > 1;
+    return is_merged ? ERR_OK : ERR_CORRUPT;
 }
 
 bool damage_blocks_scans(const struct storage *storage, uint32_t keyspace)

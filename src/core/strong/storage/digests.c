@@ -48,9 +48,9 @@ void digests_release(struct storage *storage)
 
 void digests_note_catch_up(struct digests *digests, unsigned slot, struct stamp version)
 {
-    // A later write has arrived since the comparison.
-    if (digests->newest[slot] > version.counter ||
-        (digests->newest[slot] == 0 && digests->sums[slot] == 0))
+    bool has_later_write = digests->newest[slot] > version.counter;
+    bool was_never_written = digests->newest[slot] == 0 && digests->sums[slot] == 0;
+    if (has_later_write || was_never_written)
         return;
     digests->newest[slot] = NEWEST_CAUGHT_UP;
     digests_touch(digests, slot);

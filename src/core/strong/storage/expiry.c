@@ -82,7 +82,9 @@ void expiries_on_growth(struct expiries *expiries, uint32_t keyspace, int64_t gr
     if (debt == NULL || !debt->has_backlog)
         return;
     int64_t bytes = debt->bytes + (growth > 0 ? DEBT_PER_BYTE * growth : growth);
-    debt->bytes = bytes < 0 ? 0 : bytes < DEBT_BYTES_MAX ? bytes : DEBT_BYTES_MAX;
+    if (bytes < 0)
+        bytes = 0;
+    debt->bytes = bytes < DEBT_BYTES_MAX ? bytes : DEBT_BYTES_MAX;
 }
 
 enum err expiries_scan_from(const struct store *store, uint32_t keyspace, uint64_t from_ms,
@@ -144,7 +146,8 @@ enum err expiries_init(struct expiries *expiries, const struct store *store)
         if (first.found)
             add_keyspace(expiries, first.expiry.keyspace);
         from = first.expiry.keyspace + 1;
-        first.found &= from != 0;
+        if (from == 0) // the ID has wrapped around
+            break;
     }
     return ERR_OK;
 }
@@ -184,9 +187,11 @@ void expiries_on_write(struct expiries *expiries, struct effects *effects,
     const struct txn_former *former = &write->former;
     uint64_t former_ms = former->expiry_ms - former->extended_ms;
     uint64_t next_ms = write->record.expiry_ms - write->record.extended_ms;
+    // An entry that housekeeping.c cannot have moved yet is still right for a TTL that grows.
     bool is_unmoved = expiries->scanned_ms != 0 && former_ms > expiries->scanned_ms;
     if (former_ms == next_ms && is_unmoved && write->record.expiry_ms >= former->expiry_ms)
         return;
+    // An early entry may have been moved to the expiry time, so both places are cleared.
     if (former->extended_ms != 0)
         expiries_move_record(expiries, effects, write->name, former->expiry_ms, 0);
     expiries_move_record(expiries, effects, write->name, former_ms, next_ms);

@@ -94,7 +94,8 @@ static void apply_flush(const struct tail *tail, struct keyspace_counts *counts,
          node = table_next(&tail->entries, node)) {
         const struct tail_entry *entry = LIST_ITEM(node, struct tail_entry, node);
         const struct txn_write *write = &entry->write;
-        if (is_covered(counts, write->name) && entry->token != UINT64_MAX && !write->record.dead)
+        bool is_queued = entry->token != TAIL_TOKEN_UNQUEUED;
+        if (is_covered(counts, write->name) && is_queued && !write->record.dead)
             count(counts, write->name, write->record.stamp, write->record.expiry_ms, 1);
     }
 }
@@ -156,8 +157,9 @@ static uint64_t uncounted_lost_keys(const struct storage *storage,
         return 0;
     for (size_t i = 0; i < lost->count; i++) {
         struct slice name = lost_name(lost->records[i]);
-        keys += is_covered(counts, name) &&
-                (slots == NULL || slot_set_has(slots, store_key_slot(name)));
+        if (is_covered(counts, name) &&
+            (slots == NULL || slot_set_has(slots, store_key_slot(name))))
+            keys++;
     }
     return keys;
 }

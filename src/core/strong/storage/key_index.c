@@ -150,6 +150,7 @@ static void put_note(struct effects *effects, struct index_scan *scan, struct sl
 static void begin_phase(struct effects *effects, struct index_scan *scan, enum phase phase)
 {
     struct index_key first;
+    CHECK(phase == REMOVING || phase == BUILDING); // the other phases have no scan
     scan->phase = phase;
     if (phase == BUILDING)
         record_scan_begin(&scan->records, scan->keyspace, RECORD_KEY);
@@ -326,5 +327,6 @@ void key_index_tick(struct storage *storage, struct effects *effects)
         remove_entries(&step);
     else
         build(&step);
-    scan->steps += step.budget.items > 0;
+    if (step.budget.items > 0)
+        scan->steps++;
 }

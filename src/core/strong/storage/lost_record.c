@@ -75,7 +75,8 @@ static uint64_t fingerprint_of(struct lost_span span, const struct slot_loss *lo
         keys += store_key_kind(name) == RECORD_KEY;
     }
     // If a flushed key's placeholder may outlast the flush, no copy may restore it.
-    return loss->later.flush != 0 && keys > loss->later.count ? ~sum : sum;
+    bool may_include_flushed = loss->later.flush != 0 && keys > loss->later.count;
+    return may_include_flushed ? ~sum : sum;
 }
 
 void lost_records_declare(struct storage *storage, struct effects *effects, uint32_t keyspace,

@@ -87,6 +87,7 @@ void read_snapshots_save(struct read_snapshots *snapshots, const struct tail_ent
         return;
     uint64_t newest = snapshot_of(snapshots->open.previous)->sequence;
     struct history *history = history_of(ordered_find(&snapshots->histories, name));
+    // One saved version serves all open snapshots, unless a snapshot has opened since.
     if (history != NULL && version_of(history->versions.previous)->sequence >= newest)
         return;
     struct version *version = read_version(snapshots, entry, name);
@@ -132,7 +133,8 @@ void read_snapshot_open(struct read_snapshot *snapshot, struct read_snapshots *s
     *snapshot = (struct read_snapshot){
         .snapshots = snapshots, .sequence = ++snapshots->sequence, .is_complete = is_complete};
     list_append(&snapshots->open, &snapshot->link);
-    snapshots->complete_count += is_complete;
+    if (is_complete)
+        snapshots->complete_count++;
 }
 
 void read_snapshot_close(struct read_snapshot *snapshot)
@@ -142,8 +144,10 @@ void read_snapshot_close(struct read_snapshot *snapshot)
         return;
     snapshot->snapshots = NULL;
     list_remove(&snapshot->link);
-    snapshots->complete_count -= snapshot->is_complete;
+    if (snapshot->is_complete)
+        snapshots->complete_count--;
     free_unseen(snapshots);
+    CHECK(!list_empty(&snapshots->open) || snapshots->bytes == 0); // invariant 3
 }
 
 // A snapshot sees the first version that was saved after it was opened.

@@ -26,6 +26,7 @@ void slot_check_request_reset(struct storage *storage, struct digests *digests,
         slot_set_subtract(&storage->check.slots, slots);
 }
 
+// Compares what a check has found in one slot with the slot's digest, and updates its health.
 static void judge(struct storage *storage, struct digests *digests, unsigned slot,
                   const struct slot_tally *found)
 {
@@ -36,13 +37,15 @@ static void judge(struct storage *storage, struct digests *digests, unsigned slo
         digests->sums[slot] = found->sum;
         digests->sizes[slot] = found->size;
         digests_unconfirm(digests, slot);
-        storage->needs_comparison = matches = true;
+        storage->needs_comparison = true;
+        matches = true;
     }
     if (slot_health_replaces_digest(health)) {
         damage_move(storage, digests, slot, SLOT_INTACT);
     } else if (!matches && !is_damaged && RULE(CHECK_DIGEST)) {
         damage_mark(storage, digests, slot);
     } else if (matches && is_damaged && !slot_set_has(&digests->unconfirmed, slot)) {
+        // Only a confirmed digest proves a repair. An unconfirmed one may include the damage.
         integrity_report(&storage->integrity, INTEGRITY_REPAIRED, digests->keyspace, slot);
         damage_move(storage, digests, slot, SLOT_INTACT);
     }
@@ -62,7 +65,8 @@ static void finish(struct storage *storage, struct effects *effects, struct dige
             judge(storage, digests, slot, found);
             if (found->lost > 0 && slot_set_has(&digests->health.damaged, slot))
                 slot_health_isolate(&digests->health, slot);
-            digests->built += slot == digests->built;
+            if (slot == digests->built)
+                digests->built++;
         } else if (found->sum != digests->sums[slot]) {
             slot_set_add(&digests->to_check, slot);
             storage->needs_tick = true;

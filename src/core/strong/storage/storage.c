@@ -10,7 +10,10 @@
 
 static void on_damage(void *storage, struct slice name, bool is_pair)
 {
-    (is_pair ? damage_note_pair : damage_note)(storage, name);
+    if (is_pair)
+        damage_note_pair(storage, name);
+    else
+        damage_note(storage, name);
 }
 
 enum err storage_init(struct storage *storage, const struct local_node *local,

@@ -1,11 +1,13 @@
 #include "core/strong/storage/tally.h"
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "core/strong/storage/slot_sizes.h"
 
 void tally_begin(struct tally *tally, uint32_t keyspace, const struct slot_set *slots,
                  unsigned first, struct stamp flushed)
 {
+    CHECK(first < SLOTS);
     memset(tally, 0, sizeof *tally);
     tally->is_running = true;
     tally->keyspace = keyspace;
