@@ -6,10 +6,10 @@
 #include "core/tree/chunk_reader.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
-#include "core/tree/verify.h"
 #include "core/txn/key_part.h"
 #include "input.h"
 #include "memory_source.h"
+#include "sim/tree/verify.h"
 
 enum { STEPS_MAX = 200, TEXT_BYTES_MAX = 300, VISITS_MAX = 1000 };
 

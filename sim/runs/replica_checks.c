@@ -4,7 +4,7 @@
 #include "core/strong/strong_state.h"
 #include "base/hash.h"
 #include "core/strong/storage/slot_sizes.h"
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "sim/cluster/cluster_sim.h"
 
 // Checks that all in-sync replicas of each slot have the same records, and that the collections on
-// each node are well formed (core/tree/verify.h). Background tasks may still be running, so the
+// each node are well formed (sim/tree/verify.h). Background tasks may still be running, so the
 // cluster gets some time to reach that state. Reports a failure with cluster_sim_violation.
 void replica_checks(struct cluster_sim *cluster);
 

@@ -1,9 +1,9 @@
 #include "command_test.h"
 
 #include "core/command/dump.h"
-#include "core/tree/verify.h"
 #include "core/txn/field_timer.h"
 #include "core/txn/import_state.h"
+#include "sim/tree/verify.h"
 
 #include <inttypes.h>
 #include <stdio.h>

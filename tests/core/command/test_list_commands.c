@@ -1,8 +1,8 @@
 // tests/process/test_redis_differential.py compares the replies with Redis'. These tests cover what
 // it cannot: blocking, a full disk and the cost of a command.
 #include "command_test.h"
-#include "core/tree/verify.h"
 #include "model/slot.h"
+#include "sim/tree/verify.h"
 
 COMMAND_TEST(test_list_commands__pops_block_until_a_list_has_elements)
 {

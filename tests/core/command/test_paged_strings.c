@@ -1,6 +1,6 @@
 #include "base/hash.h"
 #include "command_test.h"
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 
 enum { STEPS = 3000 };
 

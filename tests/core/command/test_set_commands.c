@@ -1,7 +1,7 @@
 // tests/process/test_redis_differential.py compares the replies with Redis'. These tests cover what
 // it cannot: order, randomness and the cost of a command.
 #include "command_test.h"
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 // The differential test compares these commands with Redis. This file covers what it cannot: large
 // sets, limits, blocking and the cost of operations.
 #include "command_test.h"
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 
 static void fill(const char *key, unsigned count)
 {

@@ -1,7 +1,7 @@
 // tests/process/test_redis_differential.py compares the replies with Redis'. These tests cover what
 // it cannot: clocks, blocking, approximate trimming and large streams.
 #include "command_test.h"
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 
 static void set_clock(uint64_t now_ms)
 {

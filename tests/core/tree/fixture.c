@@ -1,7 +1,7 @@
 #include "fixture.h"
 
 #include "core/executor/executor.h"
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 #include "testing.h"
 
 void fixture_commit(struct memory_source *source)

@@ -1,6 +1,6 @@
 #include "core/tree/sorted_set.h"
-#include "core/tree/verify.h"
 #include "fixture.h"
+#include "sim/tree/verify.h"
 #include "testing.h"
 
 #include <stdio.h>

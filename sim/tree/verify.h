@@ -1,8 +1,8 @@
-// Checks the collections of a keyspace against the invariants of tree.h and extent.h.
+// Checks the collections of a keyspace against the invariants of core/tree/tree.h and extent.h.
 //
 // The check reads every record in one transaction. It is meant for tests and the simulator.
-#ifndef BRUSIO_CORE_TREE_VERIFY_H
-#define BRUSIO_CORE_TREE_VERIFY_H
+#ifndef BRUSIO_SIM_TREE_VERIFY_H
+#define BRUSIO_SIM_TREE_VERIFY_H
 
 #include "core/txn/txn.h"
 

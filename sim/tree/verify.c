@@ -1,4 +1,4 @@
-#include "core/tree/verify.h"
+#include "sim/tree/verify.h"
 
 #include "core/tree/garbage.h"
 #include "core/tree/hash.h"
