@@ -2,7 +2,7 @@
 // bytes, are scanned slot by slot: what is a record is visited in order, all else is damage, and
 // what a scan shows, a get gives.
 #include "base/check.h"
-#include "core/strong/storage/record_store.h"
+#include "core/strong/storage/tail.h"
 #include "input.h"
 #include "store_memory.h"
 
@@ -17,14 +17,12 @@ static void ignore_done(void *context, uint64_t batch, enum err error)
 
 static void try_key(struct slice bytes)
 {
-    uint32_t keyspace;
-    uint16_t slot;
-    struct slice key;
     struct store_key again;
-    if (!store_key_parse(bytes, &keyspace, &slot, &key))
+    if (!store_key_is_valid(bytes))
         return;
-    CHECK(slot < SLOTS && key_is_valid(key));
-    store_key_make(&again, keyspace, slot, key);
+    CHECK(store_key_slot(bytes) < SLOTS);
+    store_key_of(&again, store_key_keyspace(bytes), store_key_kind(bytes), store_key_slot(bytes),
+                 store_key_name(bytes));
     CHECK(slice_equal(store_key_slice(&again), bytes));
 }
 
@@ -57,11 +55,18 @@ struct seen {
 static bool see(void *context, struct slice key, const struct record *record)
 {
     struct seen *seen = context;
-    CHECK(seen->count < PAIRS_MAX && key_is_valid(key));
+    CHECK(seen->count < PAIRS_MAX && store_key_is_valid(key));
     CHECK(seen->count == 0 || slice_compare(seen->keys[seen->count - 1], key) < 0);
     seen->keys[seen->count] = key;
     seen->records[seen->count++] = *record;
     return true;
+}
+
+static void ignore_damage(void *context, struct slice name, bool is_pair)
+{
+    (void)context;
+    (void)name;
+    (void)is_pair;
 }
 
 static void scan_slot(const struct store *store, uint32_t keyspace, uint16_t slot,
@@ -69,15 +74,24 @@ static void scan_slot(const struct store *store, uint32_t keyspace, uint16_t slo
 {
     static struct seen seen;
     seen.count = 0;
-    enum err error = record_store_scan(store, keyspace, slot, from, see, &seen);
+    struct tail tail;
+    struct store_key first;
+    struct store_key end;
+    tail_init(&tail, store);
+    tail.on_damage = ignore_damage;
+    store_key_make(&first, keyspace, slot, from);
+    store_key_make(&end, keyspace, slot + 1u, slice_of(NULL, 0));
+    enum err error =
+        tail_scan(&tail, store_key_slice(&first), store_key_slice(&end), see, &seen, STORE_PLAIN);
     CHECK(error == ERR_OK || error == ERR_CORRUPT);
     for (unsigned i = 0; i < seen.count; i++) {
         struct record record;
-        CHECK(slice_compare(seen.keys[i], from) >= 0);
-        CHECK(record_store_get(store, keyspace, slot, seen.keys[i], &record) == ERR_OK);
+        CHECK(slice_compare(seen.keys[i], store_key_slice(&first)) >= 0);
+        CHECK(tail_read(&tail, NULL, seen.keys[i], &record) == ERR_OK);
         CHECK(stamp_compare(record.stamp, seen.records[i].stamp) == 0);
         CHECK(slice_equal(record.value, seen.records[i].value));
     }
+    tail_release(&tail);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)

@@ -64,15 +64,6 @@ bool store_key_tracks_pages(struct slice name)
            tag == SYSTEM_RELOCATION;
 }
 
-bool store_key_parse(struct slice bytes, uint32_t *keyspace, uint16_t *slot, struct slice *key)
-{
-    struct cursor in = cursor_of(bytes);
-    *keyspace = cursor_u32_be(&in);
-    *slot = cursor_u16_be(&in);
-    *key = cursor_bytes(&in, cursor_left(&in));
-    return *slot < SLOTS && store_key_is_valid(bytes);
-}
-
 bool store_key_unpack(struct slice store_key, const struct record *record, struct slice *key,
                       struct slice *value)
 {

@@ -70,9 +70,6 @@ static inline struct slice store_key_slice(const struct store_key *key)
     return slice_of(key->bytes, key->length);
 }
 
-// Splits a store key of the kind RECORD_KEY. Returns false for any other bytes.
-bool store_key_parse(struct slice bytes, uint32_t *keyspace, uint16_t *slot, struct slice *key);
-
 // Returns whether the bytes are the store key of a record of any kind.
 bool store_key_is_valid(struct slice bytes);
 

@@ -2,25 +2,13 @@
 
 #include "base/check.h"
 
-enum { STAMP_BYTES = 16, FOLD_BYTES = 24 };
+enum { FOLD_BYTES = 24 };
 
 // Byte order is fixed by hand, so that every machine hashes the same bytes.
 static void put_u64_be(uint8_t *out, uint64_t value)
 {
     for (unsigned i = 0; i < 8; i++)
         out[i] = (uint8_t)(value >> (56 - 8 * i));
-}
-
-struct hash128 item_hash(uint64_t salt, struct slice key, struct stamp stamp)
-{
-    // The stamp comes first and has a fixed size: no two (key, stamp) pairs make the same bytes.
-    uint8_t bytes[STAMP_BYTES + KEY_BYTES_MAX];
-    CHECK(key.length <= KEY_BYTES_MAX);
-    put_u64_be(bytes, stamp.counter);
-    put_u64_be(bytes + 8, stamp.id);
-    if (key.length > 0)
-        memcpy(bytes + STAMP_BYTES, key.bytes, key.length);
-    return hash128(slice_of(bytes, STAMP_BYTES + key.length), salt);
 }
 
 static void sum_add(struct digest *digest, uint64_t high, uint64_t low)

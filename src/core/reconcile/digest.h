@@ -27,11 +27,6 @@ struct digest {
     uint64_t sum_low;
 };
 
-// The hash of one record's identity. The same on every machine. `key` must be at most
-// KEY_BYTES_MAX bytes (checked). `salt` is the keyspace's secret or a session's salt: hashes
-// under two salts have nothing in common.
-struct hash128 item_hash(uint64_t salt, struct slice key, struct stamp stamp);
-
 void digest_add(struct digest *digest, struct hash128 item);
 
 // `item` was added before and not removed since: `count` may not fall below 0 (checked).

@@ -351,8 +351,15 @@ enum err bench_stored(const struct strong_bench *bench, node_id id, const char *
                       struct record *out)
 {
     struct slice bytes = slice_of_text(key);
-    return record_store_get(&bench->nodes[id]->reader, BENCH_KEYSPACE, slot_of_key(bytes), bytes,
-                            out);
+    const struct store *store = &bench->nodes[id]->reader;
+    struct store_key name;
+    struct slice encoded;
+    store_key_make(&name, BENCH_KEYSPACE, slot_of_key(bytes), bytes);
+    enum err error =
+        store->ops->get(store->self, STORE_RECORDS, store_key_slice(&name), &encoded, STORE_PLAIN);
+    if (error != ERR_OK)
+        return error;
+    return record_decode(encoded, out) == ERR_OK ? ERR_OK : ERR_CORRUPT;
 }
 
 bool bench_holds(const struct strong_bench *bench, node_id id, const char *key, const char *value)
