@@ -6,11 +6,11 @@
 
 enum { REPLIES_BYTES_MAX = 1 << 16 };
 
-enum command_history_outcome { UNKNOWN, REFUSED, COMMITTED };
+enum call_outcome { UNKNOWN, REFUSED, COMMITTED };
 
-struct command_history_entry {
+struct recorded_call {
     struct command_transaction transaction;
-    enum command_history_outcome outcome;
+    enum call_outcome outcome;
     // The greatest length of the journal (the log of committed writes) that any reply had reported
     // when this transaction was sent.
     uint32_t position_at_start;
@@ -20,7 +20,7 @@ struct command_history_entry {
 };
 
 struct command_history {
-    struct command_history_entry *entries;
+    struct recorded_call *entries;
     uint32_t count;
     uint32_t capacity;
     uint32_t position; // the greatest journal length that any reply has reported
@@ -47,9 +47,9 @@ uint32_t command_history_begin(struct command_history *history,
         history->entries =
             memory_resize(history->entries, history->capacity * sizeof *history->entries);
     }
-    struct command_history_entry *entry = &history->entries[history->count];
-    *entry = (struct command_history_entry){.transaction = *transaction,
-                                            .position_at_start = history->position};
+    struct recorded_call *entry = &history->entries[history->count];
+    *entry =
+        (struct recorded_call){.transaction = *transaction, .position_at_start = history->position};
     buf_init(&entry->replies, REPLIES_BYTES_MAX);
     return history->count++;
 }
@@ -62,7 +62,7 @@ void command_history_refuse(struct command_history *history, uint32_t number)
 void command_history_commit(struct command_history *history, uint32_t number, uint32_t position,
                             struct slice replies)
 {
-    struct command_history_entry *entry = &history->entries[number];
+    struct recorded_call *entry = &history->entries[number];
     entry->outcome = COMMITTED;
     entry->position = position;
     buf_append_slice(&entry->replies, replies);
@@ -83,7 +83,7 @@ struct replay {
 
 // Runs a transaction on the naive model of Redis, and leaves its predicted replies in
 // `replay->expected`.
-static void predict(struct replay *replay, const struct command_history_entry *entry,
+static void predict(struct replay *replay, const struct recorded_call *entry,
                     struct command_model *model)
 {
     buf_clear(&replay->expected);
@@ -96,7 +96,7 @@ static enum err replay_entry(struct replay *replay, uint32_t position, uint32_t 
     if (number >= replay->history->count)
         return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u took effect but was never sent",
                           number);
-    const struct command_history_entry *entry = &replay->history->entries[number];
+    const struct recorded_call *entry = &replay->history->entries[number];
     if (replay->positions[number] != 0)
         return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u took effect twice", number);
     if (entry->outcome == REFUSED)
@@ -113,7 +113,7 @@ static enum err replay_entry(struct replay *replay, uint32_t position, uint32_t 
 
 static enum err check_reply(struct replay *replay, uint32_t number)
 {
-    const struct command_history_entry *entry = &replay->history->entries[number];
+    const struct recorded_call *entry = &replay->history->entries[number];
     bool writes = entry->transaction.writes;
     if (writes && replay->positions[number] == 0)
         return errmsg_set(replay->anomaly, ERR_MISMATCH, "T%u was acknowledged but is lost",

@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-struct serial_cycles_builder {
+struct graph_builder {
     const struct serial_analysis *analysis;
     const struct serial_history *history;
     struct digraph *graph;
@@ -32,7 +32,7 @@ static uint32_t key_node(const struct serial_history *history, uint32_t key)
     return history->transaction_count + history->commit_count + key;
 }
 
-static void add_edge(struct serial_cycles_builder *builder, uint32_t from, uint32_t to,
+static void add_edge(struct graph_builder *builder, uint32_t from, uint32_t to,
                      enum serial_dependency_kind kind, uint32_t key)
 {
     const struct digraph_edge edge = {.from = from,
@@ -43,7 +43,7 @@ static void add_edge(struct serial_cycles_builder *builder, uint32_t from, uint3
         digraph_add(builder->graph, &edge);
 }
 
-static void add_real_time(struct serial_cycles_builder *builder)
+static void add_real_time(struct graph_builder *builder)
 {
     const struct serial_history *history = builder->history;
     for (uint32_t rank = 1; rank < history->commit_count; rank++)
@@ -60,13 +60,13 @@ static void add_real_time(struct serial_cycles_builder *builder)
 
 // Returns the read that returned the key's longest list. That list gives the order of the key's
 // appends. The key must have been read at least once.
-static const struct serial_operation *version_order(const struct serial_cycles_builder *builder,
+static const struct serial_operation *version_order(const struct graph_builder *builder,
                                                     uint32_t key)
 {
     return &builder->history->operations[builder->analysis->longest_read[key]];
 }
 
-static bool is_unobserved_append(const struct serial_cycles_builder *builder,
+static bool is_unobserved_append(const struct graph_builder *builder,
                                  const struct serial_operation *operation)
 {
     return operation->element != SERIAL_NONE &&
@@ -79,7 +79,7 @@ static bool is_unobserved_append(const struct serial_cycles_builder *builder,
 // longest list and then makes an append that no read shows. Its read precedes the end node and its
 // append follows it, which would be a false cycle. That transaction therefore becomes the end node
 // itself. If two transactions do this, they form a real cycle: a lost update.
-static void choose_end_nodes(struct serial_cycles_builder *builder)
+static void choose_end_nodes(struct graph_builder *builder)
 {
     const struct serial_history *history = builder->history;
     uint32_t *last_reader = memory_zeroed(history->key_count, sizeof *last_reader);
@@ -104,15 +104,14 @@ static void choose_end_nodes(struct serial_cycles_builder *builder)
 
 // Returns the transaction that appended element `length` (counted from 0) of the key's longest
 // observed list. If the list ends before that element, returns `end_node[key]`.
-static uint32_t next_writer(const struct serial_cycles_builder *builder, uint32_t key,
-                            uint32_t length)
+static uint32_t next_writer(const struct graph_builder *builder, uint32_t key, uint32_t length)
 {
     const struct serial_operation *order = version_order(builder, key);
     return length < order->length ? serial_writer(builder->history, order->list[length])
                                   : builder->end_node[key];
 }
 
-static void add_version_order(struct serial_cycles_builder *builder, uint32_t key)
+static void add_version_order(struct graph_builder *builder, uint32_t key)
 {
     if (builder->analysis->longest_read[key] == SERIAL_NONE)
         return;
@@ -122,8 +121,8 @@ static void add_version_order(struct serial_cycles_builder *builder, uint32_t ke
                  next_writer(builder, key, i + 1), SERIAL_WW, key);
 }
 
-static void add_serial_cycles_operation(struct serial_cycles_builder *builder,
-                                        const struct serial_operation *operation)
+static void add_operation_edges(struct graph_builder *builder,
+                                const struct serial_operation *operation)
 {
     uint32_t key = operation->key;
     if (is_unobserved_append(builder, operation))
@@ -158,17 +157,17 @@ static void report(const struct serial_analysis *analysis, const struct digraph_
 void serial_check_cycles(struct serial_analysis *analysis)
 {
     const struct serial_history *history = analysis->history;
-    struct serial_cycles_builder builder = {
-        .analysis = analysis,
-        .history = history,
-        .graph = digraph_new(key_node(history, history->key_count)),
-        .end_node = memory_zeroed(history->key_count, sizeof(uint32_t))};
+    struct graph_builder builder = {.analysis = analysis,
+                                    .history = history,
+                                    .graph = digraph_new(key_node(history, history->key_count)),
+                                    .end_node =
+                                        memory_zeroed(history->key_count, sizeof(uint32_t))};
     choose_end_nodes(&builder);
     add_real_time(&builder);
     for (uint32_t key = 0; key < history->key_count; key++)
         add_version_order(&builder, key);
     for (uint32_t i = 0; i < history->operation_count; i++)
-        add_serial_cycles_operation(&builder, &history->operations[i]);
+        add_operation_edges(&builder, &history->operations[i]);
     struct digraph_edge *edges;
     uint32_t edge_count = digraph_find_cycle(builder.graph, &edges);
     if (edge_count > 0)

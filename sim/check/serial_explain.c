@@ -18,8 +18,8 @@ __attribute__((format(printf, 2, 3))) static void summarize(struct serial_verdic
     va_end(arguments);
 }
 
-static void print_serial_explain_operation(const struct serial_history *history,
-                                           const struct serial_operation *operation, FILE *out)
+static void print_explained_operation(const struct serial_history *history,
+                                      const struct serial_operation *operation, FILE *out)
 {
     const char *key = history->keys[operation->key].name;
     if (operation->element != SERIAL_NONE) {
@@ -44,7 +44,7 @@ static void print_transaction(const struct serial_history *history, uint32_t num
                 transaction->end_us);
     for (uint32_t i = transaction->first_operation; i != SERIAL_NONE;
          i = history->operations[i].next)
-        print_serial_explain_operation(history, &history->operations[i], out);
+        print_explained_operation(history, &history->operations[i], out);
 }
 
 void serial_report_read(const struct serial_analysis *analysis, enum serial_anomaly anomaly,

@@ -2,13 +2,7 @@
 // nodes must keep their quorum.
 #include "sim/faults/fault_parts.h"
 
-enum {
-    FAULT_DISK_LOOP_MILLISECOND_US = 1000,
-    LOSSES_MAX = 10,
-    POLL_US = 200,
-    DECISION_US = 4000,
-    PROMISE_WAIT_US = 1000 * 1000
-};
+enum { LOSSES_MAX = 10, POLL_US = 200, DECISION_US = 4000, PROMISE_WAIT_US = 1000 * 1000 };
 
 static void lose_next(struct disk_loop *loop, uint64_t us);
 
@@ -82,7 +76,7 @@ bool fault_lose_disks(struct faults *faults, const struct fault *fault, struct r
     *loop = (struct disk_loop){
         .faults = faults, .node = node->index, .left = 1 + rng_below(rng, LOSSES_MAX)};
     rng_init(&loop->rng, rng_u64(rng));
-    loop->gap_us_max = gaps_ms[rng_below(&loop->rng, 4)] * FAULT_DISK_LOOP_MILLISECOND_US;
+    loop->gap_us_max = gaps_ms[rng_below(&loop->rng, 4)] * MILLISECOND_US;
     faults->must_serve = true;
     lose_next(loop, rng_below(&loop->rng, loop->gap_us_max));
     return true;

@@ -6,7 +6,7 @@
 
 #include "sim/cluster/notifier_sim.h"
 
-enum { FAULT_OLD_COPY_START_SPREAD_US = 500 * 1000, REPORT_US = 10 * 1000 * 1000 };
+enum { OLD_COPY_START_SPREAD_US = 500 * 1000, REPORT_US = 10 * 1000 * 1000 };
 
 bool fault_copy_stores(struct fault_event *event, struct rng *rng)
 {
@@ -38,7 +38,7 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
         if (other == node || other->state == SIM_NODE_DEAD || rng_below(rng, 3) >= in_three)
             continue;
         notifier_sim_crash_at_random(other);
-        fault_start_later(faults, other, rng_below(rng, FAULT_OLD_COPY_START_SPREAD_US));
+        fault_start_later(faults, other, rng_below(rng, OLD_COPY_START_SPREAD_US));
     }
 }
 
@@ -59,7 +59,7 @@ void fault_put_back_copy(struct fault_event *event)
         for (unsigned i = 0; i < faults->cluster->node_count; i++)
             faults->cluster->nodes[i].proposed.precedes_rollback |= !node->roams;
         faults->must_serve = true;
-        fault_start_later(faults, node, rng_below(&rng, FAULT_OLD_COPY_START_SPREAD_US));
+        fault_start_later(faults, node, rng_below(&rng, OLD_COPY_START_SPREAD_US));
     }
     disk_copy_release(&faults->copy);
     faults->copied_store_id = 0;

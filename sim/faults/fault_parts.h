@@ -5,6 +5,8 @@
 
 #include "sim/faults/faults.h"
 
+enum { MILLISECOND_US = 1000 };
+
 struct sim_node *fault_victim(struct faults *faults, const struct fault *fault);
 
 // As the fault is aimed; one aimed at any, in a hot run mostly at who orders a key's writes.

@@ -5,7 +5,6 @@
 #include "base/check.h"
 
 enum {
-    MILLISECOND_US = 1000,
     LOOK_US = 5 * MILLISECOND_US,
     // Like the daemon, a node exits after this time even if no other node has taken over.
     LEAVE_US_MAX = 1000 * MILLISECOND_US

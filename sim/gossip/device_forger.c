@@ -34,8 +34,8 @@ static bool take_dot(void *context, const struct space_version *version)
 }
 
 // Changes one aspect of a valid tentative write.
-static void device_forger_forge(enum forgery forgery, struct space *seats, struct operation *write,
-                                uint8_t room[KEY_BYTES_MAX])
+static void falsify_write(enum forgery forgery, struct space *seats, struct operation *write,
+                          uint8_t room[KEY_BYTES_MAX])
 {
     uint64_t foreign = origin_of_person(origin_person(write->dot.origin) - 1, write->dot.origin);
     switch (forgery) {
@@ -94,7 +94,7 @@ static void upload(struct guest_probe *probe, uint32_t person, enum forgery forg
                               .version = {1, origin}};
     struct guest_message reply;
     struct buf bytes;
-    device_forger_forge(forgery, seats, &write, room);
+    falsify_write(forgery, seats, &write, room);
     if (!write.dead)
         operation_set_value(&write, slice_of(value, sizeof value));
     buf_init(&bytes, OPERATION_BYTES_MAX);

@@ -24,14 +24,14 @@ bool device_oracle_is_downloading(const struct guest_machine *machine, const cha
 
 // --- reads and writes
 
-struct device_oracle_shown {
+struct shown_versions {
     uint32_t numbers[VERSIONS_MAX]; // the winner first
     unsigned count;
 };
 
-static bool add_device_oracle_shown(void *context, const struct space_version *version)
+static bool add_shown_version(void *context, const struct space_version *version)
 {
-    struct device_oracle_shown *shown = context;
+    struct shown_versions *shown = context;
     if (version->value.length >= sizeof *shown->numbers)
         memcpy(&shown->numbers[shown->count++], version->value.bytes, sizeof *shown->numbers);
     return shown->count < VERSIONS_MAX;
@@ -54,13 +54,13 @@ static bool is_excused(struct space *space, struct slice key, enum space_view vi
            (space->lacks_view || (view == SPACE_STABLE && refusal_excuses_key(space, key)));
 }
 
-static void read_device_oracle_key(struct space *space, uint8_t key, enum space_view view,
-                                   struct device_oracle_shown *out)
+static void read_shown_versions(struct space *space, uint8_t key, enum space_view view,
+                                struct shown_versions *out)
 {
     out->count = out->numbers[0] = 0;
     uint64_t utc_ms = space->utc_ms;
     space->utc_ms = 0;
-    enum err error = space_read(space, slice_of(&key, 1), view, add_device_oracle_shown, out);
+    enum err error = space_read(space, slice_of(&key, 1), view, add_shown_version, out);
     space->utc_ms = utc_ms;
     CHECK(error == ERR_OK || error == ERR_NOT_FOUND ||
           is_excused(space, slice_of(&key, 1), view, error));
@@ -68,8 +68,8 @@ static void read_device_oracle_key(struct space *space, uint8_t key, enum space_
 
 uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view view)
 {
-    struct device_oracle_shown shown;
-    read_device_oracle_key(space, key, view, &shown);
+    struct shown_versions shown;
+    read_shown_versions(space, key, view, &shown);
     return shown.numbers[0];
 }
 
@@ -84,11 +84,11 @@ enum err device_oracle_write(struct device_oracle *oracle, struct guest_machine 
     const char *keyspace = write.is_seat ? DEVICE_SEATS : DEVICE_CARTS;
     struct space *space = device_oracle_space(machine, keyspace);
     uint32_t number = oracle->last + 1;
-    struct device_oracle_shown seen;
+    struct shown_versions seen;
     CHECK(number < DEVICE_WRITES_MAX);
     if (space == NULL)
         return ERR_UNAVAILABLE;
-    read_device_oracle_key(space, write.key, SPACE_LATEST, &seen);
+    read_shown_versions(space, write.key, SPACE_LATEST, &seen);
     write.base = seen.numbers[0];
     size_t value_bytes = sizeof number + write.padding_bytes;
     uint8_t *value = memcpy(memory_zeroed(1, value_bytes), &number, sizeof number);
@@ -260,11 +260,11 @@ static const char *pending_write(struct device_oracle *oracle, uint32_t number)
 {
     const struct device_write *write = &oracle->writes[number];
     bool is_shown = false;
-    struct device_oracle_shown shown;
+    struct shown_versions shown;
     if (write->is_seat)
         return write->outcome == OUTCOME_TENTATIVE ? "a booking has no outcome" : NULL;
-    read_device_oracle_key(device_oracle_space(oracle->world->machines, DEVICE_CARTS), write->key,
-                           SPACE_LATEST, &shown);
+    read_shown_versions(device_oracle_space(oracle->world->machines, DEVICE_CARTS), write->key,
+                        SPACE_LATEST, &shown);
     for (unsigned i = 0; i < shown.count; i++)
         is_shown |= shown.numbers[i] == number;
     uint64_t expiry_ms = write->expiry_ms != 0 ? write->expiry_ms : UINT64_MAX;

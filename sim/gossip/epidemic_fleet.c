@@ -36,12 +36,12 @@ static void count_message(void *context, enum net_sim_fate fate, uint64_t from, 
         *(is_van(from) || is_van(to) ? &sums->sync_bytes : &sums->write_bytes) += bytes.length;
 }
 
-static void epidemic_fleet_pass_time(struct epidemic_world *world, uint64_t ms)
+static void pass_fleet_time(struct epidemic_world *world, uint64_t ms)
 {
     timeline_run_until(world->timeline, epidemic_world_now_us(world) + ms * 1000);
 }
 
-static struct space *epidemic_fleet_space_of(const struct epidemic_peer *peer)
+static struct space *space_of_peer(const struct epidemic_peer *peer)
 {
     return &epidemic_peer_replica(peer)->space;
 }
@@ -66,8 +66,7 @@ static struct dot write_offline(struct epidemic_peer *van)
     epidemic_peer_start(van);
     epidemic_peer_request(van, &put, EPIDEMIC_WORLD_BUNDLE_HANDLE);
     van->offline = 0;
-    return (struct dot){epidemic_fleet_space_of(van)->origin,
-                        epidemic_fleet_space_of(van)->next - 1};
+    return (struct dot){space_of_peer(van)->origin, space_of_peer(van)->next - 1};
 }
 
 static void run_van(struct epidemic_world *world, struct epidemic_peer *van)
@@ -77,15 +76,15 @@ static void run_van(struct epidemic_world *world, struct epidemic_peer *van)
                                      .keyspace = EPIDEMIC_WORLD_KEYSPACE,
                                      .bundle.since = primary->store_id};
     struct dot dot = write_offline(van);
-    if (knowledge_has(&epidemic_fleet_space_of(primary)->known, dot))
+    if (knowledge_has(&space_of_peer(primary)->known, dot))
         epidemic_world_violation(world, "peer %" PRIu32 " has reused a dot", van->index);
     epidemic_peer_meet(van, primary, true);
     for (unsigned i = 0; i < SYNC_ATTEMPTS; i++) {
         epidemic_peer_request(van, &exchange, EPIDEMIC_WORLD_BUNDLE_HANDLE);
-        epidemic_fleet_pass_time(world, SYNC_MS / 2);
-        if (i > 0 && knowledge_has(&epidemic_fleet_space_of(van)->stable, dot) &&
-            digest_equal(&epidemic_fleet_space_of(van)->digests.total,
-                         &epidemic_fleet_space_of(primary)->digests.total))
+        pass_fleet_time(world, SYNC_MS / 2);
+        if (i > 0 && knowledge_has(&space_of_peer(van)->stable, dot) &&
+            digest_equal(&space_of_peer(van)->digests.total,
+                         &space_of_peer(primary)->digests.total))
             return;
     }
     epidemic_world_violation(world, "peer %" PRIu32 " did not finish its sync", van->index);
@@ -107,7 +106,7 @@ static void follow_changes(struct fleet *fleet, struct space *space)
     if (fleet->cursor.length > 0)
         CHECK(change_cursor_parse(buf_slice(&fleet->cursor), &cursor) == ERR_OK);
     for (unsigned i = 0; i < SYNC_ATTEMPTS && changes_cursor_is_ahead(space, &cursor); i++)
-        epidemic_fleet_pass_time(&fleet->world, SYNC_MS);
+        pass_fleet_time(&fleet->world, SYNC_MS);
     if (changes_cursor_is_ahead(space, &cursor) || changes_may_miss_deletion(space, &cursor)) {
         epidemic_world_violation(&fleet->world, "a member cannot continue the cursor");
         changes_restart(space, &cursor);
@@ -143,7 +142,7 @@ static void run_day(struct fleet *fleet, uint32_t day)
         for (unsigned j = 0; j < 2 && i == MEMBERS && day % FAULT_DAYS == SNAPSHOT_DAY; j++)
             fleet->snapshots[j] = epidemic_peer_copy_disk(&world->peers[i]);
         epidemic_peer_crash(&world->peers[i]);
-        follow_changes(fleet, epidemic_fleet_space_of(&world->peers[i % MEMBERS]));
+        follow_changes(fleet, space_of_peer(&world->peers[i % MEMBERS]));
     }
 }
 
@@ -194,7 +193,7 @@ void epidemic_fleet_run(const struct fleet_setting *setting, struct fleet_result
     out->first_week = run_days(&fleet, 0, FLEET_WEEK_DAYS);
     (void)run_days(&fleet, FLEET_WEEK_DAYS, setting->days - 1);
     out->last_day = run_days(&fleet, setting->days - 1, setting->days);
-    out->origins = knowledge_origins(&epidemic_fleet_space_of(&fleet.world.peers[0])->known);
+    out->origins = knowledge_origins(&space_of_peer(&fleet.world.peers[0])->known);
     snprintf(out->violation, sizeof out->violation, "%s", fleet.world.violation_text);
     for (unsigned i = 0; i < 2; i++)
         if (fleet.snapshots[i] != NULL)

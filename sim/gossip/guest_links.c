@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { SEGMENT_BYTES = 1400, GUEST_LINKS_SECOND_US = 1000 * 1000 };
+enum { SEGMENT_BYTES = 1400, US_PER_SECOND = 1000 * 1000, REPORT_INTERVAL_US = 1000 * 1000 };
 
 struct end {
     struct guest_endpoint *endpoint; // NULL if this end has closed
@@ -116,13 +116,13 @@ static bool cross_line(struct guest_links *links, struct link *link, unsigned to
     uint64_t reported_us = *at_us;
     for (size_t sent = 0; sent < bytes; sent += SEGMENT_BYTES) {
         size_t length = bytes - sent < SEGMENT_BYTES ? bytes - sent : SEGMENT_BYTES;
-        *at_us += length * GUEST_LINKS_SECOND_US / line->bytes_per_s;
+        *at_us += length * US_PER_SECOND / line->bytes_per_s;
         for (uint64_t pause_us = line->round_trip_us;
              line->lose_one_in != 0 && rng_one_in(&links->rng, line->lose_one_in); pause_us *= 2)
             *at_us += pause_us;
         if (line->break_one_in != 0 && rng_one_in(&links->rng, line->break_one_in))
             return false;
-        if (*at_us < reported_us + GUEST_LINKS_SECOND_US)
+        if (*at_us < reported_us + REPORT_INTERVAL_US)
             continue;
         reported_us = *at_us;
         for (unsigned i = 0; i < 2; i++)

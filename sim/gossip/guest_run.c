@@ -21,7 +21,7 @@ enum {
     GUEST_SETTLING_S = 900
 };
 
-struct guest_run_run {
+struct guest_trial {
     struct guest_world world;
     struct guest_oracle oracle;
     struct guest_disaster disaster;
@@ -32,7 +32,7 @@ struct guest_run_run {
     uint64_t forgeries;
 };
 
-static uint64_t guest_draw(struct guest_run_run *run, uint64_t bound)
+static uint64_t guest_draw(struct guest_trial *run, uint64_t bound)
 {
     return rng_below(&run->world.rng, bound);
 }
@@ -44,7 +44,7 @@ static bool is_guest(const struct guest_machine *machine)
 
 // --- actions
 
-static void write_note(struct guest_run_run *run, struct guest_machine *machine)
+static void write_note(struct guest_trial *run, struct guest_machine *machine)
 {
     uint32_t person =
         is_guest(machine) ? machine->guest_config.person : 1 + (uint32_t)guest_draw(run, WRITERS);
@@ -55,25 +55,25 @@ static void write_note(struct guest_run_run *run, struct guest_machine *machine)
                            guest_draw(run, 4) != 0);
 }
 
-static void guest_forge(struct guest_run_run *run, struct guest_machine *machine)
+static void guest_forge(struct guest_trial *run, struct guest_machine *machine)
 {
     run->forgeries++;
     guest_forger_act(&run->world, run->forger, machine);
 }
 
-static void partition(struct guest_run_run *run, struct guest_machine *machine)
+static void partition(struct guest_trial *run, struct guest_machine *machine)
 {
     guest_world_set_side(&run->world, machine, (uint32_t)guest_draw(run, SIDES));
 }
 
-static void cut_off_guests(struct guest_run_run *run, struct guest_machine *machine)
+static void cut_off_guests(struct guest_trial *run, struct guest_machine *machine)
 {
     (void)machine;
     for (uint32_t i = 0; i < run->world.machine_count; i++)
         guest_world_set_side(&run->world, &run->world.machines[i], i >= run->world.member_count);
 }
 
-static void heal(struct guest_run_run *run, struct guest_machine *machine)
+static void heal(struct guest_trial *run, struct guest_machine *machine)
 {
     (void)machine;
     for (uint32_t i = 0; i < run->world.machine_count; i++) {
@@ -82,7 +82,7 @@ static void heal(struct guest_run_run *run, struct guest_machine *machine)
     }
 }
 
-static void guest_crash(struct guest_run_run *run, struct guest_machine *machine)
+static void guest_crash(struct guest_trial *run, struct guest_machine *machine)
 {
     guest_machine_crash(machine);
     guest_oracle_on_crash(&run->oracle, machine);
@@ -93,7 +93,7 @@ static void guest_crash(struct guest_run_run *run, struct guest_machine *machine
 
 // Saves a copy of a guest's disk if no copy exists. Otherwise rolls that guest back to the copy,
 // but only after all members have its writes, so that the rollback loses none of them.
-static void copy_or_restore(struct guest_run_run *run, struct guest_machine *machine)
+static void copy_or_restore(struct guest_trial *run, struct guest_machine *machine)
 {
     struct guest_machine *copied = run->copied;
     if (copied == NULL && guest_machine_family(machine, KEYSPACE_CONTROL) != 0 &&
@@ -109,18 +109,18 @@ static void copy_or_restore(struct guest_run_run *run, struct guest_machine *mac
     }
 }
 
-static void toggle_ban(struct guest_run_run *run, struct guest_machine *machine)
+static void toggle_ban(struct guest_trial *run, struct guest_machine *machine)
 {
     uint32_t person = is_guest(machine) ? machine->guest_config.person : FAULTY;
     (void)guest_world_set_ban(&run->world, GUEST_WORLD_CHANNEL, person, guest_draw(run, 3) == 0);
 }
 
-static void back_up(struct guest_run_run *run, struct guest_machine *machine)
+static void back_up(struct guest_trial *run, struct guest_machine *machine)
 {
     guest_disaster_back_up(&run->disaster, machine);
 }
 
-static void pause_for_long(struct guest_run_run *run, struct guest_machine *machine)
+static void pause_for_long(struct guest_trial *run, struct guest_machine *machine)
 {
     (void)machine;
     guest_world_run(&run->world, guest_draw(run, 20 * GUEST_WORLD_SECOND_US));
@@ -129,7 +129,7 @@ static void pause_for_long(struct guest_run_run *run, struct guest_machine *mach
 static const struct action {
     const char *name;
     unsigned weight;
-    void (*run)(struct guest_run_run *run, struct guest_machine *machine);
+    void (*run)(struct guest_trial *run, struct guest_machine *machine);
 } guest_actions[] = {{"write", 30, write_note},
                      {"forge", 31, guest_forge},
                      {"back up", 3, back_up},
@@ -141,7 +141,7 @@ static const struct action {
                      {"ban or unban", 4, toggle_ban},
                      {"pause", 4, pause_for_long}};
 
-static void guest_act(struct guest_run_run *run)
+static void guest_act(struct guest_trial *run)
 {
     struct guest_world *world = &run->world;
     struct guest_machine *machine = &world->machines[guest_draw(run, world->machine_count)];
@@ -161,7 +161,7 @@ static void guest_act(struct guest_run_run *run)
 
 // Publishes the access records. Those that deny access come first, so that no machine ever sees
 // the grant of the faulty guest's friends without them.
-static void guest_grant_access(struct guest_run_run *run)
+static void guest_grant_access(struct guest_trial *run)
 {
     struct guest_world *world = &run->world;
     CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, GUEST_FORGER_BANNED, true));
@@ -185,7 +185,7 @@ static const struct scenario {
                  {1, GUEST_DISASTER_SNAPSHOT}, {GUEST_WORLD_MEMBERS, GUEST_DISASTER_OLD_BACKUP},
                  {1, GUEST_DISASTER_BACKUP},   {GUEST_WORLD_MEMBERS, GUEST_DISASTER_REPLICAS}};
 
-static void set_up(struct guest_run_run *run, uint64_t seed)
+static void set_up(struct guest_trial *run, uint64_t seed)
 {
     struct guest_world *world = &run->world;
     struct guest_limits limits = guest_limits_default();
@@ -209,7 +209,7 @@ static void set_up(struct guest_run_run *run, uint64_t seed)
 }
 
 // Gives the faulty guest and its accomplice a role, and lifts the other persons' bans.
-static void set_faulty_role(struct guest_run_run *run, enum channel_role role)
+static void set_faulty_role(struct guest_trial *run, enum channel_role role)
 {
     struct guest_world *world = &run->world;
     CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, FAULTY, role));
@@ -218,7 +218,7 @@ static void set_faulty_role(struct guest_run_run *run, enum channel_role role)
         CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, person, false));
 }
 
-static void guest_settle(struct guest_run_run *run)
+static void guest_settle(struct guest_trial *run)
 {
     struct guest_world *world = &run->world;
     const char *pending = "";
@@ -237,7 +237,7 @@ static void guest_settle(struct guest_run_run *run)
         guest_world_violation(world, "the machines did not converge: %s", pending);
 }
 
-static void let_one_return(struct guest_run_run *run)
+static void let_one_return(struct guest_trial *run)
 {
     struct guest_world *world = &run->world;
     guest_world_set_side(world, &world->machines[guest_draw(run, world->machine_count)], 0);
@@ -248,7 +248,7 @@ static void let_one_return(struct guest_run_run *run)
 
 // Loses the cluster in the middle of further faults, and restores the last backup while the guests
 // return one by one.
-static void lose_and_restore(struct guest_run_run *run)
+static void lose_and_restore(struct guest_trial *run)
 {
     struct guest_world *world = &run->world;
     const char *pending = "";
@@ -274,7 +274,7 @@ static void lose_and_restore(struct guest_run_run *run)
 
 void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
 {
-    struct guest_run_run *run = memory_zeroed(1, sizeof *run);
+    struct guest_trial *run = memory_zeroed(1, sizeof *run);
     run->trace = trace;
     set_up(run, seed);
     for (unsigned i = 0; i < ACTIONS && run->world.violation[0] == '\0'; i++)

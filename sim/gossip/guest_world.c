@@ -271,7 +271,7 @@ static bool members_are_ready(const struct guest_world *world)
     return true;
 }
 
-static void add_guest_world_member(struct guest_world *world)
+static void add_world_member(struct guest_world *world)
 {
     struct guest_machine *member = add_machine(world, "member");
     struct guest_config *config = &member->guest_config;
@@ -347,8 +347,8 @@ static void create_keyspace(struct guest_world *world, const char *name, bool is
     await_creation(world, &wish);
 }
 
-static uint64_t guest_world_space_of(const struct guest_world *world, const char *family,
-                                     const char *channel)
+static uint64_t space_of_family(const struct guest_world *world, const char *family,
+                                const char *channel)
 {
     const struct replica *replica = guest_machine_replica(world->machines, family, channel);
     CHECK(replica != NULL);
@@ -374,10 +374,10 @@ static void plant_secrets(struct guest_world *world)
     CHECK(guest_world_grant(world, channel, 1, CHANNEL_ROLE_WRITE));
     guest_world_run(world, 5 * GUEST_WORLD_SECOND_US);
     uint64_t *spaces = world->private_spaces;
-    spaces[GUEST_PRIVATE_NOTES] = guest_world_space_of(world, KEYSPACE_ANNOTATIONS, channel);
-    spaces[GUEST_PRIVATE_CONTROL] = guest_world_space_of(world, KEYSPACE_CONTROL, channel);
-    spaces[GUEST_PRIVATE_KEYSPACE] = guest_world_space_of(world, GUEST_WORLD_PRIVATE_KEYSPACE, "");
-    spaces[GUEST_PRIVATE_CATALOG] = guest_world_space_of(world, KEYSPACE_CONTROL, CONTROL_CATALOG);
+    spaces[GUEST_PRIVATE_NOTES] = space_of_family(world, KEYSPACE_ANNOTATIONS, channel);
+    spaces[GUEST_PRIVATE_CONTROL] = space_of_family(world, KEYSPACE_CONTROL, channel);
+    spaces[GUEST_PRIVATE_KEYSPACE] = space_of_family(world, GUEST_WORLD_PRIVATE_KEYSPACE, "");
+    spaces[GUEST_PRIVATE_CATALOG] = space_of_family(world, KEYSPACE_CONTROL, CONTROL_CATALOG);
 }
 
 void guest_world_change(struct guest_world *world, const struct change *change)
@@ -461,7 +461,7 @@ void guest_world_init(struct guest_world *world, uint64_t seed, uint32_t members
     world->control = draw_secret(world);
     create_persons(world, GUEST_WORLD_PERSONS);
     for (uint32_t i = 0; i < world->member_count; i++)
-        add_guest_world_member(world);
+        add_world_member(world);
     create_cluster(world, NULL);
 }
 

@@ -125,7 +125,7 @@ static enum err recover(struct engine_sim *engine)
     return hot_store_recover(engine->store, "the simulated disk", NULL);
 }
 
-static void end_engine_sim_process(struct engine_sim *engine, bool loses_power)
+static void end_engine_process(struct engine_sim *engine, bool loses_power)
 {
     hot_store_free(engine->store);
     store_sim_crash(engine->base, rng_below(&engine->rng, store_sim_unreported(engine->base) + 1));
@@ -154,7 +154,7 @@ static void check_rotten_wal(struct engine_sim *engine)
     uint64_t sequence = hot_store_position(engine->store).sequence;
     engine->file_ops.write = write_checked;
     commit_synced_note(engine);
-    end_engine_sim_process(engine, rng_one_in(&engine->rng, 2));
+    end_engine_process(engine, rng_one_in(&engine->rng, 2));
     enum err error = recover(engine);
     CHECK(error == ERR_CORRUPT ||
           (error == ERR_OK && hot_store_position(engine->store).sequence >= sequence));
@@ -260,7 +260,7 @@ bool engine_sim_has_failed(const struct engine_sim *engine)
 uint64_t engine_sim_restart(struct engine_sim *engine, bool loses_power)
 {
     uint64_t sequence = hot_store_position(engine->store).sequence;
-    end_engine_sim_process(engine, loses_power);
+    end_engine_process(engine, loses_power);
     CHECK(recover(engine) == ERR_OK);
     return sequence - hot_store_position(engine->store).sequence;
 }

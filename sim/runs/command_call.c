@@ -255,7 +255,7 @@ static void record_failure(const struct command_call *call, unsigned i, enum err
     call->cluster->coverage.kinds[is_known ? COVERAGE_OUTCOME_REFUSED : COVERAGE_OUTCOME_UNKNOWN]++;
 }
 
-static void on_command_call_reply(void *context, const struct reply *reply)
+static void on_command_reply(void *context, const struct reply *reply)
 {
     struct command_call *call = context;
     struct cursor in = cursor_of(reply->value);
@@ -333,6 +333,6 @@ void command_call_send(struct command_call *call, struct sim_node *node)
     if (client_net_sim_accepts(node->client_net) && !is_blocking(&call->transactions[0]))
         send_as_resp(call, node, request.value);
     else
-        cluster_sim_request(node, &request, on_command_call_reply, call);
+        cluster_sim_request(node, &request, on_command_reply, call);
     buf_release(&program);
 }

@@ -5,12 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum {
-    TEXT_BYTES = 48,
-    DAMAGE_LOAD_ATTEMPTS_MAX = 200,
-    FIELDS = 12,
-    COUNTER_GAP_US_MAX = 100 * 1000
-};
+enum { TEXT_BYTES = 48, DAMAGE_ATTEMPTS_MAX = 200, FIELDS = 12, COUNTER_GAP_US_MAX = 100 * 1000 };
 
 // A hash with this field is long enough to be replicated as deltas.
 #define LONG_FIELD "0123456789abcdefghijklmnopqrstuvwxyz"
@@ -43,7 +38,7 @@ struct answer {
     uint64_t number; // 0 for null and for a status
 };
 
-static void on_damage_load_answer(void *context, const struct reply *reply)
+static void on_damaged_key_answer(void *context, const struct reply *reply)
 {
     struct answer *answer = context;
     struct result result;
@@ -63,7 +58,7 @@ static struct answer call(struct damage_load *load, struct sim_node *node, const
                                     .slot = slot_of_key(slice_of_text(key)),
                                     .run.for_primary = strcmp(command, "get") != 0};
     struct answer answer = {0};
-    redis_call_send(node, &request, on_damage_load_answer, &answer, "%s %s%s", command, key, rest);
+    redis_call_send(node, &request, on_damaged_key_answer, &answer, "%s %s%s", command, key, rest);
     while (!answer.is_given)
         scripted_run_wait(load->script, 1, 1);
     cluster_sim_trace(node->cluster, "%s %s%s at node %u: %s", command, key, rest, node->index + 1,
@@ -75,7 +70,7 @@ static void write_surely(struct damage_load *load, const char *command, const ch
                          const char *rest)
 {
     struct cluster_sim *cluster = load->script->cluster;
-    for (unsigned i = 0; i < DAMAGE_LOAD_ATTEMPTS_MAX && cluster->violation == NULL; i++) {
+    for (unsigned i = 0; i < DAMAGE_ATTEMPTS_MAX && cluster->violation == NULL; i++) {
         if (call(load, scripted_run_any_node(load->script), command, key, rest).error == ERR_OK)
             return;
         scripted_run_wait(load->script, 0, 50);
@@ -134,7 +129,7 @@ static void on_incremented(void *context, const struct reply *reply)
     struct damage_counter *counter = context;
     struct scripted_run *script = counter->load->script;
     struct answer answer;
-    on_damage_load_answer(&answer, reply);
+    on_damaged_key_answer(&answer, reply);
     if (answer.error != ERR_OK)
         counter->in_doubt += answer.error != ERR_NETWORK;
     else if (answer.number - counter->acknowledged - 1 > counter->in_doubt)

@@ -47,8 +47,9 @@ static void on_churn_written(void *context, const struct reply *reply)
     load->waiting--;
 }
 
-static void churn_ask(struct keyspace_churn *load, struct sim_node *node, enum request_kind kind,
-                      uint32_t keyspace, unsigned key, host_reply *reply)
+static void send_churn_request(struct keyspace_churn *load, struct sim_node *node,
+                               enum request_kind kind, uint32_t keyspace, unsigned key,
+                               host_reply *reply)
 {
     char name[16];
     snprintf(name, sizeof name, "p%u", key);
@@ -72,9 +73,9 @@ void keyspace_churn_act(struct keyspace_churn *load)
                       &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = keyspace->id});
     } else {
         for (unsigned i = 0; i < WRITES_AT_ONCE; i++)
-            churn_ask(load, &cluster->nodes[rng_below(&load->rng, cluster->node_count)],
-                      REQUEST_PUT, keyspace->id, (unsigned)rng_below(&load->rng, CHURN_KEYS),
-                      on_churn_written);
+            send_churn_request(load, &cluster->nodes[rng_below(&load->rng, cluster->node_count)],
+                               REQUEST_PUT, keyspace->id,
+                               (unsigned)rng_below(&load->rng, CHURN_KEYS), on_churn_written);
     }
 }
 
@@ -153,7 +154,8 @@ void keyspace_churn_check(struct keyspace_churn *load)
     const struct keyspace *made = cluster->violation == NULL ? await(load, &change, true) : NULL;
     for (unsigned i = 0; made != NULL && i < cluster->node_count; i++)
         for (unsigned key = 0; key < CHURN_KEYS; key++)
-            churn_ask(load, &cluster->nodes[i], REQUEST_READ, made->id, key, on_churn_read);
+            send_churn_request(load, &cluster->nodes[i], REQUEST_READ, made->id, key,
+                               on_churn_read);
     for (unsigned looks = 0; looks < LOOKS_MAX && load->waiting > 0; looks++)
         run_briefly(load);
     if (load->found)

@@ -29,7 +29,7 @@ enum {
     LIVENESS_OPERATIONS = 100
 };
 
-enum liveness_lasting_fault {
+enum persistent_fault {
     ONE_LINK,
     SEVERAL_LINKS,
     SLOW_DISK,
@@ -61,7 +61,7 @@ struct probe {
 struct liveness_run {
     struct scripted_run script;
     struct probe writers[CLUSTER_SIM_NODES_MAX];
-    enum liveness_lasting_fault fault;
+    enum persistent_fault fault;
     const struct sim_node *slow_node; // whose links are slow, or NULL
     uint64_t fault_us;                // when the fault began
     uint64_t disturbed_us;            // the end of the last write that was slow or failed
@@ -262,7 +262,7 @@ static void liveness_play(void *state)
 {
     struct liveness_run *run = state;
     struct scripted_run *script = &run->script;
-    run->fault = (enum liveness_lasting_fault)script->variant;
+    run->fault = (enum persistent_fault)script->variant;
     for (unsigned i = 0; i < script->node_count; i++)
         run->writers[i] = (struct probe){.run = run, .node = &script->cluster->nodes[i]};
     workloads_schedule(script->workloads, LIVENESS_OPERATIONS, FAULT_US / 1000);

@@ -60,7 +60,7 @@ static void block(struct sim_node *node, bool is_mute, bool is_deaf)
     }
 }
 
-static void minority_cut_off(struct sim_node *node)
+static void cut_off_node(struct sim_node *node)
 {
     block(node, true, true);
 }
@@ -105,7 +105,7 @@ static const struct lasting_fault {
 } MINORITY_FAULTS[] = {{"a crash", notifier_sim_crash_at_random, 5},
                        {"a power loss", switch_off, 5},
                        {"a pause", sim_node_stop, 5},
-                       {"a partition", minority_cut_off, 5},
+                       {"a partition", cut_off_node, 5},
                        {"a mute node", mute, 5},
                        {"a deaf node", deafen, 15},
                        {"a hung disk", hang_disk, 15},
@@ -150,8 +150,8 @@ static struct sim_node *any_healthy_node(struct minority_run *run)
 
 // --- clients
 
-static void minority_send(struct minority_run *run, enum request_kind kind, unsigned number,
-                          host_reply *on_reply)
+static void send_minority_request(struct minority_run *run, enum request_kind kind, unsigned number,
+                                  host_reply *on_reply)
 {
     static const uint8_t value[MINORITY_VALUE_BYTES];
     char key[32];
@@ -241,7 +241,7 @@ static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
         for (unsigned i = 0; i < SLOTS_WRITTEN; i++) {
             CHECK(run->write_count < MINORITY_WRITES_MAX);
             run->writes[run->write_count].run = run;
-            minority_send(run, REQUEST_PUT, run->write_count++, on_minority_written);
+            send_minority_request(run, REQUEST_PUT, run->write_count++, on_minority_written);
         }
         step(run);
         check_readiness(run);
@@ -268,7 +268,7 @@ static void settle_keys(struct minority_run *run, enum request_kind kind, host_r
                                      : !write->is_found)
                 continue;
             is_settled = false;
-            minority_send(run, kind, i, on_reply);
+            send_minority_request(run, kind, i, on_reply);
             while (run->waiting >= AT_ONCE)
                 step(run);
         }

@@ -114,8 +114,7 @@ static bool add_size(void *context, struct slice name, const struct record *reco
     return true;
 }
 
-static const char *check_replica_checks_size(struct node_records *replica,
-                                             const struct storage *storage)
+static const char *check_replica_size(struct node_records *replica, const struct storage *storage)
 {
     struct slot_set slots = {0};
     struct store_key first;
@@ -149,8 +148,7 @@ static const char *find_violation(struct cluster_sim *cluster, unsigned *index)
         if (violation == NULL && check_collections(replica, cluster, NULL) != NULL)
             violation = check_collections(replica, cluster, &cluster->nodes[i]);
         if (violation == NULL)
-            violation =
-                check_replica_checks_size(&replica, &host_strong(cluster->nodes[i].host)->storage);
+            violation = check_replica_size(&replica, &host_strong(cluster->nodes[i].host)->storage);
     }
     free(is_set);
     free(digests);

@@ -16,13 +16,13 @@ enum {
 
 // A client that writes one key, one request at a time.
 struct shard_client {
-    struct shard_run_run *run;
+    struct shard_trial *run;
     struct sim_node *node;
     char key[24];
     bool is_waiting;
 };
 
-struct shard_run_run {
+struct shard_trial {
     struct cluster_sim cluster;
     struct shard_client clients[NODES_MAX][CLIENTS_PER_NODE];
     bool repeats; // a client sends its next write as soon as it has a reply
@@ -34,7 +34,7 @@ static void send_shard_write(void *context, void *argument);
 static void on_shard_reply(void *context, const struct reply *reply)
 {
     struct shard_client *client = context;
-    struct shard_run_run *run = client->run;
+    struct shard_trial *run = client->run;
     client->is_waiting = false;
     run->writes++;
     if (reply->error != ERR_OK)
@@ -54,13 +54,13 @@ static void send_shard_write(void *context, void *argument)
     cluster_sim_request(client->node, &request, on_shard_reply, client);
 }
 
-static void pass_time(struct shard_run_run *run, uint64_t time_ms)
+static void pass_time(struct shard_trial *run, uint64_t time_ms)
 {
     struct timeline *timeline = run->cluster.timeline;
     timeline_run_until(timeline, timeline_now_us(timeline) + time_ms * 1000);
 }
 
-static bool form(struct shard_run_run *run, unsigned nodes)
+static bool form(struct shard_trial *run, unsigned nodes)
 {
     struct cluster_sim *cluster = &run->cluster;
     cluster->strategy = STRATEGY_CONSISTENT;
@@ -77,7 +77,7 @@ static bool form(struct shard_run_run *run, unsigned nodes)
     return false;
 }
 
-static void start_clients(struct shard_run_run *run, struct sim_node *node)
+static void start_clients(struct shard_trial *run, struct sim_node *node)
 {
     const struct map_keyspace *keyspace = &cluster_sim_map(node->cluster)->keyspaces[0];
     node_id id = sim_node_status(node).self;
@@ -100,7 +100,7 @@ static uint64_t count_syncs(const struct cluster_sim *cluster)
     return syncs;
 }
 
-static void measure_writes(struct shard_run_run *run, struct shard_result *out)
+static void measure_writes(struct shard_trial *run, struct shard_result *out)
 {
     struct cluster_sim *cluster = &run->cluster;
     uint64_t packets = net_sim_packets_sent(cluster->net);
@@ -118,7 +118,7 @@ static void measure_writes(struct shard_run_run *run, struct shard_result *out)
 }
 
 // The shards are written one after another, so that no two share a map for their shrinks.
-static void measure_failure(struct shard_run_run *run, struct shard_result *out)
+static void measure_failure(struct shard_trial *run, struct shard_result *out)
 {
     struct cluster_sim *cluster = &run->cluster;
     const struct cluster_map *map = cluster_sim_map(cluster);
@@ -140,7 +140,7 @@ static void measure_failure(struct shard_run_run *run, struct shard_result *out)
 
 void shard_run(uint64_t seed, unsigned nodes, struct shard_result *out)
 {
-    struct shard_run_run *run = memory_zeroed(1, sizeof *run);
+    struct shard_trial *run = memory_zeroed(1, sizeof *run);
     static const struct net_sim_faults network = {.delay = {.us_min = 50, .us_max = 2000}};
     *out = (struct shard_result){.shards = 0};
     cluster_sim_init(&run->cluster, seed, &network);

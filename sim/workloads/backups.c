@@ -29,7 +29,7 @@ struct backups {
     struct backup current;
 };
 
-static void on_backups_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_backup_key_written(const struct pipeline *pipeline, struct cursor replies)
 {
     struct backups *backups = pipeline->workload->state;
     for (unsigned i = 0; i <= PART_COUNT; i++)
@@ -59,7 +59,7 @@ static uint64_t measure_entry(struct backup *backup, const struct snapshot_entry
     return value;
 }
 
-static void take_backups_entry(void *context, const struct snapshot_entry *entry)
+static void take_backup_entry(void *context, const struct snapshot_entry *entry)
 {
     struct workload *workload = context;
     struct backups *backups = workload->state;
@@ -88,7 +88,7 @@ static void continue_backup(struct workload *workload, unsigned item)
 {
     struct backups *backups = workload->state;
     struct backup *backup = &backups->current;
-    enum err error = snapshot_client_read(&backup->snapshot, take_backups_entry, workload);
+    enum err error = snapshot_client_read(&backup->snapshot, take_backup_entry, workload);
     if (error == ERR_BUSY)
         workload_after(workload, workload_draw(workload, PAGE_GAP_US_MAX), continue_backup, item);
     if (error == ERR_OK) {
@@ -117,7 +117,7 @@ static void backups_act(struct workload *workload)
     struct backups *backups = workload->state;
     if (workload_draw(workload, 8) == 0)
         begin_backup(workload);
-    struct redis_client *client = workload_open_pipeline(workload, on_backups_written)->client;
+    struct redis_client *client = workload_open_pipeline(workload, on_backup_key_written)->client;
     backups->attempts++;
     redis_client_add(client, "multi;incr {b}0;rpush {b}1 x;incr {b}2;exec");
     redis_client_send(client);

@@ -6,7 +6,7 @@
 
 enum { CROWDS_KEYS = 3, CROWDS_CLIENTS_MAX = 10, BYTES_MAX = 80 << 10 };
 
-static void on_crowds_read(const struct pipeline *pipeline, struct cursor replies)
+static void on_crowd_read(const struct pipeline *pipeline, struct cursor replies)
 {
     struct slice reply = redis_reply_next(&replies);
     struct cursor value = redis_reply_elements(reply);
@@ -19,7 +19,7 @@ static void send_command(struct workload *workload, struct sim_node *node)
 {
     bool writes = workload_draw(workload, 3) != 0;
     struct redis_client *client =
-        workload_open_pipeline(workload, writes ? NULL : on_crowds_read)->client;
+        workload_open_pipeline(workload, writes ? NULL : on_crowd_read)->client;
     const char key[] = {'w', (char)('0' + workload_draw(workload, CROWDS_KEYS))};
     size_t length = 1 + workload_draw(workload, BYTES_MAX);
     memset(workload->state, 'a' + (int)workload_draw(workload, 26), length);

@@ -8,7 +8,7 @@ struct jobs {
     unsigned count;
 };
 
-static void on_jobs_pushed(const struct pipeline *pipeline, struct cursor replies)
+static void on_job_pushed(const struct pipeline *pipeline, struct cursor replies)
 {
     struct jobs *jobs = pipeline->workload->state;
     struct slice reply = redis_reply_next(&replies);
@@ -21,7 +21,7 @@ static void jobs_act(struct workload *workload)
 {
     struct jobs *jobs = workload->state;
     bool pushes = workload_draw(workload, 2) == 0;
-    struct pipeline *pipeline = workload_open_pipeline(workload, pushes ? on_jobs_pushed : NULL);
+    struct pipeline *pipeline = workload_open_pipeline(workload, pushes ? on_job_pushed : NULL);
     pipeline->items[0] = jobs->count;
     if (pushes)
         redis_client_add(pipeline->client, "lpush {j}new %u", jobs->count++);

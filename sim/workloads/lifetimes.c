@@ -99,7 +99,7 @@ static void check_presence(const struct pipeline *pipeline, struct slice reply)
     item->is_gone |= !is_present && first.length > 0;
 }
 
-static void on_lifetimes_read(const struct pipeline *pipeline, struct cursor replies)
+static void on_lifetime_read(const struct pipeline *pipeline, struct cursor replies)
 {
     struct slice reply = redis_reply_next(&replies);
     if (redis_reply_error(reply) == ERR_OK)
@@ -110,7 +110,7 @@ static void read_item(struct workload *workload, unsigned n)
 {
     if (!item_of(workload, n)->is_created)
         return;
-    struct redis_client *client = open_pipeline(workload, n, on_lifetimes_read)->client;
+    struct redis_client *client = open_pipeline(workload, n, on_lifetime_read)->client;
     if (is_key(n))
         redis_client_add(client, "%s tk%u", workload_draw(workload, 16) == 0 ? "keys" : "get", n);
     else
@@ -118,7 +118,7 @@ static void read_item(struct workload *workload, unsigned n)
     redis_client_send(client);
 }
 
-static void on_lifetimes_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_lifetime_written(const struct pipeline *pipeline, struct cursor replies)
 {
     struct item *item = item_of(pipeline->workload, pipeline->items[NUMBER]);
     for (unsigned i = 0; i < pipeline->items[SKIPPED_REPLIES]; i++)
@@ -142,7 +142,7 @@ static void write_item(struct workload *workload, unsigned n, unsigned ttl_ms)
     struct item *item = item_of(workload, n);
     if (item->is_changing)
         return;
-    struct pipeline *pipeline = open_pipeline(workload, n, on_lifetimes_written);
+    struct pipeline *pipeline = open_pipeline(workload, n, on_lifetime_written);
     struct redis_client *client = pipeline->client;
     cluster_sim_trace(workload->cluster, "item %u gets a TTL of %u ms", n, ttl_ms);
     pipeline->items[TTL_MS] = ttl_ms;

@@ -16,7 +16,7 @@ enum { LISTINGS_KEYS = 40, TAGS = 24, PAGES_MAX = 2 * SLOTS };
 
 enum key_state { KEY_UNUSED, KEY_CREATING, KEY_PRESENT, KEY_DELETING, KEY_DELETED };
 
-struct listings_listings {
+struct listing_load {
     enum key_state states[LISTINGS_KEYS];
     enum key_state states_before[LISTINGS_KEYS]; // when the current listing began
     unsigned seen[LISTINGS_KEYS];
@@ -27,9 +27,9 @@ struct listings_listings {
     struct key_position previous; // of the last key of a sorted listing
 };
 
-static void on_listings_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_listed_key_written(const struct pipeline *pipeline, struct cursor replies)
 {
-    struct listings_listings *listings = pipeline->workload->state;
+    struct listing_load *listings = pipeline->workload->state;
     enum key_state *state = &listings->states[pipeline->items[0]];
     if (redis_reply_error(redis_reply_next(&replies)) == ERR_OK)
         *state = *state == KEY_CREATING ? KEY_PRESENT : KEY_DELETED;
@@ -37,11 +37,11 @@ static void on_listings_written(const struct pipeline *pipeline, struct cursor r
 
 static void write_key(struct workload *workload, unsigned key)
 {
-    enum key_state *state = &((struct listings_listings *)workload->state)->states[key];
+    enum key_state *state = &((struct listing_load *)workload->state)->states[key];
     bool creates = *state == KEY_UNUSED;
     bool deletes = *state == KEY_PRESENT && workload_draw(workload, 8) == 0;
     struct pipeline *pipeline =
-        workload_open_pipeline(workload, creates || deletes ? on_listings_written : NULL);
+        workload_open_pipeline(workload, creates || deletes ? on_listed_key_written : NULL);
     pipeline->items[0] = key;
     *state = creates ? KEY_CREATING : deletes ? KEY_DELETING : *state;
     redis_client_add(pipeline->client,
@@ -54,7 +54,7 @@ static void write_key(struct workload *workload, unsigned key)
 
 static void finish_listing(struct workload *workload)
 {
-    const struct listings_listings *listings = workload->state;
+    const struct listing_load *listings = workload->state;
     for (unsigned key = 0; key < LISTINGS_KEYS; key++) {
         enum key_state before = listings->states_before[key];
         bool has_existed = before == KEY_PRESENT && listings->states[key] == KEY_PRESENT;
@@ -66,7 +66,7 @@ static void finish_listing(struct workload *workload)
     }
 }
 
-static void count_key(struct listings_listings *listings, const uint8_t *name)
+static void count_key(struct listing_load *listings, const uint8_t *name)
 {
     unsigned long key = strtoul((const char *)name + 1, NULL, 10);
     CHECK(key < LISTINGS_KEYS);
@@ -77,10 +77,10 @@ static void count_key(struct listings_listings *listings, const uint8_t *name)
 
 static void ask_page(struct workload *workload, unsigned scans);
 
-static void on_listings_page(const struct pipeline *pipeline, struct cursor replies)
+static void on_listing_page(const struct pipeline *pipeline, struct cursor replies)
 {
     struct workload *workload = pipeline->workload;
-    struct listings_listings *listings = workload->state;
+    struct listing_load *listings = workload->state;
     struct slice reply = redis_reply_next(&replies);
     struct cursor names = redis_reply_elements(reply);
     listings->is_listing = false;
@@ -105,8 +105,8 @@ static void on_listings_page(const struct pipeline *pipeline, struct cursor repl
 
 static void ask_page(struct workload *workload, unsigned scans)
 {
-    const struct listings_listings *listings = workload->state;
-    struct pipeline *pipeline = workload_open_pipeline(workload, on_listings_page);
+    const struct listing_load *listings = workload->state;
+    struct pipeline *pipeline = workload_open_pipeline(workload, on_listing_page);
     pipeline->items[0] = scans;
     if (scans != 0)
         redis_client_add(pipeline->client, "scan %" PRIu64 " match l[0-9]* count %u",
@@ -122,7 +122,7 @@ static void ask_page(struct workload *workload, unsigned scans)
 
 static void release(struct workload *workload)
 {
-    range_merge_release(&((struct listings_listings *)workload->state)->merge);
+    range_merge_release(&((struct listing_load *)workload->state)->merge);
 }
 
 static void ask_replica(struct workload *workload, unsigned item);
@@ -134,13 +134,13 @@ static void begin_sorted_page(struct workload *workload, struct key_position fro
                                       .from = key_position_slice(&from),
                                       .limit = 1 + workload_draw(workload, LISTINGS_KEYS)};
     release(workload);
-    range_merge_init(&((struct listings_listings *)workload->state)->merge, &query);
+    range_merge_init(&((struct listing_load *)workload->state)->merge, &query);
     workload_after(workload, 0, ask_replica, 0);
 }
 
 static void finish_sorted_page(struct workload *workload)
 {
-    struct listings_listings *listings = workload->state;
+    struct listing_load *listings = workload->state;
     struct cursor in = cursor_of(buf_slice(&listings->merge.entries));
     for (struct range_entry entry; range_entry_next(&in, &entry);) {
         if (slice_compare(entry.position, key_position_slice(&listings->previous)) <= 0)
@@ -158,7 +158,7 @@ static void finish_sorted_page(struct workload *workload)
 static void on_replica_page(void *context, const struct reply *reply)
 {
     struct workload *workload = context;
-    struct listings_listings *listings = workload->state;
+    struct listing_load *listings = workload->state;
     workload->pending--;
     cluster_sim_trace(workload->cluster, "a sorted listing receives a page: %s",
                       err_name(reply->error));
@@ -179,7 +179,7 @@ static void ask_replica(struct workload *workload, unsigned item)
     (void)item;
     buf_init(&value, RANGE_QUERY_BYTES_MAX);
     struct request request =
-        range_merge_request(&((struct listings_listings *)workload->state)->merge, &value);
+        range_merge_request(&((struct listing_load *)workload->state)->merge, &value);
     workload->pending++;
     workload->operations++;
     cluster_sim_request(workload_any_node(workload), &request, on_replica_page, workload);
@@ -190,7 +190,7 @@ static void ask_replica(struct workload *workload, unsigned item)
 
 static void listings_act(struct workload *workload)
 {
-    struct listings_listings *listings = workload->state;
+    struct listing_load *listings = workload->state;
     if (listings->is_listing || workload_draw(workload, 6) != 0) {
         write_key(workload, workload_draw(workload, LISTINGS_KEYS));
         return;
@@ -215,7 +215,7 @@ static void listings_check(struct workload *workload)
 }
 
 const struct workload_kind listing_workload = {.choice = CHOICE_LISTINGS,
-                                               .state_bytes = sizeof(struct listings_listings),
+                                               .state_bytes = sizeof(struct listing_load),
                                                .act = listings_act,
                                                .check = listings_check,
                                                .release = release};

@@ -29,7 +29,7 @@ struct view {
     uint32_t versions_hash;
 };
 
-struct merges_client {
+struct merge_client {
     struct merges *merges; // NULL while the client is idle
     enum client_role role;
     struct sim_node *node;
@@ -54,7 +54,7 @@ struct merges {
     struct element elements[LEDGER_TAGS_MAX]; // by tag, from 1 on
     unsigned last_tag;
     bool is_resolved;
-    struct merges_client clients[CLIENTS_MAX];
+    struct merge_client clients[CLIENTS_MAX];
 };
 
 struct merges *merges_new(struct cluster_sim *cluster, uint64_t seed, struct slice channel,
@@ -73,8 +73,8 @@ static struct sim_node *draw_node(struct merges *merges)
     return &merges->cluster->nodes[rng_below(&merges->rng, merges->cluster->node_count)];
 }
 
-static void send_merges_request(struct merges_client *client, struct request request,
-                                host_reply *on_reply)
+static void send_merge_request(struct merge_client *client, struct request request,
+                               host_reply *on_reply)
 {
     const struct merges *merges = client->merges;
     char name[EPIDEMIC_KEY_BYTES];
@@ -84,7 +84,7 @@ static void send_merges_request(struct merges_client *client, struct request req
     cluster_sim_request(client->node, &request, on_reply, client);
 }
 
-static void continue_after(struct merges_client *client, uint64_t delay_us,
+static void continue_after(struct merge_client *client, uint64_t delay_us,
                            void (*step)(void *, void *))
 {
     struct timeline *timeline = client->merges->cluster->timeline;
@@ -99,7 +99,7 @@ static uint64_t draw_think_us(struct merges *merges)
 
 static void begin_read(void *context, void *argument);
 
-static void fail(struct merges_client *client, enum err error)
+static void fail(struct merge_client *client, enum err error)
 {
     if (client->role == ROLE_RESOLVER || client->role == ROLE_INSPECTOR)
         cluster_sim_violation(client->merges->cluster, "node %u cannot read and merge set %u: %s",
@@ -122,7 +122,7 @@ static bool was_read(const struct view *view, struct stamp stamp)
 
 static void on_read_back(void *context, const struct reply *reply)
 {
-    struct merges_client *client = context;
+    struct merge_client *client = context;
     struct cursor in = cursor_of(reply->versions);
     bool remains = was_read(&client->view, reply->stamp);
     for (struct version_entry version; version_entry_next(&in, &version);)
@@ -137,12 +137,12 @@ static void on_read_back(void *context, const struct reply *reply)
 static void read_back(void *context, void *argument)
 {
     (void)argument;
-    send_merges_request(context, (struct request){.kind = REQUEST_READ}, on_read_back);
+    send_merge_request(context, (struct request){.kind = REQUEST_READ}, on_read_back);
 }
 
-static void on_merges_written(void *context, const struct reply *reply)
+static void on_merge_written(void *context, const struct reply *reply)
 {
-    struct merges_client *client = context;
+    struct merge_client *client = context;
     struct merges *merges = client->merges;
     struct element *element = &merges->elements[client->tag];
     cluster_sim_trace(merges->cluster, "node %u: element %u replaces %u versions of set %u: %s",
@@ -160,7 +160,7 @@ static void on_merges_written(void *context, const struct reply *reply)
 
 static void write_union(void *context, void *argument)
 {
-    struct merges_client *client = context;
+    struct merge_client *client = context;
     struct merges *merges = client->merges;
     const struct view *view = &client->view;
     struct buf value;
@@ -183,15 +183,15 @@ static void write_union(void *context, void *argument)
         .expected = view->stamps[0],
         .keeps_conflicts = client->role == ROLE_APPENDER,
         .versions_hash = client->role == ROLE_APPENDER ? 0 : view->versions_hash};
-    send_merges_request(
+    send_merge_request(
         client, (struct request){.kind = REQUEST_PUT, .value = buf_slice(&value), .item = item},
-        on_merges_written);
+        on_merge_written);
     buf_release(&value);
 }
 
 // --- reading
 
-static void take_version(struct merges_client *client, struct stamp stamp, struct slice value)
+static void take_version(struct merge_client *client, struct stamp stamp, struct slice value)
 {
     struct merges *merges = client->merges;
     struct cursor in = cursor_of(value);
@@ -208,7 +208,7 @@ static void take_version(struct merges_client *client, struct stamp stamp, struc
     }
 }
 
-static void inspect(const struct merges_client *client)
+static void inspect(const struct merge_client *client)
 {
     const struct merges *merges = client->merges;
     struct cluster_sim *cluster = merges->cluster;
@@ -222,7 +222,7 @@ static void inspect(const struct merges_client *client)
                               client->key, client->view.count, client->node->index + 1);
 }
 
-static void end_read(struct merges_client *client)
+static void end_read(struct merge_client *client)
 {
     if (client->role == ROLE_INSPECTOR) {
         inspect(client);
@@ -236,7 +236,7 @@ static void read_page(void *context, void *argument);
 
 static void on_page(void *context, const struct reply *reply)
 {
-    struct merges_client *client = context;
+    struct merge_client *client = context;
     struct view *view = &client->view;
     struct cursor in = cursor_of(reply->versions);
     if (reply->error == ERR_NOT_FOUND && view->count == 0) {
@@ -267,17 +267,17 @@ static void on_page(void *context, const struct reply *reply)
 
 static void read_page(void *context, void *argument)
 {
-    struct merges_client *client = context;
+    struct merge_client *client = context;
     struct request request = {.kind = REQUEST_READ};
     (void)argument;
     if (client->view.count > 0)
         request.item.expected = client->view.stamps[client->view.count - 1];
-    send_merges_request(client, request, on_page);
+    send_merge_request(client, request, on_page);
 }
 
 static void begin_read(void *context, void *argument)
 {
-    struct merges_client *client = context;
+    struct merge_client *client = context;
     client->view = (struct view){.count = 0};
     read_page(client, argument);
 }
@@ -288,11 +288,11 @@ static void begin_read(void *context, void *argument)
 static void start_client(struct merges *merges, enum client_role role, unsigned key,
                          struct sim_node *node)
 {
-    for (struct merges_client *client = merges->clients; client < merges->clients + CLIENTS_MAX;
+    for (struct merge_client *client = merges->clients; client < merges->clients + CLIENTS_MAX;
          client++) {
         if (client->merges != NULL)
             continue;
-        *client = (struct merges_client){.merges = merges, .role = role, .key = key, .node = node};
+        *client = (struct merge_client){.merges = merges, .role = role, .key = key, .node = node};
         continue_after(client, 0, begin_read);
         return;
     }

@@ -14,7 +14,7 @@ struct sentinels {
     unsigned writes;
 };
 
-static void on_sentinels_written(const struct pipeline *pipeline, struct cursor replies)
+static void on_sentinel_written(const struct pipeline *pipeline, struct cursor replies)
 {
     struct sentinels *sentinels = pipeline->workload->state;
     sentinels->writes += redis_reply_error(redis_reply_next(&replies)) == ERR_OK;
@@ -22,7 +22,7 @@ static void on_sentinels_written(const struct pipeline *pipeline, struct cursor 
 
 static void write_at(struct workload *workload, unsigned index)
 {
-    struct redis_client *client = workload_open_pipeline(workload, on_sentinels_written)->client;
+    struct redis_client *client = workload_open_pipeline(workload, on_sentinel_written)->client;
     client->node = &workload->cluster->nodes[index];
     redis_client_add(client, "set sentinel 1 px 100");
     redis_client_send(client);

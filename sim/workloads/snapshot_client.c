@@ -33,8 +33,8 @@ bool snapshot_client_may_fail(struct cluster_sim *cluster)
     return false;
 }
 
-static enum err read_snapshot_client_page(struct snapshot_client *client, snapshot_visit *visit,
-                                          void *context)
+static enum err read_snapshot_page(struct snapshot_client *client, snapshot_visit *visit,
+                                   void *context)
 {
     struct host *host = client->node->host;
     struct buf page;
@@ -70,8 +70,8 @@ enum err snapshot_client_read(struct snapshot_client *client, snapshot_visit *vi
     const struct sim_node *node = client->node;
     enum err error = ERR_NETWORK;
     if (node->state != SIM_NODE_DEAD && node->starts == client->starts)
-        error = node->state == SIM_NODE_STOPPED ? ERR_BUSY
-                                                : read_snapshot_client_page(client, visit, context);
+        error =
+            node->state == SIM_NODE_STOPPED ? ERR_BUSY : read_snapshot_page(client, visit, context);
     if (error != ERR_BUSY)
         client->node = NULL;
     return error;

@@ -2,7 +2,7 @@
 
 #include <stdint.h>
 
-static size_t nearest_least(size_t a, size_t b)
+static size_t smaller_distance(size_t a, size_t b)
 {
     return a < b ? a : b;
 }
@@ -20,11 +20,11 @@ static size_t edit_distance(struct slice word, struct slice name)
         row[0] = i;
         for (size_t j = 1; j <= name.length; j++) {
             bool same = word.bytes[i - 1] == name.bytes[j - 1];
-            row[j] = nearest_least(above[j - 1] + (same ? 0 : 1),
-                                   nearest_least(above[j], row[j - 1]) + 1);
+            row[j] = smaller_distance(above[j - 1] + (same ? 0 : 1),
+                                      smaller_distance(above[j], row[j - 1]) + 1);
             if (i > 1 && j > 1 && word.bytes[i - 1] == name.bytes[j - 2] &&
                 word.bytes[i - 2] == name.bytes[j - 1])
-                row[j] = nearest_least(row[j], two_above[j - 2] + 1);
+                row[j] = smaller_distance(row[j], two_above[j - 2] + 1);
         }
     }
     return rows[word.length % 3][name.length];

@@ -33,7 +33,7 @@ static bool is_only_punctuation(struct slice line)
 
 // Returns true if the line looks like a comment. A random password may also start with '#', ';' or
 // "//", so that prefix alone does not make a comment.
-static bool secret_file_is_comment(struct slice line, bool has_more_lines)
+static bool is_comment_line(struct slice line, bool has_more_lines)
 {
     if (!starts_with(line, "#") && !starts_with(line, ";") && !starts_with(line, "//"))
         return false;
@@ -64,7 +64,7 @@ static bool is_header(struct slice line)
 static const char *classify(struct slice line, struct slice text)
 {
     bool has_more_lines = line.length < text.length;
-    if (secret_file_is_comment(line, has_more_lines))
+    if (is_comment_line(line, has_more_lines))
         return "a comment";
     if (is_pem(line, text))
         return "a PEM header";

@@ -17,7 +17,7 @@ struct pending_change {
     struct decision decision;
 };
 
-static void guest_changes_finish(struct pending_change *change, enum guest_outcome outcome)
+static void finish_change(struct pending_change *change, enum guest_outcome outcome)
 {
     const struct guest_net *net = &change->changes->net;
     struct buf reply;
@@ -39,7 +39,7 @@ static void on_stored(void *context, enum err error, const struct errmsg *detail
                  moderation->record.kind == CONTROL_BAN ? "a ban" : "a hidden note",
                  change->device);
     change->changes->pending--;
-    guest_changes_finish(change, error == ERR_OK ? GUEST_ACCEPTED : GUEST_REFUSED);
+    finish_change(change, error == ERR_OK ? GUEST_ACCEPTED : GUEST_REFUSED);
 }
 
 static void guest_changes_submit(struct pending_change *change, registry_change *apply,
@@ -50,7 +50,7 @@ static void guest_changes_submit(struct pending_change *change, registry_change 
         registry_submit(changes->registry, apply, argument, on_stored, change) == ERR_OK)
         changes->pending++;
     else
-        guest_changes_finish(change, GUEST_REFUSED);
+        finish_change(change, GUEST_REFUSED);
 }
 
 // Reads the device's person into `out`. Returns false if the device is unknown or revoked.
@@ -112,6 +112,6 @@ bool guest_changes_take(struct guest_changes *changes, uint64_t connection,
              moderates(changes, identity, request.moderate.channel))
         guest_changes_submit(change, change_decide, &change->decision);
     else
-        guest_changes_finish(change, GUEST_DENIED);
+        finish_change(change, GUEST_DENIED);
     return true;
 }

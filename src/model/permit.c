@@ -8,21 +8,21 @@
 #define PUBSUB_BIT 0x40u
 #define NO_FLUSH_BIT 0x20u
 
-static const char *const permit_names[ROLE_COUNT] = {[ROLE_NONE] = "none",
-                                                     [ROLE_READ] = "read",
-                                                     [ROLE_WRITE] = "write",
-                                                     [ROLE_DRILL] = "drill",
-                                                     [ROLE_ADMIN] = "admin"};
+static const char *const role_names[ROLE_COUNT] = {[ROLE_NONE] = "none",
+                                                   [ROLE_READ] = "read",
+                                                   [ROLE_WRITE] = "write",
+                                                   [ROLE_DRILL] = "drill",
+                                                   [ROLE_ADMIN] = "admin"};
 
 const char *role_name(enum role role)
 {
-    return permit_names[role];
+    return role_names[role];
 }
 
 enum err role_parse(struct slice name, enum role *out)
 {
     for (unsigned role = ROLE_READ; role < ROLE_COUNT; role++) {
-        if (!slice_equal(name, slice_of_text(permit_names[role])))
+        if (!slice_equal(name, slice_of_text(role_names[role])))
             continue;
         *out = (enum role)role;
         return ERR_OK;

@@ -83,7 +83,7 @@ static void continue_listing(struct repair *repair)
 
 // --- publishing the display names of authors
 
-static void repair_free_if_closed(struct repair *repair)
+static void free_closed_repair(struct repair *repair)
 {
     if (!repair->is_closed || repair->publisher.pending > 0)
         return;
@@ -97,7 +97,7 @@ static void on_published(void *context, const struct reply *reply)
     struct repair *repair = context;
     repair->publisher.pending--;
     repair->publisher.is_incomplete |= reply->error != ERR_OK;
-    repair_free_if_closed(repair);
+    free_closed_repair(repair);
 }
 
 // Returns a checksum that shows whether display names must be published again. It changes when a
@@ -252,5 +252,5 @@ struct repair *repair_open(struct registry *registry, struct host *host, struct 
 void repair_close(struct repair *repair)
 {
     repair->is_closed = true;
-    repair_free_if_closed(repair);
+    free_closed_repair(repair);
 }

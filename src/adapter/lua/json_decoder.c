@@ -44,7 +44,7 @@ static void refuse(const struct decoder *decoder, const char *found, const char 
                      found, (int)(position - decoder->text) + 1);
 }
 
-static void decoder_require(const struct decoder *decoder, enum token token, enum token wanted)
+static void require_token(const struct decoder *decoder, enum token token, enum token wanted)
 {
     if (token != wanted)
         refuse(decoder, token_names[token], decoder->token);
@@ -198,14 +198,14 @@ static void fill_object(struct decoder *decoder, int depth)
     if (token == TOKEN_OBJECT_END)
         return;
     for (;; token = next_token(decoder, "object key string")) {
-        decoder_require(decoder, token, TOKEN_STRING);
-        decoder_require(decoder, next_token(decoder, "colon"), TOKEN_COLON);
+        require_token(decoder, token, TOKEN_STRING);
+        require_token(decoder, next_token(decoder, "colon"), TOKEN_COLON);
         finish_value(decoder, next_token(decoder, "value"), depth);
         lua_rawset(decoder->lua, -3);
         token = next_token(decoder, "comma or object end");
         if (token == TOKEN_OBJECT_END)
             return;
-        decoder_require(decoder, token, TOKEN_COMMA);
+        require_token(decoder, token, TOKEN_COMMA);
     }
 }
 
@@ -220,7 +220,7 @@ static void fill_array(struct decoder *decoder, int depth)
         token = next_token(decoder, "comma or array end");
         if (token == TOKEN_ARRAY_END)
             return;
-        decoder_require(decoder, token, TOKEN_COMMA);
+        require_token(decoder, token, TOKEN_COMMA);
     }
 }
 
@@ -231,7 +231,7 @@ static void finish_value(struct decoder *decoder, enum token token, int depth)
     if (token >= TOKEN_STRING)
         return;
     if (token != TOKEN_OBJECT)
-        decoder_require(decoder, token, TOKEN_ARRAY);
+        require_token(decoder, token, TOKEN_ARRAY);
     if (depth >= decoder->settings->decode_max_depth || !lua_checkstack(decoder->lua, 3))
         (void)luaL_error(decoder->lua, "Found too many nested data structures (%d) at character %d",
                          depth + 1, (int)(decoder->next - decoder->text));
@@ -251,6 +251,6 @@ int json_codec_decode(lua_State *lua)
         return luaL_error(lua, "JSON parser does not support UTF-16 or UTF-32");
     meter_charge(lua, text.length);
     finish_value(&decoder, next_token(&decoder, "value"), 0);
-    decoder_require(&decoder, next_token(&decoder, "the end"), TOKEN_END);
+    require_token(&decoder, next_token(&decoder, "the end"), TOKEN_END);
     return 1;
 }

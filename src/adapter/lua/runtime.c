@@ -133,8 +133,8 @@ static bool has_digest(const struct table_node *node, const void *digest)
     return memcmp(((const struct compiled *)node)->digest.text, digest, SHA1_HEX_BYTES) == 0;
 }
 
-static const struct compiled *find_in_runtime(const struct runtime *runtime,
-                                              const struct sha1_hex *digest)
+static const struct compiled *find_compiled(const struct runtime *runtime,
+                                            const struct sha1_hex *digest)
 {
     uint64_t hash = hash64(sha1_hex_slice(digest), 0);
     return (const struct compiled *)table_find(&runtime->scripts, hash, has_digest, digest->text);
@@ -142,7 +142,7 @@ static const struct compiled *find_in_runtime(const struct runtime *runtime,
 
 bool runtime_find(const struct runtime *runtime, const struct sha1_hex *digest, unsigned *flags)
 {
-    const struct compiled *script = find_in_runtime(runtime, digest);
+    const struct compiled *script = find_compiled(runtime, digest);
     if (script != NULL)
         *flags = script->flags;
     return script != NULL;
@@ -152,7 +152,7 @@ void runtime_list(struct runtime *runtime, const struct sha1_hex *digest,
                   script_function_visit *visit, void *context)
 {
     lua_State *lua = runtime->interpreter.lua;
-    const struct compiled *library = find_in_runtime(runtime, digest);
+    const struct compiled *library = find_compiled(runtime, digest);
     CHECK(runtime->has_libraries && library != NULL);
     lua_rawgeti(lua, LUA_REGISTRYINDEX, library->reference);
     registration_visit(lua, visit, context);
@@ -165,7 +165,7 @@ enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *
 {
     struct interpreter *interpreter = &runtime->interpreter;
     lua_State *lua = interpreter->lua;
-    runtime->script = find_in_runtime(runtime, digest);
+    runtime->script = find_compiled(runtime, digest);
     CHECK(runtime->script != NULL);
     runtime->reply = reply;
     runtime->error_line = 0;

@@ -111,7 +111,7 @@ static struct place *take_place_for(struct engine *engine, const struct script_i
     return place;
 }
 
-static bool script_lua_find(void *self, const struct script_id *id, unsigned *flags)
+static bool find_script_flags(void *self, const struct script_id *id, unsigned *flags)
 {
     struct place *place = find_script(self, id, flags);
     if (place != NULL)
@@ -168,7 +168,7 @@ static void clear(void *self)
 struct script_engine script_lua_open(void)
 {
     static const struct script_engine_ops ops = {
-        .find = script_lua_find, .load = load, .list = list, .run = run, .clear = clear};
+        .find = find_script_flags, .load = load, .list = list, .run = run, .clear = clear};
     struct engine *engine = memory_zeroed(1, sizeof *engine);
     list_init(&engine->idle);
     return (struct script_engine){.ops = &ops, .self = engine};

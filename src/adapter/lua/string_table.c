@@ -49,8 +49,8 @@ static struct string **bucket_of(const struct string_table *table, unsigned hash
     return &table->buckets[hash & ((unsigned)table->bucket_count - 1)];
 }
 
-static struct string *string_table_find(const struct string_table *table, struct slice text,
-                                        unsigned hash)
+static struct string *find_string(const struct string_table *table, struct slice text,
+                                  unsigned hash)
 {
     struct string *string = *bucket_of(table, hash);
     while (string != NULL &&
@@ -91,7 +91,7 @@ __attribute__((used)) struct string *string_table_intern(lua_State *lua, const c
         return intern_in_lua(lua, bytes, length);
     struct slice text = slice_of(bytes, length);
     unsigned hash = (unsigned)hash64(text, 0);
-    struct string *string = string_table_find(table_of(lua), text, hash);
+    struct string *string = find_string(table_of(lua), text, hash);
     if (string != NULL)
         return keep_alive(lua, string);
     string = intern_in_lua(lua, bytes, length);
@@ -103,7 +103,7 @@ void string_table_check(lua_State *lua)
 {
     struct slice text = slice_of_text("a string that is too long for the hash function of Lua");
     lua_pushlstring(lua, (const char *)text.bytes, text.length);
-    const struct string *string = string_table_find(table_of(lua), text, (unsigned)hash64(text, 0));
+    const struct string *string = find_string(table_of(lua), text, (unsigned)hash64(text, 0));
     CHECK(string != NULL && string->bytes == lua_tostring(lua, -1));
     lua_pop(lua, 1);
 }

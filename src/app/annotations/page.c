@@ -16,7 +16,7 @@ static const char *const tracking[] = {
     "_hsmi", "vero_id", "_openstat", "wickedid", "oly_anon_id", "oly_enc_id", "rb_clickid",
     "s_cid", "xtor",    "guccounter"};
 
-static struct slice page_name_of(struct slice parameter)
+static struct slice parameter_name(struct slice parameter)
 {
     const uint8_t *sign = memchr(parameter.bytes, '=', parameter.length);
     return sign == NULL ? parameter : slice_of(parameter.bytes, (size_t)(sign - parameter.bytes));
@@ -24,7 +24,7 @@ static struct slice page_name_of(struct slice parameter)
 
 static bool is_tracking(struct slice parameter)
 {
-    struct slice name = page_name_of(parameter);
+    struct slice name = parameter_name(parameter);
     for (size_t i = 0; i < sizeof tracking / sizeof tracking[0]; i++) {
         if (name.length == 0 || text_lower(name.bytes[0]) != (uint8_t)tracking[i][0])
             continue;
@@ -45,7 +45,7 @@ static int compare_parameters(const void *a, const void *b)
 {
     const struct slice *left = a;
     const struct slice *right = b;
-    int order = slice_compare(page_name_of(*left), page_name_of(*right));
+    int order = slice_compare(parameter_name(*left), parameter_name(*right));
     return order != 0 ? order : (left->bytes > right->bytes) - (left->bytes < right->bytes);
 }
 
@@ -65,7 +65,7 @@ static void append_parameters(struct buf *out, struct slice text, const struct p
         while (text_begins(parameter, "amp;"))
             parameter = slice_of(parameter.bytes + 4, parameter.length - 4);
         if (parameter.length > 0 && !is_tracking(parameter) &&
-            !page_site_adds(site, page_name_of(parameter)))
+            !page_site_adds(site, parameter_name(parameter)))
             found[count++] = parameter;
     }
     if (sign == '?')

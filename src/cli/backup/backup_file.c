@@ -83,8 +83,8 @@ enum err backup_file_write_json(struct backup_file *file, enum backup_block kind
 // --- reading
 
 // Reads exactly `length` bytes.
-static enum err backup_file_take(struct backup_file *file, void *to, size_t length,
-                                 struct errmsg *detail)
+static enum err read_exactly(struct backup_file *file, void *to, size_t length,
+                             struct errmsg *detail)
 {
     size_t got = length > 0 ? fread(to, 1, length, file->stream) : 0;
     file->position += got;
@@ -128,7 +128,7 @@ enum err backup_file_read(struct backup_file *file, struct errmsg *detail)
     uint8_t head[HEAD_BYTES];
     uint8_t sum[SUM_BYTES];
     uint64_t begun = file->position;
-    enum err error = backup_file_take(file, head, sizeof head, detail);
+    enum err error = read_exactly(file, head, sizeof head, detail);
     if (error != ERR_OK)
         return error;
     struct cursor in = cursor_of(slice_of(head, sizeof head));
@@ -137,9 +137,9 @@ enum err backup_file_read(struct backup_file *file, struct errmsg *detail)
     buf_clear(&file->block);
     uint8_t *bytes = buf_extend(&file->block, length);
     if (bytes != NULL) {
-        error = backup_file_take(file, bytes, length, detail);
+        error = read_exactly(file, bytes, length, detail);
         if (error == ERR_OK)
-            error = backup_file_take(file, sum, sizeof sum, detail);
+            error = read_exactly(file, sum, sizeof sum, detail);
         if (error != ERR_OK)
             return error;
         add_to_sum(file, slice_of(head, sizeof head));

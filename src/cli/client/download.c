@@ -23,8 +23,8 @@ static size_t take_download_body(char *bytes, size_t size, size_t count, void *c
     return out->overflown ? 0 : size * count;
 }
 
-static enum err download_explain(CURLcode code, CURL *curl, const struct buf *out,
-                                 const char *address, struct errmsg *detail)
+static enum err explain_download_error(CURLcode code, CURL *curl, const struct buf *out,
+                                       const char *address, struct errmsg *detail)
 {
     long status = 0;
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
@@ -64,7 +64,7 @@ enum err download(struct buf *out, const char *address, const char *accept, long
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, interrupt_stops);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_download_body);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, out);
-    enum err e = download_explain(curl_easy_perform(curl), curl, out, address, detail);
+    enum err e = explain_download_error(curl_easy_perform(curl), curl, out, address, detail);
     curl_slist_free_all(headers);
     curl_easy_cleanup(curl);
     return e;

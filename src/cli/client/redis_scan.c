@@ -76,8 +76,8 @@ static enum err send_queued(struct scan *scan)
     return error;
 }
 
-static enum err redis_scan_ask(struct scan *scan, const char *name, struct slice argument,
-                               struct slice *reply)
+static enum err ask_scanned_server(struct scan *scan, const char *name, struct slice argument,
+                                   struct slice *reply)
 {
     queue(scan, name, argument);
     enum err error = send_queued(scan);
@@ -231,7 +231,7 @@ static enum err copy_functions(struct scan *scan, bool *are_hidden)
 {
     struct slice reply = {0};
     struct rdb_reader payload;
-    enum err error = redis_scan_ask(scan, "FUNCTION", slice_of_text("DUMP"), &reply);
+    enum err error = ask_scanned_server(scan, "FUNCTION", slice_of_text("DUMP"), &reply);
     *are_hidden = error == ERR_FORBIDDEN && !predates_redis_7(scan->link);
     if (error != ERR_OK)
         return error == ERR_FORBIDDEN ? ERR_OK : error;
@@ -249,7 +249,7 @@ static enum err copy_all(struct scan *scan, struct redis_snapshot *snapshot)
     struct slice reply = {0};
     bool hides_functions = false;
     buf_append_slice(&scan->record, slice_of_text(HEADER));
-    enum err error = redis_scan_ask(scan, "PEXPIRETIME", slice_of_text(""), &reply);
+    enum err error = ask_scanned_server(scan, "PEXPIRETIME", slice_of_text(""), &reply);
     scan->uses_ttls = error == ERR_FORBIDDEN && !slice_begins(reply, slice_of_text("-MOVED"));
     if (error == ERR_OK || error == ERR_FORBIDDEN)
         error = copy_functions(scan, &hides_functions);

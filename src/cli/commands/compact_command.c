@@ -24,8 +24,8 @@ static bool is_in_state(const json_t *status, const char *wanted)
 }
 
 // Polls until the compaction has ended. `*status` is replaced with each reply.
-static enum err await_compact_end(struct session *session, struct client *client, json_t **status,
-                                  struct errmsg *detail)
+static enum err await_compaction(struct session *session, struct client *client, json_t **status,
+                                 struct errmsg *detail)
 {
     struct progress progress;
     progress_init(&progress, &session->output, "entries");
@@ -59,7 +59,7 @@ static enum err compact_through(struct session *session, struct client *client, 
     if (error == ERR_OK)
         error = client_ask_json(client, METHOD_POST, COMPACTION_PATH, NULL, &status, detail);
     if (error == ERR_OK)
-        error = await_compact_end(session, client, &status, detail);
+        error = await_compaction(session, client, &status, detail);
     out->after_bytes = members_number(status, "disk_bytes");
     json_decref(status);
     return error;
@@ -78,8 +78,8 @@ static enum err compact_node(struct session *session, const struct node_list *li
     return error;
 }
 
-static void compact_report(const struct session *session, uint64_t id, struct sizes sizes,
-                           json_t *results)
+static void report_compaction(const struct session *session, uint64_t id, struct sizes sizes,
+                              json_t *results)
 {
     members_append(results, json_pack("{sI sI sI}", "node_id", (json_int_t)id, "bytes_before",
                                       (json_int_t)sizes.before_bytes, "bytes_after",
@@ -112,7 +112,7 @@ static enum err compact_nodes(struct session *session, const struct node_list *l
         if (error != ERR_OK)
             return errmsg_set(detail, error, "cannot compact node %llu: %s",
                               (unsigned long long)entry->id, cause.text);
-        compact_report(session, entry->id, sizes, results);
+        report_compaction(session, entry->id, sizes, results);
     }
     return ERR_OK;
 }

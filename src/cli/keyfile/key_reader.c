@@ -89,7 +89,7 @@ void key_reader_warn(struct key_reader *reader, enum key_warning_kind kind)
     key_report_add(&reader->report, kind, reader->line, 1);
 }
 
-static const struct key_field *key_reader_take(struct row *row, enum key_role role)
+static const struct key_field *take_row_field(struct row *row, enum key_role role)
 {
     const struct key_field *field = row->fields[role];
     row->fields[role] = NULL;
@@ -110,7 +110,7 @@ static const struct key_field *take_either(struct row *row, enum key_role plain,
 {
     const struct key_field *field = row->fields[plain];
     bool is_plain = field != NULL && (has_content(field) || !has_content(row->fields[base64]));
-    return key_reader_take(row, is_plain ? plain : base64);
+    return take_row_field(row, is_plain ? plain : base64);
 }
 
 static enum err decode(struct key_reader *reader, const struct key_field *field, bool is_base64,
@@ -168,7 +168,7 @@ static bool parse_collection_encoding(struct row *row, struct slice text)
 
 static enum err take_encoding(struct key_reader *reader, struct row *row)
 {
-    const struct key_field *field = key_reader_take(row, KEY_ROLE_ENCODING);
+    const struct key_field *field = take_row_field(row, KEY_ROLE_ENCODING);
     struct slice name = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
     row->is_base64 = csv_is_named(name, "base64");
     if (row->is_base64 && row->origin != KEY_ORIGIN_BRUSIO)
@@ -292,7 +292,7 @@ static enum err parse_expiry(struct key_reader *reader, const struct key_field *
 static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t *expiry_ms)
 {
     for (enum key_role role = KEY_ROLE_EXPIRES; role <= KEY_ROLE_TTL_MS; role++) {
-        const struct key_field *field = key_reader_take(row, role);
+        const struct key_field *field = take_row_field(row, role);
         struct slice text = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
         if (!means_no_expiry(text))
             return role >= KEY_ROLE_TTL_S ? parse_ttl(reader, field, text, expiry_ms)
@@ -310,9 +310,9 @@ static enum err take_type(struct key_reader *reader, struct row *row)
     if (row->fields[KEY_ROLE_VALUE] != NULL || row->fields[KEY_ROLE_VALUE_BASE64] != NULL ||
         row->fields[KEY_ROLE_ITEMS] == NULL)
         return ERR_OK;
-    const struct key_field *type = key_reader_take(row, KEY_ROLE_TYPE);
-    const struct key_field *more = key_reader_take(row, KEY_ROLE_MORE);
-    row->fields[KEY_ROLE_VALUE] = key_reader_take(row, KEY_ROLE_ITEMS);
+    const struct key_field *type = take_row_field(row, KEY_ROLE_TYPE);
+    const struct key_field *more = take_row_field(row, KEY_ROLE_MORE);
+    row->fields[KEY_ROLE_VALUE] = take_row_field(row, KEY_ROLE_ITEMS);
     row->type = type != NULL ? collection_type(type->content) : VALUE_STRING;
     row->has_more = more != NULL && csv_is_named(more->content, "true");
     if (row->type != VALUE_STRING)
@@ -334,7 +334,7 @@ static enum err check_continuation(struct key_reader *reader, const struct snaps
 
 static enum err take_items(struct key_reader *reader, struct row *row, struct slice *out)
 {
-    const struct key_field *field = key_reader_take(row, KEY_ROLE_VALUE);
+    const struct key_field *field = take_row_field(row, KEY_ROLE_VALUE);
     *out = field != NULL ? field->content : slice_of(NULL, 0);
     if (utf8_is_valid(*out))
         return ERR_OK;

@@ -14,8 +14,8 @@ static const struct {
 #undef X
 };
 
-static struct key_warning *key_report_find(struct key_report *report, enum key_warning_kind kind,
-                                           uint64_t field_hash)
+static struct key_warning *find_warning(struct key_report *report, enum key_warning_kind kind,
+                                        uint64_t field_hash)
 {
     for (size_t i = 0; i < report->count; i++)
         if (report->warnings[i].kind == kind && report->warnings[i].field_hash == field_hash)
@@ -26,7 +26,7 @@ static struct key_warning *key_report_find(struct key_report *report, enum key_w
 void key_report_add(struct key_report *report, enum key_warning_kind kind, uint64_t line,
                     uint64_t count)
 {
-    struct key_warning *warning = key_report_find(report, kind, 0);
+    struct key_warning *warning = find_warning(report, kind, 0);
     if (warning != NULL)
         warning->count += count;
     else if (count > 0)
@@ -58,7 +58,7 @@ void key_report_key(struct key_report *report, enum key_warning_kind kind, struc
 void key_report_ignored(struct key_report *report, struct slice field, uint64_t line)
 {
     uint64_t hash = hash64(field, 0);
-    struct key_warning *warning = key_report_find(report, KEY_WARNING_IGNORED_FIELD, hash);
+    struct key_warning *warning = find_warning(report, KEY_WARNING_IGNORED_FIELD, hash);
     if (warning != NULL) {
         warning->count++;
     } else if (report->field_count == KEY_REPORT_FIELDS_MAX) {

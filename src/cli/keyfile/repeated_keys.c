@@ -32,8 +32,7 @@ static bool filter_add(uint8_t *filter, struct hash128 hash)
 }
 
 // Returns the hash table slot that holds `hash`, or the free slot where it belongs.
-static struct repeated_key *repeated_keys_find(const struct repeated_keys *keys,
-                                               struct hash128 hash)
+static struct repeated_key *find_key_slot(const struct repeated_keys *keys, struct hash128 hash)
 {
     for (size_t i = hash.low;; i++) {
         struct repeated_key *slot = &keys->slots[i & (keys->slot_count - 1)];
@@ -55,7 +54,7 @@ static bool grow(struct repeated_keys *keys)
     keys->slot_count = slot_count;
     for (size_t i = 0; i < old.slot_count; i++)
         if (old.slots[i].last_row != 0)
-            *repeated_keys_find(keys, old.slots[i].hash) = old.slots[i];
+            *find_key_slot(keys, old.slots[i].hash) = old.slots[i];
     free(old.slots);
     return true;
 }
@@ -71,7 +70,7 @@ enum err repeated_keys_add(struct repeated_keys *keys, struct slice key, uint64_
         return ERR_OK;
     if (keys->count >= keys->slot_count / 4 * 3 && !grow(keys))
         return ERR_FULL;
-    struct repeated_key *slot = repeated_keys_find(keys, hash);
+    struct repeated_key *slot = find_key_slot(keys, hash);
     keys->count += slot->last_row == 0;
     *slot = (struct repeated_key){.hash = hash, .last_row = row};
     return ERR_OK;
@@ -79,5 +78,5 @@ enum err repeated_keys_add(struct repeated_keys *keys, struct slice key, uint64_
 
 bool repeated_keys_is_replaced(const struct repeated_keys *keys, struct slice key, uint64_t row)
 {
-    return keys->count > 0 && repeated_keys_find(keys, hash128(key, 0))->last_row > row;
+    return keys->count > 0 && find_key_slot(keys, hash128(key, 0))->last_row > row;
 }

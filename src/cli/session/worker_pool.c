@@ -42,7 +42,7 @@ static void release_job(struct worker_job *job)
 }
 
 // Waits for a job. Returns false when the worker should exit.
-static bool worker_pool_take(struct worker_pool *pool, struct worker_job *job)
+static bool await_job(struct worker_pool *pool, struct worker_job *job)
 {
     pthread_mutex_lock(&pool->mutex);
     while (pool->count == 0 && !pool->ended && pool->error == ERR_OK)
@@ -111,7 +111,7 @@ static void *run(void *argument)
     struct worker worker = *(struct worker *)argument;
     struct worker_job job;
     free(argument);
-    while (worker_pool_take(worker.pool, &job)) {
+    while (await_job(worker.pool, &job)) {
         struct errmsg detail = {""};
         enum err error = interrupt_seen() ? errmsg_set(&detail, ERR_TIMEOUT, "interrupted")
                                           : run_job(worker.pool, worker.client, &job, &detail);

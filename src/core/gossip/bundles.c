@@ -296,7 +296,7 @@ static struct carried *find_paused(const struct gossip *gossip, uint64_t transfe
     return NULL;
 }
 
-static bool bundles_make_room(struct gossip *gossip)
+static bool make_room_for_bundle(struct gossip *gossip)
 {
     if (gossip->carried_count < GOSSIP_CARRIED_MAX)
         return true;
@@ -314,7 +314,7 @@ static bool bundles_make_room(struct gossip *gossip)
 static enum err begin_bundle(struct gossip *gossip, struct replica *replica,
                              const struct request *request, struct carried **out)
 {
-    if (!bundles_make_room(gossip))
+    if (!make_room_for_bundle(gossip))
         return ERR_BUSY;
     struct carried *carried = memory_zeroed(1, sizeof *carried);
     carried->replica = replica;

@@ -26,7 +26,7 @@ static struct connection *connection_at(struct list *link)
     return LIST_ITEM(link, struct connection, link);
 }
 
-static struct connection *inbound_find(const struct guest_inbound *inbound, uint64_t id)
+static struct connection *find_connection(const struct guest_inbound *inbound, uint64_t id)
 {
     for (struct list *at = inbound->connections.next; at != &inbound->connections; at = at->next)
         if (connection_at(at)->id == id)
@@ -102,21 +102,21 @@ void guest_inbound_on_opened(struct guest_inbound *inbound, uint64_t id,
 
 void guest_inbound_on_active(struct guest_inbound *inbound, uint64_t id)
 {
-    struct connection *connection = inbound_find(inbound, id);
+    struct connection *connection = find_connection(inbound, id);
     if (connection != NULL)
         connection->heard_us = inbound->local->effects->now_us;
 }
 
 void guest_inbound_on_closed(struct guest_inbound *inbound, uint64_t id)
 {
-    struct connection *connection = inbound_find(inbound, id);
+    struct connection *connection = find_connection(inbound, id);
     if (connection != NULL)
         forget(inbound, connection);
 }
 
 void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t id, struct slice message)
 {
-    struct connection *connection = inbound_find(inbound, id);
+    struct connection *connection = find_connection(inbound, id);
     struct guest_message request;
     struct buf reply;
     if (connection == NULL)

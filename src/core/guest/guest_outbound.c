@@ -235,8 +235,7 @@ void guest_outbound_on_beacon(struct guest_outbound *outbound, uint64_t device,
 
 // --- events
 
-static struct guest_target *outbound_find(const struct guest_outbound *outbound,
-                                          uint64_t connection)
+static struct guest_target *find_target(const struct guest_outbound *outbound, uint64_t connection)
 {
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next)
         if (guest_target_at(at)->connection == connection)
@@ -247,7 +246,7 @@ static struct guest_target *outbound_find(const struct guest_outbound *outbound,
 void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connection,
                               const struct guest_identity *identity)
 {
-    struct guest_target *target = outbound_find(outbound, connection);
+    struct guest_target *target = find_target(outbound, connection);
     if (target == NULL)
         return;
     bool is_expected = is_member(target) ? identity->role == GUEST_ROLE_MEMBER
@@ -287,7 +286,7 @@ static void on_greeted(struct guest_outbound *outbound, struct guest_target *tar
 void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connection,
                                struct slice bytes)
 {
-    struct guest_target *target = outbound_find(outbound, connection);
+    struct guest_target *target = find_target(outbound, connection);
     struct guest_message message;
     if (target == NULL || !target->is_open)
         return;
@@ -317,7 +316,7 @@ static void await_reply(const struct guest_outbound *outbound, struct guest_targ
 
 void guest_outbound_on_active(struct guest_outbound *outbound, uint64_t connection)
 {
-    struct guest_target *target = outbound_find(outbound, connection);
+    struct guest_target *target = find_target(outbound, connection);
     if (target != NULL && target->is_open && guest_visit_is_waiting(&target->visit))
         await_reply(outbound, target);
 }
@@ -325,7 +324,7 @@ void guest_outbound_on_active(struct guest_outbound *outbound, uint64_t connecti
 void guest_outbound_on_closed(struct guest_outbound *outbound, uint64_t connection,
                               const char *reason)
 {
-    struct guest_target *target = outbound_find(outbound, connection);
+    struct guest_target *target = find_target(outbound, connection);
     if (target == NULL)
         return;
     target->connection = 0;
@@ -376,7 +375,7 @@ static void report_slow_transfer(struct guest_outbound *outbound, struct guest_v
     visit->slow.space = 0;
 }
 
-static void outbound_advance(struct guest_outbound *outbound, struct guest_target *target)
+static void advance_target(struct guest_outbound *outbound, struct guest_target *target)
 {
     struct guest_visit *visit = &target->visit;
     bool is_due = target->next_us <= now_of(outbound);
@@ -427,7 +426,7 @@ static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target
         return target->resume_us;
     target->resume_us = 0;
     if (target->is_open)
-        outbound_advance(outbound, target);
+        advance_target(outbound, target);
     else if (is_member(target) && target->connection == 0 && target->next_us <= now_us)
         dial(outbound, target);
     if (target->is_open && now_us < target->visit.offer_us &&
@@ -530,7 +529,7 @@ uint64_t guest_outbound_tick(struct guest_outbound *outbound)
     // Serve the member that this guest stays connected to (`home`) first, so that data is
     // synchronized with it rather than with another member.
     if (outbound->home != NULL)
-        outbound_advance(outbound, outbound->home);
+        advance_target(outbound, outbound->home);
     uint64_t wake_us = keep_partners(outbound);
     uint64_t inquiry_us = watch_loss(outbound);
     if (inquiry_us < wake_us)

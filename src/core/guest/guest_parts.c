@@ -10,7 +10,8 @@ static struct guest_partial *partial_at(struct list *link)
     return LIST_ITEM(link, struct guest_partial, link);
 }
 
-static struct guest_partial *parts_find(const struct guest_parts *parts, struct guest_parts_key key)
+static struct guest_partial *find_partial(const struct guest_parts *parts,
+                                          struct guest_parts_key key)
 {
     for (struct list *at = parts->partials.next; at != &parts->partials; at = at->next)
         if (partial_at(at)->key.device == key.device && partial_at(at)->key.space == key.space)
@@ -41,12 +42,12 @@ void guest_parts_release(struct guest_parts *parts)
 const struct guest_partial *guest_parts_find(const struct guest_parts *parts,
                                              struct guest_parts_key key)
 {
-    return parts_find(parts, key);
+    return find_partial(parts, key);
 }
 
 void guest_parts_discard(struct guest_parts *parts, struct guest_parts_key key)
 {
-    struct guest_partial *partial = parts_find(parts, key);
+    struct guest_partial *partial = find_partial(parts, key);
     if (partial != NULL)
         remove_partial(parts, partial);
 }
@@ -87,7 +88,7 @@ uint64_t guest_parts_add(struct guest_parts *parts, uint64_t device,
     if (part->id == 0 || part->id > INT64_MAX || part->bytes.length == 0 ||
         part->offset > part->total || part->bytes.length > part->total - part->offset)
         return 0;
-    struct guest_partial *partial = parts_find(parts, key);
+    struct guest_partial *partial = find_partial(parts, key);
     if (partial == NULL || partial->id != part->id || partial->total_bytes != part->total)
         partial = begin(parts, key, part);
     if (partial == NULL)
@@ -106,7 +107,7 @@ uint64_t guest_parts_add(struct guest_parts *parts, uint64_t device,
 bool guest_parts_take(struct guest_parts *parts, struct guest_parts_key key, uint64_t id,
                       struct buf *out)
 {
-    struct guest_partial *partial = parts_find(parts, key);
+    struct guest_partial *partial = find_partial(parts, key);
     buf_init(out, 0);
     if (partial == NULL || partial->id != id || partial->bytes.length < partial->total_bytes)
         return false;

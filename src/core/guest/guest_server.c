@@ -486,9 +486,9 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
     return ok;
 }
 
-static bool on_guest_server_part(struct guest_local *local, uint64_t device,
-                                 const struct guest_access *access,
-                                 const struct guest_message_part *part, struct buf *reply)
+static bool on_pushed_part(struct guest_local *local, uint64_t device,
+                           const struct guest_access *access, const struct guest_message_part *part,
+                           struct buf *reply)
 {
     struct guest_message message = {.kind = GUEST_HELD};
     if (!guest_local_is_member(local) || access->is_control ||
@@ -598,7 +598,7 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
     if (request->kind == GUEST_PUSH)
         return on_push(local, client->identity.device, &access, &request->push, reply);
     if (request->kind == GUEST_PART)
-        return on_guest_server_part(local, client->identity.device, &access, &request->part, reply);
+        return on_pushed_part(local, client->identity.device, &access, &request->part, reply);
     struct space *space = &access.replica->space;
     if (!guest_local_is_member(local) || space->damaged)
         return done(GUEST_REFUSED, reply);

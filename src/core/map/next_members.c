@@ -6,7 +6,7 @@
 #include "core/map/voters.h"
 #include "core/map/zones.h"
 
-static struct map_node *member_node_of(struct cluster_map *map, node_id id)
+static struct map_node *mutable_node(struct cluster_map *map, node_id id)
 {
     for (unsigned i = 0; i < map->node_count; i++)
         if (map->nodes[i].id == id)
@@ -51,7 +51,7 @@ static void set_up(struct map_node *node, struct progress *progress)
 
 void next_members_begin_removal(struct cluster_map *map, node_id id, struct progress *progress)
 {
-    struct map_node *node = member_node_of(map, id);
+    struct map_node *node = mutable_node(map, id);
     if (node->leaving)
         return;
     node->leaving = true;
@@ -102,7 +102,7 @@ static void admit_new(struct cluster_map *map, const struct want_admit *admit,
         if (map->nodes[i].state == NODE_DOWN && is_at(&map->nodes[i], admit->peer_address))
             next_members_begin_removal(map, map->nodes[i].id, progress);
     next_members_add(map, admit);
-    expect_zone(map, member_node_of(map, cluster_map_node_of_store(map, admit->store_id)->id));
+    expect_zone(map, mutable_node(map, cluster_map_node_of_store(map, admit->store_id)->id));
     progress->changed = true;
     request_placement(progress);
 }
@@ -118,7 +118,7 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
         admit_new(map, admit, progress);
         return;
     }
-    struct map_node *node = member_node_of(map, known->id);
+    struct map_node *node = mutable_node(map, known->id);
     if (admit->incarnation <= node->incarnation)
         return; // the map already has this process, or a later one
     // A node that an operator has marked as failed (a failure drill) is not readmitted with
@@ -210,7 +210,7 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
 void next_members_set_state(struct cluster_map *map, const struct change *change,
                             struct progress *progress)
 {
-    struct map_node *node = member_node_of(map, change->node);
+    struct map_node *node = mutable_node(map, change->node);
     if (node_set_has(progress->changed_nodes, change->node))
         return;
     if (change->kind == CHANGE_FAIL && node->state != NODE_FAILED)

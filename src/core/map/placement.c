@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 enum {
-    PLACEMENT_IMBALANCE_PERCENT_MAX = 2,
+    QUOTA_SLACK_PERCENT = 2,
     GROUPS_PER_NODE_MAX = 2,
     // The search for groups ends at this multiple of the unavoidable copies.
     COPIES_FACTOR_GOOD = 2,
@@ -26,8 +26,8 @@ struct proposal {
 };
 
 // Adds the routes that are still of use, and on which each slot needs `copies` new replicas.
-static void add_placement_routes(struct proposal *proposal, const struct replica_groups *before,
-                                 unsigned copies)
+static void add_routes_with_copies(struct proposal *proposal, const struct replica_groups *before,
+                                   unsigned copies)
 {
     struct transport *moves = &proposal->moves;
     for (unsigned from = 0; from < before->count; from++) {
@@ -53,7 +53,7 @@ static struct proposal propose(const struct quotas *quotas, const struct replica
     // The cheapest routes are filled first, so a slot keeps as many of its replicas as it can.
     for (unsigned copies = 0; copies <= quotas->replicas; copies++) {
         size_t first = moves->route_count;
-        add_placement_routes(&proposal, before, copies);
+        add_routes_with_copies(&proposal, before, copies);
         transport_solve(moves);
         for (size_t i = first; i < moves->route_count; i++)
             proposal.copies += copies * moves->routes[i].amount;
@@ -104,7 +104,7 @@ static bool fits_quotas(const struct quotas *quotas, const struct replica_groups
     *missing = 0;
     for (node_id id = 1; id <= NODES_MAX; id++) {
         uint64_t quota = quotas->of[id] * SLOTS / quotas->units;
-        uint64_t slack = quota * PLACEMENT_IMBALANCE_PERCENT_MAX / 100;
+        uint64_t slack = quota * QUOTA_SLACK_PERCENT / 100;
         fits = fits && stored[id] + slack >= quota && stored[id] <= quota + slack;
         if (stored[id] < quota)
             *missing += quota - stored[id] + 1; // the division has rounded the quota down

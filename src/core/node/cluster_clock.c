@@ -123,7 +123,7 @@ void cluster_clock_on_map(struct cluster_clock *clock, struct effects *effects)
     cluster_clock_tick(clock, effects);
 }
 
-static void cluster_clock_answer(const struct cluster_clock *clock, struct effects *effects,
+static void answer_clock_request(const struct cluster_clock *clock, struct effects *effects,
                                  uint64_t peer, const struct message *ask)
 {
     uint64_t now_us = effects->now_us;
@@ -170,7 +170,7 @@ void cluster_clock_on_message(struct cluster_clock *clock, struct effects *effec
     if (from == NULL || !is_in_use(clock))
         return;
     if (message->kind == MESSAGE_CLOCK_ASK)
-        cluster_clock_answer(clock, effects, peer, message);
+        answer_clock_request(clock, effects, peer, message);
     else if (message->to_incarnation == clock->agreement->identity.incarnation)
         take_reading(clock, effects->now_us, from, &message->clock);
     if (!was_known && is_known(clock))

@@ -19,7 +19,7 @@ struct selection {
 };
 
 // The keys of one batch.
-struct decision_batch_page {
+struct batch_keys {
     struct decision_builder builder;
     struct decision_batches *batches;
     struct buf linked; // the keys that were visited together with another, each with its length
@@ -135,7 +135,7 @@ static enum err note_waiting(struct decision_batches *batches, const struct vers
     return error;
 }
 
-static enum err append_decisions(struct decision_batch_page *page, const struct forecast *forecast)
+static enum err append_decisions(struct batch_keys *page, const struct forecast *forecast)
 {
     struct decision_builder *builder = &page->builder;
     struct selection *by_key = memory_zeroed(forecast->key_count, sizeof *by_key);
@@ -161,7 +161,7 @@ static enum err append_decisions(struct decision_batch_page *page, const struct 
 }
 
 // Returns ERR_RETRY if the key must be the first of a batch.
-static enum err decide_key(struct decision_batch_page *page, struct slice key)
+static enum err decide_key(struct batch_keys *page, struct slice key)
 {
     struct forecast forecast;
     if (key_list_has(buf_slice(&page->linked), key))
@@ -184,7 +184,7 @@ static void continue_after(struct decision_batches *batches, struct list_cursor 
         memmove(batches->key, cursor.key.bytes, cursor.key.length);
 }
 
-static enum err decide_page(struct decision_batch_page *page)
+static enum err decide_page(struct batch_keys *page)
 {
     struct decision_batches *batches = page->batches;
     struct list_cursor cursor = {batches->slot, slice_of(batches->key, batches->key_bytes)};
@@ -212,7 +212,7 @@ static enum err decide_page(struct decision_batch_page *page)
 enum err decision_batch_make(struct decision_batches *batches, struct space *space,
                              struct knowledge *settled, struct buf *out)
 {
-    struct decision_batch_page page = {.batches = batches};
+    struct batch_keys page = {.batches = batches};
     if (!batches->is_in_round) {
         batches->is_in_round = true;
         batches->has_full_window = false;

@@ -63,7 +63,7 @@ static void print_summary(const struct command *command)
 }
 
 // Formats the command's summary as a sentence, followed by its detailed help text.
-static void help_describe(const struct command *command, char text[TEXT_BYTES_MAX])
+static void describe_command(const struct command *command, char text[TEXT_BYTES_MAX])
 {
     bool has_detail = command->detail != NULL;
     snprintf(text, TEXT_BYTES_MAX, "%c%s.%s%s", toupper((unsigned char)command->summary[0]),
@@ -190,7 +190,7 @@ void help_print_command(const struct command_list *list, const struct options *o
                         const struct command *command)
 {
     char text[TEXT_BYTES_MAX];
-    help_describe(command, text);
+    describe_command(command, text);
     printf("Usage: brusio %s%s%s [options]\n\n%s\n", command->name,
            command->operands[0] != '\0' ? " " : "", command->operands, text);
     print_examples(command);
@@ -212,7 +212,7 @@ static void print_manual_command(const struct options *options, const struct com
     const char *separator = "\nOptions:";
     const struct option_spec *spec;
     snprintf(name, sizeof name, "brusio %s", command->name);
-    help_describe(command, text);
+    describe_command(command, text);
     for (unsigned id = 0; (spec = option_spec_of(options, id)) != NULL; id++) {
         if ((own & OPTION_BIT(id)) == 0)
             continue;

@@ -30,7 +30,7 @@ struct path {
     char text[PATH_MAX + NAME_BYTES_MAX];
 };
 
-static struct path damaged_store_path_of(const char *directory, const char *name)
+static struct path path_in_directory(const char *directory, const char *name)
 {
     struct path path;
     snprintf(path.text, sizeof path.text, "%s/%s", directory, name);
@@ -39,19 +39,18 @@ static struct path damaged_store_path_of(const char *directory, const char *name
 
 static bool exists(const char *directory, const char *name)
 {
-    return access(damaged_store_path_of(directory, name).text, F_OK) == 0;
+    return access(path_in_directory(directory, name).text, F_OK) == 0;
 }
 
 static bool is_link(const char *directory, const char *name)
 {
     struct stat status;
-    return lstat(damaged_store_path_of(directory, name).text, &status) == 0 &&
-           S_ISLNK(status.st_mode);
+    return lstat(path_in_directory(directory, name).text, &status) == 0 && S_ISLNK(status.st_mode);
 }
 
 static bool open_and_sync(const char *directory, const char *name, int flags)
 {
-    int fd = open(damaged_store_path_of(directory, name).text, flags | O_RDONLY | O_CLOEXEC, 0600);
+    int fd = open(path_in_directory(directory, name).text, flags | O_RDONLY | O_CLOEXEC, 0600);
     bool is_synced = fd >= 0 && fsync(fd) == 0;
     if (fd >= 0)
         close(fd);
@@ -60,8 +59,8 @@ static bool open_and_sync(const char *directory, const char *name, int flags)
 
 static bool rename_and_sync(const char *directory, const char *from, const char *to)
 {
-    return rename(damaged_store_path_of(directory, from).text,
-                  damaged_store_path_of(directory, to).text) == 0 &&
+    return rename(path_in_directory(directory, from).text, path_in_directory(directory, to).text) ==
+               0 &&
            open_and_sync(directory, ".", O_DIRECTORY);
 }
 
@@ -98,13 +97,13 @@ static bool set_flag(void *self, enum rebuild_place place, enum store_flag flag,
     char name[NAME_BYTES_MAX];
     const char *file = flag_file(place, flag, name);
     return (is_set ? open_and_sync(self, file, O_CREAT)
-                   : unlink(damaged_store_path_of(self, file).text) == 0) &&
+                   : unlink(path_in_directory(self, file).text) == 0) &&
            open_and_sync(self, place_names[place], O_DIRECTORY);
 }
 
 static bool create_store(void *self, enum rebuild_place place)
 {
-    return mkdir(damaged_store_path_of(self, place_names[place]).text, 0700) == 0;
+    return mkdir(path_in_directory(self, place_names[place]).text, 0700) == 0;
 }
 
 static bool rename_store(void *self, enum rebuild_place from, enum rebuild_place to)
@@ -125,7 +124,7 @@ static bool keep_store(void *self, enum rebuild_place place, unsigned *number)
 static bool remove_store(void *self, enum rebuild_place place)
 {
     return !has_store(self, place) ||
-           nftw(damaged_store_path_of(self, place_names[place]).text, remove_entry,
+           nftw(path_in_directory(self, place_names[place]).text, remove_entry,
                 OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS) == 0;
 }
 
@@ -191,7 +190,7 @@ static enum err write_store(void *context, struct carry_over_result *out, struct
 static enum err install_store(const struct daemon_options *options, struct new_store_config store,
                               struct errmsg *detail)
 {
-    struct path target = damaged_store_path_of(options->data_directory, STORE_NAME_NEW);
+    struct path target = path_in_directory(options->data_directory, STORE_NAME_NEW);
     store.target = target.text;
     store.store_bytes_max = options->store_bytes_max;
     struct builder builder = {.config = store};
@@ -207,7 +206,7 @@ static enum err install_store(const struct daemon_options *options, struct new_s
 enum err damaged_store_replace(const struct daemon_options *options, struct errmsg *detail)
 {
     const char *directory = options->data_directory;
-    struct path source = damaged_store_path_of(directory, STORE_NAME_CURRENT);
+    struct path source = path_in_directory(directory, STORE_NAME_CURRENT);
     struct offline_voter *voter = NULL;
     struct recovery_survivor node = {0};
     enum err error = offline_voter_open(directory, &voter, detail);

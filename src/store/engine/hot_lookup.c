@@ -12,8 +12,8 @@ enum { CHECKS_ANSWERS = 0 };
 #endif
 
 // Returns the newest entry that the memtables have for a key, or NULL.
-static const struct hot_entry *hot_lookup_find(struct hot_store *store, enum store_table table,
-                                               struct slice key)
+static const struct hot_entry *find_newest_entry(struct hot_store *store, enum store_table table,
+                                                 struct slice key)
 {
     const struct hot_shard *shard = hot_shards_find(&store->shards, table, key);
     const struct hot_entry *entry = hot_table_find(&shard->table, table, key);
@@ -25,7 +25,7 @@ static void check_answer(struct hot_store *store, enum store_table table, struct
                          const struct slice *value, bool avoids_disk)
 {
     const struct store *base = &store->config.base;
-    const struct hot_entry *entry = hot_lookup_find(store, table, key);
+    const struct hot_entry *entry = find_newest_entry(store, table, key);
     struct slice stored;
     CHECK(entry == NULL || (value == NULL && entry->removed));
     if (entry != NULL)
@@ -81,7 +81,7 @@ enum err hot_store_get(void *self, enum store_table table, struct slice key, str
             check_answer(store, table, key, is_cached ? out : NULL, mode->avoids_disk);
         return is_cached ? ERR_OK : ERR_NOT_FOUND;
     }
-    const struct hot_entry *entry = hot_lookup_find(store, table, key);
+    const struct hot_entry *entry = find_newest_entry(store, table, key);
     if (entry == NULL)
         return read_base(store, table, key, hash, out, mode);
     if (entry->removed)
@@ -115,7 +115,7 @@ void hot_store_expect(void *self, enum store_table table, const struct slice *ke
 
 bool hot_store_has(struct hot_store *store, enum store_table table, struct slice key)
 {
-    return hot_lookup_find(store, table, key) != NULL;
+    return find_newest_entry(store, table, key) != NULL;
 }
 
 bool hot_store_is_in_memory(struct hot_store *store, enum store_table table, struct slice key)

@@ -48,7 +48,7 @@ struct spill_file {
 };
 
 // The user gets only the kind of error, so the log has the system's reason.
-static enum err spill_lmdb_error_of(int result)
+static enum err log_spill_error(int result)
 {
     if (result == MDB_SUCCESS)
         return ERR_OK;
@@ -125,7 +125,7 @@ static enum err spill_open(const char *directory, size_t memory_bytes, struct sp
         *out = file;
     else
         spill_close(file);
-    return spill_lmdb_error_of(result);
+    return log_spill_error(result);
 }
 
 static MDB_val run_key_make(struct run_key *out, uint32_t run, struct slice key)
@@ -160,7 +160,7 @@ static enum err spill_put(struct spill_file *file, struct spill_pair pair)
     MDB_val value = {.mv_size = pair.value.length + sizeof checksum};
     int result = mdb_cursor_put(file->cursor, &key, &value, MDB_APPEND | MDB_RESERVE);
     if (result != MDB_SUCCESS)
-        return spill_lmdb_error_of(result);
+        return log_spill_error(result);
     uint8_t *at = value.mv_data;
     (void)slice_copy_to(&at, pair.value);
     memcpy(at, &checksum, sizeof checksum);
@@ -169,7 +169,7 @@ static enum err spill_put(struct spill_file *file, struct spill_pair pair)
         return ERR_OK;
     result = mdb_txn_commit(file->txn);
     file->txn = NULL;
-    return spill_lmdb_error_of(result == MDB_SUCCESS ? begin_transaction(file) : result);
+    return log_spill_error(result == MDB_SUCCESS ? begin_transaction(file) : result);
 }
 
 static bool spill_remembers(struct spill_file *file, struct slice key)
@@ -213,7 +213,7 @@ static enum err spill_seek(struct spill_file *file, struct slice key, bool is_ex
                          ? seek_in_run(file, run, key, is_exclusive)
                          : MDB_SUCCESS;
         if (result != MDB_SUCCESS)
-            return spill_lmdb_error_of(result);
+            return log_spill_error(result);
         if (head->length > 0 && (file->found_run == 0 || slice_compare(*head, *out) < 0)) {
             file->found_run = run;
             *out = *head;
@@ -231,7 +231,7 @@ static enum err get_from_run(struct spill_file *file, uint32_t run, struct slice
     uint64_t checksum;
     int result = mdb_cursor_get(file->cursor, &wanted, &value, MDB_SET);
     if (result != MDB_SUCCESS)
-        return spill_lmdb_error_of(result);
+        return log_spill_error(result);
     if (value.mv_size < sizeof checksum)
         return ERR_IO;
     *out = slice_of(value.mv_data, value.mv_size - sizeof checksum);

@@ -109,7 +109,7 @@ static void print_opinion(const json_t *opinion)
     putchar('"');
 }
 
-static void print_mule_report_event(const struct mule_sync *sync, const json_t *event)
+static void print_mule_event(const struct mule_sync *sync, const json_t *event)
 {
     const char *done = json_string_value(json_object_get(event, "done"));
     const char *identity = json_string_value(json_object_get(event, "file"));
@@ -134,7 +134,7 @@ static void print_all(struct mule_report *report, const struct mule_sync *sync, 
     for (size_t i = 0; i < json_array_size(files); i++)
         print_file(report->output, json_array_get(files, i));
     for (size_t i = 0; i < events; i++)
-        print_mule_report_event(sync, json_array_get(sync->events, i));
+        print_mule_event(sync, json_array_get(sync->events, i));
     if (!report->begun)
         printf("%zu files, %zu with notes%s\n", json_object_size(sync->files),
                json_object_size(sync->threads), events == 0 ? "; nothing to change" : "");

@@ -171,7 +171,7 @@ static void append_id(struct buf *out, const struct exchange *exchange,
     buf_release(&named);
 }
 
-static void atom_show(struct exchange *exchange, json_t *page)
+static void show_atom_feed(struct exchange *exchange, json_t *page)
 {
     struct subject subject;
     struct buf parts[3];
@@ -233,7 +233,7 @@ void handle_atom(struct exchange *exchange)
     if (target_map(exchange) == NULL || !take_subject(exchange, &subject) ||
         !check_key(exchange, &subject))
         return;
-    struct annotation_query *query = annotation_list_new(exchange, atom_show);
+    struct annotation_query *query = annotation_list_new(exchange, show_atom_feed);
     query->limit = ENTRIES_MAX;
     if (set_query(exchange, &subject, query))
         annotation_list_begin(exchange);

@@ -107,7 +107,8 @@ static void report_annotation(const struct report *report, const struct annotati
         event_buffer_add_for(events, "annotation", event_json(report, annotation, true), bytes);
 }
 
-static void report_ask(struct report *report, const struct request *request, host_reply *respond)
+static void submit_for_report(struct report *report, const struct request *request,
+                              host_reply *respond)
 {
     report->asks = true;
     host_request(report->front->host, request, respond, report);
@@ -164,14 +165,14 @@ static void on_mutes(void *context, const struct reply *reply)
     struct request request = annotation_change_read(&report->change, &key);
     annotation_query_release(&report->mutes);
     annotation_mutes_take(&report->mutes, reply);
-    report_ask(report, &request, on_report_read);
+    submit_for_report(report, &request, on_report_read);
     buf_release(&key);
 }
 
 static void ask_mutes(struct report *report)
 {
     struct request request = annotation_mutes_request();
-    report_ask(report, &request, on_mutes);
+    submit_for_report(report, &request, on_mutes);
 }
 
 // Sends the event for a change of a person's display name, or for a moderation action or channel
@@ -195,7 +196,7 @@ static void report_control(const struct report *report)
 
 // --- the server's callbacks
 
-static void *report_begin(struct front *front)
+static void *begin_report(struct front *front)
 {
     static const uint8_t number[ANNOTATION_NUMBER_BYTES];
     const struct gossip *gossip = host_gossip(front->host);
@@ -278,7 +279,7 @@ static bool report_is_visible(const struct exchange *exchange, const struct even
     return may_read(exchange, topic) && is_in_audience(exchange, topic);
 }
 
-const struct reporter annotation_reporter = {.begin = report_begin,
+const struct reporter annotation_reporter = {.begin = begin_report,
                                              .is_due = is_due,
                                              .run = run,
                                              .end = end,

@@ -5,7 +5,7 @@
 
 static void make_next(struct exchange *exchange);
 
-static void channel_maker_respond(struct exchange *exchange, const struct reply *reply)
+static void respond_channel_made(struct exchange *exchange, const struct reply *reply)
 {
     struct channel_maker *maker = exchange->work;
     if (reply->error == ERR_BUSY) { // a deleted channel of this name is still being removed
@@ -33,7 +33,7 @@ static void make_next(struct exchange *exchange)
         struct request request = {.kind = REQUEST_SUBSCRIBE,
                                   .keyspace = family,
                                   .channel = slice_of_text(maker->names[maker->count - 1])};
-        exchange_ask(exchange, &request, channel_maker_respond);
+        exchange_ask(exchange, &request, respond_channel_made);
     }
 }
 

@@ -381,7 +381,7 @@ static enum err read_acceptance(struct exchange *exchange, const json_t *fields,
     return error == ERR_OK ? person_json_read_name(fields, work->name, problem) : error;
 }
 
-static void invitations_answer_found(struct exchange *exchange)
+static void answer_found_invitations(struct exchange *exchange)
 {
     json_t *answer = exchange_success();
     members_put(answer, "invitation",
@@ -397,7 +397,7 @@ void handle_invitation(struct exchange *exchange)
         return;
     work->invitation.hash = hash_of_secret(work);
     registry_call_change(exchange, change_find_invitation, &work->invitation,
-                         invitations_answer_found);
+                         answer_found_invitations);
 }
 
 static void answer_accepted(struct exchange *exchange)

@@ -231,8 +231,7 @@ void copy_space_continue(struct copy_space *space, const struct storage *storage
     effects_wake(effects, space->ask_us);
 }
 
-static void copy_space_answer(const struct storage *storage, struct effects *effects,
-                              node_id learner)
+static void send_copy_sizes(const struct storage *storage, struct effects *effects, node_id learner)
 {
     struct copy_sizes sizes = measure(storage, learner, node_bit(storage->local->self));
     struct message message = {
@@ -247,7 +246,7 @@ void copy_space_on_message(struct copy_space *space, const struct storage *stora
     if (!storage->local->live)
         return;
     if (message->kind == MESSAGE_COPY_SIZE_WANT) {
-        copy_space_answer(storage, effects, from);
+        send_copy_sizes(storage, effects, from);
     } else if (node_set_has(space->primaries, from)) {
         const struct message_copy_size *size = &message->copy_size;
         // One verdict per round of answers is enough.

@@ -32,7 +32,7 @@ struct evictor {
     uint64_t backoff_us;
 };
 
-struct eviction_pass_step {
+struct eviction_work {
     struct execution *execution;
     struct evictor *evictor;
     struct quota *quota;
@@ -79,8 +79,7 @@ void eviction_on_map(struct cleanup *cleanup)
 
 // Returns ERR_BUSY if the shard of a record can soon take another write, and ERR_UNAVAILABLE if
 // that may take long.
-static enum err check_shard(const struct eviction_pass_step *step, struct slice name,
-                            struct shard **out)
+static enum err check_shard(const struct eviction_work *step, struct slice name, struct shard **out)
 {
     struct replication *replication = step->execution->replication;
     struct shard *shard = shard_of(replication, step->quota->keyspace, store_key_slot(name));
@@ -95,12 +94,12 @@ static enum err check_shard(const struct eviction_pass_step *step, struct slice 
     return shard->queue.bytes >= UNCOMMITTED_BYTES_MAX ? ERR_BUSY : error;
 }
 
-static bool is_eviction_fetching(const struct eviction_pass_step *step)
+static bool awaits_fetches(const struct eviction_work *step)
 {
     return !background_is_ready(&step->execution->storage->urgent, step->evictor->fetches.ticket);
 }
 
-static enum err commit(const struct eviction_pass_step *step, struct shard_view *view)
+static enum err commit(const struct eviction_work *step, struct shard_view *view)
 {
     struct txn *txn = &step->execution->txn;
     for (size_t i = 0; i < txn->writes; i++)
@@ -113,7 +112,7 @@ static enum err commit(const struct eviction_pass_step *step, struct shard_view 
 
 // A task that has more to do writes its record again, which puts it back on the list. A task that
 // cannot run is left to housekeeping.c. Returns whether the step can continue.
-static bool run_eviction_task(const struct eviction_pass_step *step)
+static bool run_eviction_task(const struct eviction_work *step)
 {
     struct execution *execution = step->execution;
     struct evictor *evictor = step->evictor;
@@ -129,7 +128,7 @@ static bool run_eviction_task(const struct eviction_pass_step *step)
             shard_view_begin(&view, execution, shard, store_key_slot(name), true, false);
         shard_view_avoid_disk(&view, &evictor->fetches);
         execution->executor.run_task(execution->executor.context, txn, name);
-        must_retry = commit(step, &view) != ERR_OK && is_eviction_fetching(step);
+        must_retry = commit(step, &view) != ERR_OK && awaits_fetches(step);
     }
     if (must_retry)
         quota->tasks[quota->task_count++] = task;
@@ -139,7 +138,7 @@ static bool run_eviction_task(const struct eviction_pass_step *step)
 }
 
 // Returns ERR_NOT_FOUND if the key no longer qualifies.
-static enum err evict(const struct eviction_pass_step *step, struct shard *shard, struct slice name)
+static enum err evict(const struct eviction_work *step, struct shard *shard, struct slice name)
 {
     struct shard_view view;
     struct record record;
@@ -161,7 +160,7 @@ static enum err evict(const struct eviction_pass_step *step, struct shard *shard
 }
 
 // Returns whether the step can continue.
-static bool take_victim(const struct eviction_pass_step *step)
+static bool take_victim(const struct eviction_work *step)
 {
     struct evictor *evictor = step->evictor;
     struct victim_scan *scan = &evictor->scan;
@@ -200,7 +199,7 @@ static bool has_candidate_in_tail(const struct tail *tail, const struct quota *q
 
 // Writes are refused only if the scan cannot have missed a key. The next scan starts selective
 // again, so that it does not take the first key that it finds.
-static void back_off(const struct eviction_pass_step *step)
+static void back_off(const struct eviction_work *step)
 {
     struct evictor *evictor = step->evictor;
     struct quota *quota = step->quota;
@@ -217,7 +216,7 @@ static void back_off(const struct eviction_pass_step *step)
 }
 
 // Returns whether the step can continue.
-static bool find_victims(const struct eviction_pass_step *step)
+static bool find_victims(const struct eviction_work *step)
 {
     struct victim_scan *scan = &step->evictor->scan;
     enum victim_result result = victim_scan_step(scan, step->execution, step->quota, step->budget);
@@ -236,14 +235,14 @@ static bool find_victims(const struct eviction_pass_step *step)
 // --- one step
 
 // Returns the time at which to continue, or UINT64_MAX.
-static uint64_t free_space(const struct eviction_pass_step *step)
+static uint64_t free_space(const struct eviction_work *step)
 {
     struct evictor *evictor = step->evictor;
     const struct quota *quota = step->quota;
     for (bool continues = true; quota_is_exceeded(quota);) {
         if (budget_is_spent(step->budget))
             return step->now_us;
-        if (!continues || is_eviction_fetching(step))
+        if (!continues || awaits_fetches(step))
             return step->now_us + RETRY_US;
         if (quota->task_count > 0)
             continues = run_eviction_task(step);
@@ -257,7 +256,7 @@ static uint64_t free_space(const struct eviction_pass_step *step)
     return UINT64_MAX;
 }
 
-static void evict_in_keyspace(const struct eviction_pass_step *step, struct effects *effects)
+static void evict_in_keyspace(const struct eviction_work *step, struct effects *effects)
 {
     struct evictor *evictor = step->evictor;
     if (evictor->resume_us == 0)
@@ -283,7 +282,7 @@ void eviction_step(struct cleanup *cleanup, struct effects *effects)
     struct budget budget = budget_begin(cleanup->local->progress);
     for (struct list *link = evictors->next; link != evictors; link = link->next) {
         struct evictor *evictor = evictor_of(link);
-        const struct eviction_pass_step step = {
+        const struct eviction_work step = {
             execution, evictor, quota_set_find_limited(&execution->quotas, evictor->keyspace),
             &budget, effects->now_us};
         evict_in_keyspace(&step, effects);

@@ -144,7 +144,7 @@ static enum outcome offer(const struct call *call)
 }
 
 // Returns the member that received the request from the client, or NULL if it has left.
-static const struct map_node *execute_gateway_of(const struct call *call)
+static const struct map_node *gateway_node_of(const struct call *call)
 {
     return cluster_map_node_of_store(&call->execution->local->agreement->map,
                                      call->request->identity.gateway.store_id);
@@ -152,7 +152,7 @@ static const struct map_node *execute_gateway_of(const struct call *call)
 
 static bool is_gateway_down(const struct call *call)
 {
-    const struct map_node *gateway = execute_gateway_of(call);
+    const struct map_node *gateway = gateway_node_of(call);
     return gateway == NULL || gateway->state == NODE_DOWN;
 }
 
@@ -225,7 +225,7 @@ static bool awaits_eviction(const struct call *call)
 static bool is_awaited(const struct call *call)
 {
     const struct write_identity *identity = &call->request->identity;
-    const struct map_node *gateway = execute_gateway_of(call);
+    const struct map_node *gateway = gateway_node_of(call);
     return gateway != NULL && gateway->incarnation == identity->gateway.incarnation &&
            !receipts_is_finished(&call->execution->replication->receipts, identity->gateway,
                                  identity->number);

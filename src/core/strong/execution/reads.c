@@ -33,7 +33,7 @@ static struct read *read_of_source(void *source)
 
 // --- on the fiber
 
-static void reads_depend_on(struct read *read, uint64_t batch)
+static void depend_on_batch(struct read *read, uint64_t batch)
 {
     if (batch > read->view.batch && batch > read->view.shard->committed)
         read->view.batch = batch;
@@ -117,7 +117,7 @@ static enum err read_snapshot_record(void *source, struct slice name, bool is_wh
     read->has_read = read->has_lent = true;
     if (version == NULL || damage_admit(read->view.execution->storage, name) != ERR_OK)
         return (is_whole ? read->view_ops->get : read->view_ops->peek)(source, name, out);
-    reads_depend_on(read, version->batch);
+    depend_on_batch(read, version->batch);
     *out = version->record;
     return out->dead ? ERR_NOT_FOUND : ERR_OK;
 }
@@ -154,7 +154,7 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
         suspend(read);
     if (!is_valid(read) || shard_view_awaits_repair(&read->view))
         return ERR_BUSY;
-    reads_depend_on(read, shard_newest_batch(read->view.shard));
+    depend_on_batch(read, shard_newest_batch(read->view.shard));
     read->has_read = read->is_scanning = true;
     const struct store_mode mode = {.limit = span.limit};
     enum err error =
@@ -164,8 +164,8 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
 }
 
 // The store cannot be used during one of its scans, so the read is suspended only between parts.
-static enum err reads_scan(void *source, struct slice first, struct slice end, txn_visit *visit,
-                           void *context)
+static enum err scan_snapshot(void *source, struct slice first, struct slice end, txn_visit *visit,
+                              void *context)
 {
     struct read *read = read_of_source(source);
     struct store_key next;
@@ -182,7 +182,7 @@ static enum err reads_scan(void *source, struct slice first, struct slice end, t
 }
 
 // The keys of a pipeline are fetched in parallel.
-static void reads_expect(void *source, const struct slice *keys, size_t count)
+static void expect_keys(void *source, const struct slice *keys, size_t count)
 {
     struct read *read = read_of_source(source);
     if (count > 1 && is_valid(read) &&
@@ -211,7 +211,7 @@ static struct stamp flushed(void *source)
         return read->flushed;
     if (read->snapshot.snapshots == NULL)
         return read->view_ops->flushed(source);
-    reads_depend_on(read, read->flush_batch);
+    depend_on_batch(read, read->flush_batch);
     return read->flushed;
 }
 
@@ -257,8 +257,8 @@ void read_start(struct read *read, struct shard *shard, uint16_t slot, bool has_
     static const struct txn_source_ops ops = {.get = get,
                                               .peek = peek,
                                               .lend = lend,
-                                              .scan = reads_scan,
-                                              .expect = reads_expect,
+                                              .scan = scan_snapshot,
+                                              .expect = expect_keys,
                                               .expect_range = expect_range,
                                               .flushed = flushed,
                                               .watermark = watermark,

@@ -154,7 +154,7 @@ static void roll_up(const struct range_query *query, struct range_entry *entry)
 // Adds a key from the index to the page, unless the listing hides it. Returns false if the page has
 // no room for the key. A page thus counts as cut short only if another entry exists, so the client
 // never has to fetch an empty last page.
-static bool range_visit(struct reader *reader, const struct indexed_key *key)
+static bool add_indexed_key(struct reader *reader, const struct indexed_key *key)
 {
     struct range_entry entry = {.position = key->position};
     struct store_key name;
@@ -189,7 +189,7 @@ static void read_entries(struct reader *reader)
             key_position_set(&reader->page.next, key.position);
             break;
         }
-        if (!range_visit(reader, &key))
+        if (!add_indexed_key(reader, &key))
             break;
     }
     if (iterator.error != ERR_OK)

@@ -104,7 +104,7 @@ static void search_unconfirmed(struct catch_up *catch_up, struct effects *effect
 
 // --- the primary
 
-static struct digests *comparison_digests_of(const struct comparison *comparison)
+static struct digests *compared_digests(const struct comparison *comparison)
 {
     return digests_find(comparison->catch_up->storage, comparison->peer.keyspace);
 }
@@ -123,7 +123,7 @@ static void next_follower(struct comparison *comparison)
 {
     comparison->is_running = comparison->to_ask != 0;
     if (!comparison->is_running) {
-        slot_set_subtract(&comparison_digests_of(comparison)->to_compare, &comparison->slots);
+        slot_set_subtract(&compared_digests(comparison)->to_compare, &comparison->slots);
         comparison->compared = 0;
         return;
     }
@@ -134,7 +134,7 @@ static void next_follower(struct comparison *comparison)
 
 // During a rebalancing, maps can arrive faster than a primary can ask all its followers. A
 // comparison that a map has interrupted therefore skips the followers that it has finished.
-static void begin_comparison_shard(struct comparison *comparison, struct digests *digests)
+static void compare_next_shard(struct comparison *comparison, struct digests *digests)
 {
     struct slot_set slots;
     while (!comparison->is_running) {
@@ -161,7 +161,7 @@ static void send_round(struct comparison *comparison, struct effects *effects)
     struct sync_peer *peer = &comparison->peer;
     struct shard *shard = sync_peer_shard(peer);
     const struct slot_set stalled =
-        slot_health_select(&comparison_digests_of(comparison)->health, SLOT_STALLED);
+        slot_health_select(&compared_digests(comparison)->health, SLOT_STALLED);
     if (slot_set_overlaps(&peer->slots, &stalled)) {
         slot_set_subtract(&peer->slots, &stalled);
         sync_peer_begin(peer);
@@ -173,7 +173,7 @@ static void send_round(struct comparison *comparison, struct effects *effects)
     primary_update(comparison->catch_up->replication, effects, shard, peer->id);
     struct buf *bytes = replication_scratch(comparison->catch_up->replication);
     slot_set_encode(bytes, &peer->slots);
-    digests_encode_groups(comparison_digests_of(comparison), &peer->slots,
+    digests_encode_groups(compared_digests(comparison), &peer->slots,
                           width_of(comparison->round, &peer->slots), bytes);
     struct message message = {.kind = MESSAGE_COMPARE,
                               .compare = {.session = peer->session,
@@ -199,12 +199,11 @@ void comparison_continue(struct comparison *comparison, struct effects *effects)
         if (searches && digests->built == SLOTS)
             search_unconfirmed(catch_up, effects, digests);
         if (!comparison->is_running && !slot_set_is_empty(&digests->to_compare))
-            begin_comparison_shard(comparison, digests);
+            compare_next_shard(comparison, digests);
     }
     if (!comparison->is_running)
         comparison->compared = 0;
-    else if (!damage_is_unsettled(storage, comparison_digests_of(comparison),
-                                  &comparison->peer.slots) &&
+    else if (!damage_is_unsettled(storage, compared_digests(comparison), &comparison->peer.slots) &&
              (!comparison->is_sent || sync_peer_is_overdue(&comparison->peer, effects)))
         send_round(comparison, effects);
 }
@@ -216,10 +215,10 @@ static void on_compared(struct comparison *comparison, struct slice bytes)
     slot_set_decode(&in, &differing);
     slot_set_intersect(&differing, &comparison->peer.slots);
     const struct slot_set stalled =
-        slot_health_select(&comparison_digests_of(comparison)->health, SLOT_STALLED);
+        slot_health_select(&compared_digests(comparison)->health, SLOT_STALLED);
     if (in.failed || slot_set_overlaps(&differing, &stalled))
         return;
-    conclude(comparison->catch_up->storage, comparison_digests_of(comparison), comparison->round,
+    conclude(comparison->catch_up->storage, compared_digests(comparison), comparison->round,
              &comparison->peer.slots, &differing);
     if (slot_set_is_empty(&differing) || comparison->round == COMPARE_AGAIN) {
         comparison->compared |= node_bit(comparison->peer.id);
@@ -229,8 +228,7 @@ static void on_compared(struct comparison *comparison, struct slice bytes)
     }
 }
 
-static void on_comparison_want(const struct storage *storage,
-                               const struct message_compare_want *want)
+static void on_compare_want(const struct storage *storage, const struct message_compare_want *want)
 {
     struct digests *digests = digests_find(storage, (uint32_t)want->keyspace);
     struct cursor in = cursor_of(want->slots);
@@ -246,7 +244,7 @@ void comparison_on_message(struct comparison *comparison, struct effects *effect
     if (message->kind == MESSAGE_COMPARE)
         on_compare(comparison->catch_up, effects, from, &message->compare);
     else if (message->kind == MESSAGE_COMPARE_WANT)
-        on_comparison_want(comparison->catch_up->storage, &message->compare_want);
+        on_compare_want(comparison->catch_up->storage, &message->compare_want);
     else if (comparison->is_running &&
              sync_peer_is_answer(&comparison->peer, from, message->compared.session))
         on_compared(comparison, message->compared.differing);

@@ -259,8 +259,8 @@ static void on_answer(struct salvage *salvage, struct effects *effects,
 }
 
 // Asks for the records that have the fingerprint of record `first`, unless an earlier one has it.
-static void salvage_ask(struct salvage *salvage, struct effects *effects, struct lost_span span,
-                        size_t first)
+static void ask_for_copies(struct salvage *salvage, struct effects *effects, struct lost_span span,
+                           size_t first)
 {
     struct replication *replication = salvage->replication;
     const struct agreement *agreement = replication->local->agreement;
@@ -291,7 +291,7 @@ static size_t ask_for_slot(struct salvage *salvage, struct effects *effects, str
     struct lost_span span = lost_table_span(&replication->storage->integrity.lost, keyspace, slot);
     if (local_is_primary(replication->local, local_slot(replication->local, keyspace, slot)))
         for (size_t i = 0; i < span.count; i++)
-            salvage_ask(salvage, effects, span, i);
+            ask_for_copies(salvage, effects, span, i);
     return span.count;
 }
 

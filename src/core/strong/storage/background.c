@@ -107,7 +107,7 @@ static bool pass(struct background_step *step, struct slice key, size_t value_by
     return false;
 }
 
-static bool visit_background_pair(void *context, struct slice key, struct slice value)
+static bool forward_pair(void *context, struct slice key, struct slice value)
 {
     struct background_step *step = context;
     const struct scan_visitor *visitor = step->visitor;
@@ -125,7 +125,7 @@ static bool visit_skipped(void *context, struct slice key)
 }
 
 // The name of a damaged pair may be out of order, so the scan cannot pause at it.
-static bool background_visit_damaged(void *context, struct slice key)
+static bool forward_damaged_pair(void *context, struct slice key)
 {
     const struct background_step *step = context;
     (void)step->visitor->damaged(step->visitor->context, key);
@@ -137,11 +137,11 @@ static enum err read_pairs(const struct store *store, const struct store_span *s
 {
     const struct store_mode mode = {
         .limit = span->limit,
-        .damaged = step->visitor->damaged != NULL ? background_visit_damaged : NULL,
+        .damaged = step->visitor->damaged != NULL ? forward_damaged_pair : NULL,
         .skipped = visit_skipped,
         .avoids_disk = !step->budget->may_block && step->scan->misses < MISSES_MAX};
-    return store->ops->scan(store->self, span->table, span->first, span->end, visit_background_pair,
-                            step, &mode);
+    return store->ops->scan(store->self, span->table, span->first, span->end, forward_pair, step,
+                            &mode);
 }
 
 // Many scans end after a few pairs, so the fetches start small.

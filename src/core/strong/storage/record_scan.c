@@ -28,7 +28,7 @@ static bool is_wanted(const struct record_visitor *visitor, struct slice name)
     return visitor->slots == NULL || slot_set_has(visitor->slots, store_key_slot(name));
 }
 
-static bool record_scan_visit_damaged(void *context, struct slice name)
+static bool report_damaged_record(void *context, struct slice name)
 {
     const struct scan_step *step = context;
     const struct record_visitor *visitor = step->visitor;
@@ -44,7 +44,7 @@ static bool visit_scanned_pair(void *context, struct slice name, struct slice by
     const struct record_visitor *visitor = step->visitor;
     struct record record;
     if (!store_key_is_valid(name) || record_decode(bytes, &record) != ERR_OK)
-        return record_scan_visit_damaged(step, name);
+        return report_damaged_record(step, name);
     if (!is_wanted(visitor, name))
         return false;
     const struct txn_former version = txn_former_of(&record);
@@ -95,7 +95,7 @@ enum scan_result record_scan_step(struct record_scan *scan, struct storage *stor
     struct scan_step step = {.storage = storage, .visitor = visitor};
     const struct table_scan start = scan->scan;
     const struct scan_visitor pairs = {.pair = visit_scanned_pair,
-                                       .damaged = record_scan_visit_damaged,
+                                       .damaged = report_damaged_record,
                                        .limit = visitor->skips_values ? record_header_bytes : NULL,
                                        .context = &step};
     struct background *background = visitor->is_urgent ? &storage->urgent : &storage->background;
