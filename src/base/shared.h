@@ -10,8 +10,9 @@
 #include "base/slice.h"
 
 struct shared {
-    size_t references;
-    void *adopted; // memory from malloc that is freed with the last reference, or NULL
+    uint32_t references;
+    uint32_t pooled_bytes; // the size of the block if it may return to its pool, and otherwise 0
+    void *adopted;         // memory from malloc that is freed with the last reference, or NULL
     uint8_t bytes[];
 };
 

@@ -1,6 +1,7 @@
 #include "adapter/os/heap.h"
 
 #include "adapter/os/huge_pages.h"
+#include "base/block_pool.h"
 
 #include <malloc.h>
 #include <stdbool.h>
@@ -31,9 +32,13 @@ static struct {
     uint64_t trim_ms; // 0 if nothing has changed since the last trim
 } review;
 
-void heap_init(uint64_t limit_bytes)
+void heap_init(uint64_t limit_bytes, size_t pool_bytes)
 {
     review.limit_bytes = limit_bytes;
+#ifdef __SANITIZE_ADDRESS__
+    pool_bytes = 0; // the sanitizer finds a use after free only until the block is reused
+#endif
+    block_pool_set_limit(pool_bytes);
 #ifdef __GLIBC__
     if (limit_bytes < AMPLE_BYTES) {
         mallopt(M_MMAP_THRESHOLD, (int)(limit_bytes / 256));
@@ -97,6 +102,7 @@ void heap_review(uint64_t now_ms, size_t request_bytes)
     bool is_calm = review.trim_ms != 0 && now_ms >= review.trim_ms;
     if (!is_urgent && !is_calm)
         return;
+    block_pool_drain();
 #ifdef __GLIBC__
     (void)malloc_trim(0);
 #endif

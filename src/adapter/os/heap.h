@@ -1,12 +1,13 @@
-// Tunes glibc's allocator for a node. With another C library, these functions do nothing.
+// Tunes glibc's allocator for a node. With another C library, only the block pool has an effect.
 #ifndef BRUSIO_ADAPTER_OS_HEAP_H
 #define BRUSIO_ADAPTER_OS_HEAP_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-// `limit_bytes` is how much the process expects to allocate at most.
-void heap_init(uint64_t limit_bytes);
+// `limit_bytes` is how much the process expects to allocate at most. The calling thread may keep
+// `pool_bytes` of freed blocks (base/block_pool.h), and must be the one that calls heap_review.
+void heap_init(uint64_t limit_bytes, size_t pool_bytes);
 
 // Requests transparent huge pages for the part by which the heap has grown. The cache of
 // collections is read at random, so most of its lookups would otherwise miss the TLB. This makes a

@@ -30,6 +30,8 @@ enum {
     REPAIR_DELAY_S_DEFAULT = 60,
     MEMORY_DEFAULT_SHARE = 4, // the rest is for requests and the kernel's page cache
     MEMORY_CACHE_SHARE = 4,
+    MEMORY_POOL_SHARE = 16, // of the cache
+    MEMORY_POOL_BYTES_MAX = 16 << 20,
     MEMORY_KERNEL_SHARE = 8, // for sockets and the page cache
     MEMORY_PROGRAM_BYTES = 16 << 20,
     REPAIR_DELAY_S_MAX = 86400,
@@ -857,6 +859,8 @@ static void divide_memory(struct daemon_options *out)
     if (out->account_bytes == 0)
         out->account_bytes = default_account_bytes(memory_limit(), out->memory_bytes);
     out->cache_bytes = out->memory_bytes / MEMORY_CACHE_SHARE;
+    size_t pool_bytes = out->cache_bytes / MEMORY_POOL_SHARE;
+    out->pool_bytes = pool_bytes < MEMORY_POOL_BYTES_MAX ? pool_bytes : MEMORY_POOL_BYTES_MAX;
 }
 
 // What follows from other options where it was not given.

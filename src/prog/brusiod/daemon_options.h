@@ -82,6 +82,7 @@ struct daemon_options {
     uint64_t account_bytes;   // see base/memory_account.h
     size_t memory_bytes;
     size_t cache_bytes; // the part of `memory_bytes` for the cache of collections
+    size_t pool_bytes;  // the part of `cache_bytes` that is set aside for freed blocks
     enum log_level log_level;
     enum log_format log_format;
     struct guest_options guest; // derived from the fields above
