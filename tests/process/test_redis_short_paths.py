@@ -1,4 +1,4 @@
-"""Reads need no request, and the short writes of several clients share one. No client can tell the difference."""
+"""Reads need no request, and the short writes or messages of clients share one. No client can tell the difference."""
 
 import contextlib
 import os
@@ -14,6 +14,16 @@ OK = b"+OK"
 
 def words(lines):
     return [line.encode().split() for line in lines.split(",")]
+
+
+@contextlib.contextmanager
+def paused(pid):
+    """The node finds everything that is sent meanwhile in one turn."""
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
 
 
 class SingleNode(cluster.ClusterTest):
@@ -81,21 +91,11 @@ class DirectReads(SingleNode):
 
 
 class WriteGroups(SingleNode):
-    @contextlib.contextmanager
-    def paused(self):
-        """The node finds everything that is sent meanwhile in one turn."""
-        pid = self.cluster.pid(1)
-        os.kill(pid, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            os.kill(pid, signal.SIGCONT)
-
     def together(self, pipelines, tokens=None):
         """Sends each pipeline on its own connection, and returns the replies and the number of requests."""
         clients = [self.connect((tokens or {}).get(number)) for number in range(len(pipelines))]
         before = self.requests()
-        with self.paused():
+        with paused(self.cluster.pid(1)):
             for client, pipeline in zip(clients, pipelines):
                 client.send(pipeline)
         replies = [[client.read() for _ in pipeline] for client, pipeline in zip(clients, pipelines)]
@@ -137,6 +137,37 @@ class WriteGroups(SingleNode):
         cluster.wait_for("the worker is blocked", lambda: b"blocked_clients:1" in observer.require(b"INFO", b"clients"))
         replies, _ = self.together([words("RPUSH jobs one"), words("LPOP jobs"), words("INCR beside")])
         self.assertEqual((worker.read(), replies), ([b"*", b"$jobs", b"$one"], [[b":1"], [b"_"], [b":1"]]))
+
+
+class SharedMessages(cluster.ClusterTest):
+    NODES = 2
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
+
+    def connect(self, node):
+        connection = Connection(self.cluster.described[node]["redis_port"], self.cluster.token, 2)
+        self.addCleanup(connection.close)
+        return connection
+
+    def test_each_publisher_gets_the_counts_of_its_own_messages(self):
+        """Channel n has n subscribers on the other node. A long message and PUBSUB interrupt the sharing."""
+        subscribers = [self.connect(1) for _ in range(4)]
+        for number, subscriber in enumerate(subscribers):
+            for channel in range(number + 1, 5):
+                subscriber.require(b"SUBSCRIBE", b"%d" % channel)
+        channels = [[(client + step) % 5 for step in range(client % 3 + 1)] for client in range(12)]
+        pipelines = [[[b"PUBLISH", b"%d" % channel, b"x" * (20000 if client == 7 else 1)] for channel in own]
+                     for client, own in enumerate(channels)]
+        publishers, asker = [self.connect(0) for _ in pipelines], self.connect(0)
+        with paused(self.cluster.pid(1)):
+            for number, (publisher, pipeline) in enumerate(zip(publishers, pipelines, strict=True)):
+                publisher.send(pipeline)
+                if number == 3:
+                    asker.send(words("PUBSUB NUMSUB 3"))
+        self.assertEqual([[publisher.read() for _ in own] for publisher, own in zip(publishers, channels, strict=True)],
+                         [[b":%d" % channel for channel in own] for own in channels])
+        self.assertEqual(asker.read(), [b"*", b"$3", b":3"])
+        expected = [b"$%d" % channel for own in channels for channel in own if channel > 0]
+        self.assertCountEqual([subscribers[0].read()[2] for _ in expected], expected)
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ static void forget(struct prefixes *prefixes, node_id id)
         prefix_runs_release(&source->keyspaces[i]);
     free(source->keyspaces);
     *source = (struct prefix_source){0};
+    prefixes->asked &= ~node_bit(id);
     prefixes->told &= ~node_bit(id);
 }
 
@@ -88,6 +89,7 @@ void prefixes_pull(struct prefixes *prefixes, struct effects *effects,
             .incarnation = incarnation,
             .first_asked_us = effects->now_us,
             .keyspaces = memory_zeroed(map->keyspace_count, sizeof *source->keyspaces)};
+        prefixes->asked |= node_bit(node);
     } else if (node_set_has(prefixes->told, node) ||
                effects->now_us < ask_again_us(source, effects)) {
         return;
@@ -142,10 +144,11 @@ bool prefixes_has_told(const struct prefixes *prefixes, node_id node, uint64_t i
 node_set prefixes_pending(const struct prefixes *prefixes, uint64_t since_us)
 {
     node_set nodes = 0;
-    for (node_id id = 1; id <= NODES_MAX; id++)
-        if (prefixes->sources[id].store_id != 0 && prefixes->sources[id].first_asked_us > since_us)
+    node_set silent = prefixes->asked & ~prefixes->told;
+    for (node_id id = node_set_first(silent); id != NODE_NONE; id = node_set_after(silent, id))
+        if (prefixes->sources[id].first_asked_us > since_us)
             nodes |= node_bit(id);
-    return nodes & ~prefixes->told;
+    return nodes;
 }
 
 const struct prefix_runs *prefixes_find(const struct prefixes *prefixes, node_id node,

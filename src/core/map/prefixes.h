@@ -28,6 +28,7 @@ struct prefix_source {
 // A zeroed struct is empty.
 struct prefixes {
     struct prefix_source sources[NODES_MAX + 1]; // by node ID
+    node_set asked;                              // the members whose source is in use
     node_set told;                               // the members that have answered for all slots
     uint32_t keyspace_ids[KEYSPACES_MAX];
     unsigned keyspace_count;

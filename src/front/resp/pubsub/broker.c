@@ -20,6 +20,8 @@ enum {
     IN_FLIGHT_MAX = 512,
     IN_FLIGHT_BYTES_MAX = 8 << 20,
     POSTPONED_BYTES_MAX = 1 << 20, // further queries are answered at once
+    // A longer query gains little from sharing, and would have to be copied for it.
+    SHARED_BYTES_MAX = 16 << 10,
     TEXT_BYTES_MAX = 256 << 20,
 };
 
@@ -173,24 +175,44 @@ static void add_answer(struct query *query, struct slice answer)
             query->counts[i] += cursor_varint(&in);
 }
 
+// Returns the part of an answer that begins with the count of a later item.
+static struct slice skip_counts(struct slice answer, size_t count)
+{
+    struct cursor in = cursor_of(answer);
+    for (size_t i = 0; i < count; i++)
+        (void)cursor_varint(&in);
+    return in.failed ? slice_of(NULL, 0) : cursor_bytes(&in, cursor_left(&in));
+}
+
+static void confirm_query(struct query *query, node_id from, struct slice answer)
+{
+    query->unconfirmed &= ~node_bit(from);
+    query->awaited &= ~node_bit(from);
+    if (query->client == NULL)
+        return;
+    // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
+    // counts of one node only, and adds them up itself.
+    if (!client_finds_nodes(query->client) || query->kind == QUERY_SYNC)
+        add_answer(query, answer);
+    if (query->awaited == 0)
+        client_resume(query->client);
+}
+
+// The queries in flight are in the order of their IDs, and of their items within one ID.
 static void take_answer(struct broker *broker, const struct post *post)
 {
+    struct slice answer = post->text;
+    size_t skipped = 0;
     broker->unresponsive &= ~node_bit(post->from);
     for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = at->next) {
         struct query *query = LIST_ITEM(at, struct query, link);
+        if (query->id > post->id)
+            return;
         if (query->id != post->id || !node_set_has(query->unconfirmed, post->from))
             continue;
-        query->unconfirmed &= ~node_bit(post->from);
-        query->awaited &= ~node_bit(post->from);
-        if (query->client == NULL)
-            return;
-        // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
-        // counts of one node only, and adds them up itself.
-        if (!client_finds_nodes(query->client) || query->kind == QUERY_SYNC)
-            add_answer(query, post->text);
-        if (query->awaited == 0)
-            client_resume(query->client);
-        return;
+        answer = skip_counts(answer, query->first_item - skipped);
+        skipped = query->first_item;
+        confirm_query(query, post->from, answer);
     }
 }
 
@@ -325,6 +347,52 @@ static void add_own_answer(struct resp *resp, struct query *query)
     buf_release(&answer);
 }
 
+// If the node has failed, no member will answer.
+static void send_body(struct resp *resp, node_set to, uint64_t id, struct slice body)
+{
+    const struct list *queries = &resp->broker->in_flight;
+    struct message message = {.kind = MESSAGE_PUBSUB_QUERY,
+                              .pubsub_query = {.id = id, .body = body}};
+    if (resp_send_to_members(resp, to, &message))
+        return;
+    for (struct list *at = queries->next; at != queries; at = at->next)
+        if (LIST_ITEM(at, struct query, link)->id == id)
+            LIST_ITEM(at, struct query, link)->awaited = 0;
+}
+
+void broker_flush(struct resp *resp)
+{
+    struct shared_query *shared = &resp->broker->shared;
+    if (shared->body.length == 0)
+        return;
+    send_body(resp, shared->to, shared->id, buf_slice(&shared->body));
+    buf_clear(&shared->body);
+    shared->item_count = 0;
+}
+
+static bool may_share(const struct query *query)
+{
+    return query_kind_publishes(query->kind) && query->body.length <= SHARED_BYTES_MAX;
+}
+
+static bool can_join(const struct shared_query *shared, const struct query *query, node_set to)
+{
+    return may_share(query) && shared->body.length > 0 && shared->body.bytes[0] == query->kind &&
+           shared->to == to && shared->body.length + query->body.length <= SHARED_BYTES_MAX;
+}
+
+static void share_query(struct shared_query *shared, struct query *query, node_set to)
+{
+    if (shared->body.max == 0)
+        buf_init(&shared->body, SHARED_BYTES_MAX);
+    size_t kind_bytes = shared->body.length > 0 ? 1 : 0; // only the first query needs its kind
+    buf_append(&shared->body, query->body.bytes + kind_bytes, query->body.length - kind_bytes);
+    query->first_item = shared->item_count;
+    shared->item_count += query->item_count;
+    shared->id = query->id;
+    shared->to = to;
+}
+
 // Executes a query on this node, and sends it to the other cluster members.
 static void send_query(struct resp *resp, struct query *query)
 {
@@ -334,21 +402,24 @@ static void send_query(struct resp *resp, struct query *query)
     if (query->kind != QUERY_DELIVERED) // this node may not have delivered the messages yet
         add_own_answer(resp, query);
 
-    query->id = ++broker->last_id;
+    query->unconfirmed = query->is_local ? 0 : other_members(resp);
+    node_set to = live_among(resp, query->unconfirmed);
+    bool joins = can_join(&broker->shared, query, to);
+    if (!joins)
+        broker_flush(resp);
+    query->id = joins ? broker->shared.id : ++broker->last_id;
     query->deadline_us = resp_now_us(resp) + TIMEOUT_US;
     list_append(&broker->in_flight, &query->link);
     broker->in_flight_count++;
     broker->in_flight_bytes += query->body.length;
-
-    query->unconfirmed = query->is_local ? 0 : other_members(resp);
-    node_set to = live_among(resp, query->unconfirmed);
     if (to == 0)
         return;
     follow_map(broker, host_map(resp->host));
-    struct message message = {.kind = MESSAGE_PUBSUB_QUERY,
-                              .pubsub_query = {.id = query->id, .body = buf_slice(&query->body)}};
-    if (resp_send_to_members(resp, to, &message))
-        query->awaited = to & ~broker->unresponsive;
+    query->awaited = to & ~broker->unresponsive;
+    if (may_share(query))
+        share_query(&broker->shared, query, to);
+    else
+        send_body(resp, to, query->id, buf_slice(&query->body));
 }
 
 // Returns whether the query needs no more answers. If so, records who has not answered.
@@ -438,6 +509,7 @@ void broker_release(struct broker *broker)
 {
     struct list *link;
     buf_release(&broker->postponed);
+    buf_release(&broker->shared.body);
     deliveries_release(&broker->deliveries);
     while ((link = list_take_first(&broker->in_flight)) != NULL)
         free_query(broker, LIST_ITEM(link, struct query, link));

@@ -10,6 +10,8 @@
 //  3. A member that has not acknowledged a message is notified (announcements.h), unless the
 //     publisher got an error. Publishing fails on a node that is cut off.
 //  4. The queries in flight are limited in number and size. Further queries wait.
+//  5. The short messages that several clients publish in one run share a query to the other nodes.
+//     They keep their order, and each client gets the counts of its own messages.
 //
 // A query's body is its kind (1 byte), followed by length-prefixed strings:
 //
@@ -71,7 +73,8 @@ struct query {
     bool is_local;        // the query is not sent to other nodes
     struct buf body;
     size_t item_count; // the number of messages or channels in `body`
-    uint64_t id;       // 0 until the query has been sent
+    uint64_t id;       // 0 until the query has been sent; several that publish can share one
+    size_t first_item; // the number of other queries' messages before its own, under this ID
     uint64_t deadline_us;
     node_set awaited;
     node_set unconfirmed; // the other members that have not answered, whether awaited or not
@@ -84,11 +87,20 @@ struct query {
 // Executes one string of a query that is not about pub/sub.
 typedef void query_handler(struct resp *resp, struct slice item, struct buf *answer);
 
+// The messages that have been delivered on this node, and that broker_flush sends to the others.
+struct shared_query {
+    struct buf body; // empty if there are none
+    size_t item_count;
+    uint64_t id;
+    node_set to;
+};
+
 struct broker {
     query_handler *const *handlers; // by kind, NULL for the kinds about pub/sub; borrowed
     struct list in_flight;
     unsigned in_flight_count;
     size_t in_flight_bytes;
+    struct shared_query shared;
     struct buf postponed; // the QUERY_DELIVERED of other nodes that cannot be answered yet
     struct deliveries deliveries;
     uint64_t last_id;
@@ -102,6 +114,8 @@ struct broker {
 // Handles the pub/sub messages, requests and answers that have arrived from other nodes, and
 // delivers keyspace notifications.
 void broker_run(struct resp *resp);
+// Sends the messages that clients have published. Call it after the clients have run.
+void broker_flush(struct resp *resp);
 // Ends the queries of disconnected publishers once they are answered or have timed out. Call it
 // periodically.
 void broker_update(struct resp *resp);
