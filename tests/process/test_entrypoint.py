@@ -362,6 +362,12 @@ class Entrypoint(unittest.TestCase):
         self.start("--protected-mode yes", {**TAG, **OPEN})
         self.assertIn("overrides 'protected-mode yes'", self.log())
 
+    def wait_for_node_alone(self) -> int:
+        """Returns the node's pid, once the supervisor's other children have ended."""
+        supervisor = cluster.children_of(self.container.pid)[0]
+        cluster.wait_for("the supervisor has one child", lambda: len(cluster.children_of(supervisor)) == 1)
+        return cluster.children_of(supervisor)[0]
+
     def test_the_tag_keeps_its_other_ports_private_and_follows_the_settings(self) -> None:
         self.start("--save '' --logfile redis.log --lua-time-limit 30000", TAG)
         ports = {line.split()[3] for line in self.run_inside("ss", "-Hltn").splitlines()}
@@ -373,10 +379,13 @@ class Entrypoint(unittest.TestCase):
         cluster.wait_for("the time limit applies", lambda: "30" in self.run_inside(*command))
         self.assertIn(" serves", (self.volume / "redis.log").read_text())
         peer_address = (self.volume / "brusio/peer-address").read_text()
+        self.wait_for_node_alone()
+        self.run_inside(*command, "45s")
         self.stop()
-        self.start("--appendfsync everysec", TAG)
+        self.start("--appendfsync everysec --lua-time-limit 30000", TAG)
         self.assertIn(peer_address, self.run_inside("ss", "-Hltn"))
-        node = cluster.children_of(cluster.children_of(self.container.pid)[0])[0]
+        node = self.wait_for_node_alone()
+        self.assertIn("45", self.run_inside(*command))
         self.assertIn("--durability interval --redis-outage close",
                       pathlib.Path(f"/proc/{node}/cmdline").read_text().replace("\0", " "))
 

@@ -512,12 +512,17 @@ static int run_node(struct entrypoint *entry, size_t count, char *const *command
         log_line(LOG_ERROR, "cannot start: %s", detail.text);
         return error == ERR_INVALID ? EXIT_CODE_USAGE : EXIT_CODE_FAILED;
     }
+    if (!entry->is_supervised && entry->service.time_limit != NULL)
+        log_line(LOG_WARNING,
+                 "'lua-time-limit' applies only to a single node; run 'brusio time-limit %s'",
+                 entry->service.time_limit);
     if (!entry->is_supervised)
         return (int)programs_replace_process(entry->daemon);
     // The command may have a password, which `ps` would show for as long as this process runs.
     for (size_t i = 0; i < count; i++)
         explicit_bzero(command[i], strlen(command[i]));
-    return supervisor_run(entry->daemon, &entry->record, entry->service.time_limit);
+    return supervisor_run(entry->daemon, &entry->record, entry->service.time_limit,
+                          entry->volumes.home);
 }
 
 int entrypoint_run(size_t count, char **arguments, cluster_probe *lacks_cluster)

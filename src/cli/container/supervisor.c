@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,15 +26,33 @@ static pid_t fork_dependent(const sigset_t *blocked)
     return child;
 }
 
-// The cluster stores the time limit, so no setting of the node can choose it.
-_Noreturn static void set_time_limit(const char *limit)
+static bool has_applied(const char *path, const char *limit)
 {
+    struct buf applied;
+    buf_init(&applied, SIZE_MAX);
+    bool is_same = file_read(&applied, path, NULL) == ERR_OK &&
+                   slice_equal(buf_slice(&applied), slice_of_text(limit));
+    buf_release(&applied);
+    return is_same;
+}
+
+// The cluster stores the time limit, so no setting of the node can choose it. Each value is applied
+// once, because a restart must not override a limit that an operator has set since.
+_Noreturn static void set_time_limit(const char *limit, const char *home)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    struct errmsg why = {""};
+    if (file_path(path, NULL, "%s/applied-time-limit", home) == ERR_OK && has_applied(path, limit))
+        _exit(EXIT_SUCCESS);
     const char *const command[] = {"brusio", "--json", "time-limit", limit, NULL};
     const struct program_setup setup = {STDIN_FILENO, open("/dev/null", O_WRONLY), environ};
     for (unsigned attempt = 0; attempt < TIME_LIMIT_ATTEMPTS; attempt++) {
         sleep(1);
-        if (programs_run(command, &setup) == 0)
-            _exit(EXIT_SUCCESS);
+        if (programs_run(command, &setup) != 0)
+            continue;
+        if (file_write(path, slice_of_text(limit), S_IRUSR | S_IWUSR, &why) != ERR_OK)
+            log_line(LOG_WARNING, "the next start applies 'lua-time-limit' again: %s", why.text);
+        _exit(EXIT_SUCCESS);
     }
     log_line(LOG_ERROR, "cannot apply 'lua-time-limit'; run 'brusio time-limit %s'", limit);
     _exit(EXIT_FAILURE);
@@ -48,7 +67,8 @@ static bool reap_children(pid_t node, int *status)
     return false;
 }
 
-int supervisor_run(char *const *daemon, struct redis_record *record, const char *time_limit)
+int supervisor_run(char *const *daemon, struct redis_record *record, const char *time_limit,
+                   const char *home)
 {
     static const int awaited[] = {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGQUIT};
     sigset_t signals;
@@ -68,7 +88,7 @@ int supervisor_run(char *const *daemon, struct redis_record *record, const char 
         return EXIT_CODE_FAILED;
     }
     if (time_limit != NULL && fork_dependent(&signals) == 0)
-        set_time_limit(time_limit);
+        set_time_limit(time_limit, home);
     for (bool has_ended = false; !has_ended;) {
         int number = sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = FOLLOW_INTERVAL_S});
         if (number > 0 && number != SIGCHLD)

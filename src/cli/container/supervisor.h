@@ -8,7 +8,9 @@
 #include "cli/container/redis_record.h"
 
 // `daemon` is the command line of brusiod. `time_limit` is NULL, or is passed to `brusio
-// time-limit` once the node serves. Returns the node's exit status, as a shell would report it.
-int supervisor_run(char *const *daemon, struct redis_record *record, const char *time_limit);
+// time-limit` once the node serves, unless a file in `home` records it as applied. Returns the
+// node's exit status, as a shell would report it.
+int supervisor_run(char *const *daemon, struct redis_record *record, const char *time_limit,
+                   const char *home);
 
 #endif
