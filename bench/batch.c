@@ -211,6 +211,25 @@ static void lrange(struct batch *batch, struct buf *out)
     begin(out, 4, "LRANGE list 0 99");
 }
 
+static void xrange(struct batch *batch, struct buf *out)
+{
+    (void)batch;
+    begin(out, 6, "XRANGE stream - + COUNT 100");
+}
+
+static void publish(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "PUBLISH channel");
+    add_value(batch, out, WORKLOAD_VALUE_BYTES);
+}
+
+static void count_in_hash(struct batch *batch, struct buf *out)
+{
+    begin(out, 4, "HINCRBY");
+    add_name(batch, out, "user-");
+    buf_append_slice(out, slice_of_text("$6\r\nvisits\r\n$1\r\n1\r\n"));
+}
+
 static void update_small_hash(struct batch *batch, struct buf *out)
 {
     unsigned fields = batch->fills ? SMALL_HASH_FIELDS : 1;
@@ -306,6 +325,9 @@ static const struct batch_kind KINDS[] = {{"set", set, 1},
                                           {"zrank", zrank, 1},
                                           {"zrange", zrange, 1},
                                           {"lrange", lrange, 1},
+                                          {"xrange", xrange, 1},
+                                          {"publish", publish, 1},
+                                          {"hincrby", count_in_hash, 1},
                                           {"small", update_small_hash, 1},
                                           {"hgetall", read_small_hash, 1},
                                           {"session", use_session, 1},
