@@ -4,7 +4,7 @@
 // and answers what decodes, answers no request twice, and has answered each once time has passed.
 #include "base/check.h"
 #include "core/node/node.h"
-#include "core/strong/storage/record_store.h"
+#include "model/store_key.h"
 #include "peer_speech.h"
 #include "store_memory.h"
 

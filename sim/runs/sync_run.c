@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "core/effect/parcel_stream.h"
-#include "core/strong/storage/record_store.h"
+#include "model/store_key.h"
 #include "core/strong/storage/tail.h"
 #include "sim/cluster/cluster_sim.h"
 #include "sim/runs/end_checks.h"

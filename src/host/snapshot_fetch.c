@@ -3,16 +3,7 @@
 #include "core/tree/page.h"
 #include "model/value_type.h"
 
-enum {
-    NUMBER_BYTES = 8,
-    RANGE_PAGES = 2048,
-    SIBLINGS_MAX = 256,
-    REFERENCES_BYTES_MAX = 64 << 10,
-    // At either limit, the event loop reads the chunk's pages. Attempts stall if the page cache
-    // loses pages faster than they are fetched.
-    ATTEMPTS_MAX = 32,
-    STALLED_ATTEMPTS_MAX = 3
-};
+enum { NUMBER_BYTES = 8, RANGE_PAGES = 2048, SIBLINGS_MAX = 256, REFERENCES_BYTES_MAX = 64 << 10 };
 
 void snapshot_fetch_init(struct snapshot_fetch *fetch)
 {
@@ -32,32 +23,26 @@ void snapshot_fetch_begin_collection(struct snapshot_fetch *fetch, uint8_t type,
     fetch->has_missed = false;
 }
 
-void snapshot_fetch_end_attempt(struct snapshot_fetch *fetch, enum err error)
-{
-    struct chunk_attempts *attempts = &fetch->attempts;
-    attempts->count++;
-    if (fetch->page_reads > attempts->most_page_reads)
-        attempts->most_page_reads = fetch->page_reads;
-    else
-        attempts->stalled++;
-    if (error != ERR_BUSY)
-        *attempts = (struct chunk_attempts){0};
-    fetch->page_reads = 0;
-    buf_clear(&fetch->references);
-}
-
 static bool is_large_tree(const struct snapshot_fetch *fetch)
 {
     return fetch->is_tree && fetch->extent.end > RANGE_PAGES;
 }
 
-// A small tree is fetched from its first page on, and the store fetches a long range only in part.
-// Its attempts can therefore stall although the cache has lost nothing.
-static bool may_repeat_chunk(const struct snapshot_fetch *fetch)
+void snapshot_fetch_end_attempt(struct snapshot_fetch *fetch, enum err error)
 {
+    // A small tree is fetched from its first page on, and the store fetches a long range only in
+    // part. Its attempts can therefore stop at the same page although the cache has lost nothing.
     bool is_small_tree = fetch->is_tree && !is_large_tree(fetch);
-    return fetch->attempts.count < ATTEMPTS_MAX &&
-           (is_small_tree || fetch->attempts.stalled < STALLED_ATTEMPTS_MAX);
+    bool has_read_more = fetch->page_reads > fetch->most_page_reads;
+    if (error == ERR_BUSY) {
+        fetch_retry_add_miss(&fetch->retry, has_read_more || is_small_tree);
+        fetch->most_page_reads = has_read_more ? fetch->page_reads : fetch->most_page_reads;
+    } else {
+        fetch->retry = (struct fetch_retry){0};
+        fetch->most_page_reads = 0;
+    }
+    fetch->page_reads = 0;
+    buf_clear(&fetch->references);
 }
 
 // Returns the range that a miss of the page `name` fetches. It borrows from `name` and `end`.
@@ -125,7 +110,8 @@ enum err snapshot_fetch_get(struct snapshot_fetch *fetch, struct snapshot_view *
     struct slice value;
     if (is_page)
         fetch->page_reads++;
-    const struct store_mode mode = {.avoids_disk = is_page && may_repeat_chunk(fetch)};
+    const struct store_mode mode = {.avoids_disk =
+                                        is_page && fetch_retry_avoids_disk(&fetch->retry)};
     enum err error = snapshot_view_get(view, background->store, name, &value, &mode);
     if (error == ERR_BUSY)
         start_fetches(fetch, background, name, &view->scan.ticket);

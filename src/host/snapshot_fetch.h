@@ -7,23 +7,18 @@
 #ifndef BRUSIO_HOST_SNAPSHOT_FETCH_H
 #define BRUSIO_HOST_SNAPSHOT_FETCH_H
 
+#include "core/strong/storage/fetch_retry.h"
 #include "core/txn/extent.h"
 #include "host/snapshot_view.h"
-
-// The failed attempts to read the current chunk.
-struct chunk_attempts {
-    unsigned count;
-    unsigned stalled; // those that got no further than an earlier one
-    unsigned most_page_reads;
-};
 
 struct snapshot_fetch {
     struct extent extent; // of the current collection
     bool is_tree;
-    bool has_missed; // in this collection
-    struct chunk_attempts attempts;
-    unsigned page_reads;   // of this attempt, including a miss
-    struct buf references; // the page numbers in the pages that this attempt has read
+    bool has_missed;          // in this collection
+    struct fetch_retry retry; // of the current chunk
+    unsigned most_page_reads; // of its failed attempts
+    unsigned page_reads;      // of this attempt, including a miss
+    struct buf references;    // the page numbers in the pages that this attempt has read
     uint8_t fetched_slot[STORE_KEY_PREFIX_BYTES]; // the last one whose first pages were fetched
 };
 

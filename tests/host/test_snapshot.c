@@ -1,4 +1,4 @@
-#include "core/strong/storage/record_store.h"
+#include "model/store_key.h"
 #include "host/snapshots.h"
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"

@@ -23,7 +23,6 @@
 #include "core/strong/storage/lost_notes.h"
 #include "core/strong/storage/prefix.h"
 #include "core/strong/storage/prefix_answer.h"
-#include "core/strong/storage/record_store.h"
 #include "core/strong/catch_up/sync_session.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/digest_notes.h"

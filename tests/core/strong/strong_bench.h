@@ -11,7 +11,7 @@
 #ifndef BRUSIO_TESTS_CORE_STRONG_STRONG_BENCH_H
 #define BRUSIO_TESTS_CORE_STRONG_STRONG_BENCH_H
 
-#include "core/strong/storage/record_store.h"
+#include "model/store_key.h"
 #include "core/strong/strong_state.h"
 #include "memory_disk.h"
 

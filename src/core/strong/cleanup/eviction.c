@@ -133,7 +133,7 @@ static bool run_eviction_task(const struct eviction_work *step)
     if (must_retry)
         quota->tasks[quota->task_count++] = task;
     else
-        evictor->fetches.attempts = 0;
+        evictor->fetches.retry = (struct fetch_retry){0};
     return !must_retry;
 }
 

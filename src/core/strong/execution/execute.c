@@ -449,9 +449,8 @@ static bool must_wait(enum outcome outcome)
 static enum outcome try_waiter(struct execution *execution, struct effects *effects,
                                struct queued_request *waiter)
 {
-    struct prefetch prefetch = {.tail = &execution->storage->tail,
-                                .handle = waiter->handle,
-                                .rounds = waiter->fetch_rounds};
+    struct prefetch prefetch = {
+        .tail = &execution->storage->tail, .handle = waiter->handle, .retry = waiter->retry};
     struct call call = {.execution = execution,
                         .restarts = waiter->restarts,
                         .waited_us = effects->now_us - waiter->since_us,
@@ -700,7 +699,7 @@ void execute_continue(struct execution *execution, struct effects *effects)
     struct queued_request *waiter;
     while ((waiter = waiting_first_fetching(&execution->waiting)) != NULL &&
            waiter->fetching_us < stalled_us) {
-        waiter->fetch_rounds = PREFETCH_ROUNDS_MAX; // its next attempt reads on the event loop
+        fetch_retry_give_up(&waiter->retry); // its next attempt reads on the event loop
         waiting_park(&execution->waiting, waiter);
         note_backlog(execution, effects);
     }

@@ -16,8 +16,8 @@ struct memory_claim {
 
 // The fetches for one step of a background task. A zeroed struct has started none.
 struct task_fetches {
-    uint64_t ticket;   // of storage->urgent
-    unsigned attempts; // that have failed for this step
+    uint64_t ticket; // of storage->urgent
+    struct fetch_retry retry;
 };
 
 struct shard_view {

@@ -128,7 +128,7 @@ void waiting_fetch(struct waiting *waiting, struct queued_request *waiter, unsig
     CHECK(count > 0); // only the end of a fetch continues the request
     move(waiting, waiter, WAITER_FETCHING);
     waiter->pending_fetches = count;
-    waiter->fetch_rounds++;
+    fetch_retry_add_miss(&waiter->retry, false); // the request starts over each time
     waiter->fetching_us = now_us;
 }
 

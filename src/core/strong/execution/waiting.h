@@ -15,6 +15,7 @@
 #include "base/list.h"
 #include "base/ordered.h"
 #include "base/table.h"
+#include "core/strong/storage/fetch_retry.h"
 #include "model/request.h"
 
 // What is known about a request whose claim was refused (memory_claim.h).
@@ -35,7 +36,7 @@ struct queued_request {
     uint64_t since_us;
     uint64_t group;           // of a blocked request; see `wait_group` in struct txn
     uint64_t fetching_us;     // when it last began to wait for fetches
-    unsigned fetch_rounds;    // how often it has waited for fetches
+    struct fetch_retry retry; // counts how often it has waited for fetches
     unsigned pending_fetches; // 0 unless it is fetching
     unsigned restarts;        // how often it was abandoned as a suspended read (reads.h)
     bool has_blocked;         // it is or has been in WAITER_BLOCKED

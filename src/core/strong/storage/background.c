@@ -11,7 +11,6 @@ enum {
     QUICK_BYTES_MAX = 16 << 10,
     AHEAD_FIRST = 8,
     AHEAD_GROWTH = 4,
-    MISSES_MAX = 3,
     CONGESTED_STEP_INTERVAL_US = 1000 * 1000
 };
 
@@ -77,7 +76,7 @@ void table_scan_seek(struct table_scan *scan, struct slice key)
 {
     set_position(scan, key);
     scan->ahead = AHEAD_FIRST;
-    scan->misses = 0;
+    scan->retry = (struct fetch_retry){0};
     scan->ticket = 0;
 }
 
@@ -99,7 +98,7 @@ static bool pass(struct background_step *step, struct slice key, size_t value_by
 {
     set_position(step->scan, key);
     step->scan->next[step->scan->next_length++] = 0; // the lowest key above `key`
-    step->scan->misses = 0;
+    step->scan->retry = (struct fetch_retry){0};
     budget_charge(step->budget, key.length + value_bytes);
     if (!budget_is_spent(step->budget))
         return true;
@@ -139,7 +138,7 @@ static enum err read_pairs(const struct store *store, const struct store_span *s
         .limit = span->limit,
         .damaged = step->visitor->damaged != NULL ? forward_damaged_pair : NULL,
         .skipped = visit_skipped,
-        .avoids_disk = !step->budget->may_block && step->scan->misses < MISSES_MAX};
+        .avoids_disk = !step->budget->may_block && fetch_retry_avoids_disk(&step->scan->retry)};
     return store->ops->scan(store->self, span->table, span->first, span->end, forward_pair, step,
                             &mode);
 }
@@ -151,7 +150,7 @@ static void fetch_next_pairs(struct table_scan *scan, struct background *backgro
     span.first = table_scan_position(scan);
     span.count = scan->ahead;
     background_fetch(background, &span, &scan->ticket);
-    scan->misses++;
+    fetch_retry_add_miss(&scan->retry, false);
     scan->ahead = scan->ahead < STEP_ITEMS / AHEAD_GROWTH ? scan->ahead * AHEAD_GROWTH : STEP_ITEMS;
 }
 

@@ -12,6 +12,7 @@
 #define BRUSIO_CORE_STRONG_STORAGE_BACKGROUND_H
 
 #include "base/progress.h"
+#include "core/strong/storage/fetch_retry.h"
 #include "port/store.h"
 
 // The tags of the fetches that background work starts. No request has them as its handle.
@@ -62,8 +63,8 @@ struct table_scan {
     enum store_table table;
     uint8_t next[STORE_KEY_BYTES_MAX + 1];
     size_t next_length;
-    uint32_t ahead;  // the number of pairs that the next fetch reads
-    unsigned misses; // the fetches since the scan last advanced
+    uint32_t ahead;           // the number of pairs that the next fetch reads
+    struct fetch_retry retry; // of the next pair
     uint64_t ticket;
 };
 

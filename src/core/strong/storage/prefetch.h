@@ -2,22 +2,19 @@
 #ifndef BRUSIO_CORE_STRONG_STORAGE_PREFETCH_H
 #define BRUSIO_CORE_STRONG_STORAGE_PREFETCH_H
 
+#include "core/strong/storage/fetch_retry.h"
 #include "core/strong/storage/tail.h"
-
-// A request that is run again after its fetches waits for at most this many rounds of them. After
-// that, it reads from the disk on the event loop.
-#define PREFETCH_ROUNDS_MAX 3u
 
 struct prefetch {
     const struct tail *tail;
-    uint64_t handle;  // of the request; the store reports each fetch with it
-    unsigned rounds;  // how often the request has already waited for fetches
-    unsigned pending; // the fetches that the request must wait for
+    uint64_t handle;          // of the request; the store reports each fetch with it
+    struct fetch_retry retry; // counts how often the request has already waited for fetches
+    unsigned pending;         // the fetches that the request must wait for
 };
 
 static inline bool prefetch_may_wait(const struct prefetch *prefetch)
 {
-    return prefetch->rounds < PREFETCH_ROUNDS_MAX;
+    return fetch_retry_avoids_disk(&prefetch->retry);
 }
 
 // Starts the fetch of a span that is known to be missing.

@@ -93,4 +93,9 @@ static inline uint64_t storage_headroom(const struct storage *storage)
     return store_headroom(storage->data);
 }
 
+// Announces that up to STORE_EXPECTED_MAX keys are read next, so that their misses in the CPU cache
+// overlap.
+void storage_expect_keys(const struct storage *storage, uint32_t keyspace, const struct slice *keys,
+                         size_t count);
+
 #endif
