@@ -4,14 +4,17 @@
 
 #include "front/entry/access.h"
 #include "front/entry/ip_address.h"
+#include "front/entry/survey.h"
 
 // The caller owns the struct and its buffers, and keeps them until `finish` is called.
 struct redis_call {
     struct access access;
     union ip_address address; // of the HTTP client
     uint32_t database;
-    struct buf commands; // RESP arrays or inline commands
-    size_t count;        // of the commands; set when the call starts
+    enum survey_topic survey; // runs instead of `commands`, unless it is SURVEY_NONE
+    bool is_unrecorded;       // the slow log and the statistics of commands omit the call
+    struct buf commands;      // RESP arrays or inline commands
+    size_t count;             // of the commands; set when the call starts
     // One reply for each command. There are fewer if the buffer has overflowed, or if the server
     // has disconnected its clients.
     struct buf replies;

@@ -405,6 +405,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     server->front.default_pops = config->default_pops;
     server->front.is_guest = config->is_guest;
     server->front.guest_addresses = config->guest_addresses;
+    server->front.measure_load = config->measure_load;
     server->front.call_redis = config->call_redis;
     server->front.measure_context = config->measure_context;
     error = http_server_set_token(server, config->token, detail);
@@ -539,4 +540,11 @@ bool http_server_wants_run(struct http_server *server)
            cluster_publisher_is_due(&server->front) || report_is_due(&server->front) ||
            stream_any_is_ready(&server->front) ||
            (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES && library_ms == 0);
+}
+
+void http_server_append_history(const struct http_server *server, struct buf *out)
+{
+    buf_append_u8(out, '{');
+    metrics_history_append_fields(&server->front, out);
+    buf_append_u8(out, '}');
 }

@@ -23,6 +23,7 @@
 #include "front/entry/redis_call.h"
 #include "front/entry/token.h"
 #include "front/entry/trusted_proxies.h"
+#include "front/status/time_series.h"
 #include "host/host.h"
 #include "port/compaction.h"
 
@@ -50,19 +51,20 @@ struct http_server_config {
     uint64_t (*room_bytes)(void *context);
     // Appends the addresses of the guest ports for an invitation, separated by commas; may be NULL.
     void (*guest_addresses)(void *context, struct buf *out);
-    redis_call_start *call_redis; // may be NULL
-    void *measure_context;        // of these four
-    struct compactor compactor;   // of the data store; may be all zero
-    bool is_guest;                // the node is a guest peer
-    enum pop_mode default_pops;   // of the strong keyspaces that are created through this server
-    const struct routes *routes;  // of an application, beside the server's own; borrowed, or NULL
-    uint32_t connections_max;     // at most HTTP_CONNECTIONS_MAX, the default
-    uint32_t idle_timeout_s;      // a connection that asks nothing more is closed; 60
-    uint32_t request_timeout_ms;  // until a request for records is given up; 30,000
-    uint32_t change_timeout_ms;   // until a change of the map is given up; 120,000
-    size_t value_bytes_max;       // at most VALUE_BYTES_MAX, the default
-    size_t held_bytes_max;        // of bodies and answers of all requests together; SHARE_HTTP
-    size_t intake_bytes_max;      // of large bodies worked on at once, others wait; 16 MiB
+    struct process_load (*measure_load)(void *context); // for the history; may be NULL
+    redis_call_start *call_redis;                       // may be NULL
+    void *measure_context;                              // of these five
+    struct compactor compactor;                         // of the data store; may be all zero
+    bool is_guest;                                      // the node is a guest peer
+    enum pop_mode default_pops;  // of the strong keyspaces that are created through this server
+    const struct routes *routes; // of an application, beside the server's own; borrowed, or NULL
+    uint32_t connections_max;    // at most HTTP_CONNECTIONS_MAX, the default
+    uint32_t idle_timeout_s;     // a connection that asks nothing more is closed; 60
+    uint32_t request_timeout_ms; // until a request for records is given up; 30,000
+    uint32_t change_timeout_ms;  // until a change of the map is given up; 120,000
+    size_t value_bytes_max;      // at most VALUE_BYTES_MAX, the default
+    size_t held_bytes_max;       // of bodies and answers of all requests together; SHARE_HTTP
+    size_t intake_bytes_max;     // of large bodies worked on at once, others wait; 16 MiB
 };
 
 // Gives a server that listens, to be ended by http_server_close. ERR_INVALID (config) or
@@ -104,5 +106,8 @@ uint64_t http_server_timeout_ms(struct http_server *server);
 // Must it run before the caller waits again: was a waiting request answered, or is something half
 // read?
 bool http_server_wants_run(struct http_server *server);
+
+// Appends this node's report for SURVEY_HISTORY.
+void http_server_append_history(const struct http_server *server, struct buf *out);
 
 #endif

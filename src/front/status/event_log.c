@@ -31,6 +31,7 @@ const char *cluster_event_kind_name(enum cluster_event_kind kind)
         [CLUSTER_EVENT_RESTARTED] = "restarted",
         [CLUSTER_EVENT_VOTERS_CHANGED] = "voters_changed",
         [CLUSTER_EVENT_ZONE_CHANGED] = "zone_changed",
+        [CLUSTER_EVENT_PRIMARY_CHANGED] = "primary_changed",
     };
     return names[kind];
 }
@@ -198,6 +199,38 @@ static void compare_keyspace(const struct update *update, const struct keyspace 
     }
 }
 
+static node_set previous_primaries(const struct event_log *event_log, uint32_t id)
+{
+    const struct keyspace *before = previous_keyspace(event_log, id);
+    return before == NULL ? 0 : event_log->primaries[before - event_log->keyspaces];
+}
+
+// A keyspace that has no primary keeps its last ones, with which the next ones are compared.
+static node_set current_primaries(const struct event_log *event_log,
+                                  const struct map_keyspace *keyspace)
+{
+    node_set primaries = 0;
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        primaries |= node_bit(keyspace->sets[i].primary);
+    return primaries != 0 ? primaries : previous_primaries(event_log, keyspace->keyspace.id);
+}
+
+static void compare_primaries(const struct update *update, const struct map_keyspace *keyspace)
+{
+    const char *name = keyspace->keyspace.name;
+    node_set before = previous_primaries(update->event_log, keyspace->keyspace.id);
+    node_set now = current_primaries(update->event_log, keyspace);
+    node_id first = node_set_first(now);
+    if (before == 0 || now == before)
+        return;
+    if (node_set_count(now) == 1)
+        record(update, CLUSTER_EVENT_PRIMARY_CHANGED, first,
+               "Node %u is now the primary of keyspace \"%s\".", first, name);
+    else
+        record(update, CLUSTER_EVENT_PRIMARY_CHANGED, NODE_NONE,
+               "The primaries of keyspace \"%s\" are now on %u nodes.", name, node_set_count(now));
+}
+
 static void record_deleted_keyspaces(const struct update *update)
 {
     static const char sentence[] = "Keyspace \"%s\" was deleted.";
@@ -217,9 +250,12 @@ static void compare_keyspaces(const struct update *update)
     struct event_log *event_log = update->event_log;
     const struct cluster_map *map = update->map;
     record_deleted_keyspaces(update);
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        if (!keyspace_is_reserved(map->keyspaces[i].keyspace.name))
-            compare_keyspace(update, &map->keyspaces[i].keyspace);
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        if (keyspace_is_reserved(map->keyspaces[i].keyspace.name))
+            continue;
+        compare_keyspace(update, &map->keyspaces[i].keyspace);
+        compare_primaries(update, &map->keyspaces[i]);
+    }
     for (unsigned i = 0; i < map->optimistic_count; i++) {
         if (map->optimistic[i].id >= event_log->next_keyspace_id && !map->optimistic[i].has_owner)
             record(update, CLUSTER_EVENT_KEYSPACE_CREATED, NODE_NONE,
@@ -229,6 +265,10 @@ static void compare_keyspaces(const struct update *update)
 
 static void remember_keyspaces(struct event_log *event_log, const struct cluster_map *map)
 {
+    node_set primaries[KEYSPACES_MAX] = {0};
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        primaries[i] = current_primaries(event_log, &map->keyspaces[i]);
+    memcpy(event_log->primaries, primaries, sizeof primaries);
     for (unsigned i = 0; i < map->keyspace_count; i++)
         event_log->keyspaces[i] = map->keyspaces[i].keyspace;
     event_log->keyspace_count = map->keyspace_count;

@@ -30,6 +30,7 @@ enum cluster_event_kind {
     CLUSTER_EVENT_RESTARTED,
     CLUSTER_EVENT_VOTERS_CHANGED,
     CLUSTER_EVENT_ZONE_CHANGED,
+    CLUSTER_EVENT_PRIMARY_CHANGED,
     CLUSTER_EVENT_KIND_COUNT
 };
 
@@ -56,6 +57,7 @@ struct event_log {
     uint64_t epoch; // epoch of the last cluster map seen; 0 before the first update
     struct event_log_node nodes[NODES_MAX + 1];
     struct keyspace keyspaces[KEYSPACES_MAX]; // in the same order as in the cluster map
+    node_set primaries[KEYSPACES_MAX]; // of `keyspaces`; the last ones, if a keyspace has none now
     unsigned keyspace_count;
     struct optimistic_keyspace optimistic[OPTIMISTIC_MAX];
     unsigned optimistic_count;

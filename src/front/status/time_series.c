@@ -80,6 +80,9 @@ static void add(struct time_series *time_series, const struct time_series_state 
     sample[METRIC_FAILURES] = count_failed(now, before) / elapsed_s;
     sample[METRIC_ROOM] = state->room_bytes;
     sample[METRIC_RUMORS] = state->rumors;
+    sample[METRIC_CLIENTS] = state->load.clients;
+    sample[METRIC_MEMORY] = state->load.memory_bytes;
+    sample[METRIC_DISK] = state->disk_bytes;
     sample[METRIC_READS] = count_succeeded(state, before, CLASS_READ) / elapsed_s;
     sample[METRIC_WRITES] = count_succeeded(state, before, CLASS_WRITE) / elapsed_s;
     sample[METRIC_READ_TIME] = latency_p99(now, before, CLASS_READ);

@@ -24,7 +24,16 @@ enum time_series_metric {
     METRIC_WRITE_TIME,
     METRIC_ROOM, // bytes that remain before writes are refused
     METRIC_RUMORS,
+    METRIC_CLIENTS, // Redis connections
+    METRIC_MEMORY,  // resident bytes
+    METRIC_DISK,    // bytes that the store's files occupy
     METRIC_COUNT
+};
+
+// What the process around the HTTP server measures. A field is NAN if it is unknown.
+struct process_load {
+    double clients;
+    double memory_bytes;
 };
 
 // The current measurements from which a sample is computed.
@@ -33,6 +42,8 @@ struct time_series_state {
     bool serves;
     double room_bytes; // NAN if unknown
     double rumors;
+    double disk_bytes;
+    struct process_load load;
 };
 
 struct time_series {

@@ -35,7 +35,13 @@ void metrics_history_sample(struct front *front)
         .serves = status.serving || status.roams,
         .room_bytes =
             front->room_bytes != NULL ? (double)front->room_bytes(front->measure_context) : NAN,
-        .rumors = gossip != NULL ? (double)gossip_rumors(gossip) : NAN};
+        .rumors = gossip != NULL ? (double)gossip_rumors(gossip) : NAN,
+        .disk_bytes = NAN,
+        .load = {.clients = NAN, .memory_bytes = NAN}};
+    if (front->compactor.status != NULL)
+        state.disk_bytes = (double)front->compactor.status(front->compactor.self).disk_bytes;
+    if (front->measure_load != NULL)
+        state.load = front->measure_load(front->measure_context);
     time_series_record(&front->time_series, &state, front_now_us(front));
 }
 
@@ -61,7 +67,7 @@ static uint64_t newest_wall_ms(const struct front *front)
     return front->clock.ops->wall_ms(front->clock.self) - (front_now_us(front) - end_us) / 1000;
 }
 
-void handle_history(struct exchange *exchange)
+void metrics_history_append_fields(const struct front *front, struct buf *out)
 {
     static const char *const names[METRIC_COUNT] = {[METRIC_READS] = "reads_per_second",
                                                     [METRIC_WRITES] = "writes_per_second",
@@ -69,10 +75,11 @@ void handle_history(struct exchange *exchange)
                                                     [METRIC_READ_TIME] = "read_seconds",
                                                     [METRIC_WRITE_TIME] = "write_seconds",
                                                     [METRIC_ROOM] = "room_bytes",
-                                                    [METRIC_RUMORS] = "rumors"};
-    const struct front *front = exchange->front;
-    struct buf *out = exchange_json(exchange, 200, ANSWER_BYTES);
-    json_append_raw(out, "{\"status\":\"success\",\"time\":\"");
+                                                    [METRIC_RUMORS] = "rumors",
+                                                    [METRIC_CLIENTS] = "clients",
+                                                    [METRIC_MEMORY] = "memory_bytes",
+                                                    [METRIC_DISK] = "disk_bytes"};
+    json_append_raw(out, "\"time\":\"");
     utc_time_append(out, newest_wall_ms(front));
     buf_append_format(out, "\",\"step_seconds\":%u,\"series\":{", TIME_SERIES_STEP_S);
     for (unsigned series = 0; series < METRIC_COUNT; series++) {
@@ -80,5 +87,13 @@ void handle_history(struct exchange *exchange)
         append_series(out, &front->time_series, series);
         json_append_raw(out, "]");
     }
-    json_append_raw(out, "}}");
+    json_append_raw(out, "}");
+}
+
+void handle_history(struct exchange *exchange)
+{
+    struct buf *out = exchange_json(exchange, 200, ANSWER_BYTES);
+    json_append_raw(out, "{\"status\":\"success\",");
+    metrics_history_append_fields(exchange->front, out);
+    json_append_raw(out, "}");
 }

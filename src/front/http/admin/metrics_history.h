@@ -11,4 +11,7 @@ void metrics_history_sample(struct front *front);
 // Returns the number of milliseconds until the next sample is due.
 uint64_t metrics_history_due_ms(const struct front *front);
 
+// Appends the JSON fields "time", "step_seconds" and "series", without braces around them.
+void metrics_history_append_fields(const struct front *front, struct buf *out);
+
 #endif

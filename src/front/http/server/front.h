@@ -120,8 +120,9 @@ struct front {
     front_room *room_bytes; // NULL: not known
     // As in http_server_config.
     void (*guest_addresses)(void *context, struct buf *out);
+    struct process_load (*measure_load)(void *context);
     redis_call_start *call_redis;
-    void *measure_context;      // of these four
+    void *measure_context;      // of these five
     struct compactor compactor; // all zero if there is none
     uint64_t pauses;            // of this process, that callers have heard of
 };

@@ -40,6 +40,11 @@ void handle_cluster_events(struct exchange *exchange);
 // metrics_history.c: what this node did, as numbers.
 void handle_history(struct exchange *exchange);
 
+// cluster_reports.c: the reports of all members.
+void handle_cluster_history(struct exchange *exchange);
+void handle_cluster_commands(struct exchange *exchange);
+void handle_cluster_clients(struct exchange *exchange);
+
 // cluster_plan.c: what a change would do.
 void handle_cluster_plan(struct exchange *exchange);
 
@@ -114,6 +119,9 @@ void handle_txn(struct exchange *exchange);
 
 // call.c: Redis commands.
 void handle_call(struct exchange *exchange);
+
+// usage.c: the sizes of keys, by prefix and type.
+void handle_usage(struct exchange *exchange);
 
 // collections.c: one page of a list, set, sorted set, hash or stream.
 void handle_collection(struct exchange *exchange);

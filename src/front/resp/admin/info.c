@@ -49,7 +49,7 @@ static void info_clients(struct buf *out, const struct client *client)
                       resp->tracker->client_count);
 }
 
-static uint64_t resident_bytes(void)
+uint64_t info_resident_bytes(void)
 {
     unsigned long long pages = 0;
     FILE *file = fopen("/proc/self/statm", "re");
@@ -90,7 +90,7 @@ static void info_memory(struct buf *out, const struct client *client)
     const struct strong *strong = host_strong(client->resp->host);
     const struct keyspace_options options = database_limit_get(client);
     uint64_t limit = options.size_limit_bytes;
-    uint64_t resident = resident_bytes();
+    uint64_t resident = info_resident_bytes();
     uint64_t size = 0;
     if (strong != NULL && access_has_all_of(&client->access, client_keyspace_id(client)))
         (void)strong_keyspace_size(strong, client_keyspace_id(client), &size);
@@ -460,7 +460,7 @@ bool info_supply(struct client *client)
 static void memory_stats(struct client *client)
 {
     const struct resp *resp = client->resp;
-    uint64_t resident = resident_bytes();
+    uint64_t resident = info_resident_bytes();
     const struct {
         const char *name;
         uint64_t bytes;

@@ -1,6 +1,7 @@
 #include "front/resp/dispatch/http_client.h"
 
 #include "base/check.h"
+#include "front/resp/admin/node_survey.h"
 #include "front/resp/dispatch/client_loop.h"
 #include "front/resp/dispatch/withdrawal.h"
 
@@ -95,16 +96,22 @@ enum err http_client_open(struct resp *resp, struct redis_call *call, struct err
                                               .address = get_address,
                                               .descriptor = get_descriptor,
                                               .close = close_socket};
-    enum err error = count_commands(call, problem);
+    bool is_survey = call->survey != SURVEY_NONE;
+    call->count = is_survey ? 1 : 0;
+    enum err error = is_survey ? ERR_OK : count_commands(call, problem);
     if (error != ERR_OK)
         return error;
-    if (resp->withdrawal->refuses_connections)
+    // A node that is cut off can still report on itself.
+    if (resp->withdrawal->refuses_connections && !is_survey)
         return ERR_CUT_OFF;
     struct memory_socket *socket = memory_new(sizeof *socket);
     *socket = (struct memory_socket){call, cursor_of(buf_slice(&call->commands))};
     struct client *client = client_new(resp, PORT_STANDALONE, &ops, socket);
     client->access = call->access;
     client->database = call->database;
+    client->is_unrecorded = call->is_unrecorded;
+    if (is_survey)
+        node_survey_begin(client, call->survey);
     client_schedule(client);
     return ERR_OK;
 }

@@ -1,6 +1,7 @@
 #include "front/resp/dispatch/tables.h"
 
 #include "front/resp/admin/client_filter.h"
+#include "front/resp/admin/node_survey.h"
 #include "front/resp/admin/wait_commands.h"
 #include "front/resp/keys/scan_positions.h"
 
@@ -52,8 +53,7 @@ static void add_scan_position(struct resp *resp, struct slice name, struct buf *
 }
 
 query_handler *const query_handlers[QUERY_KINDS] = {
-    [QUERY_CLIENT_LIST] = client_filter_apply,
-    [QUERY_CLIENT_CONTROL] = client_filter_apply,
-    [QUERY_SCAN_POSITION] = add_scan_position,
-    [QUERY_SYNC] = wait_answer_sync,
+    [QUERY_CLIENT_LIST] = client_filter_apply, [QUERY_CLIENT_CONTROL] = client_filter_apply,
+    [QUERY_SCAN_POSITION] = add_scan_position, [QUERY_SYNC] = wait_answer_sync,
+    [QUERY_SURVEY] = node_survey_answer,
 };

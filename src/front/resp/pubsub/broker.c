@@ -38,6 +38,7 @@ static const struct {
     [QUERY_SHARD_CHANNELS] = {TOPIC_SHARD_CHANNEL, true},
     [QUERY_CLIENT_LIST] = {.answers_with_text = true},
     [QUERY_SYNC] = {.answers_with_text = true},
+    [QUERY_SURVEY] = {.answers_with_text = true},
 };
 
 static node_set other_members(const struct resp *resp)

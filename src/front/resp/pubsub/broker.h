@@ -25,6 +25,7 @@
 //   QUERY_SCAN_POSITION       scan_positions.h     empty
 //   QUERY_DELIVERED           message ID, ...      the number of receivers of each, once delivered
 //   QUERY_SYNC                wait_commands.h      wait_commands.h
+//   QUERY_SURVEY              node_survey.h        front/entry/survey.h
 //
 // Numbers are varints.
 #ifndef BRUSIO_FRONT_RESP_PUBSUB_BROKER_H
@@ -54,6 +55,7 @@ enum query_kind {
     QUERY_SCAN_POSITION,
     QUERY_SYNC,
     QUERY_DELIVERED, // see committed.h
+    QUERY_SURVEY,
     QUERY_KINDS
 };
 

@@ -62,6 +62,8 @@ static void write_arguments(struct writer *out, struct arguments arguments)
 
 void slowlog_add(struct client *client, struct arguments arguments, uint64_t duration_us)
 {
+    if (client->is_unrecorded)
+        return;
     struct slowlog *slowlog = client->resp->slowlog;
     struct entry *entry = memory_zeroed(1, sizeof *entry);
     struct writer *out = &entry->reply;
@@ -79,6 +81,16 @@ void slowlog_add(struct client *client, struct arguments arguments, uint64_t dur
     list_append(&slowlog->entries, &entry->link);
     slowlog->length++;
     slowlog_trim(slowlog, slowlog->length_max);
+}
+
+void slowlog_write_newest(const struct slowlog *slowlog, int64_t count, struct writer *out)
+{
+    if (count > slowlog->length)
+        count = slowlog->length;
+    writer_array(out, (size_t)count);
+    for (const struct list *at = slowlog->entries.previous; count > 0; at = at->previous, count--)
+        buf_append_slice(&out->bytes,
+                         buf_slice(&LIST_ITEM(at, const struct entry, link)->reply.bytes));
 }
 
 // --- SLOWLOG
@@ -99,11 +111,7 @@ static void slowlog_get(struct client *client)
     }
     if (count == -1 || count > visible_length(client))
         count = visible_length(client);
-    writer_array(&client->out, (size_t)count);
-    for (const struct list *at = client->resp->slowlog->entries.previous; count > 0;
-         at = at->previous, count--)
-        buf_append_slice(&client->out.bytes,
-                         buf_slice(&LIST_ITEM(at, const struct entry, link)->reply.bytes));
+    slowlog_write_newest(client->resp->slowlog, count, &client->out);
 }
 
 static void slowlog_len(struct client *client)

@@ -26,7 +26,10 @@ static inline bool slowlog_is_slow(const struct slowlog *slowlog, uint64_t durat
     return slowlog->threshold_us >= 0 && duration_us >= (uint64_t)slowlog->threshold_us;
 }
 
-// Records a command of the client. Long arguments are truncated as in Redis.
+// Records a command, unless the client is unrecorded. Long arguments are truncated as in Redis.
 void slowlog_add(struct client *client, struct arguments arguments, uint64_t duration_us);
+
+// Writes an array of at most `count` entries, as SLOWLOG GET does.
+void slowlog_write_newest(const struct slowlog *slowlog, int64_t count, struct writer *out);
 
 #endif

@@ -67,7 +67,8 @@ void stats_begin(struct client *client, const struct command *command)
 {
     struct stats *stats = client->resp->stats;
     client->meter->current = stats_of(stats, command);
-    client->meter->current->calls++;
+    if (!client->is_unrecorded)
+        client->meter->current->calls++;
     client->meter->flags = command_run_flags(command);
     client->meter->has_failed = false;
     client->meter->has_script |= (command->flags & SCRIPTED) != 0;
@@ -136,7 +137,7 @@ void stats_count_reply(struct client *client, struct slice reply)
     if (client->out.has_error || meter->has_script)
         count_errors(&stats->errors, reply);
     client->out.has_error = false;
-    if (command == NULL)
+    if (command == NULL || client->is_unrecorded)
         return;
     meter->has_failed |= is_error(reply);
     if (is_error(reply))
@@ -153,6 +154,8 @@ void stats_end(struct client *client)
         return;
     uint64_t duration_us = stats_lap(client);
     client->meter->current = NULL;
+    if (client->is_unrecorded)
+        return;
     add_duration(stats, duration_us);
     if (!client_queues(client)) // a transaction counts once, with its EXEC
         host_count_operation(client->resp->host, class_of(client->meter->flags),
@@ -192,6 +195,8 @@ uint64_t stats_end_in_batch(struct client *client, struct batched_call call,
     struct command_stats *command = &stats->commands[call.command];
     uint64_t duration_us = meter->unshared_us / unanswered;
     meter->unshared_us -= duration_us;
+    if (client->is_unrecorded)
+        return duration_us;
     add_duration(command, duration_us);
     bool has_failed = result->kind == RESULT_FAILED || is_error(result->body);
     command->failed += has_failed;

@@ -163,6 +163,31 @@ TEST_WITH(test_cluster__logs_events, testbed_setup, testbed_teardown)
     json_decref(answer);
 }
 
+static void set_primary(struct testbed *t, node_id node)
+{
+    struct map_keyspace *keyspace = &t->host.map.keyspaces[0];
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        keyspace->sets[i].primary = node;
+    t->host.map.epoch++;
+    testbed_ask(t, "GET /livez", "", NULL);
+}
+
+TEST_WITH(test_cluster__names_a_new_primary, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    set_primary(t, 1);
+    set_primary(t, NODE_NONE);
+    set_primary(t, 1);
+    set_primary(t, NODE_NONE);
+    set_primary(t, 2);
+    json_t *answer = ask(t, "GET /v1/cluster/events");
+    const json_t *events = json_object_get(answer, "events");
+    expect_event(events, 0, "primary_changed",
+                 "Node 2 is now the primary of keyspace \"default\".");
+    expect_event(events, 1, "started", "Node 1 started. Its event log begins here.");
+    json_decref(answer);
+}
+
 TEST_WITH(test_cluster__forgets_the_oldest_events, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;

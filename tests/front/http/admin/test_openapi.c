@@ -48,8 +48,8 @@ static void expect_roles(const struct route *route, json_t *item)
 TEST(test_openapi__names_every_route)
 {
     const struct routes *const lists[] = {&server_routes, &annotation_routes};
-    unsigned found[2][64] = {0};
-    assert_true(server_routes.count <= 64 && annotation_routes.count <= 64);
+    unsigned found[2][128] = {0};
+    assert_true(server_routes.count <= 128 && annotation_routes.count <= 128);
     json_t *json = embedded();
     const char *name;
     json_t *item;
